@@ -8,6 +8,6 @@ test.each([
   ["several headers", ['299 - "a"', '299 - "b"'], ["a", "b"]],
   ["that of a cache", '110 proxy "Response is Stale"', []],
   ["something else", "soon", []],
-])("texts of warnings: %s", (_, header, texts) => {
+])("parses warning messages: %s", (_, header, texts) => {
   expect(warningsIn(header)).toEqual(texts);
 });

@@ -10,7 +10,7 @@ import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError, type Transport, TransportError } from "#kube/transport.ts";
 import { DeletedError, watchObject } from "./watch-object.ts";
 
-/** One answer of the server after the other: a Run or an error for a GET, events for a watch. */
+/** The server's responses, in order. A GET receives a Run or an error, and a watch receives events. */
 type Answer = Run | Error | readonly (WatchEvent<Run> | Error)[];
 
 function scripted(answers: Answer[]): Transport {
@@ -66,11 +66,11 @@ async function watch(answers: Answer[], signal?: AbortSignal) {
   return { result: await result, seen };
 }
 
-test("what is there already is not watched", async () => {
+test("does not watch if the condition already holds", async () => {
   expect(await watch([run("Succeeded")])).toEqual({ result: "Succeeded", seen: ["Succeeded"] });
 });
 
-test("each change is told until it is as it should be", async () => {
+test("reports each change until the condition holds", async () => {
   const events = [modified(run("Running")), modified(run("Succeeded")), modified(run("Running"))];
   expect(await watch([run("Running"), events])).toMatchObject({
     result: "Succeeded",
@@ -86,7 +86,7 @@ const breaks: Record<string, Answer[]> = {
   "a server that is busy": [[status(429, "TooManyRequests")]],
 };
 
-test.each(Object.entries(breaks))("%s is asked again", async (_, answers) => {
+test.each(Object.entries(breaks))("retries after %s", async (_, answers) => {
   expect((await watch([run("Running"), ...answers, run("Succeeded")])).result).toBe("Succeeded");
 });
 
@@ -96,21 +96,21 @@ const ends: Record<string, Answer[]> = {
   "an object that was replaced": [run("Running"), [away], run("Succeeded", "2")],
 };
 
-test.each(Object.entries(ends))("%s is waited for no longer", async (_, answers) => {
+test.each(Object.entries(ends))("stops waiting for %s", async (_, answers) => {
   expect((await watch(answers)).result).toBeInstanceOf(DeletedError);
 });
 
-test("what was never there, and a server that never answered, are told at once", async () => {
+test("fails immediately if the object never existed or the server never responded", async () => {
   expect((await watch([status(404, "NotFound")])).result).toMatchObject({ code: 404 });
   expect((await watch([away])).result).toBe(away);
   expect((await watch([run("Running"), [], status(403, "Forbidden")])).result).toMatchObject({ code: 403 });
 });
 
-test("a signal ends it without a result", async () => {
+test("returns no result when the signal is aborted", async () => {
   expect((await watch([run("Running")], AbortSignal.abort())).result).toBeUndefined();
 });
 
-test("watches that end at once are opened again after pauses that grow", async () => {
+test("reopens watches that end immediately with increasing delays", async () => {
   const answers = Array.from({ length: 10 }, () => [run("Running"), []]).flat();
   const clock = new VirtualClock();
   const pauses: number[] = [];

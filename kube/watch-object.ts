@@ -4,7 +4,7 @@ import { type Clock, type Random, sleep } from "#kube/ports.ts";
 import type { Client, ObjectRef, ResourceType } from "#kube/resource.ts";
 import { isGone, StatusError, TransportError } from "#kube/transport.ts";
 
-/** Pauses before a watch that ended is opened again, in milliseconds: doubled from the first to the longest. */
+/** The delay before reopening a watch, in milliseconds. It doubles from the initial value up to the maximum. */
 const firstPauseMs = 100;
 const longestPauseMs = 5000;
 

@@ -8,7 +8,7 @@ test.each([
   ["x".repeat(123), "x".repeat(123)],
   ["x".repeat(1024), "x".repeat(123)],
   ["😀".repeat(40), "😀".repeat(30)],
-])("a socket is closed with as much of the reason as a frame takes (%#)", async (reason, told) => {
+])("truncates the close reason to fit in a frame (%#)", async (reason, told) => {
   const server = new WebSocketServer({ port: 0, host: "127.0.0.1" });
   await once(server, "listening");
   const client = new WebSocket(`ws://127.0.0.1:${(server.address() as AddressInfo).port}`);

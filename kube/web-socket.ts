@@ -6,11 +6,11 @@ import { throughProxy } from "#kube/proxy.ts";
 import type { TlsMaterial } from "#kube/transport.ts";
 import { type MessageSocket, SocketClosedError, TransportError } from "#kube/transport.ts";
 
-/** Messages that wait for their reader before the sender is held up. */
+/** The number of unread messages at which backpressure is applied to the sender. */
 const maxWaiting = 16;
-/** Bytes under way before a writer is held up. */
+/** The number of unsent bytes at which a writer has to wait. */
 const maxUnsentBytes = 1024 * 1024;
-/** Largest message that is taken; the API server sends at most 32 KiB at a time. */
+/** The maximum message size. The API server sends at most 32 KiB at a time. */
 const maxMessageBytes = 4 * 1024 * 1024;
 
 export interface SocketTarget {
@@ -21,7 +21,7 @@ export interface SocketTarget {
   readonly tls: TlsMaterial;
   readonly proxy?: URL | undefined;
   readonly signal: AbortSignal;
-  /** Request in words, for messages. */
+  /** A description of the request, for error messages. */
   readonly what: string;
   /** Wall clock in milliseconds. */
   readonly now: () => number;
@@ -30,17 +30,17 @@ export interface SocketTarget {
 }
 
 /**
- * Opens a WebSocket. `ws` instead of Node's own client, which can neither send headers and client certificates nor hold up a
- * sender that is faster than the reader.
+ * Opens a WebSocket. Uses `ws` because the Node.js client cannot send headers or client certificates, and cannot apply
+ * backpressure.
  *
- * @throws StatusError when the server answers with anything but the upgrade, TransportError when it does not answer
+ * @throws StatusError if the server responds with anything but an upgrade, or TransportError if it does not respond
  */
 export function openWebSocket(target: SocketTarget): Promise<MessageSocket> {
   const { url, protocols, headers, tls, proxy, signal, what, now, onClose } = target;
   return new Promise((resolve, reject) => {
     if (signal.aborted) return reject(signal.reason);
     const socket = new WebSocket(url, [...protocols], {
-      // Node's client, which they are handed to, repeats a header that has several values; only the types of `ws` do not say so.
+      // The Node.js client repeats a header that has several values, although the types of `ws` do not allow for that.
       headers: headers as Record<string, string>,
       ...tlsOptions(tls),
       ...(proxy !== undefined && { createConnection: connection(new URL(url), proxy, tls) }),
@@ -74,7 +74,10 @@ export function openWebSocket(target: SocketTarget): Promise<MessageSocket> {
   });
 }
 
-/** An open socket of either side. @param what it is in words, for messages */
+/**
+ * Wraps an open client or server socket.
+ * @param what a description of the socket, for error messages
+ */
 export const messageSocket = (socket: WebSocket, what: string): MessageSocket => new OpenSocket(socket, what);
 
 class OpenSocket implements MessageSocket {
@@ -108,7 +111,7 @@ class OpenSocket implements MessageSocket {
       this.#socket.send(data, (error) => (error ? reject(this.#broken(error)) : resolve()));
     });
     if (this.#socket.bufferedAmount > maxUnsentBytes) await sent;
-    else sent.catch(() => {}); // the reader learns of it
+    else sent.catch(() => {}); // the reader receives the error
   }
 
   async *messages(): AsyncGenerator<Buffer> {
@@ -134,7 +137,7 @@ class OpenSocket implements MessageSocket {
   }
 
   close(code?: number, reason?: string): void {
-    // A paused socket would never see the answer to its close.
+    // A paused socket would never receive the reply to its close frame.
     if (this.#socket.isPaused) this.#socket.resume();
     this.#socket.close(code, closeReason(reason));
   }
@@ -155,7 +158,10 @@ function bytesOf(data: Buffer | ArrayBuffer | Buffer[]): Buffer {
   return Array.isArray(data) ? Buffer.concat(data) : Buffer.from(data);
 }
 
-/** How Node's HTTP client gets a connection through a proxy: it is called with the callback that takes it. */
+/**
+ * Returns the function that the Node.js HTTP client calls to connect through a proxy. The function passes the connection to a
+ * callback.
+ */
 function connection(url: URL, proxy: URL, tls: TlsMaterial): typeof createConnection {
   const connect = throughProxy(proxy, tlsOptions(tls));
   const { protocol, hostname, host, port } = url;

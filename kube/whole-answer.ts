@@ -1,4 +1,4 @@
-/** Adapter: an answer that is read to its end, without the stream that `request` of undici would make for it. */
+/** Adapter that reads a whole response, without the stream that undici's `request` would create. */
 import type { Dispatcher } from "undici";
 import { abortableCall } from "#kube/abortable-call.ts";
 import { TransportError } from "#kube/transport.ts";
@@ -12,7 +12,7 @@ export const maxFailureBytes = 1024 * 1024;
 
 export const tooLarge = (maxBytes: number) => new TransportError(`the response is larger than ${maxBytes} bytes`);
 
-/** @throws the reason of the signal, the error of the connection, or a TransportError for an answer that is too large */
+/** @throws the signal's abort reason, the connection error, or a TransportError if the response is too large */
 export function wholeAnswer(
   dispatcher: Dispatcher,
   request: Dispatcher.DispatchOptions,

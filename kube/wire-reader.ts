@@ -1,4 +1,4 @@
-/** Protobuf's wire format, reading side. */
+/** Reads the Protobuf wire format. */
 
 /** A message violates the wire format, and must be rejected. */
 export class MalformedMessageError extends Error {
@@ -19,7 +19,7 @@ export class WireReader {
     return this.#at >= this.#buffer.length;
   }
 
-  /** Number of the field and its wire type. */
+  /** Reads the field number and wire type. */
   tag(): { readonly number: number; readonly wireType: number } {
     const { low } = this.#varint();
     return { number: low >>> 3, wireType: low & 7 };
@@ -50,13 +50,13 @@ export class WireReader {
     return this.#exact((high | 0) * two32 + low);
   }
 
-  /** All 64 bits, without a sign. */
+  /** Reads an unsigned 64-bit integer. */
   bigint(): bigint {
     const { low, high } = this.#varint();
     return (BigInt(high) << 32n) | BigInt(low);
   }
 
-  /** A part of the buffer itself, not a copy. */
+  /** Returns a view of the buffer, not a copy. */
   bytes(): Buffer {
     const size = this.uint64();
     if (size > this.#buffer.length - this.#at)
@@ -65,12 +65,12 @@ export class WireReader {
     return this.#buffer.subarray(this.#at - size, this.#at);
   }
 
-  /** Invalid UTF-8 is replaced, as the contract keeps bytes that may not be text out of strings. */
+  /** Reads a string. Invalid UTF-8 is replaced, because the contract does not use strings for binary data. */
   string(): string {
     return this.bytes().toString("utf8");
   }
 
-  /** Steps over a field that a newer version of the contract may have added. */
+  /** Skips a field that a newer version of the contract may have added. */
   skip(wireType: number): void {
     if (wireType === 0) this.#varint();
     else if (wireType === 1) this.#at += 8;
@@ -80,7 +80,7 @@ export class WireReader {
     if (this.#at > this.#buffer.length) this.#fail("the message is truncated");
   }
 
-  /** The two halves of a 64-bit number, each as an unsigned 32-bit number. */
+  /** Reads a 64-bit number as two unsigned 32-bit halves. */
   #varint(): { low: number; high: number } {
     let low = 0;
     let high = 0;

@@ -7,7 +7,7 @@ import { WorkQueue } from "#kube/work-queue.ts";
 function setup(options: { baseDelayMs?: number; maxDelayMs?: number } = {}) {
   const clock = new VirtualClock();
   const queue = new WorkQueue({ clock, random: seededRandom(1), ...options });
-  /** Takes all keys that are ready, without processing them to the end. */
+  /** Takes all ready keys without marking them as done. */
   const takeAll = async () => {
     const keys: string[] = [];
     while (queue.stats().depth > 0) {
@@ -19,14 +19,14 @@ function setup(options: { baseDelayMs?: number; maxDelayMs?: number } = {}) {
   return { clock, queue, takeAll };
 }
 
-test("a key that is added many times is handed out once", async () => {
+test("returns a key once even if it is added many times", async () => {
   const { queue, takeAll } = setup();
   for (let i = 0; i < 1000; i++) queue.add("a");
   expect(await takeAll()).toEqual(["a"]);
   expect(queue.stats()).toMatchObject({ adds: 1000, taken: 1, depth: 0, processing: 1 });
 });
 
-test("a key that is added while it is processed comes once more, after done", async () => {
+test("returns a key again after done if it was added during processing", async () => {
   const { queue, takeAll } = setup();
   queue.add("a");
   await queue.next();
@@ -39,7 +39,7 @@ test("a key that is added while it is processed comes once more, after done", as
   expect(await takeAll()).toEqual([]);
 });
 
-test("the highest priority of all adds counts, and equals keep their order", async () => {
+test("uses the highest priority a key was added with, and keeps the order of equal priorities", async () => {
   const { queue, takeAll } = setup();
   queue.add("low", { priority: -1 });
   queue.add("first");
@@ -50,7 +50,7 @@ test("the highest priority of all adds counts, and equals keep their order", asy
   expect(await takeAll()).toEqual(["raised", "first", "second", "low"]);
 });
 
-test("the earliest of all delays counts", async () => {
+test("uses the shortest delay a key was added with", async () => {
   const { clock, queue, takeAll } = setup();
   queue.add("a", { afterMs: 5000 });
   queue.add("a", { afterMs: 1000 });
@@ -91,7 +91,7 @@ test("a delay of 30 days does not fire at once, and no sleep is longer than an h
 test.each([
   ["forward", 7 * 3_600_000],
   ["back", -7 * 3_600_000],
-])("a wall clock set %s moves no delay", async (_, jump) => {
+])("setting the wall clock %s does not affect delays", async (_, jump) => {
   const { clock, queue, takeAll } = setup();
   queue.add("a", { afterMs: 1000 });
   clock.jump(jump);
@@ -101,7 +101,7 @@ test.each([
   expect(await takeAll()).toEqual(["a"]);
 });
 
-test("back-off doubles up to its limit, is spread, and forget ends it", () => {
+test("backoff doubles up to its limit, has jitter, and is reset by forget", () => {
   const { queue } = setup({ baseDelayMs: 100, maxDelayMs: 1000 });
   const delays = Array.from({ length: 6 }, () => queue.retry("a"));
   const full = [100, 200, 400, 800, 1000, 1000];
@@ -116,7 +116,7 @@ test("back-off doubles up to its limit, is spread, and forget ends it", () => {
   expect(queue.retry("a")).toBeLessThanOrEqual(125);
 });
 
-test("drain hands out what is ready, drops what is delayed, and ends when all is done", async () => {
+test("drain returns ready keys, drops delayed keys, and resolves when all are done", async () => {
   const { clock, queue } = setup();
   queue.add("ready");
   queue.add("later", { afterMs: 1000 });
@@ -140,7 +140,7 @@ test("drain hands out what is ready, drops what is delayed, and ends when all is
   expect(queue.stats()).toMatchObject({ depth: 0, delayed: 0, processing: 0, failing: 0 });
 });
 
-test("close wakes everybody who waits and leaves no timer", async () => {
+test("close wakes all waiters and leaves no timer", async () => {
   const { clock, queue } = setup();
   const waiting = [queue.next(), queue.next()];
   queue.add("later", { afterMs: 1000 });
@@ -151,7 +151,7 @@ test("close wakes everybody who waits and leaves no timer", async () => {
   expect(queue.stats()).toMatchObject({ depth: 0, delayed: 0, processing: 0, failing: 0 });
 });
 
-/** What the queue promises, as the simplest program that keeps it: used to judge the real one. */
+/** The simplest implementation of the queue's contract, used to check the real queue. */
 class Model {
   waiting = new Map<string, { due: number; priority: number }>();
   processing = new Set<string>();
@@ -182,7 +182,7 @@ const command = fc.oneof(
   fc.record({ do: fc.constant("advance" as const), ms: fc.integer({ min: 0, max: 30 }) }),
 );
 
-test("any sequence of calls: no key twice at a time, priority order, delays kept, nothing lost, nothing leaks", async () => {
+test("any call sequence keeps exclusivity, priorities and delays, and loses or leaks nothing", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(command, { maxLength: 60 }), async (commands) => {
       const { clock, queue } = setup();

@@ -4,16 +4,16 @@ import type { Cancel, Clock, Random } from "#kube/ports.ts";
 export interface WorkQueueOptions {
   readonly clock: Clock;
   readonly random: Random;
-  /** Delay after the first failure of a key in milliseconds, doubled by each further one; default 100. */
+  /** The delay after a key's first failure, in milliseconds. Each further failure doubles it. Default: 100. */
   readonly baseDelayMs?: number;
   /** The longest back-off in milliseconds; default 60,000. */
   readonly maxDelayMs?: number;
 }
 
 export interface AddOptions {
-  /** Higher comes first; default 0. Keys of the first list of a start are best added with -1. */
+  /** Higher priorities come first. Default: 0. Use -1 for the keys from the initial list at startup. */
   readonly priority?: number;
-  /** Not before this many milliseconds; default 0. */
+  /** The minimum delay in milliseconds. Default: 0. */
   readonly afterMs?: number;
 }
 
@@ -30,7 +30,7 @@ export interface QueueStats {
   readonly processing: number;
   /** Keys with a failure count. */
   readonly failing: number;
-  /** Milliseconds that keys were ready before they were taken, summed over `taken`. */
+  /** The total time that the `taken` keys waited after becoming ready, in milliseconds. */
   readonly waitedMs: number;
 }
 
@@ -51,19 +51,22 @@ interface Position {
   readonly priority: number;
 }
 
-/** Whether a position is the current one of its item: positions are not searched for when an item moves or goes. */
+/** Checks whether a heap position is still current. Old positions stay in the heap when an item is moved or removed. */
 const isValid =
   (items: ReadonlyMap<string, Item>) =>
   ({ item, order }: Position): boolean =>
     item.order === order && item.state !== "dirty" && items.get(item.key) === item;
 
-/** A timer beyond about 24.8 days fires at once in Node; an hour also bounds what a sleeping machine can delay. */
+/**
+ * In Node.js, a timer longer than about 24.8 days fires immediately. One hour also limits the delay that a suspended machine can
+ * cause.
+ */
 const LONGEST_SLEEP_MS = 3_600_000;
 
 /**
- * Keys to look at. A key is in the queue once, however often it was added: with its highest priority and its
- * earliest time. A key that is being processed is never handed out a second time; added meanwhile, it comes again
- * after `done`. Delays run on the monotonic clock, so a clock that is set forward or back moves nothing.
+ * A queue of keys to process. A key that is added several times is queued once, with its highest priority and its earliest time.
+ * A key is never returned while it is being processed. If it is added during that time, it is returned again after `done`.
+ * Delays use the monotonic clock, so changes to the wall clock do not affect them.
  */
 export class WorkQueue {
   readonly #clock: Clock;
@@ -96,7 +99,7 @@ export class WorkQueue {
     this.#maxDelayMs = options.maxDelayMs ?? 60_000;
   }
 
-  /** Asks for a look at `key`. After {@link drain} or {@link close} this does nothing. */
+  /** Queues `key`. Does nothing after {@link drain} or {@link close}. */
   add(key: string, options: AddOptions = {}): void {
     if (this.#closed) return;
     this.#adds++;
@@ -116,30 +119,30 @@ export class WorkQueue {
     if ((item.state === "delayed" && (sooner || higher)) || (item.state === "ready" && higher)) this.#enqueue(item);
   }
 
-  /** Adds `key` after its back-off, which grows with each call until {@link forget}; returns the delay in ms. */
+  /** Adds `key` after its backoff, which grows with each call until {@link forget}. Returns the delay in milliseconds. */
   retry(key: string): number {
     this.#retries++;
     const failures = this.#failures.get(key) ?? 0;
     if (!this.#closed) this.#failures.set(key, failures + 1);
     const full = Math.min(this.#maxDelayMs, this.#baseDelayMs * 2 ** Math.min(failures, 40));
-    // Spread over 75 to 125 %, so that keys that failed together do not come back together.
+    // Jitter of 75 to 125% keeps keys that failed together from being retried together.
     const delay = full * (0.75 + this.#random.next() / 2);
     this.add(key, { afterMs: delay });
     return delay;
   }
 
-  /** How often {@link retry} was called for `key` since it was last forgotten. */
+  /** Returns how many times {@link retry} was called for `key` since it was last forgotten. */
   failures(key: string): number {
     return this.#failures.get(key) ?? 0;
   }
 
-  /** Ends the back-off of `key`. */
+  /** Resets the backoff of `key`. */
   forget(key: string): void {
     this.#failures.delete(key);
   }
 
   /**
-   * The next key, now being processed until {@link done}. Waits for one; undefined when the queue is closed, or
+   * Waits for the next key and marks it as being processed until {@link done}. Returns undefined if the queue is closed, or
    * drained and empty.
    */
   next(): Promise<string | undefined> {
@@ -157,7 +160,7 @@ export class WorkQueue {
     this.#settleDrains();
   }
 
-  /** Takes no new keys, hands out those that are ready, drops delayed ones; resolves when all are done. */
+  /** Stops accepting keys and drops delayed keys. Ready keys are still returned. Resolves when they are all done. */
   drain(): Promise<void> {
     const now = this.#clock.monotonic();
     this.#stop((item) => item.due <= now);
@@ -167,7 +170,7 @@ export class WorkQueue {
     });
   }
 
-  /** Takes no new keys and drops all that wait; resolves when those in processing are done. */
+  /** Stops accepting keys and drops all waiting keys. Resolves when the keys being processed are done. */
   close(): Promise<void> {
     this.#stop(() => false);
     return new Promise((resolve) => {
@@ -191,7 +194,7 @@ export class WorkQueue {
     };
   }
 
-  /** Puts an item where it belongs now; an older position of it in a heap becomes void by its order. */
+  /** Pushes an item onto the appropriate heap. Its new order value invalidates any older position. */
   #enqueue(item: Item): void {
     if (item.state === "ready") this.#depth--;
     if (this.#processing.has(item.key)) {
@@ -229,7 +232,7 @@ export class WorkQueue {
     return undefined;
   }
 
-  /** One timer, for the earliest delay. */
+  /** Sets a single timer for the earliest delay. */
   #armTimer(): void {
     const first = this.#firstDelayed();
     if (first === undefined || this.#closed) {

@@ -5,48 +5,48 @@ import type { Cancel, Clock } from "#kube/ports.ts";
 export type WritePosition = number;
 
 interface Pending<T> {
-  /** The versions our writes made; the watch will show them, unless a list jumps over them. */
+  /** The versions that local writes created. The watch will deliver them, unless a list skips them. */
   readonly awaited: Set<string>;
-  /** The version that was visible before; older than all of them. */
+  /** The previously visible version, which is older than all awaited versions. */
   readonly replaced: string | undefined;
-  /** The versions that our writes had as their preconditions: older than those writes for certain. */
+  /** The versions that local writes used as preconditions. They are known to be older than those writes. */
   readonly bases: Set<string>;
   position: WritePosition;
-  /** Whether the watch is certain to show them: no list can have jumped over them. */
+  /** Whether the watch is certain to deliver the awaited versions, because no list can have skipped them. */
   comes: boolean;
-  /** What the watch showed meanwhile, of unknown age; `object` undefined = absent. */
+  /** The event of unknown age that the watch delivered in the meantime. An undefined `object` means that the object is absent. */
   held?: { object: T | undefined } | undefined;
-  /** A list did not have it, perhaps after writes whose answers are still to come. */
+  /** A list did not include the object, possibly after writes whose responses are still pending. */
   isUnlisted?: true;
   cancel?: Cancel | undefined;
 }
 
 /**
- * How long an event of unknown age is held back while the version of a local write has not been seen. The watch shows
- * writes within milliseconds; this only bounds the harm if a version never comes.
+ * How long an event of unknown age is held back while waiting for the version of a local write. The watch delivers writes within
+ * milliseconds, so this only limits the damage if a version never arrives.
  */
 const PATIENCE_MS = 10_000;
 
-/** No call takes longer from its begin to the moment its answer is noted (deadline of the transport, and some). */
+/** The maximum time from the start of a call until its response is recorded (the transport's deadline plus a margin). */
 const LONGEST_CALL_MS = 60_000;
 
-/** Versions remembered as passed by the watch: more than can arrive between an answer and its processing. */
+/** How many versions from the watch are remembered. This is more than can arrive between a response and its processing. */
 const PASSED_LIMIT = 4096;
 
 /**
- * Decides which version of an object is newer when local writes and a watch tell of it, although versions can only be
- * compared for equality:
+ * Decides which version of an object is newer when both local writes and a watch report it. Versions can only be compared for
+ * equality, so these rules apply:
  *
- * - A watch shows the versions of one object in their order. Until it has shown all versions that we wrote, everything
- *   else is older than the last of them and is not shown.
- * - If the watch has shown our version before its answer reached us, the answer is old news.
- * - A list shows one moment, before or after our write. The versions that our write replaced are before it; anything
- *   else is believed, because the watch that follows repeats our write if the list was before it.
- * - A list that was completed while our write was under way may have jumped over it, so what was visible before may be
- *   newer; it is held back like an event of unknown age.
- * - If our write replaced the very version that is visible, that one is older for certain: it does not come back, however
- *   late the watch is. Nor does what the watch has shown before it.
- * - Whatever was held back by mistake wins after ten seconds, so a wrong guess never lasts.
+ * - A watch delivers the versions of an object in order. Until it has delivered all locally written versions, any other version
+ * is older than the last of them and is hidden.
+ * - If the watch delivered a written version before the write's response arrived, the response is stale.
+ * - A list is a snapshot from before or after a write. The versions that the write replaced are from before it. Any other
+ * version is accepted, because the following watch repeats the write if the list preceded it.
+ * - A list that completed during a write may have skipped the write, so the previously visible version may be newer. That
+ * version is held back like an event of unknown age.
+ * - If a write replaced exactly the visible version, that version is known to be older. It never reappears, however late the
+ * watch is, and neither do the versions that the watch delivered before it.
+ * - A version that was held back by mistake wins after ten seconds, so a wrong guess is temporary.
  */
 export class WriteLedger<T extends KubeObject> {
   readonly #pending = new Map<string, Pending<T>>();
@@ -67,8 +67,8 @@ export class WriteLedger<T extends KubeObject> {
   }
 
   /**
-   * A local write was answered with `next`; returns whether to show it.
-   * @param basis the resourceVersion that the write had as its precondition, if any
+   * Records that a local write returned `next`. Returns whether readers may see it.
+   * @param basis the resourceVersion that the write used as its precondition, if any
    */
   noteWrite(key: string, current: T | undefined, next: T, basis?: string): boolean {
     const { uid, resourceVersion: written, deletionTimestamp } = next.metadata;
@@ -91,16 +91,18 @@ export class WriteLedger<T extends KubeObject> {
     else if (!pending.isUnlisted) this.#drop(pending);
     const listedLately = this.#clock.monotonic() < this.#listed + LONGEST_CALL_MS;
     if (before === undefined && listedLately && !pending.comes) this.#hold(key, pending, current);
-    // A write that was answered after our deletion came before it.
+    // A write whose response arrives after a local deletion happened before that deletion.
     return !(this.#deleting.has(key) && this.#deleting.get(key) === uid && deletionTimestamp === undefined);
   }
 
-  /** The deletion of `current` was accepted: versions of it without a deletionTimestamp are older from now on. */
+  /**
+   * Records that the deletion of `current` was accepted. From now on, its versions without a deletionTimestamp count as older.
+   */
   noteDelete(key: string, current: T): void {
     if (current.metadata.deletionTimestamp === undefined) this.#deleting.set(key, current.metadata.uid);
   }
 
-  /** The watch shows `next`; returns whether readers may see it. */
+  /** Returns whether readers may see `next`, which the watch delivered. */
   admit(key: string, current: T | undefined, next: T): boolean {
     this.#pass(key, next);
     const isPast = this.#isBeforeDeletion(key, next);
@@ -119,7 +121,7 @@ export class WriteLedger<T extends KubeObject> {
     return false;
   }
 
-  /** A list shows `next`; returns whether readers may see it. */
+  /** Returns whether readers may see `next`, which a list returned. */
   admitListed(key: string, current: T | undefined, next: T): boolean {
     const isPast = this.#isBeforeDeletion(key, next);
     const version = next.metadata.resourceVersion;
@@ -129,12 +131,12 @@ export class WriteLedger<T extends KubeObject> {
     return !isPast;
   }
 
-  /** The watch shows that `object` went; returns whether that ends `current`. */
+  /** Returns whether the deletion of `object`, which the watch reported, removes `current`. */
   admitRemoval(key: string, current: T | undefined, object: T): boolean {
     this.#pass(key, object);
     if (current === undefined) return false;
     if (current.metadata.uid !== object.metadata.uid) {
-      // A namesake went, before or after the one that we wrote.
+      // An object with the same name was deleted, either before or after the locally written object.
       const pending = this.#pending.get(key);
       if (pending !== undefined) this.#hold(key, pending, undefined);
       return false;
@@ -144,11 +146,11 @@ export class WriteLedger<T extends KubeObject> {
     return true;
   }
 
-  /** A list does not show `key`; returns whether that ends it: not if it was written after `since`. */
+  /** Returns whether to remove `key`, which is missing from a list. The key stays if it was written after `since`. */
   admitAbsence(key: string, since: WritePosition): boolean {
     const pending = this.#pending.get(key);
     if (pending !== undefined && pending.position > since) {
-      // From before the object was created, or from after its end: then nothing more of it comes.
+      // The list is from before the object's creation or after its deletion. In the second case, no more events arrive for it.
       pending.comes = false;
       pending.isUnlisted = true;
       this.#hold(key, pending, undefined);
@@ -158,7 +160,7 @@ export class WriteLedger<T extends KubeObject> {
     return true;
   }
 
-  /** A list is complete. */
+  /** Records that a list is complete. */
   noteListed(): void {
     this.#listed = this.#clock.monotonic();
   }
@@ -172,7 +174,7 @@ export class WriteLedger<T extends KubeObject> {
     this.#deleting.delete(key);
   }
 
-  /** Cancels all timers; a write that is noted later starts none, since no watch will ever show it. */
+  /** Cancels all timers. Later writes start no timers, because no watch will deliver them. */
   close(): void {
     this.#closed = true;
     for (const pending of this.#pending.values()) pending.cancel?.();

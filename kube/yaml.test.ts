@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { checkYamlNesting, YamlNestingError } from "./yaml.ts";
 
-/** One value in as many lists and maps as it is told. */
+/** Functions that nest one value in the given number of lists and maps. */
 const forms: Record<string, (levels: number) => string> = {
   "lists in brackets": (levels) => `${"[".repeat(levels)}${"]".repeat(levels)}`,
   "maps in braces": (levels) => `${"{a: ".repeat(levels)}1${"}".repeat(levels)}`,
@@ -11,7 +11,7 @@ const forms: Record<string, (levels: number) => string> = {
 };
 
 test.each(Object.entries(forms))(
-  "%s: what people write is read, and what ends the stack is refused before",
+  "%s: accepts realistic nesting, and rejects nesting that would overflow the stack",
   (_, text) => {
     expect(() => checkYamlNesting(text(500))).not.toThrow();
     expect(() => parse(text(500))).not.toThrow();
@@ -19,11 +19,11 @@ test.each(Object.entries(forms))(
   },
 );
 
-test("a text that never ends to nest is read only as far as it may go", () => {
+test("stops reading endlessly nested input at the limit", () => {
   expect(() => checkYamlNesting("[".repeat(5_000_000))).toThrow(expect.objectContaining({ offset: 514 }));
 });
 
-test.each(["[", "]", "}"])("a text with %j without end behind its value is refused for the first of them", (piece) => {
+test.each(["[", "]", "}"])("rejects endless %j after a value at the first occurrence", (piece) => {
   const error = expect.objectContaining({ offset: 2, message: "unexpected brackets or commas" });
   expect(() => checkYamlNesting(`[]${piece.repeat(3_000_000)}`)).toThrow(error);
 });

@@ -1,12 +1,15 @@
 import { type CST, Parser } from "yaml";
 
-/** Lists and maps in each other that are read, as the API server of the local cluster takes of JSON; real manifests stay below 100. */
+/**
+ * The maximum nesting depth of lists and maps. It matches the JSON limit of the local cluster's API server. Real manifests stay
+ * below 100.
+ */
 const maxNesting = 512;
 
 /** A YAML document has implausibly deep nesting, or too many unmatched brackets. */
 export class YamlNestingError extends Error {
   override readonly name = "YamlNestingError";
-  /** Where the first one too many begins, in characters. */
+  /** The character offset at which the limit is first exceeded. */
   readonly offset: number;
 
   constructor(offset: number, message = "lists and maps are nested too deeply") {
@@ -28,11 +31,11 @@ class ShallowParser extends Parser {
       if (token.type === "error") this.#noteStray(offset);
       yield token;
     }
-    // What follows the bracket that closes a list or map is kept with that one, whatever it is.
+    // The parser attaches any token after a closing bracket to the list or map that the bracket closes.
     const top = this.stack.at(-1);
     const last = top?.type === "flow-collection" && top.end.length > 1 ? top.end.at(-1) : undefined;
     if (last?.offset === offset && !blank.has(last.type)) this.#noteStray(offset);
-    // Below the lists and maps stands the document, and above them what they hold.
+    // Besides the lists and maps, the stack holds the document at the bottom and the current value at the top.
     if (this.stack.length > maxNesting + 2) throw new YamlNestingError(this.offset);
   }
 
@@ -49,6 +52,6 @@ class ShallowParser extends Parser {
  */
 export function checkYamlNesting(text: string): void {
   for (const _ of new ShallowParser().parse(text)) {
-    // What is read is of no interest.
+    // The parsed result is not needed.
   }
 }

@@ -55,7 +55,7 @@ const codeOf = (write: Promise<unknown>): Promise<number> =>
     (error: unknown) => (error instanceof StatusError ? error.code : 0),
   );
 
-test("the holder of the token may use every workspace: there is no RBAC here", async () => {
+test("the token holder can use every workspace, because there is no RBAC", async () => {
   const { client, user } = arrange();
   const spec = { runtime: "bash", mode: "RuntimePodLocal" } as const;
   await client.of(persistentWorkspaces).create({ metadata: { name: "shared", namespace }, spec });
@@ -66,7 +66,7 @@ test("the holder of the token may use every workspace: there is no RBAC here", a
   expect(await codeOf(user.of(runs).create(run))).toBe(201);
 });
 
-test("the controller proves that a workspace is that of its job, here as in a cluster", async () => {
+test("the controller proves that a workspace belongs to its job, as it does on Kubernetes", async () => {
   const { client, controller } = arrange();
   await client.of(workflowRuns).create(owner);
   const build = await jobOf(client, "build");
@@ -77,7 +77,7 @@ test("the controller proves that a workspace is that of its job, here as in a cl
   expect(await codeOf(controller.of(runs).create(deploy))).toBe(201);
 });
 
-test("when the review fails the Run is refused for the moment", async () => {
+test("a Run is temporarily rejected when the review fails", async () => {
   const { api, client, user } = arrange();
   const spec = { runtime: "bash", mode: "RuntimePodLocal" } as const;
   await client.of(persistentWorkspaces).create({ metadata: { name: "shared", namespace }, spec });
@@ -93,7 +93,7 @@ test("when the review fails the Run is refused for the moment", async () => {
 const path = `/apis/kruntimes.io/v1alpha1/namespaces/${namespace}`;
 const using = { "runs-on": "bash", steps: [{ name: "a", uses: "checkout" }] };
 
-test("a Workflow may come before the Action that it uses, with a warning; a WorkflowRun may not", async () => {
+test("a missing Action is a warning for a Workflow, and an error for a WorkflowRun", async () => {
   const { api, client } = arrange();
   const body = {
     apiVersion: "kruntimes.io/v1alpha1",

@@ -23,7 +23,7 @@ export function localAdmission(
   const deps = { lookups: liveLookups(client, clock), controller: controllerUser.username };
   return (request) => {
     const { operation, kind, subresource, namespace, object, oldObject, userInfo } = request;
-    // Without a promise where there is nothing to ask: most writes are of status.
+    // Avoid a promise when there is nothing to check, because most writes are status updates.
     if (operation === "DELETE" || subresource !== undefined || object === undefined || !isOwnKind(kind)) return;
     const requester = identify(userInfo);
     const asked = { operation, kind, namespace, object: object as KubeObject, requester };

@@ -34,9 +34,9 @@ import { sessionUpgrades } from "./session-upgrades.ts";
 import { openState, type StorageChoice } from "./state/state.ts";
 
 export interface ClusterOptions {
-  /** Everything of the cluster is below it. It exists, and no other process uses it. */
+  /** The directory for all files of the cluster. It must exist, and no other process may use it. */
   readonly stateDirectory: string;
-  /** Default `memory`: gone with the process. */
+  /** Default: `memory`, which is lost when the process exits. */
   readonly storage?: StorageChoice;
   /** Command that takes a component and its flags, e.g. `[node, bin/kruntimes.mjs]`. */
   readonly entry: readonly string[];
@@ -59,16 +59,16 @@ export interface Cluster {
   readonly kubeconfig: string;
   readonly node: LocalNode;
   readonly logs: PodLogs;
-  /** Ends everything. No process of a Pod is left when it resolves. */
+  /** Stops the cluster. When it resolves, no Pod process is left. */
   stop(): Promise<void>;
 }
 
 const defaultJobWorkspaceTtlSeconds = 3600;
 
-/** How long answered WorkflowActions stay to be looked at. */
+/** How long completed WorkflowActions are kept for inspection. */
 const actionTtlSeconds = 86_400;
 
-/** Image of the platform in Pod templates; nothing is pulled here. */
+/** The kruntimes image in Pod templates. A local cluster never pulls it. */
 const platformImage = "kruntimes:local";
 
 /**
@@ -77,7 +77,7 @@ const platformImage = "kruntimes:local";
  * @throws StateInUseError when another process uses the state directory
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
-  // Everything that is begun is ended in the opposite order, at the end or when the next thing fails.
+  // Components are stopped in reverse order, at shutdown or if a later component fails to start.
   const begun = new AsyncDisposableStack();
   try {
     return await start(options, begun);

@@ -11,7 +11,10 @@ import type { Client } from "#kube/resource.ts";
 import { tokenUser } from "./identities.ts";
 import type { Credentials } from "./state/credentials.ts";
 
-/** The gateway of a local cluster: on this machine only, with the token and the certificate of its API server. */
+/**
+ * Starts the gateway of a local cluster. It is only reachable from this machine, and uses the API server's token and
+ * certificate.
+ */
 export async function startLocalGateway(deps: {
   readonly client: Client;
   readonly clock: Clock;
@@ -19,7 +22,7 @@ export async function startLocalGateway(deps: {
   readonly logger: Logger;
   readonly link: AgentLink;
   readonly credentials: Credentials;
-  /** Of the API server. */
+  /** The URL of the API server. */
   readonly url: string;
   readonly authorized: (authorization: string) => boolean;
 }): Promise<GatewayServer> {

@@ -1,9 +1,12 @@
 import type { UserInfo } from "#apiserver/index.ts";
 
-/** Everybody who holds the token: the administrator of the cluster. */
+/** The identity of any token holder, who is the cluster administrator. */
 export const tokenUser: UserInfo = { username: "krt-local", groups: ["system:masters", "system:authenticated"] };
 
-/** The controller, under the name that the chart gives it: its child Runs prove their workspace as they do in a cluster. */
+/**
+ * The controller's identity, with the same name as in the Helm chart, so that its child Runs prove workspace ownership as they
+ * do on Kubernetes.
+ */
 export const controllerUser: UserInfo = {
   username: "system:serviceaccount:kruntimes:kruntimes-controller",
   groups: ["system:serviceaccounts", "system:serviceaccounts:kruntimes", "system:authenticated"],

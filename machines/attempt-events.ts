@@ -23,14 +23,14 @@ export type AttemptEvent =
   | { type: "STARTED" }
   /** The program and its whole process group have exited. `message` adds details, such as a signal or the last output. */
   | { type: "EXIT"; exitCode: number; message?: string; outOfMemory?: boolean }
-  /** The outputs are read; `artifacts` is how many files wait to be stored. */
+  /** The outputs have been read. `artifacts` is the number of files to store. */
   | { type: "COLLECTED"; outputs: Record<string, string>; artifacts: number }
   | { type: "UPLOADED"; artifactRefs: ArtifactRef[] }
   /** The current effect failed, or the executor lost track of the attempt (AttemptLost). */
   | { type: "FAILED"; reason: RunFailureReason; message: string }
   /** startTime + spec.timeout has passed. */
   | { type: "TIMEOUT"; message: string }
-  /** Termination of the Run was asked for. */
+  /** Termination of the Run was requested. */
   | { type: "CANCEL"; message: string }
   /** The Run was deleted, finished or reassigned (its Pod UID or epoch differs), so the agent must not write its status. */
   | { type: "FENCED" }
@@ -41,23 +41,28 @@ export type AttemptEvent =
 
 /** The effects that the agent executes. Each is idempotent per (Run UID, attempt) and results in one of the listed events. */
 export type AttemptEffect =
-  /** Write `Running` on the resourceVersion seen: CLAIMED, or FENCED when the race is lost. */
+  /** Write `Running` with the observed resourceVersion. Results in CLAIMED, or FENCED if the race is lost. */
   | { type: "claim" }
-  /** Make the directories, fetch the source: PREPARED or FAILED. */
+  /** Create the directories and fetch the source. Results in PREPARED or FAILED. */
   | { type: "prepare" }
-  /** Download the artifact inputs: STAGED or FAILED. */
+  /** Download the artifact inputs. Results in STAGED or FAILED. */
   | { type: "stage" }
-  /** Execute on the executor, by (Run UID, attempt): STARTED or FAILED; EXIT follows from its stream. */
+  /**
+   * Start the program on the executor, keyed by (Run UID, attempt). Results in STARTED or FAILED. EXIT follows from its stream.
+   */
   | { type: "start" }
-  /** Read the outputs file, list the artifacts: COLLECTED or FAILED. Also of an attempt that failed, for its outputs. */
+  /**
+   * Read the outputs file and list the artifacts. Results in COLLECTED or FAILED. It also runs for a failed attempt, to get its
+   * outputs.
+   */
   | { type: "collect" }
-  /** Store the artifacts; bounded by the attempt's deadline: UPLOADED or FAILED. */
+  /** Store the artifacts before the attempt's deadline. Results in UPLOADED or FAILED. */
   | { type: "upload" }
-  /** Abort the current effect and kill every process of the attempt: GONE once all have exited. */
+  /** Abort the current effect and kill every process of the attempt. Results in GONE once all have exited. */
   | { type: "kill" }
-  /** Write the outcome to the Run's status: REPORTED, or FENCED if the Run is no longer assigned to this Pod. */
+  /** Write the outcome to the Run's status. Results in REPORTED, or FENCED if the Run is no longer assigned to this Pod. */
   | { type: "report"; outcome: AttemptOutcome }
   /** Remove the Run's own files from the Pod. */
   | { type: "cleanup" }
-  /** Let the executor forget its result. */
+  /** Let the executor discard its result. */
   | { type: "forget" };

@@ -11,7 +11,7 @@ import {
 } from "./attempt-outcome.ts";
 
 export interface AttemptContext {
-  /** Read after a good exit, reported with the artifacts. */
+  /** Read after a successful exit, and reported with the artifacts. */
   outputs?: Record<string, string> | undefined;
   /** The outcome to report. Absent while it is undecided, or if the agent must not report anything. */
   outcome?: AttemptOutcome | undefined;

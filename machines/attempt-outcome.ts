@@ -51,7 +51,7 @@ export function withOutputs(outcome: AttemptOutcome | undefined, outputs: Output
   return outcome?.kind === "Failed" || outcome?.kind === "Cancelled" ? { ...outcome, outputs } : outcome;
 }
 
-/** An end without success whose outputs cannot be recorded: why it ended stays the reason. */
+/** Handles an unsuccessful outcome whose outputs cannot be recorded. The original reason is kept. */
 export function withoutOutputs(outcome: AttemptOutcome | undefined, why: string): AttemptOutcome | undefined {
   if (outcome?.kind !== "Failed" && outcome?.kind !== "Cancelled") return outcome;
   const { outputs: _, ...rest } = outcome;

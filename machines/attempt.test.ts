@@ -4,14 +4,14 @@ import { type AttemptEvent, attemptMachine, newAttempt, resumption } from "./att
 import { type AttemptOutcome, outcomeEvent } from "./attempt-outcome.ts";
 import { step } from "./lib/settle.ts";
 
-/** How an attempt is said to have ended, and what it wrote before an end that is no success. */
+/** Describes an attempt's outcome, including the outputs of an unsuccessful attempt. */
 function told(outcome: AttemptOutcome): string {
   if (outcome.kind === "Succeeded" || outcome.kind === "HandedBack") return outcome.kind;
   const { kind, message, outputs } = outcome;
   return `${kind} ${message}${outputs === undefined ? "" : ` ${JSON.stringify(outputs)}`}`;
 }
 
-/** States and effects on the way through these events. */
+/** Returns the states and effects that these events produce. */
 function way(...events: AttemptEvent[]): string[] {
   let snapshot = newAttempt();
   const trace: string[] = [];

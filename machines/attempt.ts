@@ -367,7 +367,7 @@ export const attemptMachine = base.createMachine({
 
 export type AttemptSnapshot = SnapshotFrom<typeof attemptMachine>;
 
-/** An attempt of which this agent process knows nothing yet. */
+/** Returns the initial state of an attempt that this agent process has not seen yet. */
 export function newAttempt(): AttemptSnapshot {
   return attemptMachine.resolveState({ value: "Assigned", context: {} });
 }

@@ -11,7 +11,7 @@ const after = (...events: ConcurrencyEvent[]) =>
     ),
   );
 
-test("a member whose turn has come no longer reports what it waited for", () => {
+test("a member that proceeds no longer reports what it waited for", () => {
   expect(after({ type: "WAIT", message: "for a" }, { type: "PROCEED" })).toEqual({ ...joined, phase: "InProgress" });
 });
 

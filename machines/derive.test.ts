@@ -71,18 +71,18 @@ test("the files are needed as long as another step must start", () => {
   expect(mustStartAnother(steps("Succeeded", "Succeeded"))).toBe(false);
 });
 
-test("a stopping run is over when all jobs have ended: some clean up", () => {
+test("a stopping run ends when all jobs have ended, because some jobs clean up", () => {
   const stopping = (phase: JobStatus["phase"]): WorkflowRunStatus => ({ phase: "Stopping", jobs: { a: { phase } } });
   expect(workflowRunEvent(stopping("Stopping"), 1)).toBeUndefined();
   expect(workflowRunEvent(stopping("Waiting"), 1)).toBeUndefined();
   expect(workflowRunEvent(stopping("Skipped"), 1)).toEqual({ type: "JOBS_ENDED", now: 1 });
 });
 
-test("a group that has ended, or has not begun, gives no event", () => {
+test("a group that has ended or not begun produces no event", () => {
   expect(workflowRunEvent({ phase: "Pending" }, 1)).toBeUndefined();
 });
 
-test("of a job with a matrix its instances count as progress", () => {
+test("the instances of a matrix job count towards progress", () => {
   const jobs = {
     a: { phase: "Running", instances: 2 },
     "a.0": { phase: "Succeeded" },

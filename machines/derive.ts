@@ -18,7 +18,10 @@ export function isBad(member: Pick<StepStatus | JobStatus, "phase" | "continued"
 /** The combined outcome of a group's members. It is `Open` while any member is active or has yet to start. */
 export type Sum = "Open" | "Succeeded" | "Failed";
 
-/** After a bad step come those that clean up, and the others are skipped by their conditions: all must have ended. */
+/**
+ * Combines the outcomes of steps once all have ended. After a failed step, cleanup steps still run, and the other steps are
+ * skipped by their conditions.
+ */
 export function sumOfSteps(steps: readonly StepStatus[]): Sum {
   return sum(steps);
 }
@@ -38,17 +41,17 @@ export function mustStartAnother(steps: readonly StepStatus[]): boolean {
   return !steps.some(isActive) && steps.some((step) => step.phase === "Waiting");
 }
 
-/** Whether no step has ended that could have left files: one that never had a Run, such as a gate, has left none. */
+/** Returns whether no step that could have left files has ended. A step that never had a Run, such as a gate, leaves no files. */
 export function noStepEnded(steps: readonly Pick<StepStatus, "phase" | "steps" | "runName">[]): boolean {
   return steps.every((step) => (step.runName === undefined || !hasEnded(step.phase)) && noStepEnded(step.steps ?? []));
 }
 
-/** Whether a run that was stopped has jobs that were not asked to end: they clean up, or will. */
+/** Returns whether a stopped run has cleanup jobs that were not asked to stop, and are running or will run. */
 export function cleansUp({ reason, jobs = {} }: Pick<WorkflowRunStatus, "reason" | "jobs">): boolean {
   return reason === "Stopped" && Object.values(jobs).some(({ phase }) => !hasEnded(phase) && phase !== "Stopping");
 }
 
-/** The step whose turn it is, to run or to be skipped: the job runs, and all steps before it have ended. */
+/** Returns the next step to run or skip, provided that the job is running and all earlier steps have ended. */
 export function nextStep(job: JobStatus): StepStatus | undefined {
   const steps = job.steps ?? [];
   return job.phase === "Running" && mustStartAnother(steps)
@@ -56,7 +59,7 @@ export function nextStep(job: JobStatus): StepStatus | undefined {
     : undefined;
 }
 
-/** Jobs that ended of all jobs, as `status.progress` shows it; of a job with a matrix its instances count. */
+/** Returns the number of finished jobs out of all jobs, for `status.progress`. A matrix job counts as its instances. */
 export function progressOf(jobs: Readonly<Record<string, JobStatus>>): string {
   const all = Object.values(jobs).filter((job) => job.instances === undefined);
   return `${all.filter((job) => hasEnded(job.phase)).length}/${all.length}`;

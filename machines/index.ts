@@ -38,7 +38,7 @@ export interface Persistence {
 export interface Lifecycle {
   readonly name: string;
   readonly machine: AnyStateMachine;
-  /** Before its first event. */
+  /** Returns the snapshot before the first event. */
   initial(): AnyMachineSnapshot;
   /** Absent for a statechart that only exists in the memory of one process. */
   readonly persistence?: Persistence;

@@ -11,15 +11,15 @@ import { neverBegins } from "./work/turn.ts";
 export const instanceFailedReasons = ["JobFailed", "WorkspaceLost", ...cannotStartReasons] as const;
 export type InstanceFailedReason = (typeof instanceFailedReasons)[number];
 
-/** `now` is milliseconds since the epoch everywhere; the workflow-run controller fires every event. */
+/** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
 export type JobMatrixEvent =
   /**
    * The jobs in `needs` have finished, `if` is true, and the matrix is known. `former` lists instances that are no longer in it.
    */
   | { type: "EXPAND"; instances: number; former?: FormerInstance[]; now: number }
-  /** It is due, and its matrix has no values. */
+  /** The job is due, but its matrix has no values. */
   | { type: "CANNOT_START"; reason: CannotStartReason; message: string; continued?: boolean; now: number }
-  /** It will never run. */
+  /** The job will never run. */
   | { type: "SKIP"; reason: moves.JobSkipReason; message: string; now: number }
   /** Derived: every instance succeeded. `outputs` are their merged outputs. */
   | { type: "INSTANCES_SUCCEEDED"; outputs?: Record<string, string>; now: number }
@@ -31,7 +31,7 @@ export type JobMatrixEvent =
       outputs?: Record<string, string>;
       now: number;
     }
-  /** Derived: every instance ended, since the workflow must end. */
+  /** Derived: every instance ended because the workflow is stopping. */
   | {
       type: "INSTANCES_CANCELLED";
       reason: moves.JobCancelReason;
@@ -41,7 +41,7 @@ export type JobMatrixEvent =
     };
 
 export interface JobMatrixContext {
-  /** Everything of the status but the phase, which is the state. */
+  /** The status without the phase, which is the state. */
   status: moves.JobFields;
 }
 

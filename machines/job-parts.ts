@@ -13,39 +13,39 @@ import { type ChainEvent, chainGuards } from "./work/chain.ts";
  * outputs that have a value.
  */
 export type JobEvent =
-  /** Every job that it needs ended, and its `if` holds; `steps` are the names of its steps in order. */
+  /** The jobs in `needs` have finished, and `if` is true. `steps` lists the step names in order. */
   | { type: "READY"; steps: readonly string[]; now: number }
-  /** It is due, and an expression or an artifact that it needs has no value. */
+  /** The job is due, but an expression or artifact that it needs has no value. */
   | { type: "CANNOT_START"; reason: CannotStartReason; message: string; continued?: boolean; now: number }
-  /** It will never run. */
+  /** The job will never run. */
   | { type: "SKIP"; reason: moves.JobSkipReason; message: string; now: number }
   /** A slot is free under `spec.parallelism`. */
   | { type: "START"; now: number }
-  /** Its steps as their machines left them, and the artifacts of child Runs that succeeded since the last time. */
+  /** The steps as their statecharts left them, and the artifacts of the child Runs that succeeded since the last event. */
   | { type: "STEPS"; steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }
   | ChainEvent
   /** Its workspace was lost before any step was claimed. */
   | { type: "REPLACE_WORKSPACE"; message: string; now: number }
-  /** The workspace was ordered and does not exist, as a live read has confirmed; no step was claimed. */
+  /** A live read confirmed that the requested workspace does not exist. No step was claimed. */
   | { type: "WORKSPACE_MISSING" }
-  /** An object of another owner has the name of its workspace; no step was claimed (else it is WORKSPACE_LOST). */
+  /** An object with another owner has the workspace's name. No step was claimed (otherwise the event is WORKSPACE_LOST). */
   | { type: "NAME_TAKEN"; message: string; now: number }
-  /** The API server will not have the workspace. */
+  /** The API server rejected the workspace. */
   | { type: "WORKSPACE_REFUSED"; message: string; now: number }
-  /** It has taken longer than its timeout. */
+  /** The job exceeded its timeout. */
   | { type: "TIME_OUT"; message: string; now: number }
-  /** The attempt has failed, for that reason, and its `retry` allows another one. */
+  /** The attempt failed for the given reason, and `retry` allows another attempt. */
   | ({ type: "RETRY" } & moves.Repeat)
-  /** It must end. */
+  /** The job must stop. */
   | { type: "CANCEL"; reason: moves.JobCancelReason; message: string; now: number };
 
-/** The name follows from WorkflowRun UID, job, attempt and collision (`jobWorkspaceName`). */
+/** The workspace name is derived from the WorkflowRun UID, job, attempt and collision (`jobWorkspaceName`). */
 export type JobEffect =
   /** Create the workspace for this attempt. An existing workspace with the right owner reference is reused. */
   { type: "createWorkspace"; attempt: number; collision: number };
 
 export interface JobContext {
-  /** Everything of the status but the phase, which is the state. */
+  /** The status without the phase, which is the state. */
   status: moves.JobFields;
 }
 
@@ -79,7 +79,7 @@ export const charts = setup({
     /** No step is active, and the workflow did not ask the job to stop. */
     mayRepeat: ({ context }) =>
       !(context.status.steps ?? []).some(isActive) && !moves.isCancelReason(context.status.reason),
-    /** No step has ended but those that were skipped, so no file can be missed. */
+    /** Only skipped steps have ended, so no files can be lost. */
     noStepEnded: ({ context }) => noStepEnded(context.status.steps ?? []),
     /** The first step is active, so there are no files to lose yet. */
     onlyFirstStepIsActive: ({ context }) =>

@@ -14,11 +14,11 @@ import { neverBegins } from "./work/turn.ts";
  * observation of the child WorkflowRun. `now` is milliseconds since the epoch.
  */
 export type JobWorkflowEvent =
-  /** Every job that it needs ended, and its `if` holds. */
+  /** The jobs in `needs` have finished, and `if` is true. */
   | { type: "READY"; now: number }
-  /** It is due, and a value that it hands over does not exist. */
+  /** The job is due, but a value that it passes to the child does not exist. */
   | { type: "CANNOT_START"; reason: CannotStartReason; message: string; continued?: boolean; now: number }
-  /** It will never run. */
+  /** The job will never run. */
   | { type: "SKIP"; reason: moves.JobSkipReason; message: string; now: number }
   /** A slot is free. `workflowRunName` is the name of the WorkflowRun to create. */
   | { type: "START"; workflowRunName: string; now: number }
@@ -37,7 +37,7 @@ export type JobWorkflowEvent =
   /** The child finished after it was no longer needed. */
   | { type: "CHILD_ENDED"; outputs?: Record<string, string>; now: number }
   | AbsenceEvent<{ workflowRunName: string }>
-  /** The attempt has failed, for that reason, and its `retry` allows another one. */
+  /** The attempt failed for the given reason, and `retry` allows another attempt. */
   | ({ type: "RETRY" } & moves.Repeat)
   /** The job must stop. The child detects this without a separate request. */
   | { type: "CANCEL"; reason: moves.JobCancelReason; message: string; now: number };
@@ -47,11 +47,11 @@ export type JobWorkflowEffect =
   { type: "createWorkflowRun"; workflowRunName: string };
 
 export interface JobWorkflowContext {
-  /** Everything of the status but the phase, which is the state. */
+  /** The status without the phase, which is the state. */
   status: moves.JobFields;
 }
 
-/** Everything that it needs is there. */
+/** Queues the job once everything that it needs is available. */
 function queue(fields: moves.JobFields): moves.JobFields {
   return { ...fields, attempt: fields.attempt ?? 1 };
 }
@@ -72,7 +72,7 @@ function see(fields: moves.JobFields, { startTime }: { startTime: string }): mov
   return { ...fields, startTime };
 }
 
-/** The life of a job that is a reusable Workflow: one child WorkflowRun, created once, followed to its end. */
+/** The lifecycle of a job that calls a reusable Workflow. It creates one child WorkflowRun and follows it until it ends. */
 export const jobWorkflowMachine = setup({
   types: {
     context: {} as JobWorkflowContext,

@@ -10,7 +10,7 @@ import { neverBegins } from "./work/turn.ts";
 
 export type { JobEffect, JobEvent } from "./job-parts.ts";
 
-/** The life of a job with steps: its phase follows from theirs. */
+/** The lifecycle of a job with steps. Its phase is derived from their phases. */
 export const jobMachine = charts.createMachine({
   id: "job",
   description:

@@ -22,7 +22,7 @@ interface Why<R extends Reason> {
   readonly now: number;
 }
 
-/** The condition of a workspace that has nothing to be bound to. */
+/** Returns the condition for a workspace that has no Pod to bind to. */
 export function unbound({ reason, message }: { reason: UnboundReason; message: string }): ConditionState {
   return { type: "Bound", status: "False", reason, message: clip(message) };
 }
@@ -34,7 +34,7 @@ export function podReadiness(fields: WorkspaceFields, readiness: Readiness): Con
     : { type: "PodReady", status: "False", reason: "PodNotReady", message: clip(readiness.message) };
 }
 
-/** Whether the condition would change by being set. */
+/** Returns whether setting the condition would change it. */
 export function isNews(fields: WorkspaceFields, condition: ConditionState): boolean {
   const old = findCondition(fields.conditions, condition.type);
   return old?.status !== condition.status || old.reason !== condition.reason || old.message !== condition.message;
@@ -66,12 +66,12 @@ export function lose(fields: WorkspaceFields, why: Why<LoseReason>): WorkspaceFi
   return { ...set(unbound, { type: "PodReady", status: "False", reason, message }, now), reason, message };
 }
 
-/** No new Run may claim it. */
+/** Records that no new Run may claim the workspace. */
 export function release(fields: WorkspaceFields, why: Why<ReleaseReason>): WorkspaceFields {
   return { ...fields, reason: why.reason, message: clip(why.message) };
 }
 
-/** So many Runs use it. */
+/** Records how many Runs use the workspace. */
 export function use(fields: WorkspaceFields, { activeRuns, now }: { activeRuns: number; now: number }) {
   // The count is in activeRuns. Repeating it here would change the message with every Run.
   const message = "active Runs refer to the workspace";
@@ -91,7 +91,7 @@ export function unused(fields: WorkspaceFields, last: { lastUsedTime: string; no
   };
 }
 
-/** Whether its Pod is ready, as a condition. */
+/** Records the readiness of the workspace's Pod as a condition. */
 export function setReadiness(fields: WorkspaceFields, readiness: Readiness & { now: number }): WorkspaceFields {
   return set(fields, podReadiness(fields, readiness), readiness.now);
 }

@@ -63,7 +63,7 @@ test("the waiting reason is recorded once and cleared by binding", () => {
   expect(move(waiting, bind).status).not.toHaveProperty("reason");
 });
 
-test("a lost workspace keeps what it was bound to, is never bound again and lets go of its finalizer", () => {
+test("a lost workspace keeps its binding, is never bound again, and loses its finalizer", () => {
   const lost = move(bound, lose);
   expect(lost.effects).toEqual(["removeFinalizer"]);
   expect(lost.status).toMatchObject({ phase: "Lost", reason: "BoundPodDeleted", boundPodUID: "uid-a" });
@@ -71,7 +71,7 @@ test("a lost workspace keeps what it was bound to, is never bound again and lets
   expect(move(lost.status, { type: "FINALIZER_LEFT" })).toMatchObject({ effects: ["removeFinalizer"], changed: false });
 });
 
-test("the TTL releases first and deletes then; a forgotten deletion is asked for again", () => {
+test("the TTL releases the workspace and then deletes it, and a missed deletion is requested again", () => {
   const released = move(bound, release("TTLExpired"));
   expect(released).toMatchObject({ status: { phase: "Released", reason: "TTLExpired" }, effects: ["requestDeletion"] });
   expect(move(released.status, { type: "NOT_DELETED" })).toMatchObject({
@@ -91,13 +91,13 @@ test("a released workspace whose Pod is lost becomes Lost, so that nothing waits
   expect(move(released, lose)).toMatchObject({ status: { phase: "Lost" }, effects: ["removeFinalizer"] });
 });
 
-test("a workspace that was never bound loses its finalizer at once", () => {
+test("a workspace that was never bound loses its finalizer immediately", () => {
   const released = move(undefined, release("DeletionRequested"));
   expect(released).toMatchObject({ status: { phase: "Released" }, effects: ["removeFinalizer"] });
   expect(move(released.status, { type: "FINALIZER_LEFT" }).effects).toEqual(["removeFinalizer"]);
 });
 
-test("the last use is recorded once for each change from active to unused, at the latest end", () => {
+test("the last use is recorded once per change from active to unused, with the latest end time", () => {
   const used = move(bound, { type: "USE", activeRuns: 2, now: t0 + 1000 }).status;
   expect(used).toMatchObject({ activeRuns: 2 });
   expect(used.conditions?.find(({ type }) => type === "InUse")?.status).toBe("True");
@@ -110,7 +110,7 @@ test("the last use is recorded once for each change from active to unused, at th
   expect(move(unused, { type: "UNUSED", lastUsedTime: earlier, now: t0 }).changed).toBe(false);
 });
 
-test("a use that was never written down still sets the time of the last use", () => {
+test("a use that was never recorded still sets the time of the last use", () => {
   const ended = "2026-07-06T12:00:05.000000Z";
   expect(move(bound, { type: "UNUSED", lastUsedTime: ended, now: t0 + 6000 }).status).toMatchObject({
     activeRuns: 0,

@@ -6,17 +6,17 @@ import { stored } from "./lib/persist.ts";
 import { write } from "./lib/write.ts";
 import * as moves from "./persistent-workspace-status.ts";
 
-/** `now` is milliseconds since the epoch everywhere; the controller fires every event. */
+/** The controller sends every event. `now` is milliseconds since the epoch. */
 export type PersistentWorkspaceEvent =
-  /** Nothing to bind to. */
+  /** There is no Pod to bind to. */
   | { type: "WAIT"; reason: moves.UnboundReason; message: string; now: number }
   /** A Pod is chosen. `finalizer` is true if the object already has the cleanup finalizer. */
   | { type: "BIND"; runtime: string; pod: string; podUID: string; path: string; finalizer: boolean; now: number }
   /** The bound Pod and its files are permanently lost. */
   | { type: "LOSE"; reason: moves.LoseReason; message: string; now: number }
-  /** It is being deleted, or was unused for its TTL. */
+  /** The workspace is being deleted, or was unused for its TTL. */
   | { type: "RELEASE"; reason: moves.ReleaseReason; message: string; now: number }
-  /** So many Runs that have not ended refer to it (1 or more). */
+  /** One or more unfinished Runs refer to the workspace. */
   | { type: "USE"; activeRuns: number; now: number }
   /** No active Run remains. `lastUsedTime` is the latest completionTime of the finished Runs (RFC 3339). */
   | { type: "UNUSED"; lastUsedTime: string; now: number }
@@ -36,11 +36,11 @@ export type PersistentWorkspaceEffect =
   | { type: "removeFinalizer" };
 
 export interface PersistentWorkspaceContext {
-  /** Everything of the status but the phase, which is the state. */
+  /** The status without the phase, which is the state. */
   status: moves.WorkspaceFields;
 }
 
-/** The life of a PersistentWorkspace: bound once to one Runtime Pod, never again to another. */
+/** The lifecycle of a PersistentWorkspace. It is bound to one Runtime Pod, and never to another. */
 export const persistentWorkspaceMachine = setup({
   types: {
     context: {} as PersistentWorkspaceContext,
@@ -62,7 +62,7 @@ export const persistentWorkspaceMachine = setup({
     hasFinalizer: (_, { finalizer }: { finalizer: boolean }) => finalizer,
     /** The number of active Runs differs from the stored status. */
     usersChanged: ({ context }, { activeRuns }: { activeRuns: number }) => context.status.activeRuns !== activeRuns,
-    /** It counts as used, or a Run ended later than the recorded last use. */
+    /** The workspace is marked as in use, or a Run ended after the recorded last use. */
     wasUsed: ({ context }, { lastUsedTime }: { lastUsedTime: string }) =>
       (context.status.activeRuns ?? 0) > 0 ||
       (parseTime(lastUsedTime) ?? 0) > (parseTime(context.status.lastUsedTime) ?? 0),

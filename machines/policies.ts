@@ -31,8 +31,8 @@ export const overrideVerb = "override";
 const againstTheRules = "against-the-rules";
 
 /**
- * A verb that only agents hold, on {@link markerResource}, by the ClusterRole that they are bound to. It permits nothing:
- * by it the policies know an agent.
+ * A verb on {@link markerResource} that only agents have, through their ClusterRole. It permits nothing, and only lets the
+ * policies recognize an agent.
  */
 export const agentVerb = "act-as-agent";
 const markerResource = "persistentworkspaces";
@@ -106,7 +106,10 @@ const isAssigned = `has(${oldStatus}.assignedPod) && has(${oldStatus}.assignedPo
 const kept = (field: string) =>
   `(!has(object.status.${field}) || (has(${oldStatus}.${field}) && object.status.${field} == ${oldStatus}.${field}))`;
 
-/** A stolen or stale token is worth one Pod's Runs, and an agent can hand a Run back but never on to another Pod. */
+/**
+ * A stolen or stale token only gives access to one Pod's Runs. An agent can hand a Run back, but cannot assign it to another
+ * Pod.
+ */
 const runFences: readonly Rule[] = [
   {
     rule: `variables.writer != 'agent' || (${isAssigned} && ${isAgentOf(`${oldStatus}.assignedPod`, `${oldStatus}.assignedPodUID`)})`,

@@ -27,7 +27,7 @@ interface Failure {
   readonly now: number;
 }
 
-/** Whether no back-off holds it, or the back-off is over at `now`. */
+/** Returns whether the Run has no backoff, or its backoff is over at `now`. */
 export function isDue(fields: RunFields, now: number): boolean {
   return (parseTime(fields.nextAttemptTime) ?? 0) <= now;
 }
@@ -56,7 +56,7 @@ export function claim(fields: RunFields, { now }: { now: number }): RunFields {
   return { ...fields, attempt: (fields.attempt ?? 0) + 1, startTime: timestamp(now) };
 }
 
-/** Back to Pending from Scheduled: no attempt was spent; the epoch stays so that the next one is higher. */
+/** Returns the Run from Scheduled to Pending without using up an attempt. The epoch is kept, so that the next epoch is higher. */
 export function unassign(fields: RunFields, { reason, message }: { reason: Reason; message: string }): RunFields {
   return { ...withoutAssignment(fields), reason, message: clip(message) };
 }
@@ -81,20 +81,20 @@ export function retry(fields: RunFields, failure: Failure & { retry: Retry }): R
   return wait({ ...rest, attempts, nextAttemptTime: due }, { reason: "BackingOff", message, now });
 }
 
-/** It takes requests at that address. */
+/** Records the endpoint at which the Run accepts requests. */
 export function serve(fields: RunFields, at: { endpoint: RunEndpoint; now: number }): RunFields {
   const message = "accepting requests";
   const ready = { type: "Ready", status: "True", reason: "Serving", message } as const;
   return { ...fields, endpoint: at.endpoint, conditions: [...setCondition(fields.conditions, ready, at.now)] };
 }
 
-/** It takes no new requests. */
+/** Records that the Run accepts no new requests. */
 export function finalize(fields: RunFields, asked: { message: string; now: number }): RunFields {
   const ready = { type: "Ready", status: "False", reason: "Finalizing", message: clip(asked.message) } as const;
   return { ...fields, conditions: [...setCondition(fields.conditions, ready, asked.now)] };
 }
 
-/** The end of a Run that did its work. */
+/** Ends a Run that succeeded. */
 export function succeed(
   fields: RunFields,
   result: { exitCode: number; outputs?: Outputs; artifactRefs?: ArtifactRef[]; now: number },
@@ -108,7 +108,7 @@ export function succeed(
   };
 }
 
-/** The end of a Run that failed for good. */
+/** Ends a Run that failed permanently. */
 export function fail(fields: RunFields, failure: Failure): RunFields {
   const { reason, exitCode, outputs, now } = failure;
   const message = clip(failure.message);
@@ -133,7 +133,7 @@ function written(outputs: Outputs = {}): { outputs?: Record<string, string> } {
   return Object.keys(outputs).length > 0 ? { outputs: { ...outputs } } : {};
 }
 
-/** Without any word about waiting. */
+/** Removes the waiting reason from the status. */
 function silent(fields: RunFields): RunFields {
   const { reason: _reason, message: _message, conditions, ...rest } = fields;
   const left = removeCondition(conditions, "Scheduled");

@@ -36,7 +36,7 @@ test("a Run without a status is Pending", () => {
   expect(after(undefined)).toEqual({ phase: "Pending" });
 });
 
-test("three small writes make a Run: assigned, claimed, ended", () => {
+test("a Run takes three small writes: assigned, claimed and ended", () => {
   expect(scheduled).toEqual({
     phase: "Scheduled",
     assignedPod: "pod-a",
@@ -81,7 +81,7 @@ test("the waiting reason is recorded once, in status and condition, and cleared 
   expect(after(waiting, assign)).toEqual(scheduled);
 });
 
-test("the condition of a new reason keeps the time since when it waits", () => {
+test("a new waiting reason keeps the time at which the wait began", () => {
   const waits = (reason: "NoReadyPods" | "InsufficientCapacity", now: number): RunEvent => ({
     type: "WAIT",
     reason,
@@ -220,7 +220,7 @@ test("the history keeps the latest ten attempts", () => {
   expect(back.attempts?.map((each) => each.number)).toEqual([2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
 });
 
-test("an ended Run answers no event", () => {
+test("a finished Run ignores all events", () => {
   const done = after(running, fail());
   for (const event of [assign, { type: "CLAIM", now: t0 } as const, fail({ retry: retry({ maxAttempts: 9 }) })]) {
     expect(changes(done, event)).toBe(false);

@@ -18,11 +18,11 @@ export type LostReason = Extract<RunFailureReason, "PodDeleted" | "PodEvicted" |
 export type RunEvent =
   /** Scheduler: no Pod can accept the Run now, and the status should report why. */
   | { type: "WAIT"; reason: WaitingReason; message: string; now: number }
-  /** Scheduler: this Pod shall run it. */
+  /** Scheduler: the Run is assigned to this Pod. */
   | { type: "ASSIGN"; pod: string; podUID: string; now: number }
   /** Scheduler: the Pod did not claim it in time. */
   | { type: "TAKE_BACK"; now: number }
-  /** Agent: the Pod cannot take it (full, draining). */
+  /** Agent: the Pod cannot accept the Run, because it is full or draining. */
   | { type: "HAND_BACK"; message: string; now: number }
   /** Agent: the attempt begins. */
   | { type: "CLAIM"; now: number }
@@ -34,9 +34,9 @@ export type RunEvent =
       artifactRefs?: ArtifactRef[];
       now: number;
     }
-  /** Agent: a session or function takes requests there; again when that address changes. */
+  /** Agent: a session or function accepts requests at this endpoint. It is sent again if the endpoint changes. */
   | { type: "SERVE"; endpoint: RunEndpoint; now: number }
-  /** Agent: draining was asked for: no new requests, and the end when those that it has are done. */
+  /** Agent: a drain was requested. The Run accepts no new requests, and ends when the accepted requests have finished. */
   | { type: "FINALIZE"; message: string; now: number }
   /** Agent: the attempt failed; `retry` is the Run's policy (`retryOf(spec)`). */
   | {
@@ -59,7 +59,7 @@ export type RunEvent =
   | { type: "RUNTIME_DELETED"; message: string; now: number };
 
 export interface RunContext {
-  /** Everything of the status but the phase, which is the state. */
+  /** The status without the phase, which is the state. */
   status: moves.RunFields;
 }
 
@@ -74,7 +74,7 @@ const base = setup({
     /** The waiting reason or its message differs from the stored status. */
     waitReasonChanged: ({ context }, waiting: { reason: string; message: string }) =>
       context.status.reason !== waiting.reason || context.status.message !== clip(waiting.message),
-    /** No back-off, or it is over. */
+    /** There is no backoff, or it is over. */
     isDue: ({ context }, { now }: { now: number }) => moves.isDue(context.status, now),
     /** The policy has an attempt left and the reason is one that may be retried. */
     retryAllowed: ({ context }, failure: { reason: RunFailureReason; retry: Retry }) =>
@@ -83,7 +83,7 @@ const base = setup({
         context.status.attempt ?? 0,
         failure.reason,
       ),
-    /** The attempt ran into spec.timeout. */
+    /** The attempt exceeded spec.timeout. */
     ranOutOfTime: (_, { reason }: { reason: RunFailureReason }) => reason === "Timeout",
     /** The endpoint differs from the stored status. */
     movedTo: ({ context }, { endpoint }: { endpoint: RunEndpoint }) => !jsonEqual(context.status.endpoint, endpoint),
@@ -359,7 +359,7 @@ const chart = base.createStateConfig({
   },
 });
 
-/** The life of a Run: placed by the scheduler, executed by the agent of its Pod, recovered by the controller. */
+/** The lifecycle of a Run. The scheduler assigns it, its Pod's agent executes it, and the controller recovers it. */
 export const runMachine = base.createMachine({
   id: "run",
   description: "A Run is scheduled to a Runtime Pod, executed there, and retried according to its retry policy.",

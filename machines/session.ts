@@ -15,7 +15,7 @@ export type SessionEvent =
 
 /** The effects that the agent executes. Each is idempotent. */
 export type SessionEffect =
-  /** Write Finalizing, and take no new requests. */
+  /** Write Finalizing, and stop accepting requests. */
   | { type: "finalize"; message: string }
   /** The attempt succeeds, and its results are stored. */
   | { type: "complete" }

@@ -13,33 +13,33 @@ import * as moves from "./step-status.ts";
 import { type ChainEvent, chainGuards, followsSteps } from "./work/chain.ts";
 import { neverBegins } from "./work/turn.ts";
 
-/** A step of an Action, as its own machine leaves it. */
+/** The status of a step of an Action, as computed by its own statechart. */
 export type ActionStepStatus = NonNullable<StepStatus["steps"]>[number];
 
-/** `now` is milliseconds since the epoch everywhere; the workflow-run controller fires every event. */
+/** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
 export type StepActionEvent =
-  /** It is its turn; `steps` are the names of the steps of the Action in order. */
+  /** The step is due. `steps` lists the names of the Action's steps in order. */
   | { type: "START"; steps: readonly string[]; now: number }
-  /** It is its turn, and a value that it hands to the Action does not exist. */
+  /** The step is due, but a value that it passes to the Action does not exist. */
   | { type: "CANNOT_START"; reason: moves.CannotStartReason; message: string; continued?: boolean; now: number }
-  /** It will never be its turn. */
+  /** The step will never run. */
   | { type: "SKIP"; reason: moves.SkipReason; message: string; now: number }
-  /** The steps of the Action as their machines left them. */
+  /** The steps of the Action, as computed by their statecharts. */
   | { type: "STEPS"; steps: readonly ActionStepStatus[] }
   | ChainEvent
-  /** It has taken longer than its timeout. */
+  /** The step exceeded its timeout. */
   | { type: "TIME_OUT"; message: string; outputs?: Record<string, string>; continued?: boolean; now: number }
-  /** It must end. */
+  /** The step must stop. */
   | { type: "CANCEL" };
 
 export interface StepActionContext {
-  /** Everything of the status but the phase, which is the state. */
+  /** The status without the phase, which is the state. */
   status: moves.StepFields;
 }
 
 const stepsOf = (fields: moves.StepFields): StepStatus[] => fields.steps ?? [];
 
-/** The end; steps of the Action whose turn has not come never start. */
+/** Ends the step. The Action's remaining steps never start. */
 function end(
   fields: moves.StepFields,
   why: moves.RunEnd & { reason: moves.SkipReason | OutputsFailedReason; message: string; continued?: boolean },
@@ -53,7 +53,7 @@ function start(fields: moves.StepFields, event: { steps: readonly string[]; now:
   return { ...fields, attempt: 1, startTime: timestamp(event.now), steps: event.steps.map(newStep) };
 }
 
-/** Takes the steps over. */
+/** Records the Action's steps. */
 function setSteps(fields: moves.StepFields, { steps }: { steps: readonly ActionStepStatus[] }): moves.StepFields {
   return { ...fields, steps: [...steps] };
 }
@@ -63,12 +63,12 @@ function runOut(fields: moves.StepFields, { message }: { message: string }): mov
   return { ...fields, reason: "Timeout", message: clip(message) };
 }
 
-/** Has ended after it was out of time. */
+/** Ends a step that timed out. */
 function endRunOut(fields: moves.StepFields, when: moves.RunEnd & { continued?: boolean }): moves.StepFields {
   return end(fields, { ...when, reason: "Timeout", message: fields.message ?? "" });
 }
 
-/** Has ended as the workflow wanted. */
+/** Ends a step that the workflow cancelled. */
 function cancel(fields: moves.StepFields, when: moves.RunEnd): moves.StepFields {
   const why = { reason: "StepFailed", message: "the step that uses the Action was stopped", now: when.now } as const;
   return {
@@ -77,7 +77,7 @@ function cancel(fields: moves.StepFields, when: moves.RunEnd): moves.StepFields 
   };
 }
 
-/** The life of a step that uses an Action: the steps of the Action run one after the other. */
+/** The lifecycle of a step that uses an Action. The Action's steps run in order. */
 export const stepActionMachine = setup({
   types: {
     context: {} as StepActionContext,

@@ -13,23 +13,23 @@ import { neverBegins } from "./work/turn.ts";
 export const gateFailureReasons = ["GateStopped", "InvalidOutputParameters"] as const satisfies readonly Reason[];
 export type GateFailureReason = (typeof gateFailureReasons)[number];
 
-/** `now` is milliseconds since the epoch everywhere; the workflow-run controller fires every event. */
+/** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
 export type StepGateEvent =
   /** The job has reached the gate. `deadline` is when it resumes automatically (RFC 3339), and `message` explains the wait. */
   | { type: "START"; deadline?: string; message?: string; now: number }
-  /** It is its turn, and a value in its message does not exist. */
+  /** The gate is due, but a value in its message does not exist. */
   | { type: "CANNOT_START"; reason: moves.CannotStartReason; message: string; now: number }
-  /** It will never be its turn. */
+  /** The gate will never start. */
   | { type: "SKIP"; reason: moves.SkipReason; message: string; now: number }
   /** The gate was resumed, or its deadline passed. `outputs` are its final outputs. */
   | { type: "RESUME"; outputs?: Record<string, string>; now: number }
   /** The gate was stopped, or its deadline passed while an output had no value. */
   | { type: "FAIL"; reason: GateFailureReason; message: string; now: number }
-  /** Its job must end. */
+  /** The gate's job must stop. */
   | { type: "CANCEL"; now: number };
 
 export interface StepGateContext {
-  /** Everything of the status but the phase, which is the state. */
+  /** The status without the phase, which is the state. */
   status: moves.StepFields;
 }
 
@@ -46,7 +46,7 @@ function wait(fields: moves.StepFields, event: { deadline?: string; message?: st
   };
 }
 
-/** The life of a gate: a step that waits for a Resume, or for its time. */
+/** The lifecycle of a gate, which is a step that waits for a Resume or for its deadline. */
 export const stepGateMachine = setup({
   types: {
     context: {} as StepGateContext,

@@ -25,18 +25,18 @@ export const actionFailureReasons = [
 ] as const satisfies readonly Reason[];
 export type ActionFailureReason = (typeof actionFailureReasons)[number];
 
-/** `now` is milliseconds since the epoch; the workflow controller fires both. */
+/** The workflow controller sends both events. `now` is milliseconds since the epoch. */
 export type WorkflowActionEvent =
-  /** The WorkflowRun is as it was asked for, and that is stored. */
+  /** The requested change to the WorkflowRun is stored. */
   | { type: "APPLY"; message: string; now: number }
-  /** It cannot be done; the WorkflowRun is as it was. */
+  /** The request cannot be applied, and the WorkflowRun is unchanged. */
   | { type: "REFUSE"; reason: ActionFailureReason; message: string; causes?: Cause[]; now: number };
 
 /** A WorkflowAction's status without its phase. */
 type ActionFields = Omit<WorkflowActionStatus, "phase">;
 
 export interface WorkflowActionContext {
-  /** Everything of the status but the phase, which is the state. */
+  /** The status without the phase, which is the state. */
   status: ActionFields;
 }
 
@@ -58,7 +58,7 @@ function ended(
   };
 }
 
-/** The life of a WorkflowAction: a request, answered once. */
+/** The lifecycle of a WorkflowAction, which is a request that is processed once. */
 export const workflowActionMachine = setup({
   types: {
     context: {} as WorkflowActionContext,

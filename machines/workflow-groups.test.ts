@@ -36,7 +36,7 @@ test("a matrix job reports its number of instances and ends with their merged ou
 
 const called = moveCall(undefined, { type: "READY", now }, { type: "START", workflowRunName: "w1", now });
 
-test("a used Workflow that failed is tried again under another attempt, and the one before is remembered", () => {
+test("a failed called Workflow is retried as a new attempt, and the previous attempt is recorded", () => {
   const again = moveCall(called, { type: "RETRY", reason: "JobFailed", message, notBefore: now, now });
   expect(again).toMatchObject({ phase: "Queued", attempt: 2, attempts: [{ number: 1, reason: "JobFailed" }] });
   expect(again).not.toHaveProperty("workflowRunName");

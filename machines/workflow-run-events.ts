@@ -2,11 +2,11 @@ import type { AppliedAction, JobStatus } from "#api/kinds/workflow-run.ts";
 import type { OutputsFailedReason } from "./job-status.ts";
 import type * as moves from "./workflow-run-status.ts";
 
-/** `now` is milliseconds since the epoch everywhere; the workflow-run controller fires every event. */
+/** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
 export type WorkflowRunEvent =
-  /** Templates are referenced and their frozen copy does not exist yet; `name` is the name it is to have. */
+  /** The workflow references templates, and their snapshot does not exist yet. `name` is the name for the snapshot. */
   | { type: "FREEZE"; name: string }
-  /** The graph is known: `jobs` are the ids of its jobs, `snapshotRef` names the frozen copy if there is one. */
+  /** The graph is known. `jobs` lists the job IDs, and `snapshotRef` names the snapshot, if there is one. */
   | { type: "START"; jobs: readonly string[]; snapshotRef?: string; displayName?: string; now: number }
   /** The workflow is invalid, or refers to something that does not exist. */
   | { type: "INVALID"; reason: moves.InvalidReason; message: string; now: number }
@@ -18,19 +18,19 @@ export type WorkflowRunEvent =
   | { type: "OUTPUTS_FAILED"; reason: OutputsFailedReason; message: string; now: number }
   /** Derived: every job finished, and at least one did not succeed. */
   | { type: "JOB_FAILED"; outputs?: Record<string, string>; now: number }
-  /** Derived: it is stopping and every job has ended. */
+  /** Derived: the run is stopping, and every job has ended. */
   | { type: "JOBS_ENDED"; outputs?: Record<string, string>; now: number }
-  /** It has taken longer than spec.timeout. */
+  /** The run exceeded spec.timeout. */
   | { type: "TIME_OUT"; message: string; outputs?: Record<string, string>; now: number }
   /** A stop was requested, and cleanup jobs can still run. `bySpec` is true if the request came from spec.shutdown. */
   | { type: "STOP"; message: string; bySpec?: true; now: number }
   /** Immediate termination was requested. */
   | { type: "TERMINATE"; message: string; outputs?: Record<string, string>; bySpec?: true; now: number }
-  /** Nothing new is to start. */
+  /** A suspend was requested, so nothing new may start. */
   | { type: "SUSPEND"; now: number }
   /** A resume was requested. */
   | { type: "RESUME"; now: number }
-  /** spec.suspend is true, and was not when it was last honoured. */
+  /** spec.suspend has become true since it was last applied. */
   | { type: "SPEC_SUSPEND"; now: number }
   /** spec.suspend is no longer true. */
   | { type: "SPEC_RESUME"; now: number }
@@ -56,5 +56,5 @@ export type WorkflowRunEvent =
   | { type: "WORKSPACE_READY"; now: number };
 
 export type WorkflowRunEffect =
-  /** Create the frozen copy of the templates that are referenced. */
+  /** Create the snapshot of the referenced templates. */
   { type: "createSnapshot"; name: string };

@@ -37,7 +37,7 @@ interface Why extends End {
   readonly message: string;
 }
 
-/** Lists the jobs; the first attempt begins. */
+/** Lists the jobs and begins the first attempt. */
 export function start(
   fields: WorkflowRunFields,
   begin: { jobs: readonly string[]; snapshotRef?: string; displayName?: string; now: number },
@@ -77,13 +77,13 @@ export function succeed(fields: WorkflowRunFields, end: End): WorkflowRunFields 
   return ended(fields, "True", { reason: "RunCompleted", message: "all jobs completed successfully", ...end });
 }
 
-/** An end without success; jobs that have not started never will. */
+/** Ends the run without success. Jobs that have not started never will. */
 export function fail(fields: WorkflowRunFields, why: Why): WorkflowRunFields {
   const message = clip(why.message);
   return { ...ended(skipRest(fields, { ...why, message }), "False", { ...why, message }), reason: why.reason, message };
 }
 
-/** The end that a job brought about. */
+/** Ends the run because a job failed. */
 export function failByJob(fields: WorkflowRunFields, when: End): WorkflowRunFields {
   const why = whyBad(fields.jobs ?? {}) ?? { reason: "JobFailed", message: "a job did not succeed" };
   return fail(fields, { ...why, ...when });
@@ -120,7 +120,7 @@ export function shutDown(
   return stop(marked, { reason: shutdownReasons[shutdown], message });
 }
 
-/** Asked to end when there is nothing to wait for. */
+/** Handles a shutdown request when there is nothing to wait for. */
 export function shutDownNow(
   fields: WorkflowRunFields,
   { shutdown, bySpec, ...end }: End & { shutdown: Shutdown; message: string; bySpec?: true },
@@ -129,7 +129,7 @@ export function shutDownNow(
   return fail(marked, { reason: shutdownReasons[shutdown], ...end });
 }
 
-/** Nothing new is started from now on. */
+/** Suspends the run, so that nothing new starts. */
 export function suspend(fields: WorkflowRunFields, { now }: { now: number }): WorkflowRunFields {
   const message = "running steps continue, but nothing new starts";
   return set({ ...fields, suspended: true }, { type: "Suspended", status: "True", reason: "Suspended", message }, now);
@@ -188,7 +188,7 @@ export function record(
   return { ...fields, appliedActions: [...(fields.appliedActions ?? []), ...records] };
 }
 
-/** Whether {@link forgetActions} would forget any. */
+/** Returns whether {@link forgetActions} would remove any record. */
 export function knowsAny(fields: WorkflowRunFields, uids: readonly string[]): boolean {
   return fields.appliedActions?.some(({ uid }) => uids.includes(uid)) ?? false;
 }
@@ -228,7 +228,7 @@ export function endWaiting(fields: WorkflowRunFields, { now }: { now: number }):
   return set(fields, workspaceReady, now);
 }
 
-/** Whether the condition would change by being set. */
+/** Returns whether setting the condition would change it. */
 export function isNews(fields: WorkflowRunFields, condition: ConditionState): boolean {
   const old = findCondition(fields.conditions, condition.type);
   return old?.status !== condition.status || old.reason !== condition.reason || old.message !== condition.message;
@@ -272,7 +272,7 @@ function firstBad(jobs: Readonly<Jobs>): [string, JobStatus] | undefined {
     .sort(([idA, a], [idB, b]) => when(a) - when(b) || (idA < idB ? -1 : 1))[0];
 }
 
-/** Jobs that have not started get their end from their own machine. */
+/** Skips the jobs that have not started, using their own statechart. */
 function skipRest(fields: WorkflowRunFields, why: Why): WorkflowRunFields {
   const reason = cancelReasons.find((each) => each === why.reason);
   const open = Object.entries(fields.jobs ?? {}).filter(([, job]) => !hasEnded(job.phase));

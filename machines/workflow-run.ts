@@ -14,7 +14,7 @@ import * as moves from "./workflow-run-status.ts";
 export type { WorkflowRunEffect, WorkflowRunEvent };
 
 export interface WorkflowRunContext {
-  /** Everything of the status but the phase, which is the state. */
+  /** The status without the phase, which is the state. */
   status: moves.WorkflowRunFields;
 }
 
@@ -38,11 +38,11 @@ const charts = setup({
     everyJobEnded: ({ context }) => Object.values(context.status.jobs ?? {}).every(({ phase }) => hasEnded(phase)),
     isSuspended: ({ context }) => context.status.suspended === true,
     isNotSuspended: ({ context }) => context.status.suspended !== true,
-    /** spec.suspend was not true when it was last honoured. */
+    /** spec.suspend was not true when it was last applied. */
     specDidNotSuspend: ({ context }) => context.status.observedSpecSuspend !== true,
     specSuspended: ({ context }) => context.status.observedSpecSuspend === true,
     notAskedToEnd: ({ context }) => context.status.shutdown === undefined,
-    /** It was stopped, and jobs that clean up were not asked to end. */
+    /** The run was stopped, and its cleanup jobs were not asked to stop. */
     cleansUp: ({ context }) => cleansUp(context.status),
     notTerminated: ({ context }) => context.status.shutdown !== "Terminate",
     /** One of these actions is recorded. */
@@ -363,7 +363,7 @@ const chart = charts.createStateConfig({
   },
 });
 
-/** The life of a WorkflowRun: its phase follows from its jobs. */
+/** The lifecycle of a WorkflowRun. Its phase is derived from its jobs. */
 export const workflowRunMachine = charts.createMachine({
   id: "workflow-run",
   description: "A WorkflowRun executes a graph of jobs. It finishes when all of its jobs have finished.",

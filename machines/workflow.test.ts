@@ -43,13 +43,13 @@ function moveRun(status: WorkflowRunStatus | undefined, ...events: WorkflowRunEv
 const ordered = moveStep(newStep("test"), { type: "START", runName: "r1", now }).status;
 const seen = moveStep(ordered, { type: "CHILD_SEEN", startTime: time }).status;
 
-test("a step records the name of its Run and orders it", () => {
+test("a step records the name of its Run and requests its creation", () => {
   const { status, effects } = moveStep(newStep("test"), { type: "START", runName: "r1", now });
   expect(status).toEqual({ name: "test", phase: "Running", attempt: 1, runName: "r1" });
   expect(effects).toEqual([{ type: "createRun", step: "test", runName: "r1" }]);
 });
 
-test("a Run that was ordered and never seen is ordered again; one that was seen was deleted", () => {
+test("a missing Run is requested again if it was never seen, and counts as deleted if it was", () => {
   expect(moveStep(ordered, { type: "CHILD_MISSING", now })).toEqual({
     status: ordered,
     effects: [{ type: "createRun", step: "test", runName: "r1" }],
@@ -60,7 +60,7 @@ test("a Run that was ordered and never seen is ordered again; one that was seen 
   });
 });
 
-test("a namesake of another owner is never taken for the Run", () => {
+test("an object with the same name but another owner is never mistaken for the Run", () => {
   const taken: StepEvent = { type: "NAME_TAKEN", runName: "r2", message, now };
   expect(moveStep(ordered, taken)).toEqual({
     status: { ...ordered, runName: "r2", collision: 1 },
@@ -73,7 +73,7 @@ test("a namesake of another owner is never taken for the Run", () => {
   });
 });
 
-test("a Run that is replaced is deleted under its old name before the new one is ordered", () => {
+test("a replaced Run is deleted under its old name before the new Run is requested", () => {
   const { status, effects } = moveStep(seen, { type: "REPLACE", runName: "r2", message, now });
   expect(effects).toEqual([
     { type: "deleteRun", step: "test", runName: "r1" },
@@ -89,7 +89,7 @@ test("a step reports why its Run is waiting until the Run starts", () => {
   expect(runs).toEqual(seen);
 });
 
-test("the times of a step are those of its Run", () => {
+test("a step takes its times from its Run", () => {
   const [startTime, completionTime] = ["2026-07-06T12:00:01.000000Z", "2026-07-06T12:00:02.000000Z"];
   const { status } = moveStep(seen, { type: "CHILD_SUCCEEDED", exitCode: 0, startTime, completionTime, now });
   expect(status).toMatchObject({ phase: "Succeeded", exitCode: 0, startTime, completionTime });
@@ -108,7 +108,7 @@ const queued = moveJob(newJob(), { type: "READY", steps: ["test", "package"], no
 const working = moveJob(queued, { type: "START", now }).status;
 const failedStep = moveStep(seen, { type: "CHILD_FAILED", reason: "ExitNonZero", message: "exit code 3", now }).status;
 
-test("a job lists its steps and orders its workspace when it becomes ready", () => {
+test("a job lists its steps and requests its workspace when it becomes ready", () => {
   expect(moveJob(newJob(), { type: "READY", steps: ["test"], now })).toEqual({
     status: { phase: "Queued", attempt: 1, steps: [{ name: "test", phase: "Waiting" }] },
     effects: [{ type: "createWorkspace", attempt: 1, collision: 0 }],
@@ -152,7 +152,7 @@ test("a job quotes only the first line of a step's message", () => {
   expect(status.message).toBe("step test did not succeed (ExitNonZero: exit code 3: one …)");
 });
 
-test("a job does not end by an event that its steps do not bear out", () => {
+test("a job ignores an end event that its steps do not support", () => {
   const steps: JobEvent = { type: "STEPS", steps: [seen, newStep("package")] };
   for (const type of ["STEPS_SUCCEEDED", "STEP_FAILED"] as const) {
     expect(moveJob(working, steps, { type, now }).status.phase).toBe("Running");
@@ -170,7 +170,7 @@ test("lost files fail a job only when another step would need them", () => {
   expect(moveJob(working, all, lost, { type: "STEPS_SUCCEEDED", now }).status.phase).toBe("Succeeded");
 });
 
-test("a workspace that was lost unused is replaced under another name, one that was used is not", () => {
+test("a lost workspace is replaced under another name only if it was unused", () => {
   const replace: JobEvent = { type: "REPLACE_WORKSPACE", message, now };
   expect(moveJob(queued, replace)).toMatchObject({
     status: { phase: "Queued", collision: 1 },
@@ -180,7 +180,7 @@ test("a workspace that was lost unused is replaced under another name, one that 
   expect(moveJob(working, { type: "STEPS", steps: [done, newStep("package")] }, replace).effects).toEqual([]);
 });
 
-test("a job that cannot go on ends its step first and is Failed then, not Cancelled", () => {
+test("a job that cannot continue stops its step first, and then is Failed, not Cancelled", () => {
   const { status } = moveJob(
     working,
     { type: "STEPS", steps: [ordered, newStep("package")] },
@@ -223,7 +223,7 @@ const bad = (reason: string, completionTime: string): JobStatus => ({
   completionTime,
 });
 
-test("a run lists its jobs, begins to count and knows its copy of the templates", () => {
+test("a run lists its jobs, starts counting, and records its template snapshot", () => {
   const { status } = moveRun(undefined, { type: "START", jobs: ["build"], snapshotRef: "ci-snapshot", now });
   expect(status).toEqual({
     phase: "Running",
@@ -242,7 +242,7 @@ test("templates are frozen before the run starts from them", () => {
   });
 });
 
-test("a run fails for what happened first", () => {
+test("a run reports the first cause of its failure", () => {
   const jobs = {
     build: bad("StepFailed", "2026-07-06T12:00:02.000000Z"),
     deploy: bad("WorkspaceLost", "2026-07-06T12:00:01.000000Z"),
@@ -261,7 +261,7 @@ test("an unspecific failure of a job is JobFailed", () => {
   expect(moveRun(started, { type: "JOBS", jobs }, { type: "JOB_FAILED", now }).status.reason).toBe("JobFailed");
 });
 
-test("a run out of time is over once its jobs are", () => {
+test("a timed-out run ends once its jobs have ended", () => {
   const out: WorkflowRunEvent = { type: "TIME_OUT", message: "longer than 1h", now };
   const atWork = { build: { phase: "Running" } as const, deploy: newJob() };
   const stopping = moveRun(started, { type: "JOBS", jobs: atWork }, out).status;

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { sourcesOf } from "#test/support/sources.ts";
 
-/** The store is cleared and read back for whoever refers to an artifact: these look through the references that WorkflowRuns have. */
+/** These modules read the references in WorkflowRuns, because they sweep the store or serve referenced artifacts. */
 const referenceReaders = ["artifact-request", "artifact-server", "artifact-sweep"].map(
   (name) => `runtime/agent/artifacts/${name}.ts`,
 );
 
-test("an agent knows of no workflow, job or step; only what keeps the store reads who refers to an artifact", async () => {
+test("the agent is unaware of workflows, jobs and steps, except where store code reads artifact references", async () => {
   const sources = await sourcesOf("runtime");
   expect(sources.size).toBeGreaterThan(60);
   const knowing = [...sources].filter(([, text]) => /workflow|\.jobs\b|labels\.(job|step)\b/i.test(text));

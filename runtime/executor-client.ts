@@ -1,7 +1,7 @@
 /**
- * The port through which the agent starts, follows and ends processes. Two adapters exist: `grpc-executor-client.ts` speaks to
- * the executor (or a custom Runtime Server) of the Pod, `simulated-executor.ts` runs programs that are data under a
- * {@link Clock}. Both pass the same contract tests.
+ * The port through which the agent starts, follows and stops processes. It has two adapters, which pass the same contract tests.
+ * `grpc-executor-client.ts` talks to the Pod's executor (or a custom Runtime Server), and `simulated-executor.ts` runs programs
+ * described as data under a {@link Clock}.
  */
 
 /** One attempt of one Run. An attempt number never starts twice. */
@@ -11,8 +11,9 @@ export interface ExecutionId {
   /** Number of the attempt, from 1. */
   readonly attempt: number;
   /**
-   * Name of an operation of a session, of which an attempt has any number beside each other. Absent: the program of a task;
-   * for {@link ExecutorClient.cancel} and {@link ExecutorClient.forget} the attempt with all of its operations.
+   * The name of a session operation. An attempt can have any number of concurrent operations. If it is absent, the ID refers to
+   * a task's program or, for {@link ExecutorClient.cancel} and {@link ExecutorClient.forget}, to the attempt with all its
+   * operations.
    */
   readonly operation?: string;
 }
@@ -26,7 +27,7 @@ export interface TerminalSize {
 /** More of the standard input of an operation that was started with `input`. */
 export interface InputRequest extends ExecutionId {
   readonly operation: string;
-  /** Bytes of input before these. What the executor has already is left out. */
+  /** The offset of this data in the input. The executor skips bytes that it already has. */
   readonly offset: number;
   readonly data: Uint8Array;
   /** Nothing follows these bytes. */
@@ -49,21 +50,24 @@ export interface ExecuteRequest extends ExecutionId {
   /** The user's variables, which override the container's variables. */
   readonly env: Readonly<Record<string, string>>;
   /**
-   * Variables of the platform; they win over `env`. `KRUNTIME_RUN_UID` and `KRUNTIME_ATTEMPT` need not be here: the
-   * executor always sets them from the id, because they mark the processes of the attempt.
+   * The platform's variables, which override `env`. `KRUNTIME_RUN_UID` and `KRUNTIME_ATTEMPT` can be omitted. The executor
+   * always sets them from the id, because they mark the attempt's processes.
    */
   readonly platformEnv?: Readonly<Record<string, string>>;
-  /** Standard input is what {@link ExecutorClient.input} brings; otherwise it is /dev/null. */
+  /** Whether standard input comes from {@link ExecutorClient.input}. Otherwise it is /dev/null. */
   readonly input?: boolean;
-  /** The program gets a terminal of this size, whose output is all of `stdout`. */
+  /** The program gets a terminal of this size, and all its output is reported as `stdout`. */
   readonly terminal?: TerminalSize;
-  /** What the program leaves behind lives on until {@link ExecutorClient.cancel} comes with this name as its `runUid`. */
+  /**
+   * Processes that the program leaves behind keep running until {@link ExecutorClient.cancel} is called with this name as its
+   * `runUid`.
+   */
   readonly backgroundOwner?: string;
   /** Colon-separated directories to prepend to PATH. */
   readonly pathPrefix?: string;
 }
 
-/** Why the platform killed an execution. The decision is the agent's; the executor only remembers it. */
+/** Why the platform killed an execution. The agent decides, and the executor only records the cause. */
 export type KillCause = "cancelled" | "timed-out";
 
 /**
@@ -87,13 +91,15 @@ export interface ExecutionExit {
   readonly outOfMemory: boolean;
   /** Processes that outlived the main process and were killed before the end was reported. */
   readonly leftoverProcesses: number;
-  /** For people; empty when there is nothing to add to code and signal. */
+  /** A human-readable explanation. Empty if it would add nothing to the exit code and signal. */
   readonly message: string;
 }
 
 export type OutputStream = "stdout" | "stderr";
 
-/** `seq` starts at 1 and rises by 1 over all events of an execution; `time` is in milliseconds since the epoch, with a fraction. */
+/**
+ * `seq` starts at 1 and increases by 1 across all events of an execution. `time` is in fractional milliseconds since the epoch.
+ */
 export type ExecutionEvent =
   | { readonly kind: "started"; readonly seq: number; readonly time: number }
   | {
@@ -101,9 +107,9 @@ export type ExecutionEvent =
       readonly seq: number;
       readonly time: number;
       readonly stream: OutputStream;
-      /** Bytes of the stream before these. */
+      /** The offset of these bytes in the stream. */
       readonly offset: number;
-      /** Raw bytes as the process wrote them, at most 64 KiB; not cut at lines or characters. */
+      /** Raw bytes as the process wrote them, at most 64 KiB. They are not aligned to lines or characters. */
       readonly bytes: Uint8Array;
     }
   | { readonly kind: "exited"; readonly seq: number; readonly time: number; readonly exit: ExecutionExit };
@@ -121,7 +127,7 @@ export interface ExecutionSummary extends ExecutionId {
 }
 
 export interface ExecutorHealth {
-  /** False: take no new work; the Pod is not ready. */
+  /** If false, the Pod is not ready and must accept no new work. */
   readonly healthy: boolean;
   readonly message: string;
   /** Random for each start of the executor process. All executions and processes of an earlier boot are lost. */
@@ -130,34 +136,37 @@ export interface ExecutorHealth {
   readonly bootTime: number;
   /** Whether it runs operations of sessions. A Custom server may not. */
   readonly operations?: boolean;
-  /** Those for which processes may be left: see {@link ExecuteRequest.backgroundOwner}. Absent where none ever are. */
+  /**
+   * The owners that may still have processes. See {@link ExecuteRequest.backgroundOwner}. Absent if the executor never keeps
+   * any.
+   */
   readonly backgroundOwners?: readonly string[];
   /**
    * Attempts that have started an operation and were not forgotten. They can have background processes even when
    * {@link ExecutorClient.list} shows none of their operations.
    */
   readonly openAttempts?: readonly ExecutionId[];
-  /** When memory runs out the kernel ends the whole container. */
+  /** Whether the kernel kills the whole container when it runs out of memory. */
   readonly oomGroup?: boolean;
-  /** UID of the Run that had most of the memory when the boot before this one ended; empty or absent when it is not known. */
+  /** The UID of the Run that used the most memory when the previous boot ended. Empty or absent if it is unknown. */
   readonly largestBefore?: string;
 }
 
 /**
- * Every method may reject with {@link ExecutorUnavailableError}: the call may or may not have taken effect. All methods are
- * idempotent, so the answer to it is to call again.
+ * Every method may reject with {@link ExecutorUnavailableError}, in which case the call may or may not have taken effect. All
+ * methods are idempotent, so retry the call.
  */
 export interface ExecutorClient {
   health(signal?: AbortSignal): Promise<ExecutorHealth>;
 
   /**
-   * Starts the process and returns without waiting for its end. Repeating it starts nothing: `alreadyRunning` is true when
-   * the execution was known (running, or finished and not yet forgotten).
+   * Starts the process and returns without waiting for it to exit. Repeating the call starts nothing. `alreadyRunning` is true
+   * if the execution was known (running, or finished and not yet forgotten).
    *
-   * @throws {BootIdChangedError} the executor is not the one that the boot id names.
-   * @throws {AttemptOverError} the attempt was forgotten or cancelled before, or a later attempt of the Run is known.
-   * @throws {InvalidExecuteRequestError} a field is malformed. (A program that cannot be started is no error here: it is
-   * an `exited` event with cause `start-failed`.)
+   * @throws {BootIdChangedError} the boot id does not match this executor.
+   * @throws {AttemptOverError} the attempt was already forgotten or cancelled, or a later attempt of the Run is known.
+   * @throws {InvalidExecuteRequestError} a field is malformed. (A program that cannot be started causes an `exited` event with
+   * cause `start-failed` instead of an error.)
    */
   execute(request: ExecuteRequest): Promise<{ readonly alreadyRunning: boolean }>;
 
@@ -182,8 +191,8 @@ export interface ExecutorClient {
   ): Promise<void>;
 
   /**
-   * The events up to `seq` are taken. For a reader that takes them later than they come: `taken` of {@link watch} is asked only
-   * when an event comes, and of a program that is paused none does.
+   * Marks the events up to `seq` as taken. A reader that takes events after they arrive needs this, because `taken` of {@link
+   * watch} is only checked when an event arrives, and a paused program produces no events.
    */
   acknowledge(id: ExecutionId, seq: number): Promise<void>;
 
@@ -199,10 +208,10 @@ export interface ExecutorClient {
   cancel(id: ExecutionId, graceMs: number, cause?: KillCause): Promise<void>;
 
   /**
-   * Gives an operation more input, and resolves with the number of bytes of input that the executor has taken in all, once they
-   * are on their way to the program: who waits for that is held up as the program is.
+   * Sends more input to an operation. Resolves with the total number of input bytes that the executor has accepted, once they
+   * are on their way to the program. Awaiting the result therefore applies the program's backpressure.
    *
-   * @throws {ExecutionNotFoundError} the operation is not known, or takes no input.
+   * @throws {ExecutionNotFoundError} the operation is unknown, or accepts no input.
    */
   input(request: InputRequest): Promise<number>;
 
@@ -214,15 +223,14 @@ export interface ExecutorClient {
   forget(id: ExecutionId): Promise<void>;
 }
 
-/** `uid#attempt`, with `#operation` where there is one: the key of an execution in maps and messages. */
+/** Returns the key of an execution for maps and messages: `uid#attempt`, followed by `#operation` if there is one. */
 export function executionKey({ runUid, attempt, operation }: ExecutionId): string {
   return operation === undefined ? `${runUid}#${attempt}` : `${runUid}#${attempt}#${operation}`;
 }
 
 /**
- * The executor has restarted since the boot id was read, so all earlier executions are lost.
- *
- * What to do: treat the attempt as lost, and never start it again with the same number.
+ * The executor has restarted since the boot id was read, so all earlier executions are lost. Treat the attempt as lost, and
+ * never start it again with the same number.
  */
 export class BootIdChangedError extends Error {
   override readonly name = "BootIdChangedError";
@@ -235,9 +243,8 @@ export class BootIdChangedError extends Error {
 }
 
 /**
- * The attempt was cancelled or forgotten before, or a later attempt of the Run is known: a late or repeated start.
- *
- * What to do: drop the start; the attempt's end is already decided elsewhere.
+ * The start is late or repeated, because the attempt was already cancelled or forgotten, or a later attempt of the Run is known.
+ * Drop the start, because the attempt's outcome is decided elsewhere.
  */
 export class AttemptOverError extends Error {
   override readonly name = "AttemptOverError";
@@ -252,15 +259,14 @@ export class AttemptOverError extends Error {
   }
 }
 
-/** A field of the request is malformed; the message names it. What to do: fix the caller; repeating does not help. */
+/** A field of the request is malformed, and the message names it. Fix the caller, because retrying does not help. */
 export class InvalidExecuteRequestError extends Error {
   override readonly name = "InvalidExecuteRequestError";
 }
 
 /**
- * The executor does not know this execution: it was never started there, was forgotten, or the executor has restarted.
- *
- * What to do: read the health; with another boot id the attempt is lost.
+ * The executor does not know this execution. It was never started there, it was forgotten, or the executor has restarted. Check
+ * the executor's health. If the boot id has changed, the attempt is lost.
  */
 export class ExecutionNotFoundError extends Error {
   override readonly name = "ExecutionNotFoundError";
@@ -272,7 +278,7 @@ export class ExecutionNotFoundError extends Error {
   }
 }
 
-/** A running execution cannot be forgotten. What to do: cancel it, or wait for its `exited` event. */
+/** A running execution cannot be forgotten. Cancel it, or wait for its `exited` event. */
 export class StillRunningError extends Error {
   override readonly name = "StillRunningError";
   readonly id: ExecutionId;
@@ -284,9 +290,8 @@ export class StillRunningError extends Error {
 }
 
 /**
- * The executor gave no usable answer: no connection, a deadline passed, or the stream broke.
- *
- * What to do: the call may have taken effect. Read the health and repeat the call; all calls are idempotent.
+ * The executor gave no usable response, because the connection failed, a deadline passed or the stream broke. The call may have
+ * taken effect. Check the executor's health and retry, because all calls are idempotent.
  */
 export class ExecutorUnavailableError extends Error {
   override readonly name = "ExecutorUnavailableError";

@@ -29,7 +29,7 @@ describeExecutorContract("the simulated executor", async () => {
   };
 });
 
-/** Under virtual time, as the simulation uses it. */
+/** Runs in virtual time, as in the simulation. */
 function simulation(program: SimulatedProgram, options: Partial<SimulatedExecutorOptions> = {}) {
   const clock = new VirtualClock();
   const executor = new SimulatedExecutor({ clock, random: seededRandom(1), program: () => program, ...options });
@@ -59,7 +59,7 @@ function simulation(program: SimulatedProgram, options: Partial<SimulatedExecuto
   return { clock, executor, start, follow };
 }
 
-test("a program's output, files and end come at their times", async () => {
+test("a program produces its output, files and exit at the specified times", async () => {
   const written: string[] = [];
   const { clock, start, follow } = simulation(
     {
@@ -87,7 +87,7 @@ test("a program's output, files and end come at their times", async () => {
   expect(clock.pending).toBe(0);
 });
 
-test("a crash ends watches at once, leaves no timer behind, and starts are counted over it", async () => {
+test("a crash ends watches immediately, leaves no timers, and preserves the start count", async () => {
   const { clock, executor, start, follow } = simulation({ durationMs: 1000 });
   const id = await start();
   const { end } = follow(id);
@@ -99,12 +99,12 @@ test("a crash ends watches at once, leaves no timer behind, and starts are count
   await clock.settle();
   expect([executor.running, clock.pending]).toEqual([[], 0]);
   executor.boot();
-  await start(); // an agent that kept the rules would not: this is what the count is for
+  await start(); // a correct agent would never do this, and the count exists to detect it
   expect([...executor.starts]).toEqual([["u#1", 2]]);
   expect(executor.running).toEqual([{ runUid: "u", attempt: 1 }]);
 });
 
-test("a crash between call and answer is a lost answer, even when it is up again", async () => {
+test("a crash during a call loses the response, even if the executor has restarted", async () => {
   const { executor, start } = simulation({ durationMs: 1 }, { after: () => executor.boot() });
   await expect(start()).rejects.toThrow("restarted during the call");
 });
@@ -126,7 +126,7 @@ test("calls can be made to fail before or after they take effect", async () => {
   expect([...executor.starts]).toEqual([["u#1", 1]]);
 });
 
-test("health is by decree", async () => {
+test("the test controls the reported health", async () => {
   const { executor } = simulation({ durationMs: 1 });
   executor.setHealth({ healthy: false, message: "no bash" });
   expect(await executor.health()).toMatchObject({ healthy: false, message: "no bash", bootId: executor.bootId });
@@ -140,7 +140,7 @@ test("the same seed gives the same boot ids", () => {
   expect(one.executor.bootId).not.toBe(before);
 });
 
-test("a program whose file cannot be written fails as a real one does: a word on stderr, exit code 1", async () => {
+test("a program that cannot write its file prints to stderr and exits with 1, like a real program", async () => {
   const writeFile = () => Promise.reject(new Error("No space left on device"));
   const program = { durationMs: 50, writesFiles: [{ path: "x", content: "" }] };
   for (const [options, says] of [

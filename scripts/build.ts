@@ -1,4 +1,4 @@
-/** Compiles what the package and the image of the platform hold: `npm run build` writes `dist/app` and `dist/types`. */
+/** Compiles the contents of the package and the platform image. `npm run build` writes `dist/app` and `dist/types`. */
 import { fileURLToPath } from "node:url";
 import { buildApp } from "./build/app.ts";
 import { buildDeclarations } from "./build/declarations.ts";

@@ -30,7 +30,7 @@ async function run(...args: string[]) {
   return { code, stderr };
 }
 
-test("a bundled executor serves until it is told to end", async () => {
+test("a bundled executor serves until it is asked to stop", async () => {
   const socket = join(directory, "s");
   const entry = join(directory, "app/kruntimes.mjs");
   const child = spawn(process.execPath, [entry, "executor", `--socket=${socket}`, "--command=sh"], {
@@ -51,7 +51,7 @@ test("a bundled executor serves until it is told to end", async () => {
 });
 
 test.each(["scheduler", "controller", "agent", "executor", "inject"])(
-  "%s of the bundle tells what its command line lacks",
+  "the bundled %s reports missing arguments",
   async (component) => {
     const { code, stderr } = await run(component, "--no-such-flag");
     expect(stderr).toMatch(/no-such-flag/);
@@ -60,7 +60,7 @@ test.each(["scheduler", "controller", "agent", "executor", "inject"])(
   },
 );
 
-/** Folders and packages of all modules that are loaded with one. */
+/** Returns the directories and packages of all modules that a module loads. */
 function loadedWith(module: string): ReadonlySet<string> {
   const first = chunks.find(({ moduleIds }) => moduleIds.some((id) => id.endsWith(module)));
   const files = new Set([first?.fileName ?? `no chunk has ${module}`]);
@@ -78,7 +78,7 @@ function loadedWith(module: string): ReadonlySet<string> {
 
 const servers = ["controllers", "webhook", "extension-api", "runtime", "console", "stores", "fastify", "pino", "ws"];
 
-test("krt loads what it needs when it needs it: no server, and no package but that of the command line", () => {
+test("krt loads lazily, starting with no server code and only the command-line package", () => {
   const atStart = loadedWith("/cli/main.ts");
   expect(atStart).toContain("commander");
   expect([...servers, "undici", "yaml", "xstate"].filter((name) => atStart.has(name))).toEqual([]);
@@ -87,7 +87,7 @@ test("krt loads what it needs when it needs it: no server, and no package but th
   expect(servers.filter((name) => connected.has(name))).toEqual([]);
 });
 
-test("the launcher gets its lists as C", () => {
+test("the launcher's lists are generated as C", () => {
   expect(launcherHeader()).toMatch(/^#define NODE_ARGUMENTS "--max-semi-space-size=1"$/m);
   expect(launcherHeader()).toMatch(/^#define KEPT_VARIABLES "LD_PRELOAD", .*"OPENSSL_CONF"$/m);
 });

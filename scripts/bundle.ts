@@ -1,6 +1,6 @@
 /**
- * Makes what the image of the platform is built from: `npm run bundle` writes `dist/app` (the compiled programs, as the
- * package has them), `dist/node`, `dist/terminal.node` and `dist/launcher.h`.
+ * Builds the inputs of the platform image. `npm run bundle` writes `dist/app` (the same compiled programs as in the package),
+ * `dist/node`, `dist/terminal.node` and `dist/launcher.h`.
  */
 import { constants, copyFile, cp, mkdir, rm, stat, writeFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
@@ -11,7 +11,7 @@ import { buildApp, terminalPackage } from "./build/app.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
-/** Makes everything anew in `directory`. */
+/** Rebuilds everything in `directory`. */
 export async function bundle(directory: string): Promise<void> {
   await rm(directory, { recursive: true, force: true });
   await mkdir(directory, { recursive: true });
@@ -22,7 +22,7 @@ export async function bundle(directory: string): Promise<void> {
   await writeFile(join(directory, "launcher.h"), launcherHeader());
 }
 
-/** The Node of this machine's architecture, as the npm package has it. */
+/** Copies the Node binary for this machine's architecture from the npm package. */
 async function copyNode(target: string): Promise<void> {
   const name = `node-linux-${process.arch}`;
   const node = join(root, "node_modules", name, "bin/node");
@@ -33,8 +33,8 @@ async function copyNode(target: string): Promise<void> {
 }
 
 /**
- * What opens terminals, where the programs find it: in the image, and beside the executor in the Pods of Runtimes. Its library is also put
- * into `directory`, so that the libraries are collected that this one needs.
+ * Copies the terminal package to where the programs find it, both in the image and next to the executor in Runtime Pods. Its
+ * native library is also copied to `directory`, so that the library's dependencies are collected.
  */
 async function copyTerminals(target: string, directory: string): Promise<void> {
   for (const name of [terminalPackage, `${terminalPackage}-linux-${process.arch}`]) {
@@ -44,14 +44,17 @@ async function copyTerminals(target: string, directory: string): Promise<void> {
   await copyFile(library, join(directory, "terminal.node"));
 }
 
-/** What lets the executor call the C library. Not its build for musl: our Node brings glibc, whatever the image around it has. */
+/**
+ * Copies koffi, which lets the executor call the C library. The musl build is omitted, because the bundled Node brings glibc
+ * regardless of the image.
+ */
 async function copyKoffi(target: string): Promise<void> {
   const name = `@koromix/koffi-linux-${process.arch}`;
   const filter = (path: string) => !basename(path).startsWith("musl");
   await cp(join(root, "node_modules", name), join(target, name), { recursive: true, filter });
 }
 
-/** What the launcher (images/launcher.c) takes from the sources, as C. */
+/** Generates the C header with the values that the launcher (images/launcher.c) takes from the sources. */
 export function launcherHeader(): string {
   const list = (texts: readonly string[]) => texts.map((text) => JSON.stringify(text)).join(", ");
   return [

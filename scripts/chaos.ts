@@ -1,4 +1,7 @@
-/** `npm run chaos -- --minutes N`: begins rounds of test/cluster/long/chaos.test.ts for so long; one without the option. */
+/**
+ * `npm run chaos -- --minutes N` starts rounds of test/cluster/long/chaos.test.ts for N minutes. Without the option, it runs one
+ * round.
+ */
 import { spawnSync } from "node:child_process";
 import { parseArgs } from "node:util";
 

@@ -1,6 +1,6 @@
 /**
- * `npm run console:pictures`: makes the pictures of docs/console.md anew, from the console as it is. They are SVG with the page itself
- * in them: text that can be searched, in the colors of whoever reads.
+ * `npm run console:pictures` regenerates the pictures in docs/console.md from the current console. Each picture is an SVG that
+ * embeds the page, so its text is searchable and it follows the reader's color scheme.
  */
 
 import { mkdir, writeFile } from "node:fs/promises";
@@ -56,7 +56,7 @@ interface Shown {
   readonly height: number;
 }
 
-/** Runs in the page: what it shows, as text. */
+/** Runs in the page and returns its content as a string. */
 const shownInPage = `(async () => {
   for (const input of document.querySelectorAll("input")) input.setAttribute("value", input.value);
   for (const option of document.querySelectorAll("option")) option.toggleAttribute("selected", option.selected);
@@ -75,7 +75,7 @@ const shownInPage = `(async () => {
   };
 })()`;
 
-/** Writes the page as a picture of its own: with its styles, and without everything that is loaded or runs. */
+/** Writes the page as a standalone picture, with its styles but without external resources or scripts. */
 async function picture(page: Page, name: string): Promise<void> {
   const { styles, markup, width, height } = await page.evaluate<Shown>(shownInPage);
   const own = styles.replaceAll(":root", ".picture").replaceAll("&", "&amp;").replaceAll("<", "&lt;");

@@ -1,6 +1,6 @@
 /**
- * `npm run fuzz -- --minutes N` fuzzes all targets, each for its part of the time; `--help` knows the rest.
- * `--target NAME --seed S --path P` tries one input again, as a failure says it.
+ * `npm run fuzz -- --minutes N` fuzzes all targets and divides the time between them. See `--help` for more options.
+ * `--target NAME --seed S --path P` replays one input, using the values that a failure prints.
  */
 import { Command, Option } from "commander";
 import { supervise } from "#test/fuzz/supervise.ts";

@@ -5,10 +5,10 @@ import { group } from "#api/labels.ts";
 import type { CelRule } from "#api/schema.ts";
 import { statusRules } from "#machines/status-rules.ts";
 
-/** crds/*.yaml: one CustomResourceDefinition for each kind, with the moves that its statechart allows. */
+/** Renders crds/*.yaml, with one CustomResourceDefinition per kind, including the transitions that its statechart allows. */
 export const renderCrds = (): Map<string, string> => render("crds", {});
 
-/** The same for the chart: when it is uninstalled the kinds stay, and with them all objects of users. */
+/** Renders the CRDs for the Helm chart. Uninstalling the chart keeps the CRDs and all user objects. */
 export const renderChartCrds = (): Map<string, string> =>
   render("charts/kruntimes/generated/crds", { "helm.sh/resource-policy": "keep" });
 
@@ -19,7 +19,7 @@ function render(folder: string, annotations: Readonly<Record<string, string>>): 
     const plain = customResourceDefinition(entry, rules[kind]);
     const crd =
       Object.keys(annotations).length === 0 ? plain : { ...plain, metadata: { ...plain.metadata, annotations } };
-    // kubectl reads YAML 1.1, where a bare `on` or `n` is a truth value; long lines stay whole so that diffs are small.
+    // kubectl reads YAML 1.1, where a bare `on` or `n` is a boolean. Long lines are not wrapped, to keep diffs small.
     const text = stringify(crd, { version: "1.1", lineWidth: 0, aliasDuplicateObjects: false });
     files.set(
       `${folder}/${group}_${entry.resource.plural}.yaml`,

@@ -1,14 +1,14 @@
 import { stringify } from "yaml";
 import { policyObjects } from "#machines/policies.ts";
 
-/** What the chart puts in place of the words that begin so, when it renders the policies. */
+/** Placeholders that the Helm chart replaces when it renders the policies. */
 export const placeholders = {
   scheduler: "KRUNTIMES_SCHEDULER_USERNAME",
   controller: "KRUNTIMES_CONTROLLER_USERNAME",
   release: { namespace: "KRUNTIMES_RELEASE_NAMESPACE", name: "KRUNTIMES_NAME" },
 } as const;
 
-/** charts/kruntimes/generated/policies/policies.yaml: who may make which move, from the statecharts. */
+/** Renders charts/kruntimes/generated/policies/policies.yaml from the statecharts. It defines who may make each transition. */
 export function renderPolicies(): Map<string, string> {
   const documents = policyObjects(placeholders).map((object) =>
     stringify(object, { version: "1.1", lineWidth: 0, aliasDuplicateObjects: false }),

@@ -1,6 +1,6 @@
 /**
- * Makes the tables and types of `runtime/proto/gen/` from `runtime/proto/runtime.proto`, so that no process has to parse it. Run
- * by itself it writes them; `npm run generate` and its freshness check use the exported functions.
+ * Generates the tables and types in `runtime/proto/gen/` from `runtime/proto/runtime.proto`, so that no process has to parse it.
+ * Running this script writes them. `npm run generate` and its freshness check use the exported functions.
  */
 import { readFile, writeFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
@@ -37,7 +37,7 @@ export function generatedProtoFiles(): ReadonlyMap<string, string> {
   ]);
 }
 
-/** Paths of the generated files that differ from what the .proto file says; empty when all are fresh. */
+/** Returns the paths of the generated files that do not match the .proto file. */
 export async function staleProtoFiles(): Promise<readonly string[]> {
   const stale: string[] = [];
   for (const [path, content] of generatedProtoFiles()) {

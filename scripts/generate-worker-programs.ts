@@ -1,4 +1,4 @@
-/** Makes the programs of function workers a module, so that the agent has them wherever it is installed. */
+/** Embeds the function worker programs in a module, so that the agent has them wherever it is installed. */
 import { readdir, readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 

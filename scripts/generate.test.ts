@@ -16,15 +16,15 @@ afterEach(async () => {
   await rm(root, { recursive: true });
 });
 
-test("what is generated is fresh: run `npm run generate` when this fails", async () => {
+test("generated files are up to date: run `npm run generate` if this fails", async () => {
   expect(await staleFiles(join(import.meta.dirname, ".."))).toEqual([]);
 });
 
-test("the same input gives the same text", async () => {
+test("the same input produces the same output", async () => {
   expect(await renderAll()).toEqual(await renderAll());
 });
 
-test("missing, stale and left-over files are found and put right", async () => {
+test("missing, stale and leftover files are detected and fixed", async () => {
   const written = await writeAll(root);
   expect(written).toContain("crds/kruntimes.io_runs.yaml");
   expect(written).toContain("docs/reference/persistent-workspace.md");
@@ -45,7 +45,7 @@ test("missing, stale and left-over files are found and put right", async () => {
   expect(await staleFiles(root)).toEqual([]);
 });
 
-test("keys that YAML 1.1 takes for truth values are quoted", async () => {
+test("keys that YAML 1.1 reads as booleans are quoted", async () => {
   await writeAll(root);
   const text = await readFile(join(root, "crds/kruntimes.io_workflows.yaml"), "utf8");
   const old: unknown = parse(text, { version: "1.1" });
@@ -53,7 +53,7 @@ test("keys that YAML 1.1 takes for truth values are quoted", async () => {
   expect(text).toContain('"on":');
 });
 
-test("every CEL rule, those of the statecharts included, keeps to the cheap operations", async () => {
+test("every CEL rule, including the statechart rules, uses only cheap operations", async () => {
   let rules = 0;
   const visit = (node: unknown): void => {
     if (typeof node !== "object" || node === null) return;
@@ -68,7 +68,7 @@ test("every CEL rule, those of the statecharts included, keeps to the cheap oper
   expect(rules).toBeGreaterThan(40);
 });
 
-test("every page of a kind has its fields, rules and refusals", async () => {
+test("each kind's page lists its fields, rules and rejections", async () => {
   const files = await renderAll();
   const page = files.get("docs/reference/run.md") ?? "";
   expect(page).toContain("| `spec.runtime` * | string | 1 to 63 characters;");

@@ -1,6 +1,6 @@
 /**
- * Writes everything in the repository that is generated: `npm run generate`. With `--check` it writes nothing and fails when a
- * file is stale, missing or no longer generated.
+ * `npm run generate` writes all generated files in the repository. With `--check`, it writes nothing and fails if a file is
+ * stale, missing or no longer generated.
  */
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -41,7 +41,7 @@ export async function renderAll(): Promise<Map<string, string>> {
   return files;
 }
 
-/** How the repository differs from what would be generated now; a line for each difference. */
+/** Returns one line for each difference between the repository and the current generator output. */
 export async function staleFiles(root: string): Promise<string[]> {
   const files = await renderAll();
   const stale: string[] = [];
@@ -54,7 +54,7 @@ export async function staleFiles(root: string): Promise<string[]> {
   return stale;
 }
 
-/** Writes what differs, and deletes what is no longer generated. Returns the changed paths. */
+/** Writes changed files and deletes files that are no longer generated. Returns the changed paths. */
 export async function writeAll(root: string): Promise<string[]> {
   const files = await renderAll();
   const changed: string[] = [];

@@ -1,6 +1,6 @@
 /**
- * `npm run test:mutation` puts faults into the program and looks for each with the tests: all faults of the statecharts, and a sample
- * of those of the code. It fails when tests miss a fault of a statechart, or more than one in twenty of the code. `--help` knows the rest.
+ * `npm run test:mutation` runs the tests against all mutants of the statecharts and a sample of mutants of the code. It fails if
+ * any statechart mutant survives, or if more than 5% of the code mutants survive. See `--help` for options.
  */
 import { Argument, Command } from "commander";
 import { markdownTable } from "#machines/lib/table.ts";
@@ -29,10 +29,10 @@ const command = new Command("npm run test:mutation --")
 const options = command.opts<MutationOptions>();
 const [chart] = command.processedArgs as [string | undefined];
 
-// Components that work by a faulty chart may fail in ways that nobody waits for.
+// Components that run a mutated statechart may cause unhandled rejections.
 process.on("unhandledRejection", () => {});
 
-/** Share of the faults of the code that tests have to find. */
+/** The minimum fraction of code mutants that the tests must kill. */
 const leastFound = 0.95;
 
 async function huntSample(): Promise<boolean> {

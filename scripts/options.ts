@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from "commander";
 
-/** Reads the value of an option that is a whole number of at least `least`. */
+/** Returns a parser for an integer option of at least `least`. */
 export function wholeNumber(least = 0): (text: string) => number {
   return (text) => {
     const number = Number(text);
@@ -9,14 +9,14 @@ export function wholeNumber(least = 0): (text: string) => number {
   };
 }
 
-/** Reads the value of an option that is a number above 0. */
+/** Parses an option that is a positive number. */
 export function positiveNumber(text: string): number {
   const number = Number(text);
   if (Number.isFinite(number) && number > 0) return number;
   throw new InvalidArgumentError("It must be a number above 0.");
 }
 
-/** Reads the value of an option that is a list of known names, with commas between them. */
+/** Returns a parser for a comma-separated list of known names. */
 export function namesOf<Name extends string>(known: readonly Name[]): (text: string) => ReadonlySet<Name> {
   return (text) => {
     const names = text.split(",").filter(Boolean);

@@ -1,4 +1,7 @@
-/** Reads a .proto file into google.protobuf.FileDescriptorProto: proto-loader parses, our own codec decodes what it gives. */
+/**
+ * Reads a .proto file into a google.protobuf.FileDescriptorProto. proto-loader parses the file, and the built-in codec decodes
+ * the result.
+ */
 import { loadSync } from "@grpc/proto-loader";
 import { createCodec } from "#runtime/proto/codec.ts";
 import type { Schema } from "#runtime/proto/field.ts";
@@ -41,7 +44,7 @@ export interface MethodDescriptor {
   readonly serverStreaming: boolean;
 }
 
-/** The part of google/protobuf/descriptor.proto that the types above name. */
+/** The part of google/protobuf/descriptor.proto that the types above use. */
 const descriptorSchema: Schema = {
   messages: {
     FileDescriptor: [

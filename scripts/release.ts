@@ -1,6 +1,6 @@
 /**
- * `npm run release -- [--image NAME=FILE]... [--builder URI]` writes what a release consists of into `dist/release`: the package, the
- * charts, a bill of materials for each of them and each image, and the provenance of all. No network is needed.
+ * `npm run release -- [--image NAME=FILE]... [--builder URI]` writes the release files to `dist/release`: the package, the
+ * charts, a bill of materials for each of them and for each image, and their provenance. It needs no network access.
  */
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -18,11 +18,11 @@ import { provenance, type Resource } from "./release/provenance.ts";
 const root = fileURLToPath(new URL("..", import.meta.url));
 
 export interface ReleaseOptions {
-  /** Is made anew. */
+  /** The output directory, which is recreated. */
   readonly directory: string;
   /** Images by name, as OCI archives. */
   readonly images: Readonly<Record<string, string>>;
-  /** URI of what runs the build. */
+  /** URI of the system that runs the build. */
   readonly builder: string;
 }
 
@@ -85,7 +85,7 @@ const filesIn = async (directory: string) =>
     .map((entry) => join(entry.parentPath, entry.name).slice(directory.length + 1))
     .sort();
 
-/** What the Dockerfiles begin with. */
+/** Returns the base images of the Dockerfiles. */
 export async function baseImages(): Promise<readonly string[]> {
   const files = ["Dockerfile", "images/bash.Dockerfile", "images/python.Dockerfile"];
   const texts = await Promise.all(files.map((file) => readFile(join(root, file), "utf8")));

@@ -1,4 +1,4 @@
-/** `npm run sim -- --seeds N` simulates many worlds, `--seed S --trace` shows one of them; `--help` knows the rest. */
+/** `npm run sim -- --seeds N` simulates many worlds, and `--seed S --trace` shows one of them. See `--help` for more options. */
 import { availableParallelism } from "node:os";
 import { Command } from "commander";
 import { explainFailure } from "#test/simulation/failure.ts";
@@ -47,7 +47,7 @@ const ledger = new Ledger(options.resume);
 const seeds = Array.from({ length: count }, (_, index) => from + index).filter((seed) => !ledger.clean.has(seed));
 if (seeds.length < count) console.log(`${count - seeds.length} of ${count} seeds were clean in an earlier run`);
 
-/** Making a failure shorter takes dozens of simulations, so only the first ones are. */
+/** Shrinking a failure takes dozens of simulations, so only the first failures are shrunk. */
 const maxExplained = 2;
 
 /** Time between two lines of progress, in milliseconds. */
@@ -84,7 +84,7 @@ async function take(outcome: SeedResult): Promise<void> {
 }
 
 if (options.trace) {
-  // A trace is for people, who read one world after the other.
+  // People read traces, so the worlds run sequentially.
   for (const seed of seeds) {
     const result = await simulate({ seed, without, deeds, seconds });
     console.log(result.trace.lines.join("\n"));

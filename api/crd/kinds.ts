@@ -19,7 +19,7 @@ import {
 } from "../resources.ts";
 import { patterns } from "../schema.ts";
 
-/** A column of `kubectl get`; those with priority 1 are shown by `-o wide` only. */
+/** A column of `kubectl get`. Columns with priority 1 appear only with `-o wide`. */
 export interface Column {
   readonly name: string;
   readonly type: "string" | "integer" | "date";
@@ -28,7 +28,7 @@ export interface Column {
   readonly priority?: 1;
 }
 
-/** Tighter bounds of metadata.name than Kubernetes has, and why. */
+/** Limits on metadata.name that are stricter than the Kubernetes limits, with the reason. */
 export interface NameBounds {
   readonly maxLength: number;
   readonly pattern?: string;
@@ -43,7 +43,7 @@ export interface KindEntry {
   readonly spec: TSchema;
   readonly status: TSchema;
   readonly columns: readonly Column[];
-  /** Paths that field selectors may use, beside metadata.name and metadata.namespace. */
+  /** Paths that field selectors may use, in addition to metadata.name and metadata.namespace. */
   readonly selectable: readonly string[];
   /** The condition types in the kind's status, each with the meaning of True. */
   readonly conditions: Readonly<Record<string, string>>;

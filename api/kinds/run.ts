@@ -326,7 +326,7 @@ export const RunSpec = Type.Object(
 );
 export type RunSpec = Static<typeof RunSpec>;
 
-/** One attempt that has ended (bounded history). */
+/** A finished attempt, as recorded in the bounded history. */
 const RunAttempt = Type.Object({
   number: Type.Integer({ description: "Number of the attempt, starting at 1." }),
   pod: Type.Optional(Type.String({ description: "Name of the Pod that ran the attempt.", maxLength: 253 })),

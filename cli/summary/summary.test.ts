@@ -63,7 +63,7 @@ test.each(Object.entries(failures))("%s", (_, { run, stderr, want }) => {
   expect(lines).toEqual(["✖ ci-1  Failed", "", ...want]);
 });
 
-test("failures are red where there are colors", () => {
+test("failures are red when colors are enabled", () => {
   const run = aRun("a", { phase: "Failed", reason: "x" });
   const lines = summaryLines({ workflowRuns: [], runs: [run], waits: [] }, [run], tails({}), {
     ...options,

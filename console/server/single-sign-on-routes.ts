@@ -21,10 +21,10 @@ interface Deps {
 
 const callback = "/login/callback";
 
-/** A longer address to return to would not fit into a proxy's header buffer beside the cookie. */
+/** A longer return address would not fit in a proxy's header buffer along with the cookie. */
 const maxRedirectLength = 500;
 
-/** Login at the identity provider of the cluster. */
+/** Adds the routes for logging in through the cluster's identity provider. */
 export function addSingleSignOnRoutes(app: FastifyInstance, deps: Deps): void {
   const { singleSignOn, door, cookies, assets, clock, random, logger } = deps;
   app.get(
@@ -107,7 +107,7 @@ function handoverPage(assets: Assets, handover: LoginHandover): string {
 
 const originOf = ({ headers: { host = "" } }: FastifyRequest) => `https://${host}`;
 
-/** A login leads back into the console, and nowhere else. The address must fit into the cookie of the pending login. */
+/** A login may redirect only to a page of the console. The address must fit in the cookie of the pending login. */
 function isOurs(to: unknown, request: FastifyRequest): to is string {
   if (typeof to !== "string" || !/^\/[!-~]{0,1200}$/.test(to)) return false;
   const origin = originOf(request);

@@ -26,12 +26,12 @@ import { endOfUse, LastUse } from "./last-use.ts";
 import { nextDeadline, observe, type Seen } from "./observe.ts";
 import { UsagePace } from "./usage-pace.ts";
 
-/** What is seen, and whether it is more than the caches know. */
+/** The observed state, and whether it includes more than the caches contain. */
 interface Gathered extends Seen {
   readonly cacheIsStale: boolean;
 }
 
-/** Binds workspaces, fences them by the UID of their Pod, follows their use, and has them cleaned up. */
+/** Creates the controller that binds workspaces, fences them by their Pod's UID, tracks their use, and triggers their cleanup. */
 export function createPersistentWorkspace(deps: ControllerDeps, informers: Informers): Controller {
   const { client, clock } = deps;
   const workspaceClient = client.of(persistentWorkspaces);
@@ -50,19 +50,19 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
   informers.runs.onChange((old, next) => {
     const run = next ?? old;
     if (run?.spec.workspace === undefined) return;
-    // Only the coming and the end of a Run change the use.
+    // Use changes only when a Run appears or ends.
     const wasActive = old !== undefined && !isTerminal(old.status?.phase);
     const isActive = next !== undefined && !isTerminal(next.status?.phase);
     if (wasActive === isActive && old !== undefined) return;
     const key = `${run.metadata.namespace}/${run.spec.workspace.name}`;
     const exists = informers.workspaces.get(key) !== undefined;
     if (!isActive && (exists || !informers.workspaces.synced())) {
-      // One that was deleted before it had ended has ended now.
+      // A Run that is deleted before it finishes counts as ending now.
       lastUse.note(key, endOfUse(run.status?.completionTime, clock.now(), wasActive));
     }
     if (exists) controller.enqueue(key);
   });
-  // Runs may be listed before workspaces are, and may have ended in workspaces that went long ago.
+  // Runs may be listed before workspaces, and may have ended in workspaces that were deleted long ago.
   void informers.workspaces
     .whenSynced()
     .then(() => lastUse.retain((key) => informers.workspaces.get(key) !== undefined));
@@ -73,7 +73,7 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
     if (next !== undefined && isCandidate(next) && (old === undefined || !isCandidate(old))) wakeUnbound(next);
   });
   informers.replicaSets.onChange((old, next) => {
-    // Its Pods were nobody's as long as it was not known.
+    // Its Pods belonged to no pool until it was observed.
     if (old === undefined && next !== undefined) wakeUnbound(next);
   });
   informers.runtimes.onChange((old, next) => {
@@ -121,12 +121,12 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
       usageDue: activeRuns > 0 ? pace.due(uid, clock.now()) : 0,
     };
     if (observe(seen, status, clock.now())?.type !== "LOSE") return seen;
-    // Lost is for ever, so the Pod is read as it is now.
+    // Lost is permanent, so read the Pod from the API server first.
     const live = await orNothing(podClient.get({ namespace, name: status.boundPod ?? "" }));
     return { ...seen, cacheIsStale: true, podNamed: () => live };
   }
 
-  /** A label alone makes no Pod part of a pool: it must belong to a ReplicaSet of that Runtime. */
+  /** A label alone does not make a Pod part of a pool. The Pod must belong to one of the Runtime's ReplicaSets. */
   function isOfPool(pod: Pod): boolean {
     const owner = pod.metadata.ownerReferences?.find(({ controller, kind }) => controller && kind === "ReplicaSet");
     const set = informers.replicaSets.get(`${pod.metadata.namespace}/${owner?.name}`);
@@ -173,7 +173,10 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
     }
   }
 
-  /** Reads live, because the status write before has moved the resourceVersion; a namesake is left alone. */
+  /**
+   * Reads from the API server, because the preceding status write changed the resourceVersion. Ignores a different object with
+   * the same name.
+   */
   async function setFinalizers(
     workspace: PersistentWorkspace,
     change: (finalizers: readonly string[]) => string[],
@@ -199,7 +202,7 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
       await workspaceClient.delete(workspace.metadata, { preconditions: { uid: workspace.metadata.uid } });
       informers.workspaces.noteDelete(workspace);
     } catch (error) {
-      if (!isNotFound(error) && !isConflict(error)) throw error; // gone, or a namesake
+      if (!isNotFound(error) && !isConflict(error)) throw error; // deleted, or replaced by an object with the same name
     }
   }
 

@@ -18,7 +18,7 @@ import { restoreRun, runMachine, runStatus } from "#machines/run.ts";
 import { nextDeadline, observe, type Seen } from "./observe.ts";
 import { Sightings } from "./sightings.ts";
 
-/** What is seen, and whether it is more than the caches know. */
+/** The observed state, and whether it includes more than the caches contain. */
 interface Gathered extends Seen {
   readonly cacheIsStale: boolean;
 }
@@ -34,7 +34,7 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
     const run = next ?? old;
     if (run === undefined) return;
     sightings.note(run.metadata.uid, next?.status, clock.now());
-    // One that has ended gives up its place in the queue, where it may else wait for a deadline of hours.
+    // Remove a finished Run from the queue, where it could otherwise wait hours for its deadline.
     if (
       (next !== undefined && isAtRisk(next)) ||
       (old !== undefined && isAtRisk(old) && old.spec.timeout !== undefined)
@@ -48,7 +48,7 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
     for (const run of informers.runs.byIndex("pod", keyOf(pod))) controller.enqueue(keyOf(run));
   });
   informers.runtimes.onChange((old, next) => {
-    // Rare, so a walk over all Runs is cheaper than an index that every Run would pay for.
+    // This is rare, so scanning all Runs is cheaper than maintaining an index for every Run.
     if (next !== undefined || old === undefined) return;
     const { name, namespace } = old.metadata;
     for (const run of informers.runs.values()) {
@@ -95,7 +95,7 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
     );
   }
 
-  /** What the caches show; when that would take a Run away from its Pod, what the API server says now. */
+  /** Reads from the caches. If the result would unassign a Run from its Pod, confirms it with the API server. */
   async function gather(key: string): Promise<Gathered | undefined> {
     const run = informers.runs.get(key);
     if (run === undefined) return undefined;
@@ -117,9 +117,9 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
       orNothing(client.of(runtimes).get({ namespace, name: run.spec.runtime })),
     ]);
     if (live === undefined || live.metadata.uid !== run.metadata.uid) return undefined;
-    // Another assignment than the one that was judged: its own event brings us back.
+    // The assignment has changed since it was evaluated. Its watch event triggers another pass.
     if (live.status?.assignmentEpoch !== run.status?.assignmentEpoch) return undefined;
-    // A Pod that has ended says why, and may be gone a moment later: its last word counts.
+    // A terminated Pod reports the reason but may be deleted a moment later, so use its last known status.
     const lastSeen = cached.pod !== undefined && hasEnded(cached.pod) ? cached.pod : undefined;
     return {
       cacheIsStale: true,

@@ -12,10 +12,10 @@ import { restoreRun, runMachine, runStatus } from "#machines/run.ts";
 import type { Task, WriteResult } from "./engine.ts";
 import { observe } from "./observe.ts";
 
-/** Before a write that got no answer is sent again, in milliseconds: twice as long each time, up to the limit. */
+/** The delay before resending a write that got no response, in milliseconds. It doubles each time, up to the limit. */
 const againMs = { first: 1000, most: 16_000 } as const;
 
-/** Between two reads of such a Run that fail, in milliseconds. */
+/** The delay between failed reads of such a Run, in milliseconds. */
 const readAgainMs = 1000;
 
 export interface WriterDeps {
@@ -23,9 +23,9 @@ export interface WriterDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly informer: Informer<Run>;
-  /** Aborted when the scheduler stops: then nothing is waited for. */
+  /** Aborted when the scheduler stops, which ends all waiting. */
   readonly signal: AbortSignal;
-  /** Told of every failure that says more about the API server than about the Run. */
+  /** Called for every failure that concerns the API server rather than the Run. */
   readonly onTrouble: (error: StatusError | TransportError) => void;
 }
 
@@ -41,7 +41,7 @@ export async function write(task: Task, deps: WriterDeps): Promise<WriteResult> 
   const version = run.metadata.resourceVersion;
   try {
     const status = nextStatus(run, task, clock.now());
-    // With its version: the same decision about the same Run would be refused again, without end.
+    // Include the version. Otherwise the same decision about the same Run would be rejected forever.
     if (status === undefined) return { kind: "superseded", version };
     return await send(run, withStatus(run, status).status, task, deps);
   } catch (error) {
@@ -56,9 +56,9 @@ export async function write(task: Task, deps: WriterDeps): Promise<WriteResult> 
 }
 
 /**
- * Sends the status until it is known what became of it. A write that got no answer may still be on its way: as long as
- * the Run has not changed the same write is sent again, so that one of the two is answered and the other one conflicts.
- * To give up in between would give away a place that the late write then takes all the same.
+ * Sends the status until its outcome is known. A write that got no response may still be in flight, so it is resent while the
+ * Run is unchanged. One of the writes then succeeds and the other conflicts. Giving up earlier would release capacity that the
+ * late write then takes anyway.
  */
 async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): Promise<WriteResult> {
   const { client, clock, informer, logger, signal } = deps;
@@ -99,7 +99,7 @@ async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): 
 export const isTrouble = (error: StatusError | TransportError): boolean =>
   error instanceof TransportError || error.code >= 500 || error.code === 429;
 
-/** The status that the decision leads to, or undefined when it no longer fits. */
+/** Returns the status that the decision leads to, or undefined if the decision no longer applies. */
 function nextStatus(run: Run, { intent }: Task, now: number): RunStatus | undefined {
   const { snapshot, changed, taken } = settle({
     machine: runMachine,
@@ -109,7 +109,7 @@ function nextStatus(run: Run, { intent }: Task, now: number): RunStatus | undefi
   return changed ? withHistory("Run", run, runStatus(snapshot), taken, now) : undefined;
 }
 
-/** Nobody knows whether the write took effect: only the object itself can tell, so it is read until it does. */
+/** Reads the Run until it is clear whether the write took effect. Only the object itself can show that. */
 async function findOut(before: Run, task: Task, deps: WriterDeps): Promise<WriteResult | "unchanged"> {
   const { client, clock, signal, logger } = deps;
   const { key, uid, namespace, name } = task.run;
@@ -133,7 +133,7 @@ async function findOut(before: Run, task: Task, deps: WriterDeps): Promise<Write
   return { kind: "failed" };
 }
 
-/** Whether the newer version has our assignment in its history. For other writes it does not matter: nothing is reserved. */
+/** Whether the newer version's history includes this assignment. It does not matter for other writes, which reserve nothing. */
 function isOurs(before: Run, live: Run, { intent }: Task): boolean {
   if (intent.kind !== "assign") return true;
   const epoch = (before.status?.assignmentEpoch ?? 0) + 1;

@@ -7,8 +7,8 @@ import type { Seen } from "./seen.ts";
 const severity = { Stop: 1, Terminate: 2 } as const;
 
 /**
- * The run as its spec wants it. `spec.suspend` means to start suspended. That it, and `spec.shutdown`, can be changed later is the
- * deprecated way to do what WorkflowActions do; a setting of the controller makes such changes mean nothing.
+ * Applies the run's spec fields. `spec.suspend` starts the run suspended. Changing it or `spec.shutdown` later is the deprecated
+ * alternative to WorkflowActions, and a controller setting can disable such changes.
  */
 export function observeSpec(
   seen: Seen,
@@ -46,7 +46,7 @@ function specEvents(
   return events;
 }
 
-/** The deprecated fields that a pass has honoured; to start suspended is not deprecated. */
+/** Returns the deprecated fields that a pass has honored. Starting suspended is not deprecated. */
 export function deprecatedUse(old: WorkflowRunStatus | undefined, next: WorkflowRunStatus): ("suspend" | "shutdown")[] {
   const began = old !== undefined && old.phase !== "Pending";
   return [

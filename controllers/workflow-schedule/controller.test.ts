@@ -6,7 +6,10 @@ import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts"
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { createWorkflowSchedule } from "./controller.ts";
 
-/** A Workflow for every minute whose runs take 100 s; answers the minutes that the runs are for, from 1, with their phases. */
+/**
+ * Creates a Workflow that runs every minute and takes 100 s. Returns each run's scheduled minute, counted from 1, with its
+ * phase.
+ */
 async function after(seconds: number, entry: object, awaySeconds = 0): Promise<string> {
   const plane = new ControlPlane();
   onTestFinished(() => plane.stop());
@@ -39,15 +42,15 @@ test.each([
   [{ successfulJobsHistoryLimit: 0 }, "2 Running, 3 Running"],
   [{ suspend: true }, ""],
   [{ cron: "nonsense" }, ""],
-])("runs start by the clock: %j", async (entry, runs) => {
+])("runs start on schedule: %j", async (entry, runs) => {
   expect(await after(200, entry)).toBe(runs);
 });
 
-test("a controller that was away starts one run, for the last time", async () => {
+test("a controller that was down starts one run, for the latest missed time", async () => {
   expect(await after(10, {}, 86_420)).toBe("1440 Running");
 });
 
-test("a run that is deleted is not started again for its time: the Workflow remembers that", async () => {
+test("a deleted run is not started again, because the Workflow records its time", async () => {
   const plane = new ControlPlane();
   onTestFinished(() => plane.stop());
   await plane.elapse(60_000 - (plane.clock.now() % 60_000));

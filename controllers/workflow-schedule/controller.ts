@@ -18,7 +18,7 @@ import { nextTime } from "#workflows/schedule.ts";
 import { decide } from "./decide.ts";
 import { scheduleStatus } from "./status.ts";
 
-/** Timers do not follow the time of day when that is set, or a machine sleeps. */
+/** Timers do not follow the wall clock when the clock is set or the machine sleeps. */
 const longestWaitMs = 600_000;
 
 /** Starts the runs of Workflows with `on.schedule`, and reports the next scheduled time. */

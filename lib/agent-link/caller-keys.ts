@@ -1,4 +1,4 @@
-/** The keys of those who call agents: a ConfigMap for each component, with an entry `FINGERPRINT EXPIRY` for each replica. */
+/** The keys of the components that call agents. Each component has a ConfigMap with a `FINGERPRINT EXPIRY` entry per replica. */
 import { parseTime, timestamp } from "#api/time.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { type Clock, sleep } from "#kube/ports.ts";
@@ -14,7 +14,7 @@ export interface KeysDeps {
 
 /** An entry is renewed after half of this time, so clocks may differ by hours. Its key exists only as long as its process. */
 const validMs = 86_400_000;
-/** Strangers make an agent ask the API server at most this often, milliseconds. */
+/** The minimum interval between API server lookups caused by unknown callers, in milliseconds. */
 const askAgainMs = 1000;
 
 const keysOf = ({ namespace, name }: Installation, caller: CallerName) => ({
@@ -30,7 +30,7 @@ function entryOf(text = "") {
 /** No replica writes an expiry beyond {@link validMs}. Such an entry was added by hand before the admission policy existed. */
 const isValid = ({ until }: { readonly until: number }, now: number) => until > now && until <= now + 2 * validMs;
 
-/** Makes the entry of a replica as it should be, and removes invalid entries. Mostly there is nothing to write. */
+/** Updates a replica's entry and removes invalid entries. Usually there is nothing to write. */
 export async function publishKey(
   { client, clock, installation }: KeysDeps,
   caller: CallerName,
@@ -55,7 +55,7 @@ export async function publishKey(
  */
 export type IdentifyCaller = (fingerprint: string) => Promise<CallerName | undefined>;
 
-/** Asks the API server only for a key that it does not know: an outage does not keep known callers out. */
+/** Queries the API server only for unknown keys, so that an outage does not lock out known callers. */
 export function callerKeys({ client, clock, installation }: KeysDeps): IdentifyCaller {
   let known: readonly { caller: CallerName; fingerprint: string; until: number }[] = [];
   let askedAt = Number.NEGATIVE_INFINITY;
@@ -74,7 +74,7 @@ export function callerKeys({ client, clock, installation }: KeysDeps): IdentifyC
   async function ask(): Promise<void> {
     await sleep(clock, Math.max(0, askedAt + askAgainMs - clock.monotonic()));
     askedAt = clock.monotonic();
-    next = undefined; // who comes now may have published after this read began
+    next = undefined; // a caller that arrives now may have published its key after this read began
     known = (await Promise.all(callerNames.map(entriesOf))).flat();
   }
 

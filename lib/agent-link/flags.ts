@@ -1,7 +1,10 @@
 import { UsageError } from "#process/flags.ts";
 import type { Installation } from "./port.ts";
 
-/** Reads `--installation=NAMESPACE/NAME`, as a member for the flags of a component. Without it no agent is called. */
+/**
+ * Parses `--installation=NAMESPACE/NAME` into a property of a component's flags. Without this flag, the component calls no
+ * agents.
+ */
 export function installationFlag(
   component: string,
   text: string | undefined,

@@ -1,4 +1,4 @@
-/** Both ends of the link, with real TLS and the API server of the local cluster. */
+/** Tests both ends of the link, with real TLS and the local cluster's API server. */
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { type AddressInfo, connect as connectPlain } from "node:net";
@@ -65,20 +65,20 @@ async function codeOf(connection: Duplex, path: string): Promise<number> {
 test.each([
   ["run-extension-api", 200, 403],
   ["gateway", 403, 409],
-] as const)("the %s gets what is its own: logs %i, a function that is not there %i", async (caller, logs, call) => {
+] as const)("the %s can only access its own routes: logs %i, missing function %i", async (caller, logs, call) => {
   const link = linkOf(caller);
   const ask = async (path: string) => codeOf(await link({ ...pod, endpoint: agent.endpoint }), path);
   expect([await ask("/runs/u/logs/1"), await ask("/runs/u/call")]).toEqual([logs, call]);
 });
 
-test("who shows no key, or one that nobody has told, gets no answer", async () => {
+test("a caller with no key or an unpublished key gets no response", async () => {
   for (const pair of [{}, newPair()]) {
     const socket = connect({ host: "127.0.0.1", port, ca: agent.endpoint.caBundle, ...pair });
     await expect(codeOf(socket, "/runs/u/logs/1")).rejects.toMatchObject({ name: "TransportError" });
   }
 });
 
-test("a program that has taken the port of the agent is not talked to", async () => {
+test("rejects a program that has taken over the agent's port", async () => {
   const endpoint = { ...agent.endpoint, caBundle: newPair().cert };
   await expect(linkOf("gateway")({ ...pod, endpoint })).rejects.toThrow(/certificate/);
   await expect(linkOf("gateway")({ ...pod, endpoint: { ...endpoint, caBundle: "" } })).rejects.toThrow(
@@ -86,7 +86,7 @@ test("a program that has taken the port of the agent is not talked to", async ()
   );
 });
 
-test("the Lease of another Pod of that name leads nowhere", async () => {
+test("does not use the Lease of another Pod with the same name", async () => {
   await publishEndpoint(client, { ...pod, uid: "before" }, agent.endpoint);
   await expect(linkOf("run-extension-api")(pod)).rejects.toThrow("has not published its address");
 });
@@ -125,7 +125,7 @@ test("a key with an expiry that no replica would write is rejected, and the next
   expect(Object.keys((await client.of(configMaps).get(ref)).data ?? {})).toEqual(["new"]);
 });
 
-test("a key that was not renewed opens nothing, and the next replica takes it away; one that holds is not written again", async () => {
+test("an expired key is rejected and removed by the next replica, and a valid key is not rewritten", async () => {
   const deps = { client, clock, installation };
   await publishKey({ ...deps, clock: { ...clock, now: () => 0 } }, "gateway", "old", "AA");
   expect(await callerKeys(deps)("AA")).toBeUndefined();
@@ -141,7 +141,7 @@ test("a key that was not renewed opens nothing, and the next replica takes it aw
   ]);
 });
 
-test("a caller whose session the agent refuses never gets the connection, and its token never reaches the agent", async () => {
+test("if the agent rejects a session, the caller gets no connection and its token is not forwarded", async () => {
   const seen: unknown[] = [];
   await using refusing = createServer(({ headers }, response) => {
     seen.push(headers);

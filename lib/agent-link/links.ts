@@ -1,4 +1,4 @@
-/** Adapter: the connections to agents. */
+/** Adapter for connections to agents. */
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { connect as connectSocket, isIP, type Socket } from "node:net";
@@ -26,7 +26,7 @@ async function opened(socket: Socket, event: "connect" | "secureConnect"): Promi
   }
 }
 
-/** On a local cluster: a unix socket that only its owner may use. */
+/** Connects to agents in a local cluster, through a Unix socket that only its owner can use. */
 export const socketLink =
   (socketOf: (podUid: string) => string): AgentLink =>
   ({ uid }) =>
@@ -46,7 +46,10 @@ export interface TlsLinkDeps {
   readonly signal: AbortSignal;
 }
 
-/** On Kubernetes: generates a key for this process, and keeps its fingerprint published until the signal is aborted. */
+/**
+ * Connects to agents on Kubernetes. Generates a key for this process, and keeps its fingerprint published until the signal is
+ * aborted.
+ */
 export function tlsLink({ installation, ...deps }: TlsLinkDeps): AgentLink {
   if (installation === undefined)
     return () => Promise.reject(new Error("connecting to agents requires --installation"));
@@ -77,7 +80,7 @@ export function tlsLink({ installation, ...deps }: TlsLinkDeps): AgentLink {
     const host = pod.ip ?? new URL(url).hostname.replace(/^\[|\]$/g, "");
     if (!ca || isIP(host) === 0)
       throw new Error(`cannot connect to the agent at ${url}: an IP address and a certificate are required`);
-    // That one certificate is all that is trusted, so its name says nothing more.
+    // Only this certificate is trusted, so checking its name adds nothing.
     const socket = connectTls({ ...pair, host, port, ca, servername: "localhost", minVersion: "TLSv1.3" });
     return opened(socket.setNoDelay().setKeepAlive(true, 30_000), "secureConnect");
   };

@@ -13,7 +13,7 @@ export type CallerName = (typeof callerNames)[number];
 /** A release of the platform. */
 export interface Installation {
   readonly namespace: string;
-  /** What the names of its objects begin with. */
+  /** The name prefix of the installation's objects. */
   readonly name: string;
 }
 
@@ -30,7 +30,7 @@ export interface AgentPod {
 /** Opens a connection on which the agent of a Pod speaks HTTP. */
 export type AgentLink = (pod: AgentPod) => Promise<Duplex>;
 
-/** The agent that serves a session or function; undefined while none does. */
+/** Returns the agent that serves a session or function, or undefined if no agent does. */
 export function servingAgent({ metadata: { namespace }, status }: Run): AgentPod | undefined {
   const { assignedPod: name, assignedPodUID: uid, endpoint } = status ?? {};
   return namespace && name && uid && endpoint ? { namespace, name, uid, endpoint } : undefined;

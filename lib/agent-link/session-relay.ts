@@ -1,4 +1,4 @@
-/** Adapter: carries the WebSockets of sessions to the agents of their Pods, byte by byte, and with that their back-pressure. */
+/** Adapter that relays session WebSockets to agents byte for byte, which preserves backpressure. */
 import { type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
 import type { Duplex } from "node:stream";
 import { errorMessage } from "#api/error-message.ts";
@@ -9,15 +9,15 @@ import { failure, StatusError } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import { type AgentLink, servingAgent } from "./port.ts";
 
-/** Connections of one process, each with two sockets and their buffers; and of one user. */
+/** The connection limits per process and per user. Each connection has two sockets and their buffers. */
 const defaultLimits = { connections: 1000, share: 500 };
-/** How long an agent has for its answer, milliseconds. */
+/** The timeout for an agent's response, in milliseconds. */
 const answerMs = 10_000;
 
 export interface SessionRequest {
   readonly namespace: string;
   readonly name: string;
-  /** Who asks, and may; undefined where there is only one user. */
+  /** The authorized caller. Undefined if there is only one user. */
   readonly user?: string;
   readonly headers: IncomingHttpHeaders;
 }
@@ -39,7 +39,7 @@ export class SessionRelay {
   }
 
   /**
-   * @param takeOver hands over the connection of the caller; called only when the agent has agreed
+   * @param takeOver hands over the caller's connection. It is called only after the agent accepts.
    * @throws StatusError 400, 404, 409, 426, 429, 503
    */
   async relay(asked: SessionRequest, takeOver: () => Duplex): Promise<void> {
@@ -57,7 +57,7 @@ export class SessionRelay {
     };
     this.#open.add(end);
     if (caller.destroyed || agent.destroyed) return end();
-    // When the agent ends, what it has said last still goes out.
+    // When the agent closes the connection, its last data is still sent.
     caller.on("error", end).on("close", end).on("finish", end);
     agent.on("error", end);
     const granted = ["HTTP/1.1 101 Switching Protocols", "Upgrade: websocket", "Connection: Upgrade"];
@@ -120,8 +120,8 @@ function webSocketKey(headers: IncomingHttpHeaders): string {
 }
 
 /**
- * Nothing of the caller but the key goes to the agent before it has switched protocols: on a connection that still speaks HTTP, the
- * caller could ask for other Runs in our name.
+ * Forwards only the caller's key until the agent has switched protocols. While the connection still speaks HTTP, the caller
+ * could use the relay's identity to request other Runs.
  */
 function handshake(connection: Duplex, path: string, key: string): Promise<Upgraded> {
   const headers = {

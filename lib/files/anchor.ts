@@ -9,7 +9,7 @@ import { FilesError } from "#files/port.ts";
 import type { Disk, Handle } from "./disk.ts";
 
 const linux = process.platform === "linux";
-/** Not among Node's constants: a descriptor that only names the inode and needs no permission on it. */
+/** Opens a descriptor that only refers to the inode and needs no permission on it. Node.js does not define this constant. */
 export const O_PATH = linux ? 0o10000000 : 0;
 const { O_DIRECTORY, O_NOFOLLOW, O_RDONLY, O_NONBLOCK } = constants;
 
@@ -20,10 +20,10 @@ export interface Anchor {
 }
 
 /**
- * Holds the directory `path`, which must be reached through real directories only.
+ * Holds the directory `path` open. The path must consist of real directories only.
  *
- * `real` is the path with the root resolved: the kernel's own answer for what was opened must be the same text, or a link
- * stood somewhere on the way.
+ * `real` is the path with the root resolved. If the kernel reports a different path for the opened directory, the path contained
+ * a link.
  */
 export async function anchor(disk: Disk, path: string, real: string): Promise<Anchor> {
   return mapErrors(path, async () => {
@@ -55,7 +55,7 @@ export function openForReading(disk: Disk, at: string): Promise<Handle> {
   return disk.open(at, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
 }
 
-/** A descriptor of the inode itself, for changing the mode of what cannot be opened. It may be a link: check its kind. */
+/** Opens the inode itself, to change the mode of a file that cannot be opened. The inode may be a link, so check its kind. */
 export function openInode(disk: Disk, at: string | Buffer): Promise<Handle> {
   return disk.open(at, (linux ? O_PATH : O_RDONLY | O_NONBLOCK) | O_NOFOLLOW);
 }
@@ -68,7 +68,7 @@ export async function mountOf(handle: Handle): Promise<string> {
   return mountNumberOf(handle.fd) ?? `device ${(await handle.stat()).dev}`;
 }
 
-/** Made up by the kernel in memory: a trip to the thread pool would take ten times as long as the answer. */
+/** Reads synchronously, because the kernel generates the file in memory and the thread pool would take ten times as long. */
 export const mountNumberOf = (fd: number): string | undefined =>
   linux ? /^mnt_id:\s*(\d+)$/m.exec(beginningOf(`/proc/self/fdinfo/${fd}`))?.[1] : undefined;
 
@@ -84,7 +84,7 @@ function beginningOf(path: string): string {
   }
 }
 
-/** Path by which an open directory can be listed, and names below it looked up. */
+/** Returns a path for listing an open directory and looking up names in it. */
 export function handlePath(handle: Handle, fallback: string | Buffer): Buffer {
   return linux ? Buffer.from(`/proc/self/fd/${handle.fd}`) : Buffer.from(fallback);
 }
@@ -94,7 +94,7 @@ async function nameTheLink(path: string, real: string): Promise<FilesError> {
   return found ?? new FilesError("Unsafe", path, `${path} was moved while it was being opened`);
 }
 
-/** The first link on the way, for the message. What it finds decides nothing. */
+/** Finds the first link in the path. The result is only used in the error message. */
 async function findLink(path: string, real: string): Promise<FilesError | undefined> {
   const segments = real.split("/");
   for (let length = 2; length <= segments.length; length++) {

@@ -2,9 +2,10 @@ import { maxNameBytes, maxPathBytes } from "#api/paths.ts";
 import { FilesError } from "#files/port.ts";
 
 /**
- * The segments of an absolute path below `root`; none for the root itself. What a {@link Files} does first with every path.
+ * Returns the segments of an absolute path below `root`, or none for the root itself. Every {@link Files} calls this first for
+ * each path.
  *
- * @throws FilesError `Unsafe` for a path that is not plainly below the root, `TooLong` for names no file system takes.
+ * @throws FilesError `Unsafe` if the path is not clearly below the root, or `TooLong` if a name is too long for any file system
  */
 export function segmentsBelow(root: string, path: string): readonly string[] {
   if (path === root) return [];

@@ -1,6 +1,6 @@
 /**
- * Small calls on the thread that asks: on a disk of the node the kernel answers them from memory, and the trip to the thread pool
- * costs several times as much. What moves many bytes still goes there. Adapter: touches the system.
+ * Adapter that makes small file system calls synchronously. On a node's disk, the kernel serves them from memory, and the thread
+ * pool costs several times as much. Large transfers still use the thread pool.
  */
 import fs from "node:fs";
 import { statfs } from "node:fs/promises";
@@ -11,14 +11,14 @@ import { type Disk, type Handle, pooledDisk } from "./disk.ts";
 /** ext4, XFS, Btrfs, tmpfs and overlayfs, by statfs(2). NFS, CephFS and FUSE are excluded, because each call waits for a server. */
 const localTypes: ReadonlySet<number> = new Set([0xef53, 0x58465342, 0x9123683e, 0x01021994, 0x794c7630]);
 
-/** The quickest calls that are safe on the volume of a directory. */
+/** Returns the fastest implementation that is safe on the directory's volume. */
 export const diskOf = async (directory: string): Promise<Disk> =>
   localTypes.has((await statfs(directory)).type) ? directDisk : pooledDisk;
 
 export const smallBytes = 16 * 1024;
-/** The size of a directory grows with its entries, by two bytes each at least (Btrfs). An empty one has a block on ext4. */
+/** A directory grows by at least two bytes per entry (Btrfs). On ext4, an empty directory takes one block. */
 export const smallDirectoryBytes = 4096;
-/** After so many calls everything else gets its turn: a large tree must not hold up claims and probes. */
+/** Yield to the event loop after this many calls, so that a large tree does not delay claims and probes. */
 const callsInARow = 256;
 let calls = 0;
 let turn: Promise<void> | undefined;
@@ -109,7 +109,7 @@ export const directDisk: Disk = {
   unlink: (path, sizeBytes) =>
     sizeBytes > smallBytes ? pooledDisk.unlink(path, sizeBytes) : direct(() => fs.unlinkSync(path)),
   async *names(path) {
-    // Cheaper than an open directory of Node, but it has no bound of its own.
+    // This is cheaper than opening the directory with Node.js, but has no size limit.
     if (fs.statSync(path).size <= smallDirectoryBytes) {
       yield* await direct(() => fs.readdirSync(path, "latin1"));
       return;

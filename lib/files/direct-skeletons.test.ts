@@ -1,4 +1,4 @@
-/** The short cuts for the directories of a Run come to the same as the plain way, and lead nowhere else. */
+/** Tests that the fast path for a Run's directories has the same result as the regular path, and touches nothing else. */
 import fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -35,7 +35,7 @@ test.each([
   [0o022, undefined],
   [0o077, undefined],
   [0o022, "shared"],
-])("with the umask %i and the workspace %s the same is made and removed as the plain way", async (umask, workspace) => {
+])("with umask %i and workspace %s, the fast path creates and removes the same files", async (umask, workspace) => {
   const before = process.umask(umask);
   onTestFinished(() => void process.umask(before));
   const quick = await prepared("quick", directDisk, workspace);
@@ -45,7 +45,7 @@ test.each([
   expect(treeOf(quick.root)).toEqual(treeOf(plain.root));
 });
 
-test("a Run that touches nothing needs nothing but the short cuts", async () => {
+test("a Run that touches no files only needs the fast path", async () => {
   const refuse = () => Promise.reject(new Error("the plain way was taken"));
   const { files, layout, root } = await prepared("quick", { ...directDisk, open: refuse });
   expect(hasNoResults(files, layout)).toBe(true);
@@ -53,7 +53,7 @@ test("a Run that touches nothing needs nothing but the short cuts", async () => 
   expect(runParents(root).flatMap((parent) => fs.readdirSync(parent))).toEqual([]);
 });
 
-test("who prepares again finds nothing of before", async () => {
+test("preparing again removes all earlier files", async () => {
   const { files, layout, root } = await prepared("quick");
   const fresh = treeOf(root);
   for (const directory of [layout.workingDirectory, layout.tmp]) fs.writeFileSync(`${directory}/left`, "");
@@ -63,7 +63,7 @@ test("who prepares again finds nothing of before", async () => {
 
 const places = ["workingDirectory", "runDirectory", "attemptDirectory", "home", "tmp", "artifacts", "outputs"] as const;
 
-test.each(places)("what a program has written to its %s is removed", async (place) => {
+test.each(places)("removes the data that a program wrote to its %s", async (place) => {
   const { files, layout, root } = await prepared("quick");
   fs.writeFileSync(place === "outputs" ? layout.outputs : `${layout[place]}/left`, "x".repeat(20_000));
   expect(hasNoResults(files, layout)).toBe(place !== "outputs" && place !== "artifacts");
@@ -71,7 +71,7 @@ test.each(places)("what a program has written to its %s is removed", async (plac
   expect(runParents(root).flatMap((parent) => fs.readdirSync(parent))).toEqual([]);
 });
 
-test.each(places)("a link in place of %s is not followed, though it leads to just the same", async (place) => {
+test.each(places)("does not follow a link that replaces %s, even if its target looks the same", async (place) => {
   const [{ files, layout }, other] = [await prepared("quick"), await prepared("other")];
   const before = treeOf(other.root);
   fs.rmSync(layout[place], { recursive: true });
@@ -83,7 +83,7 @@ test.each(places)("a link in place of %s is not followed, though it leads to jus
 });
 
 test.each(["runs", ".kruntimes/runs", ".kruntimes"])(
-  "nothing is made or removed through a link at %s",
+  "nothing is created or removed through a link at %s",
   async (path) => {
     const [{ files, layout, root }, other] = [await prepared("quick"), await prepared("other")];
     const before = treeOf(other.root);
@@ -97,7 +97,7 @@ test.each(["runs", ".kruntimes/runs", ".kruntimes"])(
 );
 
 test.runIf(canMount).each(["runDirectory", "attemptDirectory"] as const)(
-  "what is mounted at %s is not removed",
+  "does not remove a mount at %s",
   async (place) => {
     const [{ files, layout }, other] = [await prepared("quick"), await prepared("other")];
     const before = treeOf(other.root);

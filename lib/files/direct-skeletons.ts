@@ -39,7 +39,7 @@ export function directSkeletons(root: string, realRoot: string): Skeletons {
   };
 }
 
-/** Holds a directory, never through a link in its place. */
+/** Holds a directory open, without following a link that has replaced it. */
 function within(at: string, use: (prefix: string, fd: number) => boolean): boolean {
   const fd = fs.openSync(at, O_PATH | O_DIRECTORY | O_NOFOLLOW);
   try {
@@ -60,7 +60,7 @@ function make(at: string, { mode, entries }: Skeleton): boolean {
     }
   }
   fs.mkdirSync(at, mode);
-  // The umask took something away.
+  // The umask cleared some bits.
   if ((fs.lstatSync(at).mode & 0o777) !== mode) {
     within(at, (prefix) => {
       fs.chmodSync(prefix, mode);
@@ -92,7 +92,8 @@ function remove(at: string, { entries }: Skeleton, isOnMount: (fd: number) => bo
   const removeAll = (prefix: string, fd: number) =>
     isOnMount(fd) && all.every(([name, entry]) => remove(`${prefix}/${name}`, entry, isOnMount));
   if (all.length > 0 && !within(at, removeAll)) return false;
-  // Where ext4 tells the device of each freed block at once, this waits for it: some 0.1 ms, for a handful of directories.
+  // If ext4 reports each freed block to the device immediately, this call waits about 0.1 ms. Only a few directories are
+  // affected.
   fs.rmdirSync(at);
   return true;
 }

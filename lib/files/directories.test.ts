@@ -16,7 +16,7 @@ async function runsIn(files: Files): Promise<string[]> {
   return [...uids].sort();
 }
 
-test("a Run without a workspace has its working directory and its platform files apart", () => {
+test("a Run without a workspace has separate directories for its work and the agent's files", () => {
   expect(runLayout(root, { runUid: "u1", attempt: 2 })).toEqual({
     root,
     workingDirectory: "/workspace/runs/u1",
@@ -33,7 +33,7 @@ test("a Run without a workspace has its working directory and its platform files
   });
 });
 
-test("a Run with a workspace works in it, and everything of ours is beside it", () => {
+test("a Run with a workspace runs in it, and the agent's files are next to it", () => {
   const layout = runLayout(root, { runUid: "u1", attempt: 1, workspace: "ci-build" });
   expect(layout.workingDirectory).toBe("/workspace/persistent/ci-build");
   const { root: _, workspace, workingDirectory, ...ours } = layout;
@@ -56,7 +56,7 @@ test.each([0, -1, 1.5, Number.NaN])("%d is not an attempt", (attempt) => {
   expect(() => runLayout(root, { runUid: "u", attempt })).toThrow(RangeError);
 });
 
-test("preparing a Run makes its directories and an empty outputs file; doing it again starts afresh", async () => {
+test("preparing a Run creates its directories and an empty outputs file, and starts over if repeated", async () => {
   const files = make();
   const layout = runLayout(root, { runUid: "u1", attempt: 1 });
   await prepareRun(files, layout);
@@ -81,7 +81,7 @@ test("the next attempt starts with an empty working directory", async () => {
   expect(await files.list("/workspace/runs/u1", 10)).toEqual([]);
 });
 
-test("removing a Run leaves nothing of it and everything of others", async () => {
+test("removing a Run removes all its files and no others", async () => {
   const files = make();
   for (const runUid of ["u1", "u2"]) await prepareRun(files, runLayout(root, { runUid, attempt: 1 }));
   expect(await runsIn(files)).toEqual(["u1", "u2"]);
@@ -91,7 +91,7 @@ test("removing a Run leaves nothing of it and everything of others", async () =>
   expect(await files.stat("/workspace/runs/u2")).toMatchObject({ kind: "Directory" });
 });
 
-test("what Runs put beside their directories is not taken for a Run", async () => {
+test("files that Runs create next to their directories are not mistaken for Runs", async () => {
   const files = make();
   await prepareRun(files, runLayout(root, { runUid: "u1", attempt: 1 }));
   await files.writeFile("/workspace/runs/.odd name", bytes("x"));
@@ -99,18 +99,18 @@ test("what Runs put beside their directories is not taken for a Run", async () =
   expect(await runsIn(files)).toEqual(["u1"]);
 });
 
-test("however many directories a program makes up, those of Runs are found among them", async () => {
+test("finds Run directories among any number of directories that a program created", async () => {
   const files = make();
   await prepareRun(files, runLayout(root, { runUid: "u1", attempt: 1 }));
   for (let n = 0; n < 100_000; n++) await files.makeDirectory(`${root}/runs/made-up-${n}`);
   expect(await runsIn(files)).toHaveLength(100_001);
 });
 
-test("before the first Run there are none", async () => {
+test("lists no Runs before the first Run is prepared", async () => {
   expect(await runsIn(make())).toEqual([]);
 });
 
-test("in a workspace a Run's end and its attempts remove nothing but what is ours", async () => {
+test("in a workspace, retrying or removing a Run only removes the agent's files", async () => {
   const files = make();
   const first = runLayout(root, { runUid: "u1", attempt: 1, workspace: "w" });
   await prepareWorkspace(files, workspaceLayout(root, "w"), unused("w1"));
@@ -123,7 +123,7 @@ test("in a workspace a Run's end and its attempts remove nothing but what is our
   expect(await files.stat(first.home)).toMatchObject({ kind: "Directory" });
 });
 
-test("a removed outputs file is empty, one that became a link is refused", async () => {
+test("a removed outputs file reads as empty, and a link in its place is rejected", async () => {
   const files = make();
   const layout = runLayout(root, { runUid: "u1", attempt: 1 });
   await prepareRun(files, layout);
@@ -138,7 +138,7 @@ const unused = (uid: string) => ({ uid, used: async () => false });
 const workspace = workspaceLayout(root, "w");
 const data = `${workspace.directory}/data`;
 
-test("a workspace is made on first use and kept afterwards", async () => {
+test("a workspace is created on first use and kept afterwards", async () => {
   const files = make();
   expect(await prepareWorkspace(files, workspace, unused("w1"))).toBe("Created");
   await files.writeFile(data, bytes("kept"));
@@ -156,7 +156,7 @@ test("leftovers of another workspace of that name are emptied before first use",
   expect(await text(files, workspace.uidMarker)).toBe("new");
 });
 
-test("a directory without marker, or with a link as one, is a leftover too before first use", async () => {
+test("before first use, a directory whose marker is missing or a link is also a leftover", async () => {
   const files = make();
   await files.makeDirectory(workspace.directory);
   await files.writeFile(data, bytes("of somebody"));
@@ -176,7 +176,7 @@ test("a link in place of the directory is removed before first use, never follow
   expect(await files.stat(workspace.directory)).toMatchObject({ kind: "Directory" });
 });
 
-test("a used workspace whose directory is gone, foreign or a link is lost", async () => {
+test("a used workspace is lost if its directory is missing, foreign or a link", async () => {
   const files = make();
   await expect(prepareWorkspace(files, workspace, used("w1"))).rejects.toThrow(WorkspaceLostError);
   await prepareWorkspace(files, workspace, unused("other"));
@@ -188,7 +188,7 @@ test("a used workspace whose directory is gone, foreign or a link is lost", asyn
   await expect(prepareWorkspace(files, workspace, used("w1"))).rejects.toThrow(WorkspaceLostError);
 });
 
-test("a used workspace keeps its data when our files for it are gone", async () => {
+test("a used workspace keeps its data when the agent's files are removed", async () => {
   const files = make();
   await prepareWorkspace(files, workspace, unused("w1"));
   await files.writeFile(data, bytes("kept"));
@@ -198,7 +198,7 @@ test("a used workspace keeps its data when our files for it are gone", async () 
   expect(await text(files, workspace.uidMarker)).toBe("w1");
 });
 
-/** A workspace as releases up to 0.1 left it: everything of the platform inside. */
+/** Creates a workspace in the layout of releases up to 0.1, with the agent's files inside it. */
 async function former(uid: string) {
   const files = make();
   for (const name of ["home/.cache", "staged", "runs/u1/1"]) await files.makeDirectory(`${workspace.former}/${name}`);
@@ -209,7 +209,7 @@ async function former(uid: string) {
   return files;
 }
 
-test("a workspace of a former release keeps its files and its home, and is clean afterwards", async () => {
+test("migrating a workspace from an earlier release keeps its files and home, and leaves it clean", async () => {
   const files = await former("w1");
   expect(await prepareWorkspace(files, workspace, used("w1"))).toBe("Reused");
   expect((await files.list(workspace.directory, 10)).map(({ name }) => name)).toEqual(["data"]);
@@ -221,7 +221,7 @@ test("a workspace of a former release keeps its files and its home, and is clean
   expect(await files.stat(workspace.reserved)).toBeUndefined();
 });
 
-test("a workspace of a former release that is another one's is lost, or emptied before first use", async () => {
+test("an earlier release's directory with another owner is lost, or emptied before first use", async () => {
   const files = await former("other");
   await expect(prepareWorkspace(files, workspace, used("w1"))).rejects.toThrow(/belongs to another workspace/);
   expect(await prepareWorkspace(files, workspace, unused("w1"))).toBe("Emptied");

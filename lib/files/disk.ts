@@ -1,10 +1,10 @@
-/** The calls of the system that the files of a volume are made with. Adapter: touches the system. */
+/** Adapter for the system calls that access the files of a volume. */
 import type { Stats } from "node:fs";
 import { access, chmod, lstat, mkdir, open, opendir, readlink, rename, rmdir, symlink, unlink } from "node:fs/promises";
 
 export type Path = string | Buffer;
 
-/** As much of Node's FileHandle as is used. */
+/** The subset of the Node.js FileHandle that is used. */
 export interface Handle {
   readonly fd: number;
   stat(): Promise<Stats>;
@@ -22,21 +22,21 @@ export interface Disk {
   readonly isLocal?: boolean;
   open(path: Path, flags: number, mode?: number): Promise<Handle>;
   lstat(path: Path): Promise<Stats>;
-  /** The same; undefined when nothing is there. */
+  /** Like the previous method, but returns undefined if the path does not exist. */
   find(path: Path): Promise<Stats | undefined>;
   access(path: Path, mode: number): Promise<void>;
   chmod(path: Path, mode: number): Promise<void>;
   readlink(path: Path): Promise<string>;
   symlink(target: string, path: Path): Promise<void>;
   mkdir(path: Path, mode: number): Promise<void>;
-  /** As latin1, which keeps every byte of names that are not UTF-8, and orders them as bytes. */
+  /** Yields the names as latin1, which preserves every byte of non-UTF-8 names and sorts in byte order. */
   names(path: Path): AsyncIterable<string>;
   rename(from: Path, to: Path): Promise<void>;
   rmdir(path: Path): Promise<void>;
   unlink(path: Path, sizeBytes: number): Promise<void>;
 }
 
-/** Every call on a thread of the pool: a volume that hangs holds up nothing but who waits for it. */
+/** Makes every call on the thread pool, so that a hanging volume only blocks its callers. */
 export const pooledDisk: Disk = {
   ...{ open, lstat, access, chmod, readlink, rename, rmdir, symlink },
   find: (path) =>

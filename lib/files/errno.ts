@@ -18,7 +18,7 @@ const codes: Readonly<Record<string, FilesErrorCode>> = {
   EROFS: "Denied",
 };
 
-/** Runs one call of node:fs and turns what it throws into a {@link FilesError} that names the path the caller knows. */
+/** Runs a node:fs call and converts its error to a {@link FilesError} that names the caller's path. */
 export async function mapErrors<T>(path: string, call: () => Promise<T>): Promise<T> {
   try {
     return await call();
@@ -35,7 +35,7 @@ export function toFilesError(path: string, error: unknown): FilesError {
   return new FilesError(code, path, `${path}: ${describe(code, errno, error)}`, { cause: error });
 }
 
-/** `ENOENT` and the like, when the error comes from the system. */
+/** Returns the code of a system error, such as `ENOENT`. */
 export function errnoOf(error: unknown): string | undefined {
   if (!(error instanceof Error) || !("code" in error)) return undefined;
   return typeof error.code === "string" ? error.code : undefined;

@@ -12,7 +12,7 @@ import { type Files, FilesError, type FilesErrorCode } from "#files/port.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
 
-/** One contract for the real and the simulated file system. `plant` puts there what hostile Runs would. */
+/** A shared contract for the real and the simulated file system. `plant` creates the entries that a hostile Run would. */
 interface Subject {
   readonly files: Files;
   link(path: string, target: string): Promise<void>;
@@ -71,7 +71,7 @@ describe.each([
   ["direct", () => systemSubject(directDisk)],
   ["memory", memorySubject],
 ] as const)("%s files", (_, make) => {
-  test("what is written can be read, and says its size, kind and mode", async () => {
+  test("a written file can be read, and reports its size, kind and mode", async () => {
     const { files } = await make();
     await files.makeDirectory(`${files.root}/a/b`, 0o750);
     await files.writeFile(`${files.root}/a/b/script`, text("echo"), 0o755);
@@ -88,7 +88,7 @@ describe.each([
     expect(await files.stat(`${files.root}/nothing/here`)).toBeUndefined();
   });
 
-  test("modes are what was asked for, whatever the umask is", async () => {
+  test("applies the requested modes regardless of the umask", async () => {
     const { files } = await make();
     await files.makeDirectory(`${files.root}/d`, 0o777);
     await files.writeFile(`${files.root}/f`, text("x"), 0o666);
@@ -105,7 +105,7 @@ describe.each([
     expect((await files.list(files.root, 10)).map((entry) => entry.name)).toEqual(["f"]);
   });
 
-  test("reading is bounded and takes ranges", async () => {
+  test("reads are bounded and support ranges", async () => {
     const { files } = await make();
     await files.writeFile(`${files.root}/f`, text("0123456789"));
     expect(Buffer.from(await files.readFile(`${files.root}/f`, 4)).toString()).toBe("0123");
@@ -116,7 +116,7 @@ describe.each([
     await file.close();
   });
 
-  test("large content comes back in order and whole", async () => {
+  test("large content is read completely and in order", async () => {
     const { files } = await make();
     const content = Buffer.alloc(1_000_000, "abcdefghijk");
     const writer = await files.createFile(`${files.root}/big`, 0o640);
@@ -130,7 +130,7 @@ describe.each([
     await file.close();
   });
 
-  test("entries are listed by the bytes of their names", async () => {
+  test("entries are sorted by the bytes of their names", async () => {
     const { files, link, pipe } = await make();
     for (const name of ["b", "a", "é", "Z", "a.b"]) await files.writeFile(`${files.root}/${name}`, text(name));
     await files.makeDirectory(`${files.root}/dir`);
@@ -152,7 +152,7 @@ describe.each([
     expect(await files.stat(`${files.root}/d`)).toBeUndefined();
   });
 
-  test("rename moves files over files and directories over nothing", async () => {
+  test("rename replaces files, and moves directories only to unused paths", async () => {
     const { files } = await make();
     await files.writeFile(`${files.root}/new`, text("new"));
     await files.writeFile(`${files.root}/old`, text("old"));
@@ -164,14 +164,14 @@ describe.each([
     expect(await files.stat(`${files.root}/d`)).toBeUndefined();
   });
 
-  test("hard links show in the count of links", async () => {
+  test("hard links are included in the link count", async () => {
     const { files, hardLink } = await make();
     await files.writeFile(`${files.root}/one`, text("x"));
     await hardLink(`${files.root}/one`, `${files.root}/two`);
     expect(await files.stat(`${files.root}/two`)).toMatchObject({ kind: "File", links: 2 });
   });
 
-  test("remove takes whole trees, links as links, and nothing twice", async () => {
+  test("remove deletes whole trees, does not follow links, and is idempotent", async () => {
     const { files, link, pipe } = await make();
     await files.makeDirectory(`${files.root}/keep`);
     await files.writeFile(`${files.root}/keep/data`, text("kept"));
@@ -328,7 +328,7 @@ describe.each([
 });
 
 describe.each(Object.entries({ pooledDisk, directDisk }))("the real file system, %s", (_, disk) => {
-  test("what lies outside stays untouched when a tree with links to it is removed", async () => {
+  test("removing a tree does not touch link targets outside it", async () => {
     const { files, link } = await systemSubject(disk);
     const outside = join(files.root, "..", "outside");
     await files.makeDirectory(`${files.root}/tree`);
@@ -338,7 +338,7 @@ describe.each(Object.entries({ pooledDisk, directDisk }))("the real file system,
     expect(await read(other, `${outside}/secret`)).toBe("outside");
   });
 
-  test("a root that is reached through a link is accepted, for it is ours", async () => {
+  test("accepts a root that is reached through a link, because the root is trusted", async () => {
     const { files, link } = await systemSubject(disk);
     const alias = join(files.root, "..", "alias");
     await link(alias, files.root);
@@ -348,7 +348,7 @@ describe.each(Object.entries({ pooledDisk, directDisk }))("the real file system,
     expect(await read(files, `${files.root}/a/f`)).toBe("x");
   });
 
-  test("a socket is refused", async () => {
+  test("rejects a socket", async () => {
     const { files } = await systemSubject(disk);
     const server: Server = createServer();
     await new Promise<void>((resolve) => server.listen(join(files.root, "sock"), resolve));
@@ -356,7 +356,7 @@ describe.each(Object.entries({ pooledDisk, directDisk }))("the real file system,
     expect(await codeOf(files.readFile(`${files.root}/sock`, 10))).toBe("Unsafe");
   });
 
-  test("a tree deeper than any path can name is removed, with few descriptors", async () => {
+  test("removes a tree deeper than the maximum path length, using few descriptors", async () => {
     const { files } = await systemSubject(disk);
     const dig = 'const fs = require("fs"); for (let i = 0; i < 2100; i++) { fs.mkdirSync("d"); process.chdir("d"); }';
     execFileSync(process.execPath, ["-e", dig], { cwd: files.root });
@@ -385,7 +385,7 @@ describe.each(Object.entries({ pooledDisk, directDisk }))("the real file system,
     await inode.close();
   });
 
-  test("a parent swapped for a link between check and use leads nowhere", async () => {
+  test("does not follow a parent that is swapped for a link between check and use", async () => {
     const { files, link } = await systemSubject(disk);
     const { root } = files;
     await files.makeDirectory(`${root}/d`);
@@ -410,7 +410,7 @@ describe.each(Object.entries({ pooledDisk, directDisk }))("the real file system,
   });
 });
 
-test("memory files count their bytes and are full at their capacity", async () => {
+test("memory files count their bytes and enforce their capacity", async () => {
   const files = new MemoryFiles({ root: "/w", now: () => 0, capacityBytes: 10 });
   await files.writeFile("/w/a", text("12345678"));
   expect(await codeOf(files.writeFile("/w/b", text("123")))).toBe("NoSpace");
@@ -420,7 +420,7 @@ test("memory files count their bytes and are full at their capacity", async () =
   expect(files.usedBytes).toBe(3);
 });
 
-test("direct calls let others have their turn while a large directory is read", async () => {
+test("direct calls yield to the event loop while reading a large directory", async () => {
   const { files } = await systemSubject(directDisk);
   for (let n = 0; n < 600; n++) await files.writeFile(`${files.root}/${n}`, text(""));
   const order: string[] = [];

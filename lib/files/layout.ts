@@ -1,9 +1,9 @@
 import { reservedDirectory } from "#api/paths.ts";
 
-/** Where the files of Runs lie below the workspace volume: names only, nothing is made here. */
+/** Computes the paths of Run files on the workspace volume. This module creates no files. */
 
 export interface WorkspaceLayout {
-  /** The workspace directory: working directory of its Runs. */
+  /** The workspace directory, which is the working directory of its Runs. */
   readonly directory: string;
   /**
    * The agent's files for this directory. They are kept next to it, so that a checkout, `git status` and `git clean` see only
@@ -14,9 +14,9 @@ export interface WorkspaceLayout {
   readonly former: string;
   /** Holds the UID of the PersistentWorkspace that the content belongs to. */
   readonly uidMarker: string;
-  /** Who staged which input: lets a later attempt replace what an earlier one put there. */
+  /** Records which Run staged each input, so that a later attempt can replace the inputs of an earlier attempt. */
   readonly staged: string;
-  /** Values that steps of a job have named with `::add-mask::`, one a line. */
+  /** The values that a job's steps registered with `::add-mask::`, one per line. */
   readonly masks: string;
   /** KRUNTIME_ENV and KRUNTIME_PATH of the steps of a job. */
   readonly env: string;
@@ -35,7 +35,7 @@ export interface RunLayout {
   readonly runDirectory: string;
   /** The agent's files for this attempt. */
   readonly attemptDirectory: string;
-  /** Scripts, and clones where the working directory is a workspace. */
+  /** Holds scripts. If the working directory is a workspace, it also holds clones. */
   readonly source: string;
   /** The file KRUNTIME_OUTPUTS. */
   readonly outputs: string;
@@ -49,7 +49,7 @@ export interface RunLayout {
   readonly tmp: string;
   /** HOME. */
   readonly home: string;
-  /** Who staged which input. */
+  /** Records which Run staged each input. */
   readonly staged: string;
 }
 
@@ -61,7 +61,7 @@ export interface RunIdentity {
   readonly workspace?: string;
 }
 
-/** The directory `persistent/<name>` of a workspace; for root `/workspace` the literal that status.path shows. */
+/** Returns the layout of the workspace directory `persistent/<name>`. With the root `/workspace`, the path equals status.path. */
 export function workspaceLayout(root: string, name: string): WorkspaceLayout {
   const directory = `${root}/persistent/${component(name)}`;
   const reserved = `${root}/${reservedDirectory}/persistent/${component(name)}`;
@@ -78,7 +78,7 @@ export function workspaceLayout(root: string, name: string): WorkspaceLayout {
   };
 }
 
-/** All paths of one attempt of a Run. */
+/** Returns all paths for one attempt of a Run. */
 export function runLayout(root: string, run: RunIdentity): RunLayout {
   if (!Number.isSafeInteger(run.attempt) || run.attempt < 1)
     throw new RangeError(`${run.attempt} is not a valid attempt number`);
@@ -115,7 +115,7 @@ export function isDirectoryName(name: string): boolean {
   return /^[A-Za-z0-9]([A-Za-z0-9._-]{0,251}[A-Za-z0-9])?$/.test(name);
 }
 
-// Names and UIDs come from the API server, which has checked them; a slash here would be a bug, and a dangerous one.
+// The API server has already validated names and UIDs, so a slash here would be a dangerous bug.
 function component(name: string): string {
   if (!isDirectoryName(name)) throw new RangeError(`"${name}" is not a Kubernetes name or UID`);
   return name;

@@ -1,6 +1,6 @@
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** A name as text, and whether it was UTF-8; otherwise the text is for messages only. */
+/** Decodes a name and reports whether it is valid UTF-8. If it is not, use the string only in messages. */
 export function decodeName(raw: Uint8Array): { readonly name: string; readonly validName: boolean } {
   try {
     return { name: utf8.decode(raw), validName: true };

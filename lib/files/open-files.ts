@@ -3,7 +3,7 @@ import { mapErrors } from "#files/errno.ts";
 import type { FileInfo, FileWriter, OpenedFile } from "#files/port.ts";
 import type { Handle } from "./disk.ts";
 
-/** Bytes of one read: large enough that the trip to the thread pool does not dominate. */
+/** The size of one read in bytes. It is large enough that the thread pool's overhead does not dominate. */
 const chunkBytes = 256 * 1024;
 
 export class SystemFile implements OpenedFile {

@@ -1,18 +1,18 @@
 /**
- * The only way by which the agent touches files. Paths are absolute and must lie below `root`; every component between
- * root and the last one must be a real directory, and the last one is never followed, so that nothing a Run leaves behind
- * (links, devices, pipes) can lead the agent elsewhere. `system-files.ts` is the real one, `memory-files.ts` the simulated.
+ * The agent's only access to files. Paths are absolute and must be below `root`. Every intermediate component must be a real
+ * directory, and the last component is never followed, so links, devices and pipes that a Run leaves behind cannot redirect the
+ * agent. `system-files.ts` is the real implementation, and `memory-files.ts` is the simulated one.
  */
 export interface Files {
   /** The absolute path of the directory that contains all files. The process that starts the agent creates it. */
   readonly root: string;
   /** `root` with its links resolved. This is the path that `pwd` prints for it. */
   readonly realRoot: string;
-  /** What the path itself is (a link is not followed), or `undefined` when nothing is there. */
+  /** Returns information about the path without following a link, or `undefined` if the path does not exist. */
   stat(path: string): Promise<FileInfo | undefined>;
-  /** Entries of a directory, ordered by the bytes of their names. More than `maxEntries` is a `TooMany` error. */
+  /** Returns the entries of a directory, sorted by the bytes of their names. More than `maxEntries` is a `TooMany` error. */
   list(path: string, maxEntries: number): Promise<readonly Entry[]>;
-  /** Names in a directory as they come, however many: none is held. Those that are not UTF-8 are left out. */
+  /** Streams any number of names from a directory without buffering them. Skips names that are not UTF-8. */
   names(path: string): Promise<AsyncIterable<string>>;
   /**
    * Returns the unsorted names in a directory as latin1 strings, which preserve every byte. More than `maxEntries` is a
@@ -25,13 +25,13 @@ export interface Files {
   readLink(path: string): Promise<string | undefined>;
   /** Creates a symbolic link. An existing path is an `Exists` error. */
   createLink(path: string, target: string): Promise<void>;
-  /** Opens a directory whose entries are looked at one by one. More than `maxEntries` is a `TooMany` error. The caller closes it. */
+  /** Opens a directory to read its entries one by one. More than `maxEntries` is a `TooMany` error. The caller closes it. */
   openDirectory(path: string, maxEntries: number): Promise<OpenedDirectory>;
-  /** Makes a directory and those above it (mode 0755 for them). An existing directory is left as it is. */
+  /** Creates a directory and its parents. The parents get mode 0755. An existing directory is left unchanged. */
   makeDirectory(path: string, mode?: number): Promise<void>;
   /** Reads up to `maxBytes` of a regular file. A longer file is truncated, not rejected. */
   readFile(path: string, maxBytes: number): Promise<Uint8Array>;
-  /** Writes a regular file as a whole: a reader sees the old or the new content, never a mixture. Default mode 0644. */
+  /** Writes a regular file atomically, so that a reader sees either the old or the new content. The default mode is 0644. */
   writeFile(path: string, content: Uint8Array, mode?: number): Promise<void>;
   /**
    * Appends to an existing regular file in place, and returns its new size. A failed append is undone, unless another process
@@ -40,38 +40,39 @@ export interface Files {
   appendFile(path: string, content: AsyncIterable<Uint8Array>): Promise<number>;
   /** Opens a regular file. The caller closes it. */
   openFile(path: string): Promise<OpenedFile>;
-  /** Makes a new file; an existing path is an `Exists` error. The directory above must exist. The caller closes it. */
+  /** Creates a file. An existing path is an `Exists` error. The parent directory must exist. The caller closes the file. */
   createFile(path: string, mode: number): Promise<FileWriter>;
   /** Sets the permission bits of a regular file or directory. */
   setMode(path: string, mode: number): Promise<void>;
   /** Moves a path within the root; an existing file at the target is replaced, as rename(2) does. */
   rename(from: string, to: string): Promise<void>;
-  /** Removes a file or a whole tree, links as links, read-only directories too. Nothing there is not an error. */
+  /** Removes a file or a whole tree, including read-only directories, without following links. A missing path is not an error. */
   remove(path: string): Promise<void>;
-  /** Removes a directory that has no entries; one that has is a `NotEmpty` error. Nothing there is not an error. */
+  /** Removes an empty directory. A directory with entries is a `NotEmpty` error. A missing path is not an error. */
   removeDirectory(path: string): Promise<void>;
   /** Makes the entries of a directory durable. */
   syncDirectory(path: string): Promise<void>;
-  /** Absent where the volume has no quicker way than the calls above. */
+  /** Absent if the volume has no faster alternative to the calls above. */
   readonly skeletons?: Skeletons | undefined;
 }
 
-/** An empty file, or with `entries` a directory of such things. */
+/** An empty file or, if `entries` is set, a directory of skeletons. */
 export interface Skeleton {
   readonly mode: number;
   readonly entries?: Readonly<Record<string, Skeleton>>;
 }
 
 /**
- * Short cuts for the few empty directories that every Run gets and most leave as they are. No link is followed. None throws: where
- * anything is otherwise than expected the answer is false, a part may be done, and the caller goes the plain way.
+ * A fast path for the few empty directories that every Run gets and most Runs leave untouched. The methods never follow links
+ * and never throw. If a method finds anything unexpected, it returns false, possibly after doing part of the work, and the
+ * caller falls back to the regular calls.
  */
 export interface Skeletons {
-  /** In a directory that exists, at a path that does not. */
+  /** Creates a skeleton. The parent directory must exist, and the path must not. */
   make(path: string, skeleton: Skeleton): boolean;
-  /** Whether these entries of a directory are there, each of its kind, with nothing in them. */
+  /** Returns whether these entries exist in the directory, have the expected kind, and are empty. */
   areEmpty(directory: string, entries: Readonly<Record<string, Skeleton>>): boolean;
-  /** Its files may have some content. */
+  /** Removes a skeleton. Its files may have some content. */
   remove(path: string, skeleton: Skeleton): boolean;
 }
 
@@ -82,7 +83,7 @@ export interface FileInfo {
   readonly sizeBytes: number;
   /** Permission bits only. */
   readonly mode: number;
-  /** Number of names this inode has; over 1 for a file means hard links. */
+  /** The number of names for this inode. A file with more than 1 has hard links. */
   readonly links: number;
   /** Milliseconds since the epoch. */
   readonly modifiedAt: number;
@@ -95,16 +96,16 @@ export interface Entry extends FileInfo {
 }
 
 export interface OpenedDirectory {
-  /** Entries that it had when it was opened. */
+  /** The number of entries when the directory was opened. */
   readonly count: number;
-  /** Those entries, ordered by the bytes of their names, of which alone a list is kept. */
+  /** Yields those entries, sorted by the bytes of their names. Only the names are kept in memory. */
   read(): AsyncIterable<Entry>;
   close(): Promise<void>;
 }
 
 export interface OpenedFile {
   readonly info: FileInfo;
-  /** The bytes from `start` (default 0) up to but without `end` (default: the end of the file). */
+  /** Yields the bytes from `start` (inclusive, default 0) to `end` (exclusive, default the end of the file). */
   read(start?: number, end?: number): AsyncIterable<Uint8Array>;
   close(): Promise<void>;
 }
@@ -135,7 +136,7 @@ export type FilesErrorCode =
   | "Denied"
   | "Failed";
 
-/** What a {@link Files} throws. `code` is for decisions, the message for people. */
+/** The error that a {@link Files} throws. `code` is for programs, and the message is for people. */
 export class FilesError extends Error {
   override readonly name = "FilesError";
   readonly code: FilesErrorCode;

@@ -1,4 +1,4 @@
-/** Trees that somebody filled who wants them to stay, or something else to go. */
+/** Tests with hostile trees that are built to resist removal or to get other files removed. */
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -34,7 +34,7 @@ function expectOnlyTheOther(): void {
 
 const deep = (name: string) => `${name}/${Array.from({ length: 70 }, () => "d").join("/")}`;
 
-test.each(disks)("%s: names that a removal might use for itself are in nobody's way", async (_, disk) => {
+test.each(disks)("%s: entries do not collide with the temporary names that a removal uses", async (_, disk) => {
   for (let n = 0; n < 12; n++) {
     mkdirSync(join(root, "tree", deep(`t${n}`)), { recursive: true });
     mkdirSync(join(root, `tree/.deep-${n}/full`), { recursive: true });
@@ -43,14 +43,14 @@ test.each(disks)("%s: names that a removal might use for itself are in nobody's 
   expectOnlyTheOther();
 });
 
-test.each(disks)("%s: a very large directory and very many of them are removed", async (_, disk) => {
+test.each(disks)("%s: removes a very large directory, and very many directories", async (_, disk) => {
   for (let n = 0; n < 500; n++) mkdirSync(join(root, `tree/many/${n}`), { recursive: true });
   for (let n = 0; n < 10_000; n++) writeFileSync(join(root, `tree/file-${n}`), "");
   await remove(disk);
   expectOnlyTheOther();
 });
 
-test("when one entry cannot be removed, those beside it are over before their directory is closed", async () => {
+test("if one entry cannot be removed, waits for its siblings before closing their directory", async () => {
   mkdirSync(join(root, "tree"));
   for (const name of ["refused", "slow"]) writeFileSync(join(root, "tree", name), "");
   const refused = Promise.withResolvers<void>();
@@ -70,7 +70,7 @@ test("when one entry cannot be removed, those beside it are over before their di
   expect(readdirSync(join(root, "tree"))).toEqual(["refused"]);
 });
 
-/** Removes the tree in a process that no right of root helps over modes, as the agent is one. */
+/** Removes the tree in a process that, like the agent, lacks root's ability to override file modes. */
 function removeWithoutRights(): void {
   const module = fileURLToPath(new URL("system-files.ts", import.meta.url));
   const program = `
@@ -83,7 +83,7 @@ function removeWithoutRights(): void {
   execFileSync(command, args, { stdio: "pipe" });
 }
 
-test("modes that keep their own owner out stop nobody who owns them", () => {
+test("removes entries whose modes deny access to their owner", () => {
   mkdirSync(join(root, "tree/closed/inner/deeper"), { recursive: true });
   mkdirSync(join(root, "tree/unreadable"), { recursive: true });
   for (const name of ["closed/inner/file", "closed/inner/deeper/file", "unreadable/file"]) {
@@ -109,7 +109,7 @@ const mounts = {
 };
 
 test.runIf(canMount).each(Object.entries(mounts))(
-  "%s that is mounted in a tree is not followed, and not removed; without it the tree is",
+  "%s mounted in a tree is neither followed nor removed, and the tree is removed once it is unmounted",
   async (_, mount) => {
     const at = join(root, "tree/a/mounted");
     mkdirSync(at, { recursive: true });

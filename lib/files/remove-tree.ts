@@ -10,20 +10,20 @@ import type { Disk, Handle } from "./disk.ts";
  * this limit is first moved up next to the top directory.
  */
 const maxOpenLevels = 64;
-/** A process that still writes can put new entries in while we remove; after this many rounds that is an error. */
+/** A running process can add entries during the removal. The removal fails after this many rounds. */
 const maxRounds = 5;
-/** Entries of a directory at a time: their trips to the thread pool overlap, and leave it some of its four threads. */
+/** The number of entries removed concurrently. This leaves some of the thread pool's four threads free. */
 const together = 3;
 const slash = Buffer.from("/");
 
 /**
- * Removes `name` below the directory `prefix`; links are removed, not followed. Nothing there is not an error.
+ * Removes `name` from the directory `prefix`, without following links. A missing path is not an error.
  *
- * @throws FilesError `Failed` at a directory on which something is mounted: what that has is not part of the tree
+ * @throws FilesError `Failed` at a mount point, because its contents are not part of the tree
  */
 export async function removeTree(disk: Disk, prefix: string | Buffer, name: string | Buffer): Promise<void> {
   if (await removeLeaf(disk, join(prefix, name))) return;
-  // The prefix may be a link of the kernel's to an open directory: its entry "." is the directory itself.
+  // The prefix may be a kernel link to an open directory. Its "." entry is the directory itself.
   const above = await openInode(disk, join(prefix, "."));
   try {
     await removeFull(join(prefix, name), { disk, mount: await mountOf(above) }, 0);
@@ -32,11 +32,14 @@ export async function removeTree(disk: Disk, prefix: string | Buffer, name: stri
   }
 }
 
-/** Removes what has nothing below it, as most of what a short Run leaves. @returns false for a directory that has to be entered */
+/**
+ * Removes an entry that has no children, as is true of most entries that a short Run leaves.
+ * @returns false for a directory that has to be entered
+ */
 async function removeLeaf(disk: Disk, at: Buffer): Promise<boolean> {
   const info = await disk.find(at);
   if (info === undefined) return true;
-  // Each directory in a directory adds a link to it.
+  // Each subdirectory adds a link to its parent.
   if (info.isDirectory() && info.nlink > 2) return false;
   try {
     await (info.isDirectory() ? disk.rmdir(at) : disk.unlink(at, info.size));
@@ -50,20 +53,20 @@ async function removeLeaf(disk: Disk, at: Buffer): Promise<boolean> {
 
 interface Tree {
   readonly disk: Disk;
-  /** What all of it has to be on; see {@link mountOf}. */
+  /** The mount that the whole tree must be on. See {@link mountOf}. */
   readonly mount: string;
   /** Where deep subtrees are moved to; undefined for the topmost directory. */
   readonly top?: { readonly path: Buffer; moved: number };
 }
 
-/** Removes a directory that {@link removeLeaf} has left. */
+/** Removes a directory that {@link removeLeaf} could not remove. */
 async function removeFull(at: Buffer, tree: Tree, depth: number): Promise<void> {
   const { top, disk } = tree;
   for (let round = 1; ; round++) {
     try {
       if (round > 1 && (await removeLeaf(disk, at))) return;
       if (top !== undefined && depth >= maxOpenLevels) {
-        // The name starts with a character that the listing may show again: the top is listed until it is empty.
+        // The listing may return the new name again. The top directory is listed until it is empty.
         return await disk.rename(at, join(top.path, `.deep-${top.moved++}`));
       }
       const handle = await openAnyway(at, tree);
@@ -75,8 +78,8 @@ async function removeFull(at: Buffer, tree: Tree, depth: number): Promise<void> 
       return await disk.rmdir(at);
     } catch (error) {
       const errno = errnoOf(error);
-      if (errno === "ENOENT") return; // gone, or it never was there
-      // Replaced by something else, or filled again, while we looked: look again.
+      if (errno === "ENOENT") return; // already removed, or never existed
+      // The entry was replaced or refilled in the meantime, so try again.
       const changing = errno === "ENOTEMPTY" || errno === "EEXIST" || errno === "ENOTDIR" || errno === "ELOOP";
       if (!changing || round === maxRounds) throw error;
     }
@@ -98,15 +101,15 @@ async function removeEntries(directory: Buffer, tree: Tree, depth: number): Prom
   }
 }
 
-/** Directories with entries are entered one after the other: each holds descriptors. */
+/** Enters non-empty directories one at a time, because each holds descriptors. */
 async function removeAll(entries: readonly Buffer[], tree: Tree, depth: number): Promise<void> {
   const removing = entries.map(async (at) => ((await removeLeaf(tree.disk, at)) ? [] : [at]));
-  // The names lead through a descriptor, whose number is somebody else's once a failure has closed it.
+  // The paths go through a descriptor, whose number can be reused once a failure has closed it.
   await Promise.allSettled(removing);
   for (const at of (await Promise.all(removing)).flat()) await removeFull(at, tree, depth);
 }
 
-/** Opens a directory, and first makes it usable when its mode keeps its owner out (caches are often read-only). */
+/** Opens a directory, first changing its mode if the mode denies access to the owner. Caches are often read-only. */
 async function openAnyway(at: Buffer, tree: Tree): Promise<Handle> {
   const { disk } = tree;
   try {

@@ -11,7 +11,7 @@ const resultsOf = (layout: RunLayout): Record<string, Skeleton> => ({
   [nameOf(layout.artifacts)]: { mode: 0o750, entries: {} },
 });
 
-/** The directory of a Run as {@link prepareRun} leaves it. */
+/** Returns the structure of a Run's directory as {@link prepareRun} creates it. */
 function skeletonOf(layout: RunLayout): Skeleton {
   const attempt = { mode: 0o755, entries: { ...resultsOf(layout), [nameOf(layout.tmp)]: emptyDirectory } };
   const home = layout.workspace === undefined && { [nameOf(layout.home)]: emptyDirectory };
@@ -44,8 +44,8 @@ export async function prepareRun(files: Files, layout: RunLayout): Promise<void>
 }
 
 /**
- * Removes what the Run has on this Pod, for all attempts. Nothing in a workspace is removed: those files are its owner's until the
- * workspace goes.
+ * Removes the Run's files on this Pod, for all attempts. Files in a workspace belong to its owner, and stay until the workspace
+ * is deleted.
  */
 export async function removeRun(files: Files, layout: RunLayout): Promise<void> {
   if (layout.workspace === undefined && !files.skeletons?.remove(layout.workingDirectory, emptyDirectory)) {

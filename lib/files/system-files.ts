@@ -22,10 +22,10 @@ import {
 import { removeTree } from "#files/remove-tree.ts";
 import { type Disk, type Handle, pooledDisk } from "./disk.ts";
 
-/** Entries of a directory at a time: the trips to the thread pool overlap. */
+/** The number of entries that are inspected concurrently on the thread pool. */
 const lookedAtTogether = 32;
 const { O_APPEND, O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_WRONLY } = constants;
-/** Numbers the temporary files of this process; a leftover of an earlier one is skipped. */
+/** A counter for the temporary files of this process. Files left by an earlier process are skipped. */
 let temporary = 0;
 
 /** Gives access to the files in `root`, an existing directory. The root is trusted, so its own path may contain links. */
@@ -167,7 +167,7 @@ export class SystemFiles implements Files {
       if (((await this.#disk.lstat(at)).mode & 0o777) === mode) return;
       const handle = await openDirectory(this.#disk, at);
       try {
-        await handle.chmod(mode); // the umask took something away
+        await handle.chmod(mode); // the umask cleared some bits
       } finally {
         await handle.close();
       }
@@ -228,7 +228,7 @@ export class SystemFiles implements Files {
 
   async openFile(path: string): Promise<OpenedFile> {
     return this.#at(path, async (at) => {
-      // Looked at before it is opened: opening a device can have effects of its own.
+      // Check the kind first, because opening a device can have side effects.
       const before = await this.#disk.lstat(at);
       if (!before.isFile()) throw kindError(path, before, "regular file");
       const handle = await openForReading(this.#disk, at);
@@ -320,7 +320,7 @@ export class SystemFiles implements Files {
     }
   }
 
-  /** An open directory, and the path by which names are looked up in it. */
+  /** Opens a directory, and returns it with the path for looking up names in it. */
   async #openDirectory(path: string): Promise<{ readonly handle: Handle; readonly at: string }> {
     const inRoot = segmentsBelow(this.root, path).length === 0;
     const run = async (at: string) => {

@@ -48,17 +48,17 @@ export async function prepareWorkspace(
       await moveFormer(files, layout, owner.uid);
       return "Reused";
     }
-    // Anything but a name is the user's own business there.
+    // Anything other than a name at this path belongs to the user.
     if (typeof former === "string") marker = former;
   }
 
   if (await owner.used(found !== undefined)) {
     if (found?.kind !== "Directory") throw new WorkspaceLostError(lost(layout, "no longer exists"));
-    // A link or file where our directory belongs.
+    // A link or file has replaced the agent's directory.
     if (isFilesError(marker)) throw marker;
     if (marker !== undefined)
       throw new WorkspaceLostError(lost(layout, "belongs to another workspace with the same name"));
-    // A Run removed our files along with its own (`git clean -dfx` does that); the rest is still its data.
+    // A Run removed the agent's files along with its own, as `git clean -dfx` does. The remaining files are still its data.
     await writeMarker(files, layout, owner.uid);
     return "Reused";
   }
@@ -72,13 +72,14 @@ export async function prepareWorkspace(
 /** Removes this workspace's directory and the agent's files next to it. It is not an error if they are already removed. */
 export async function removeWorkspace(files: Files, layout: WorkspaceLayout): Promise<void> {
   await files.remove(layout.directory);
-  // The marker goes last: until then it is known whose the directory is.
+  // Remove the marker last, so that the directory's owner is known until the end.
   await files.remove(layout.reserved);
 }
 
 /**
- * Takes what a former release kept inside the workspace out of it: the home of its Runs, and who staged what. The rest was of Runs that
- * have ended. A crash half-way is repaired by the next call, as the old marker goes last.
+ * Moves the files that an earlier release kept inside the workspace out of it. These are the home directory and the record of
+ * staged inputs. The other files belonged to finished Runs. The old marker is removed last, so the next call recovers from a
+ * crash.
  */
 async function moveFormer(files: Files, layout: WorkspaceLayout, uid: string): Promise<void> {
   const { former, reserved } = layout;
@@ -94,7 +95,7 @@ async function moveFormer(files: Files, layout: WorkspaceLayout, uid: string): P
   await files.remove(former);
 }
 
-/** The UID in the marker, undefined without one, or what is wrong with its place. */
+/** Returns the UID in the marker, undefined if there is no marker, or the error if its path is invalid. */
 async function readMarker(files: Files, path: string): Promise<string | FilesError | undefined> {
   try {
     return Buffer.from(await files.readFile(path, maxUidBytes)).toString();

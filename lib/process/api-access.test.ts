@@ -10,7 +10,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(directory, { recursive: true }));
 
-test("in a Pod: the service of Kubernetes, with the token and the authority as they are now", async () => {
+test("in a Pod, uses the Kubernetes service with the current token and CA", async () => {
   await writeFile(join(directory, "token"), "first\n");
   await writeFile(join(directory, "ca.crt"), "authority");
   const { server, credentials } = apiAccess(
@@ -23,12 +23,12 @@ test("in a Pod: the service of Kubernetes, with the token and the authority as t
   expect((await credentials(false)).headers).toEqual({ authorization: "Bearer second" });
 });
 
-test("an IPv6 address gets its brackets", () => {
+test("wraps an IPv6 address in brackets", () => {
   const env = { KUBERNETES_SERVICE_HOST: "fd00::1", KUBERNETES_SERVICE_PORT: "443" };
   expect(apiAccess(env, directory).server).toBe("https://[fd00::1]:443");
 });
 
-test("under a local cluster: its address and its token file", async () => {
+test("in a local cluster, uses its address and token file", async () => {
   const file = join(directory, "token");
   await writeFile(file, "local");
   const env = { KRUNTIMES_API_SERVER: "http://127.0.0.1:1", KRUNTIMES_TOKEN_FILE: file };
@@ -37,7 +37,7 @@ test("under a local cluster: its address and its token file", async () => {
   expect(await credentials(false)).toEqual({ headers: { authorization: "Bearer local" } });
 });
 
-test("without either the error says where such a process belongs", () => {
+test("with neither, the error explains where the process must run", () => {
   expect(() => apiAccess({})).toThrow("must run in a Pod");
   expect(() => apiAccess({ KRUNTIMES_API_SERVER: "http://x" })).toThrow("KRUNTIMES_TOKEN_FILE is not");
 });

@@ -1,4 +1,4 @@
-/** Up to here a body is a small one, in bytes: nearly everything that people write fits. */
+/** The maximum size of a small body, in bytes. Nearly all handwritten content fits. */
 const smallBytes = 64 * 1024;
 
 /**
@@ -9,7 +9,7 @@ export class ByteBudget {
   readonly #bytes: number;
   #taken = 0;
 
-  /** @param bytes for all bodies together */
+  /** @param bytes the total for all bodies */
   constructor(bytes: number) {
     this.#bytes = bytes;
   }
@@ -41,7 +41,7 @@ export class ByteBudget {
 export interface BodyShare {
   /** Reserves more bytes, and returns whether the budget allowed it. */
   grow(bytes: number): boolean;
-  /** To be called when the request is answered or gone; calling it again does nothing. */
+  /** Releases the bytes. Call it when the request is answered or aborted. Further calls do nothing. */
   free(): void;
 }
 

@@ -6,18 +6,18 @@ const use = { of: "the webhook", without: "nothing can be created" };
 const day = 24 * 3_600_000;
 const expiry = Date.parse("2027-01-01T00:00:00Z");
 
-test("a certificate that is good for long enough is no news", () => {
+test("does not warn about a certificate that is valid for long enough", () => {
   expect(expiryWarning(use, expiry, expiry - warnBeforeMs)).toBeUndefined();
 });
 
 test.each([
   ["its last weeks", expiry - 29 * day, "expires at 2027-01-01T00:00:00.000000Z"],
   ["its end", expiry, "expired at 2027-01-01T00:00:00.000000Z"],
-])("people are warned in %s", (_, now, text) => {
+])("warns in %s", (_, now, text) => {
   expect(expiryWarning(use, expiry, now)).toContain(text);
 });
 
-test("the warning is repeated, because Events are forgotten", async () => {
+test("repeats the warning, because Events expire", async () => {
   const clock = new VirtualClock();
   const stop = new AbortController();
   const told: string[] = [];

@@ -1,13 +1,13 @@
 import { timestamp } from "#api/time.ts";
 import { type Clock, type Recorder, sleep } from "#kube/ports.ts";
 
-/** From so long before the end of a certificate on people are warned: time for a change that has to be planned. */
+/** How long before a certificate expires the warnings begin. It allows time to plan the change. */
 export const warnBeforeMs = 30 * 24 * 3_600_000;
 
-/** How often people are warned, in milliseconds: Events are kept for an hour. */
+/** The interval between warnings, in milliseconds. Events are kept for an hour. */
 const warnEveryMs = 3_600_000;
 
-/** Whose certificate it is, and what does not work without it. */
+/** Describes the certificate's owner and the features that depend on the certificate. */
 export interface CertificateUse {
   readonly of: string;
   readonly without: string;

@@ -27,7 +27,7 @@ async function store({ cert, key }: KeyPair): Promise<void> {
   await writeFile(files.key, key);
 }
 
-test("the expiry is that of the certificate", async () => {
+test("reports the certificate's expiry", async () => {
   const pair = makeCertificate("a");
   await store(pair);
   const inAnHour = expiryOf(await readKeyPair(files)) - Date.now();
@@ -35,12 +35,12 @@ test("the expiry is that of the certificate", async () => {
   expect(inAnHour).toBeLessThanOrEqual(1_800_000);
 });
 
-test("a file that is no certificate is refused at the start", async () => {
+test("rejects a file that is not a certificate at startup", async () => {
   await store({ cert: "nothing", key: "nothing" });
   await expect(readKeyPair(files)).rejects.toThrow();
 });
 
-test("a new pair is used; one that does not fit together, or is half written, is not", async () => {
+test("loads a new pair, but not a mismatched or half-written pair", async () => {
   const clock = new VirtualClock();
   const first = makeCertificate("first");
   await store(first);
@@ -67,7 +67,7 @@ test("a new pair is used; one that does not fit together, or is half written, is
   expect(used).toEqual([second.cert]);
 });
 
-test("the authority of callers is read with the pair, and followed", async () => {
+test("reads the client CA with the pair, and reloads it when it changes", async () => {
   const clock = new VirtualClock();
   await store(makeCertificate("own"));
   const clientCa = join(directory, "ca.crt");

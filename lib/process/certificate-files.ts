@@ -12,7 +12,7 @@ export interface CertificateFiles {
   readonly clientCa?: string;
 }
 
-/** How often the files are looked at, in milliseconds: the kubelet itself takes up to a minute to replace them. */
+/** How often the files are checked, in milliseconds. The kubelet takes up to a minute to replace them. */
 const lookAgainMs = 10_000;
 
 /** @throws Error if a file cannot be read or is not a certificate, or if the key does not match the certificate */
@@ -49,8 +49,8 @@ export function expiryOf({ cert }: Pick<KeyPair, "cert">): number {
 }
 
 /**
- * Hands over the pair each time that the files have another one, until the signal is aborted. What cannot be used is
- * logged, and the pair in use stays.
+ * Delivers the new pair whenever the files change, until the signal is aborted. An unusable pair is logged, and the current pair
+ * is kept.
  */
 export async function followKeyPair(
   files: CertificateFiles,

@@ -38,7 +38,7 @@ const freePort = () =>
     });
   });
 
-/** A replica; its work begins with `begin` and lasts until it has to end. */
+/** Starts a replica. Its work starts with `begin` and lasts until it is aborted. */
 async function replica(clock: VirtualClock, leaderElect = true, begin: (work: Work) => Promise<void> = async () => {}) {
   const port = await freePort();
   const stop = new AbortController();
@@ -72,7 +72,7 @@ async function replica(clock: VirtualClock, leaderElect = true, begin: (work: Wo
   return { state, ended, get, stop: () => stop.abort() };
 }
 
-/** Lets virtual time pass until it holds; the network takes its own time. */
+/** Advances virtual time until the condition holds. Network calls take real time. */
 const until = (clock: VirtualClock, what: string, holds: () => boolean | Promise<boolean>) =>
   eventually(what, async () => {
     await clock.elapse(250);
@@ -81,7 +81,7 @@ const until = (clock: VirtualClock, what: string, holds: () => boolean | Promise
 
 const storedLease = (clock: VirtualClock) => createClient(memoryTransport(server.api, clock)).of(leases).get(lease);
 
-test("one replica works, the other stands by ready, and takes over when the first ends", async () => {
+test("one replica leads, and a ready standby takes over when the leader stops", async () => {
   const clock = new VirtualClock();
   const first = await replica(clock);
   await until(clock, "the first works", () => first.state.work !== undefined);
@@ -95,11 +95,11 @@ test("one replica works, the other stands by ready, and takes over when the firs
   await until(clock, "the first ended", () => first.state.ended === true);
   const at = clock.monotonic();
   await until(clock, "the second works", () => second.state.work !== undefined);
-  // It was given back, not left to expire.
+  // The Lease was released instead of being left to expire.
   expect(clock.monotonic() - at).toBeLessThan(5000);
 });
 
-test("a replica that loses its Lease can write nothing more, and ends to begin anew", async () => {
+test("a replica that loses its Lease cannot write, and exits so that it can restart", async () => {
   const clock = new VirtualClock();
   const one = await replica(clock);
   await until(clock, "it works", () => one.state.work !== undefined);
@@ -113,7 +113,7 @@ test("a replica that loses its Lease can write nothing more, and ends to begin a
   await expect(write).rejects.toThrow("may no longer make changes");
 });
 
-test("it is not ready while its caches are being filled", async () => {
+test("is not ready while its caches are syncing", async () => {
   const clock = new VirtualClock();
   let filled = () => {};
   const filling = new Promise<void>((resolve) => {
@@ -127,7 +127,7 @@ test("it is not ready while its caches are being filled", async () => {
   await until(clock, "it is ready", async () => (await one.get("/readyz")).status === 200);
 });
 
-test("without leader election it works at once and takes no Lease", async () => {
+test("without leader election, starts immediately and takes no Lease", async () => {
   const clock = new VirtualClock();
   const one = await replica(clock, false, async ({ showMetrics }) => {
     showMetrics(() => [single("kruntimes_shown", "gauge", "Shown.", 7)]);

@@ -10,7 +10,7 @@ import { serveHttp } from "./http-server.ts";
 import { type Shown, single } from "./metrics.ts";
 import { probeRoutes } from "./probes.ts";
 
-/** What a component works with while it may act. */
+/** The context that a component uses while it is the leader. */
 export interface Work {
   /** A client whose calls fail immediately once leadership is lost. */
   readonly client: Client;
@@ -18,31 +18,31 @@ export interface Work {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Aborted when the work has to end. */
+  /** Aborted when the work must stop. */
   readonly signal: AbortSignal;
-  /** To be called when the work is under way: caches are filled. */
+  /** Call this once the work has started and the caches are synced. */
   readonly started: () => void;
-  /** What a scrape shows of the work. */
+  /** Registers the metrics of the work for scraping. */
   readonly showMetrics: (metrics: () => readonly Shown[]) => void;
 }
 
 export interface ComponentOptions {
-  /** `scheduler`, `controller`: for logs, the Lease `kruntimes-<name>` and the source of Events. */
+  /** `scheduler` or `controller`. It is used in logs, in the Lease `kruntimes-<name>` and as the source of Events. */
   readonly name: string;
   readonly flags: ComponentFlags;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Aborted when the process is asked to end. */
+  /** Aborted when the process is asked to shut down. */
   readonly shutdown: AbortSignal;
   /** Works until the signal is aborted. */
   readonly work: (work: Work) => Promise<void>;
 }
 
 /**
- * A failover must be over in 20 s: the Lease of a holder that vanished is taken after at most
- * {@link leaseDurationMs} + 1.2 x {@link retryPeriodMs}, and then caches are filled.
+ * A failover must finish within 20 seconds. The Lease of a vanished holder is acquired after at most {@link leaseDurationMs} +
+ * 1.2 x {@link retryPeriodMs}, and then the caches sync.
  */
 const leaseDurationMs = 12_000;
 const renewDeadlineMs = 8_000;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { ConnectionLimiter } from "./connection-limiter.ts";
 
-test("one user takes a share at most, and leaves the rest to others", () => {
+test("limits each user to a share, and leaves the rest to other users", () => {
   const limiter = new ConnectionLimiter("log streams", 5, 2);
   const first = limiter.take("ann");
   limiter.take("ann");

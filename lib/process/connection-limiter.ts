@@ -11,7 +11,7 @@ export class ConnectionLimiter {
   readonly #byUser = new Map<string, number>();
   #taken = 0;
 
-  /** @param share what one user may take of them */
+  /** @param share the maximum number of connections per user */
   constructor(what: string, limit: number, share: number) {
     this.#what = what;
     this.#limit = limit;

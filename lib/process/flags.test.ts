@@ -4,7 +4,7 @@ import { componentFlagNames, componentFlags, parseStrings } from "./flags.ts";
 const parse = (args: readonly string[], env = {}) =>
   componentFlags("scheduler", parseStrings("scheduler", componentFlagNames, args), env);
 
-test("what is not said has a default; the namespace is that of the Pod", () => {
+test("omitted flags have defaults, and the namespace defaults to the Pod's", () => {
   expect(parse([], { POD_NAMESPACE: "platform" })).toEqual({
     port: 8080,
     leaderElect: true,
@@ -13,7 +13,7 @@ test("what is not said has a default; the namespace is that of the Pod", () => {
   });
 });
 
-test("flags win over the environment", () => {
+test("flags override the environment", () => {
   const args = ["--port=0", "--leader-elect=false", "--namespace=mine", "--log-level=debug"];
   expect(parse(args, { POD_NAMESPACE: "platform" })).toEqual({
     port: 0,
@@ -39,10 +39,10 @@ test.each([
     "--log-level=loud is invalid; use one of debug, info, warn, error",
   ],
   ["no namespace", [], "--namespace (or the variable POD_NAMESPACE) is required"],
-])("%s is refused by name", (_, args, message) => {
+])("rejects %s and names it", (_, args, message) => {
   expect(() => parse(args)).toThrow(message);
 });
 
-test("an unknown flag is answered with those that there are", () => {
+test("the error for an unknown flag lists the valid flags", () => {
   expect(() => parse(["--prot=1"])).toThrow("valid flags: --port, --leader-elect, --namespace, --log-level");
 });

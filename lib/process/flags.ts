@@ -2,7 +2,7 @@ import { type ParseArgsOptionsConfig, parseArgs } from "node:util";
 import { errorMessage } from "#api/error-message.ts";
 import type { CertificateFiles } from "./certificate-files.ts";
 
-/** The command line, or the environment, of a component is wrong. The message is for the operator; no stack helps. */
+/** A component's command line or environment is invalid. The message is for the operator, so no stack trace is needed. */
 export class UsageError extends Error {
   override readonly name = "UsageError";
 
@@ -11,13 +11,13 @@ export class UsageError extends Error {
   }
 }
 
-/** What every component that runs in a Deployment takes. */
+/** The flags shared by all components that run in a Deployment. */
 export interface ComponentFlags {
   /** Port of probes and metrics. */
   readonly port: number;
-  /** Whether replicas agree on one that works. */
+  /** Whether the replicas elect a leader. */
   readonly leaderElect: boolean;
-  /** Namespace of the component: its Lease is there. */
+  /** The component's namespace, which holds its Lease. */
   readonly namespace: string;
   readonly logLevel: "debug" | "info" | "warn" | "error";
 }
@@ -62,9 +62,9 @@ export function componentFlags(
   };
 }
 
-/** What every component takes whose replicas all serve over TLS. */
+/** The flags shared by components whose replicas all serve over TLS. */
 export interface ServingFlags {
-  /** Port that it serves on. */
+  /** The port to serve on. */
   readonly port: number;
   /** Port of probes and metrics. */
   readonly probePort: number;
@@ -74,7 +74,7 @@ export interface ServingFlags {
 
 export const servingFlagNames = ["port", "probe-port", "tls-cert-file", "tls-key-file", "log-level"] as const;
 
-/** The flags of a serving component out of parsed ones. */
+/** Extracts the flags of a serving component from the parsed flags. */
 export function servingFlags(
   component: string,
   values: Partial<Record<(typeof servingFlagNames)[number], string>>,

@@ -1,11 +1,12 @@
 /**
- * Adapter: frees the buffers that bytes leave behind on their way through a process. They lie outside the heap of V8, which lets up to
- * 100 MB of them gather, and frees them by going through all of its heap. A collection of the young generation takes about a millisecond.
+ * Adapter that frees the buffers left by data passing through a process. These buffers are outside the V8 heap. V8 lets up to
+ * 100 MB of them accumulate, and then frees them with a full collection. A young-generation collection takes about a
+ * millisecond.
  */
 
-/** Output is copied three times in the agent, and V8 goes through a small heap after about 8 MB of buffers. */
+/** The agent copies output three times, and with a small heap V8 runs a full collection after about 8 MB of buffers. */
 const outputBytes = 1024 * 1024;
-/** For the limit on the agent's memory. So many bytes take at least ten times as long as the collection. */
+/** Chosen for the agent's memory limit. Transferring this many bytes takes at least ten times as long as the collection. */
 const transferBytes = 8 * 1024 * 1024;
 
 let passed = 0;
@@ -17,14 +18,14 @@ export function collectAfter(bytes: number, everyBytes = outputBytes): void {
   if (passed < everyBytes) return;
   passed = 0;
   if (collect === undefined) {
-    // Not loaded before: most processes never come here.
+    // Loaded lazily, because most processes never reach this code.
     process.getBuiltinModule("node:v8").setFlagsFromString("--expose-gc");
     collect = process.getBuiltinModule("node:vm").runInNewContext("globalThis.gc");
   }
   collect?.({ type: "minor" });
 }
 
-/** The same bytes, of a transfer. */
+/** Passes the bytes of a transfer through, and collects garbage periodically. */
 export async function* collecting(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   for await (const chunk of bytes) {
     yield chunk;

@@ -23,19 +23,19 @@ async function serve(routes: Routes, options: Partial<ServeOptions> = {}): Promi
 
 const url = ({ port }: HttpServer, path: string) => `http://127.0.0.1:${port}${path}`;
 
-test("a route answers its method and path, whatever the query", async () => {
+test("matches routes by method and path, ignoring the query", async () => {
   const server = await serve({ "GET /healthz": () => ({ status: 200, body: "ok" }) });
   const answer = await fetch(url(server, "/healthz?verbose"));
   expect([answer.status, await answer.text()]).toEqual([200, "ok"]);
 });
 
-test("an unknown path is told which there are", async () => {
+test("the response for an unknown path lists the valid paths", async () => {
   const server = await serve({ "GET /healthz": () => ({ status: 200, body: "ok" }) });
   const answer = await fetch(url(server, "/health"));
   expect([answer.status, await answer.text()]).toEqual([404, "not found; available routes: GET /healthz\n"]);
 });
 
-test("a route that fails answers 500 and says nothing of the inside", async () => {
+test("a failing route returns 500 without internal details", async () => {
   const server = await serve({
     "GET /bad": () => {
       throw new Error("secret");
@@ -46,7 +46,7 @@ test("a route that fails answers 500 and says nothing of the inside", async () =
   expect(await answer.text()).not.toContain("secret");
 });
 
-test("a body is read whole up to its limit, and refused beyond", async () => {
+test("reads a body up to the limit, and rejects a larger body", async () => {
   const routes: Routes = { "POST /echo": ({ body }) => ({ status: 200, body }) };
   const server = await serve(routes, { maxBodyBytes: 8 });
   const post = (body: string) => fetch(url(server, "/echo"), { method: "POST", body });
@@ -55,7 +55,7 @@ test("a body is read whole up to its limit, and refused beyond", async () => {
   expect([refused.status, await refused.text()]).toEqual([413, "the request is larger than 8 bytes\n"]);
 });
 
-test("an answer under way is completed when the server closes", async () => {
+test("completes a response in progress when the server closes", async () => {
   let release = () => {};
   const held = new Promise<void>((resolve) => {
     release = resolve;
@@ -79,19 +79,19 @@ test("an answer under way is completed when the server closes", async () => {
   await closed;
 });
 
-/** Sends the beginning of a request on a connection of its own; resolves with the first line of the answer, or "closed". */
+/** Sends the start of a request on a new connection. Resolves with the first line of the response, or "closed". */
 function begin(port: number, text: string): { readonly answered: Promise<string>; readonly socket: Socket } {
   const socket = connect(port, "127.0.0.1", () => socket.write(text));
   sockets.push(socket);
   const answered = new Promise<string>((resolve) => {
     socket.once("data", (data) => resolve(data.toString()));
-    socket.on("error", () => {}); // it closes, too
+    socket.on("error", () => {}); // the socket also closes
     socket.once("close", () => resolve("closed"));
   });
   return { answered, socket };
 }
 
-test("bodies that never end leave room for others, and who finds none is told to come again at once", async () => {
+test("unfinished bodies leave capacity for others, and a request over budget is asked to retry", async () => {
   const routes: Routes = { "POST /echo": ({ body }) => ({ status: 200, body: `${body.length}` }) };
   const mebibyte = 1024 * 1024;
   const server = await serve(routes, { maxBodyBytes: mebibyte, bodyRoomBytes: 4 * mebibyte });
@@ -103,18 +103,18 @@ test("bodies that never end leave room for others, and who finds none is told to
   for (const answer of answers) expect(answer).toMatch(/^HTTP\/1\.1 503 [\s\S]*retry-after: 1\r\nconnection: close/i);
   const post = (body: string) => fetch(url(server, "/echo"), { method: "POST", body });
   expect(await (await post("small")).text()).toBe("5");
-  // What is given up makes room.
+  // Aborted requests free their capacity.
   for (const { socket } of held) socket.destroy();
   await eventually("there is room again", async () => (await post("x".repeat(mebibyte))).status === 200);
 });
 
-test("a body that says that it is too large is refused before it comes", async () => {
+test("rejects a body whose announced size is too large before it arrives", async () => {
   const server = await serve({ "POST /echo": ({ body }) => ({ status: 200, body }) }, { maxBodyBytes: 8 });
   const { answered } = begin(server.port, "POST /echo HTTP/1.1\r\nhost: a\r\ncontent-length: 9\r\n\r\n");
   expect(await answered).toMatch(/^HTTP\/1\.1 413 /);
 });
 
-test("connections beyond the limit are closed at once, and idle ones make room for the next", async () => {
+test("at the limit, closes a new connection immediately, and closes idle ones to free capacity", async () => {
   let busy = 0;
   const routes: Routes = {
     "GET /healthz": () => ({ status: 200, body: "ok" }),
@@ -135,13 +135,13 @@ test("connections beyond the limit are closed at once, and idle ones make room f
   expect(await ask("/healthz").answered).toBe("closed");
 });
 
-test("an idle connection is kept for longer than an API server keeps its own", async () => {
+test("keeps idle connections longer than an API server does", async () => {
   const server = await serve({ "GET /healthz": () => ({ status: 200, body: "ok" }) });
   const answer = await begin(server.port, "GET /healthz HTTP/1.1\r\nhost: a\r\n\r\n").answered;
   expect(Number(/keep-alive: timeout=(\d+)/i.exec(answer)?.[1])).toBeGreaterThan(90);
 });
 
-test("callers who go on asking on their connection do not hold up the end: their next answer is the last", async () => {
+test("busy keep-alive clients do not delay shutdown, because their next response is the last", async () => {
   const turns = async () => {
     for (let turn = 0; turn < 20; turn++) await setImmediate();
     return { status: 200, body: "ok" };
@@ -172,7 +172,7 @@ test("callers who go on asking on their connection do not hold up the end: their
   agent.destroy();
 });
 
-/** The common name that the server shows. */
+/** Returns the common name in the server's certificate. */
 function subjectOf(port: number, authority: Certificate): Promise<string> {
   return new Promise((resolve, reject) => {
     const request = httpsRequest(
@@ -198,7 +198,7 @@ test("a new certificate is used for new connections", async () => {
   expect(await subjectOf(server.port, authority)).toBe("second");
 });
 
-/** What a caller with that certificate gets: the status, or the error of the handshake. */
+/** Returns the status or the handshake error that a client with this certificate receives. */
 function answerTo(port: number, authority: Certificate, own?: Certificate): Promise<number | string> {
   const identity = own === undefined ? {} : { cert: own.cert, key: own.key };
   return new Promise((resolve) => {
@@ -214,7 +214,7 @@ function answerTo(port: number, authority: Certificate, own?: Certificate): Prom
   });
 }
 
-test("with an authority for callers only those with a certificate of it are answered, and it can be replaced", async () => {
+test("with a client CA, only serves clients that it signed, and the CA can be replaced", async () => {
   const authority = makeCertificate("authority");
   const [callers, others] = [makeCertificate("callers"), makeCertificate("others")];
   const own = makeCertificate("server", authority);

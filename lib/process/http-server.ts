@@ -22,18 +22,18 @@ export interface HttpAnswer {
   readonly status: number;
   /** Default `text/plain; charset=utf-8`. */
   readonly type?: string;
-  /** When to ask again, in seconds. */
+  /** When to retry, in seconds. */
   readonly retryAfter?: number;
   readonly body: string;
 }
 
-/** `GET /path` or `POST /path` to what answers it. */
+/** Maps `GET /path` or `POST /path` to its handler. */
 export type Routes = Readonly<Record<string, (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>>>;
 
 export interface ServeOptions {
   readonly routes: Routes;
   readonly logger: Logger;
-  /** 0 takes a free one. */
+  /** 0 selects a free port. */
   readonly port: number;
   /** Default: all addresses of the Pod. */
   readonly host?: string;
@@ -50,7 +50,7 @@ export interface ServeOptions {
   readonly connections?: number;
 }
 
-/** A request that is not read to its end. */
+/** A request whose body is rejected before it is fully read. */
 class RefusedBody extends Error {
   readonly answer: HttpAnswer;
 
@@ -60,10 +60,10 @@ class RefusedBody extends Error {
   }
 }
 
-/** After so long without a byte taken by the caller its answer is given up, in milliseconds. */
+/** A response is aborted if the client reads nothing for this many milliseconds. */
 const slowestReaderMs = 30_000;
 
-/** A small HTTP server for probes, metrics and admission reviews: exact paths, whole bodies. */
+/** Starts a small HTTP server for probes, metrics and admission reviews. It matches exact paths and buffers whole bodies. */
 export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
   const { routes, logger, tls, maxBodyBytes = 0 } = options;
   const bodyBudget = new ByteBudget(options.bodyRoomBytes ?? 2 * maxBodyBytes);
@@ -136,7 +136,7 @@ async function readBody(request: IncomingMessage, maxBytes: number, share: BodyS
   if (Number(request.headers["content-length"] ?? 0) > maxBytes) throw tooLarge(maxBytes);
   const chunks: Buffer[] = [];
   let size = 0;
-  // Without an end of the connection: a refusal has to be sent on it.
+  // Keep the connection open, because a rejection has to be sent on it.
   for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     size += chunk.length;
     if (size > maxBytes) throw tooLarge(maxBytes);
@@ -146,7 +146,7 @@ async function readBody(request: IncomingMessage, maxBytes: number, share: BodyS
   return Buffer.concat(chunks).toString("utf8");
 }
 
-/** @param last whether the connection is to end with this answer */
+/** @param last whether to close the connection after this response */
 function send(response: ServerResponse, { status, type, body, retryAfter }: HttpAnswer, last: boolean): void {
   if (response.headersSent || response.destroyed) return;
   response.setTimeout(slowestReaderMs);

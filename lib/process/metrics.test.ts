@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { by, single } from "./metrics.ts";
 import { exposition, seconds } from "./registry.ts";
 
-test("each scrape shows the numbers of that moment, and distributions from zero", async () => {
+test("each scrape reports the current values, and histograms start at zero", async () => {
   const metrics = [
     single("up_seconds", "gauge", "Up.", 1.5),
     by("result", "tries_total", "counter", "Tries.", { good: 3, 'b"d': 0 }),

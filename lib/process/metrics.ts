@@ -1,4 +1,4 @@
-/** What a scrape shows. Components keep plain numbers, which are gathered when they are asked for; `registry.ts` writes them. */
+/** Metric definitions. Components keep plain numbers, which are collected on each scrape. `registry.ts` serializes them. */
 import type { Histogram } from "prom-client";
 
 export interface Sample {
@@ -24,7 +24,7 @@ export const single = (name: string, type: Metric["type"], help: string, value: 
   samples: [{ value }],
 });
 
-/** A metric with one label; a value for each of its values. */
+/** A metric with one label, and a value for each label value. */
 export const by = (
   label: string,
   name: string,

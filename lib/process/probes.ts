@@ -2,14 +2,15 @@ import type { Routes } from "./http-server.ts";
 import { type Shown, single } from "./metrics.ts";
 
 export interface Probed {
-  /** Why the component does not do its work yet; undefined when it does. */
+  /** Returns the reason why the component is not ready, or undefined if it is ready. */
   readonly notReady: () => string | undefined;
   readonly metrics: () => readonly Shown[];
 }
 
 /**
- * `/healthz`: the process answers. `/readyz`: it does its work, or waits for it as a standby. `/metrics`: Prometheus.
- * Readiness never asks the API server: an outage there must not take down what works without it.
+ * Returns the probe routes. `/healthz` reports that the process responds, `/readyz` that it is working or on standby, and
+ * `/metrics` serves Prometheus. Readiness never queries the API server, so that an outage does not take down features that work
+ * without it.
  */
 export function probeRoutes(probed: Probed): Routes {
   return {

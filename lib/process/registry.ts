@@ -4,14 +4,17 @@ import type { Shown } from "./metrics.ts";
 /** `Content-Type` of {@link exposition}. */
 export const expositionType = Registry.PROMETHEUS_CONTENT_TYPE;
 
-/** From a write to the API server to a long wait for a Pod, in seconds. */
+/** Buckets in seconds, covering everything from an API server write to a long wait for a Pod. */
 const buckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10, 30, 120, 600];
 
-/** A distribution of times. @param name ends in `_seconds` */
+/**
+ * Creates a histogram of durations.
+ * @param name ends in `_seconds`
+ */
 export const seconds = (name: string, help: string, ...labelNames: string[]): Histogram =>
   new Histogram({ name, help, labelNames, buckets, registers: [] });
 
-/** The answer to a scrape. */
+/** Returns the response to a scrape. */
 export function exposition(metrics: readonly Shown[]): Promise<string> {
   const registry = new Registry();
   for (const metric of metrics) {
@@ -33,12 +36,15 @@ export function exposition(metrics: readonly Shown[]): Promise<string> {
 
 let ofProcess: Registry | undefined;
 
-/** CPU, memory, descriptors, garbage collection and stalls; watched from the first scrape on, so it costs nothing where there is none. */
+/**
+ * Returns metrics for CPU, memory, descriptors, garbage collection and stalls. Collection starts at the first scrape, so it
+ * costs nothing if nobody scrapes.
+ */
 export function processExposition(): Promise<string> {
   if (ofProcess === undefined) {
     ofProcess = new Registry();
     collectDefaultMetrics({ register: ofProcess, eventLoopMonitoringPrecision: 20 });
-    // Gauges with the names of counters, which promtool refuses.
+    // These gauges are named like counters, which promtool rejects.
     for (const what of ["handles", "requests", "resources"])
       ofProcess.removeSingleMetric(`nodejs_active_${what}_total`);
   }

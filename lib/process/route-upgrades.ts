@@ -2,8 +2,8 @@ import { type Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
 /**
- * Lets requests for another protocol go the way of all others, through the same login, limits and errors. A route that grants one
- * calls {@link takeOver}; every other answer ends the connection.
+ * Routes upgrade requests like all other requests, with the same authentication, limits and errors. A route that accepts an
+ * upgrade calls {@link takeOver}. Any other response closes the connection.
  */
 export function routeUpgrades(server: Server): void {
   server.on("upgrade", (request, connection, head) => {
@@ -13,7 +13,7 @@ export function routeUpgrades(server: Server): void {
     try {
       response.assignSocket(socket);
     } catch {
-      socket.destroy(); // it came behind a request that is not answered yet
+      socket.destroy(); // it was pipelined after a request that has no response yet
       return;
     }
     socket.unshift(head);

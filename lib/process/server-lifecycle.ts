@@ -13,24 +13,24 @@ export const contextOf = ({ cert, key, clientCa }: KeyPair) => ({
   minVersion: "TLSv1.2" as const,
 });
 
-/** New connections of a server are made with this pair; one without TLS has none. */
+/** Uses this pair for the server's new connections. A server without TLS has no pair. */
 export function useKeyPair(server: Server, pair: KeyPair): void {
   if (!(server instanceof TlsServer)) return;
   server.setSecureContext(contextOf(pair));
-  // Sessions of before would be resumed without a look at the certificate.
+  // Otherwise, earlier TLS sessions would resume without a certificate check.
   server.setTicketKeys(randomBytes(48));
 }
 
 interface Life {
-  /** At a time. */
+  /** The maximum number of concurrent connections. */
   readonly connections: number;
   readonly logger: Logger;
   listen(): Promise<unknown>;
-  /** Takes no new connections, and resolves when all are closed. */
+  /** Stops accepting connections, and resolves when all are closed. */
   close(): Promise<void>;
 }
 
-/** Has a server listen on a port, within its bounds. */
+/** Starts listening on a port, and applies the server's limits. */
 export async function serving(server: Server, life: Life): Promise<HttpServer> {
   limitConnections(server, life.connections, life.logger);
   const endConnections = connectionsEnd(server);
@@ -59,8 +59,8 @@ export interface KeyPair {
 
 export interface HttpServer {
   readonly port: number;
-  /** New connections are made with this pair; those that are open keep theirs. */
+  /** Uses this pair for new connections. Open connections are not affected. */
   useKeyPair(pair: KeyPair): void;
-  /** Takes no new connections, lets answers under way be completed, and resolves when all are closed. */
+  /** Stops accepting connections, completes the responses in progress, and resolves when all connections are closed. */
   close(): Promise<void>;
 }

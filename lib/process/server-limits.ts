@@ -4,10 +4,13 @@ import type { Socket } from "node:net";
 import type { TlsOptions } from "node:tls";
 import type { Logger } from "#kube/ports.ts";
 
-/** So long our servers keep an idle connection, in milliseconds. An API server keeps its own for 90 s, and must be the first to go. */
+/**
+ * How long kruntimes servers keep an idle connection, in milliseconds. An API server keeps its connections for 90 seconds, and
+ * must be the side that closes first.
+ */
 export const keepAliveMs = 120_000;
 
-/** A slow or silent caller must not hold a connection for ever. In milliseconds. */
+/** Timeouts in milliseconds, so that a slow or silent client cannot hold a connection forever. */
 export const serverTimeouts = {
   handshakeTimeout: 10_000,
   headersTimeout: 10_000,
@@ -36,7 +39,7 @@ export function limitConnections(server: Server | TlsServer, connections: number
   });
 }
 
-/** What has not ended so long after the end of a server began is broken off, in milliseconds. */
+/** Connections that are still open this many milliseconds after the shutdown began are aborted. */
 const closeWithinMs = 15_000;
 
 /**

@@ -1,8 +1,8 @@
 import type { Logger } from "#kube/ports.ts";
 
 /**
- * How long a process may take for an orderly end: with the preStop hook of our Deployments (5 s) less than their grace period (30 s),
- * after which it would be killed.
+ * The time limit for a graceful shutdown. Together with the Deployments' preStop hook (5 seconds), it is less than their grace
+ * period (30 seconds), after which the process is killed.
  */
 export const endWithinMs = 20_000;
 

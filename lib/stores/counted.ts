@@ -3,7 +3,7 @@ import { type Store, StoreUnavailableError } from "./port.ts";
 /** Counts the failed or rejected store calls, by operation. */
 export type StoreErrors = Record<"put" | "open" | "delete" | "log", number>;
 
-/** The same store, which counts them. */
+/** Wraps a store to count its errors. */
 export function countedStore(store: Store, errors: StoreErrors): Store {
   const counted = <T>(what: keyof StoreErrors, call: Promise<T>) =>
     call.catch((error: unknown) => {

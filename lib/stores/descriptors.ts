@@ -9,7 +9,7 @@ export const places: Readonly<Record<ArtifactStoreSpec["driver"], StoreDescripto
   S3: s3Descriptor,
 };
 
-/** What the agent of a Runtime needs to reach its store; undefined without one. */
+/** Returns the configuration that a Runtime's agent needs to reach its store, or undefined if the Runtime has no store. */
 export function storeAccess(store: ArtifactStoreSpec | undefined): StoreAccess | undefined {
   return store && places[store.driver].access(store);
 }

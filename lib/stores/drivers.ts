@@ -9,10 +9,10 @@ const drivers = [filesystemDriver, s3Driver];
 /** Names of the flags of all drivers, without `--`. */
 export const storeFlagNames = drivers.flatMap(({ flags }) => [...flags]);
 
-/** Values of those flags. */
+/** The values of the store flags. */
 export type StoreFlags = Readonly<Partial<Record<(typeof storeFlagNames)[number], string>>>;
 
-/** The store that the flags of an agent name; undefined when its Runtime has none. */
+/** Opens the store that an agent's flags specify. Returns undefined if its Runtime has no store. */
 export async function openStore(flags: StoreFlags, deps: StoreDeps): Promise<Store | undefined> {
   for (const driver of drivers) {
     const store = await driver.open(flags, deps);

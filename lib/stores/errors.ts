@@ -1,7 +1,7 @@
 import { FilesError, isFilesError } from "#files/port.ts";
 import { ArtifactInvalidError, ArtifactMissingError, StoreUnavailableError } from "#stores/port.ts";
 
-/** Runs a call on the files of a Run: what it finds wrong there is wrong with the artifact, and stays wrong. */
+/** Runs a call on a Run's files, and treats any problem there as a permanent problem with the artifact. */
 export async function blameArtifact<T>(what: string, call: () => Promise<T>): Promise<T> {
   try {
     return await call();
@@ -11,7 +11,7 @@ export async function blameArtifact<T>(what: string, call: () => Promise<T>): Pr
   }
 }
 
-/** Runs a call on the volume of a store: only a link planted there is final, everything else may heal. */
+/** Runs a call on a store's volume. A planted link is a permanent error, and all other errors are retryable. */
 export async function blameStore<T>(call: () => Promise<T>): Promise<T> {
   try {
     return await call();

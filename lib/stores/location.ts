@@ -2,7 +2,7 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { checkArtifactName } from "#api/paths.ts";
 import { ArtifactInvalidError, type ArtifactTarget, type LogTarget } from "#stores/port.ts";
 
-/** Where artifacts lie below the root (or prefix) of any store: `runs/<run-uid>/artifacts/<name>`. */
+/** The path of artifacts below the root (or prefix) of any store: `runs/<run-uid>/artifacts/<name>`. */
 
 const uidPattern = /^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/;
 
@@ -42,7 +42,10 @@ export function parseArtifactPath(path: string): ArtifactTarget {
 
 const storedAt = /(?:^|\/)runs\/([^/]+)\/artifacts\/[^/]+$/;
 
-/** UID of the Run whose artifact a reference points to, in whatever store; undefined when it points nowhere. */
+/**
+ * Returns the UID of the Run whose artifact a reference points to, in any store. Returns undefined if the reference points to no
+ * artifact.
+ */
 export function runUidOf({ location }: Pick<ArtifactRef, "location">): string | undefined {
   return storedAt.exec(location.filesystem?.path ?? location.s3?.key ?? "")?.[1];
 }

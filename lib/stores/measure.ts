@@ -2,14 +2,14 @@ import { createHash } from "node:crypto";
 import { ArtifactInvalidError, type PutOptions, type StoredArtifact } from "./port.ts";
 import { abortable } from "./streams.ts";
 
-/** The bytes of a put, held to its options. */
+/** The bytes of a put, with its options enforced. */
 export interface Measured {
   readonly bytes: AsyncIterable<Uint8Array>;
-  /** Of what has passed so far. */
+  /** Returns the measurements of the bytes read so far. */
   result(): Omit<StoredArtifact, "location">;
 }
 
-/** @param path what is stored; its last part is named when there are too many bytes */
+/** @param path the path being stored. The error for too many bytes names its last segment. */
 export function measure(path: string, source: AsyncIterable<Uint8Array>, { maxBytes, signal }: PutOptions): Measured {
   const hash = createHash("sha256");
   let sizeBytes = 0;

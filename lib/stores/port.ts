@@ -8,31 +8,36 @@ export interface ArtifactStore {
    * ArtifactInvalidError}. Errors from the source pass through unchanged. The source must not modify a chunk after yielding it.
    */
   put(target: ArtifactTarget, bytes: AsyncIterable<Uint8Array>, options: PutOptions): Promise<StoredArtifact>;
-  /** Opens what a reference points to, after the reference was found to be of this store, cluster and namespace. */
+  /** Checks that a reference belongs to this store, cluster and namespace, and opens the artifact. */
   open(ref: ArtifactLocator): Promise<OpenedArtifact>;
-  /** Size of what a reference points to, or `undefined` when it is not there. */
+  /** Returns the size of the artifact, or `undefined` if it does not exist. */
   stat(ref: ArtifactLocator): Promise<{ readonly sizeBytes: number } | undefined>;
   /** Lists the Runs of this cluster and namespace that have stored anything, and unowned Runs that have only an empty directory. */
   list(): AsyncIterable<StoredRun>;
-  /** Removes everything of one Run of this cluster and namespace. Nothing there is not an error. */
+  /** Removes all data of one Run of this cluster and namespace. Missing data is not an error. */
   delete(runUid: string): Promise<void>;
-  /** Removes what uploads have left that began before that time (milliseconds since the epoch), where `delete` does not see it. */
+  /**
+   * Removes the remains of uploads that began before the given time (milliseconds since the epoch) and that `delete` cannot see.
+   */
   abandonUploads?(before: number): Promise<void>;
 }
 
-/** The logs of attempts, beside the artifacts of their Run and with the same owner; `delete` of the Run takes them along. */
+/**
+ * Stores the logs of attempts next to their Run's artifacts, with the same owner. Calling `delete` for the Run also removes its
+ * logs.
+ */
 export interface LogStore {
   /** As {@link ArtifactStore.put}. */
   put(target: LogTarget, bytes: AsyncIterable<Uint8Array>, options: PutOptions): Promise<unknown>;
-  /** @throws ArtifactMissingError when none was kept */
+  /** @throws ArtifactMissingError if no log was stored */
   open(target: LogTarget): Promise<OpenedArtifact>;
-  /** The Runs of this cluster and namespace that have logs, with the bytes of all their attempts. */
+  /** Lists the Runs of this cluster and namespace that have logs, with the total size for all attempts. */
   list(): AsyncIterable<StoredRun & { readonly sizeBytes: number }>;
   /** Removes the logs of a Run and leaves its artifacts. */
   delete(runUid: string): Promise<void>;
 }
 
-/** What a driver opens. */
+/** The store that a driver opens. */
 export interface Store extends ArtifactStore {
   readonly logs: LogStore;
 }
@@ -66,35 +71,35 @@ export interface StoredArtifact {
 
 export interface OpenedArtifact {
   readonly sizeBytes: number;
-  /** The bytes from `start` (default 0) up to but without `end` (default: all). */
+  /** Yields the bytes from `start` (inclusive, default 0) to `end` (exclusive, default the end). */
   read(start?: number, end?: number): AsyncIterable<Uint8Array>;
   close(): Promise<void>;
 }
 
 export interface StoredRun {
   readonly runUid: string;
-  /** Milliseconds since the epoch of the last change that the store knows of. */
+  /** The time of the last change that the store knows of, in milliseconds since the epoch. */
   readonly modifiedAt: number;
 }
 
-/** Whose artifacts these are: written beside them, and compared before anything is read or removed. */
+/** The owner of artifacts. It is stored next to them, and checked before anything is read or removed. */
 export interface StoreOwner {
-  /** UID of Namespace kube-system; locally one for each state directory. */
+  /** The UID of the kube-system Namespace. In a local cluster, each state directory has its own UID. */
   readonly clusterUid: string;
   readonly namespace: string;
 }
 
-/** The artifact or the reference is wrong, and will be at the next try too. Ends the Run (ArtifactInvalid, ArtifactInputFailed). */
+/** The artifact or the reference is invalid, so retrying does not help. Ends the Run (ArtifactInvalid, ArtifactInputFailed). */
 export class ArtifactInvalidError extends Error {
   override readonly name = "ArtifactInvalidError";
 }
 
-/** The reference is right but nothing is stored there. Trying again does not help. */
+/** The reference is valid, but nothing is stored there. Retrying does not help. */
 export class ArtifactMissingError extends Error {
   override readonly name = "ArtifactMissingError";
 }
 
-/** The store did not do its work (down, disk full, connection lost). Try again with back-off. */
+/** The store failed (down, disk full, connection lost). Retry with backoff. */
 export class StoreUnavailableError extends Error {
   override readonly name = "StoreUnavailableError";
 }
@@ -102,6 +107,6 @@ export class StoreUnavailableError extends Error {
 /** The store rejected the request (no such bucket, access denied). An administrator must fix that, so it is not retried. */
 export class StoreRefusedError extends StoreUnavailableError {}
 
-/** Whether another try may go well. */
+/** Returns whether a retry might succeed. */
 export const isRetryable = (error: unknown): boolean =>
   error instanceof StoreUnavailableError && !(error instanceof StoreRefusedError);

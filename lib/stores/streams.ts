@@ -3,19 +3,19 @@ import { pipeline } from "node:stream/promises";
 
 /** Pipes bytes through a Node.js transform. If the consumer stops early, the source is closed too. */
 export async function* through(bytes: AsyncIterable<Uint8Array>, transform: Duplex): AsyncGenerator<Uint8Array> {
-  // An error of either side destroys the transform, whose iteration below then reports it.
+  // An error on either side destroys the transform, and the iteration below then throws it.
   pipeline(Readable.from(bytes, { objectMode: false }), transform).catch(() => {});
   yield* transform as AsyncIterable<Uint8Array>;
 }
 
-/** The same bytes, until the signal is aborted: then the iteration ends with the signal's reason, even while it waits. */
+/** Passes bytes through until the signal is aborted. The iteration then throws the signal's reason, even while it is waiting. */
 export async function* abortable(
   bytes: AsyncIterable<Uint8Array>,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Uint8Array> {
   if (signal === undefined) return yield* bytes;
   signal.throwIfAborted();
-  // No race with one promise for all chunks: it would hold on to each of them.
+  // Racing every chunk against one shared promise would keep all chunks in memory.
   let giveUp: (reason: unknown) => void = () => {};
   const abort = () => giveUp(signal.reason);
   signal.addEventListener("abort", abort, { once: true });
@@ -36,7 +36,7 @@ export async function* abortable(
     }
   } finally {
     signal.removeEventListener("abort", abort);
-    // Not awaited: a source that hangs would hang us too.
+    // Not awaited, because a hanging source would block this call too.
     if (!done) iterator.return?.().catch(() => {});
   }
 }

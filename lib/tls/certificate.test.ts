@@ -44,7 +44,7 @@ test("a certificate is used until a year before it expires", () => {
   expect(isFresh({ cert: "broken" }, now)).toBe(false);
 });
 
-test("a client that knows the certificate trusts the server, others do not", async () => {
+test("only a client that has the certificate trusts the server", async () => {
   const tls = loopbackCertificate(systemClock.now(), seededRandom(1));
   listener = await listen(async () => textAnswer(200, "hello"), { tls });
   expect(listener.url).toMatch(/^https:/);

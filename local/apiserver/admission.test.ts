@@ -17,7 +17,7 @@ function watched(rule: AdmissionRule = () => undefined) {
   return { ...made, requests, api: made.client.of(widgets) };
 }
 
-test("rules see every write with what was and what would be", async () => {
+test("rules see every write with the old and the new object", async () => {
   const { api, requests } = watched();
   const created = await api.create(widget("a", { size: 1 }));
   await api.patch(ref, { spec: { size: 2 } });
@@ -41,7 +41,7 @@ test("rules see every write with what was and what would be", async () => {
   expect(requests[0]?.object?.metadata.uid).toBe(created.metadata.uid);
 });
 
-test("a bad object is answered 422 with every field, word for word", async () => {
+test("an invalid object gets a 422 that lists every field with the exact message", async () => {
   const { api } = watched(() => [
     { field: "spec.size", value: 5, message: "must be even" },
     { field: "spec.mode", message: "is not supported; use task" },
@@ -56,7 +56,7 @@ test("a bad object is answered 422 with every field, word for word", async () =>
   });
 });
 
-test("a request that this user may not make is answered 403", async () => {
+test("a request that the user is not allowed to make gets a 403", async () => {
   const { api } = watched(() => [{ code: 403, message: "only the scheduler assigns" }]);
   const error = await refusal(api.create(widget("a")));
   expect(error.status).toMatchObject({
@@ -66,7 +66,7 @@ test("a request that this user may not make is answered 403", async () => {
   });
 });
 
-test("rules come after the schema and see who asks", async () => {
+test("rules run after the schema and see the requester", async () => {
   const { server, requests } = watched();
   const asAgent = server.as({ username: "agent", groups: ["agents"] });
   const path = "/apis/example.com/v1/namespaces/default/widgets";
@@ -77,7 +77,7 @@ test("rules come after the schema and see who asks", async () => {
   expect(requests[0]?.userInfo).toEqual({ username: "agent", groups: ["agents"] });
 });
 
-test("a rule that changes what it judges fails", async () => {
+test("a rule that modifies the object fails", async () => {
   const { api } = watched(({ object }) => {
     (object?.spec as { size: number }).size = 9;
     return undefined;
@@ -85,7 +85,7 @@ test("a rule that changes what it judges fails", async () => {
   expect((await refusal(api.create(widget("a", { size: 1 })))).code).toBe(500);
 });
 
-test("the first rule that objects is the one that answers", async () => {
+test("the first rule that rejects determines the response", async () => {
   const order: string[] = [];
   const { client } = setup({
     admission: [
@@ -101,7 +101,7 @@ test("the first rule that objects is the one that answers", async () => {
   expect(order).toEqual(["first", "second"]);
 });
 
-test("while a slow rule thinks about a patch, another write may come; the patch is computed again", async () => {
+test("a patch is recomputed if another write happens during a slow rule", async () => {
   let release = (): void => undefined;
   let asked = 0;
   const { api } = watched(({ operation }) => {
@@ -119,7 +119,7 @@ test("while a slow rule thinks about a patch, another write may come; the patch 
   expect((await slow).spec).toEqual({ size: 2, color: "red" });
 });
 
-test("while a slow rule thinks about an update, another write makes it a conflict", async () => {
+test("an update conflicts if another write happens during a slow rule", async () => {
   let release = (): void => undefined;
   let asked = 0;
   const { api } = watched(() => {
@@ -138,7 +138,7 @@ test("while a slow rule thinks about an update, another write makes it a conflic
   expect((await api.get(ref)).spec).toEqual({ size: 2 });
 });
 
-test("what cannot be decided at the moment is answered 503", async () => {
+test("a request that cannot be decided at the moment gets a 503", async () => {
   const { api } = watched(() => [{ code: 503, message: "nobody knows" }]);
   const error = await refusal(api.create(widget("a")));
   expect(error.status).toMatchObject({
@@ -148,7 +148,7 @@ test("what cannot be decided at the moment is answered 503", async () => {
   });
 });
 
-test("what a rule tells beside its permission is a warning of the answer, for creations and updates", async () => {
+test("warnings from a rule are returned in the response, for creates and updates", async () => {
   const { server } = watched(({ operation, warn }) => {
     warn(`careful with ${operation}`);
     return undefined;

@@ -24,11 +24,14 @@ export interface AdmissionRequest {
 export interface Violation {
   /** Explains what is wrong and how to fix it. */
   readonly message: string;
-  /** Path of the field to blame, e.g. `spec.mode.session`. */
+  /** The path of the invalid field, e.g. `spec.mode.session`. */
   readonly field?: string;
   /** The value of the field, for the message. */
   readonly value?: unknown;
-  /** 422 (default) for a bad object, 403 for a request that this user may not make, 503 when that is not known at the moment. */
+  /**
+   * 422 (default) for an invalid object, 403 if the user is not allowed to make the request, or 503 if that cannot be decided at
+   * the moment.
+   */
   readonly code?: 403 | 422 | 503;
 }
 
@@ -38,9 +41,9 @@ export type AdmissionRule = (
 ) => readonly Violation[] | undefined | Promise<readonly Violation[] | undefined>;
 
 /**
- * Asks all rules. Synchronous as long as they are: then nothing can change between the decision and the write.
+ * Runs all rules. If they are all synchronous, so is this call, and nothing can change between the decision and the write.
  *
- * @throws StatusError 403, 422 or 503 with every violation of the first rule that has any.
+ * @throws StatusError 403, 422 or 503 with all violations from the first rule that reports any.
  */
 export function admit(rules: readonly AdmissionRule[], kind: Kind, request: AdmissionRequest): void | Promise<void> {
   for (let i = 0; i < rules.length; i++) {

@@ -1,13 +1,13 @@
 /**
- * Work that happens after a request was answered, as controllers of a real cluster do it: in the order in which it
- * came up, one piece at a time, soon, and never inside the write that caused it.
+ * Work that runs after a request is answered, like the work of controllers in a real cluster. Tasks run promptly, in order and
+ * one at a time, and never inside the write that caused them.
  */
 export interface Background {
-  /** Runs `work` after the current request; once, however often the same key is added before. */
+  /** Runs `work` after the current request. It runs once, even if the same key is added several times before then. */
   add(key: string, work: () => void): void;
 }
 
-/** Pieces of work done before other promises get a turn. */
+/** The number of tasks to run before yielding to other promises. */
 const batch = 100;
 
 /** Creates a queue that runs its tasks automatically. */

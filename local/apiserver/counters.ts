@@ -1,15 +1,15 @@
 import type { Verb } from "./routes.ts";
 
-/** What is counted apart. */
+/** The dimensions by which requests are counted. */
 export interface Counted {
   readonly verb: Verb;
   readonly resource: string;
   readonly subresource: string | undefined;
 }
 
-/** Requests that were carried out (2xx), for tests that prove how few writes something takes. */
+/** Counts successful (2xx) requests, for tests that check how many writes an operation takes. */
 export interface Counters {
-  /** How many so far. Without a subresource only requests to the object itself count. */
+  /** Returns the count so far. Without a subresource, it only counts requests to the object itself. */
   count(verb: Verb, resource: string, subresource?: string): number;
   /** Sum of create, update, patch and delete, subresources included. */
   writes(resource: string): number;
@@ -17,7 +17,7 @@ export interface Counters {
   reset(): void;
 }
 
-/** Counters that all begin at zero. */
+/** Creates counters that start at zero. */
 export function createCounters(): Counters & { add(request: Counted): void } {
   const counts = new Map<string, Counted & { count: number }>();
   const keyOf = ({ verb, resource, subresource }: Counted): string => `${verb} ${resource} ${subresource ?? ""}`;

@@ -6,9 +6,9 @@ import { isObject, type JsonObject } from "./json.ts";
 import { readMetadata } from "./metadata.ts";
 import type { Draft, FieldValidation, Kind } from "./types.ts";
 
-/** Bodies of requests: private copies, of bounded size, of the kind that the path promises. */
+/** Decodes request bodies into private copies of limited size, and checks that their kind matches the path. */
 
-/** Bytes of a request body that the API server reads (its default of 3 MiB). */
+/** The maximum request body size in bytes (the API server's default of 3 MiB). */
 export const maxBodyBytes = 3 * 1024 * 1024;
 
 /**
@@ -25,7 +25,7 @@ export function copyBody(body: unknown): unknown {
   }
 }
 
-/** The members of a body as an object of a kind, before pruning. */
+/** A body decoded as an object of a kind, before pruning. */
 export interface Decoded {
   readonly draft: Draft;
   /** Paths of members that the kind does not have. */
@@ -70,7 +70,7 @@ function typeOf(kind: Kind, body: JsonObject): { apiVersion: unknown; kind: unkn
   return { apiVersion: body.apiVersion, kind: body.kind };
 }
 
-/** Beginning of the message about a body that cannot be read as a kind. */
+/** Returns the prefix of the message for a body that cannot be decoded as a kind. */
 export function decodingContext(kind: Kind): string {
   return `${kind.kind} in version ${JSON.stringify(kind.version)} cannot be handled as a ${kind.kind}: `;
 }
@@ -81,9 +81,9 @@ export function strictText(unknown: readonly string[]): string {
 }
 
 /**
- * Applies the `fieldValidation` parameter to what decoding found unknown.
+ * Applies the `fieldValidation` parameter to the unknown fields found during decoding.
  *
- * @returns warnings for the answer.
+ * @returns warnings for the response.
  * @throws StatusError from `refuse` under Strict.
  */
 export function checkUnknown(
@@ -97,10 +97,10 @@ export function checkUnknown(
 }
 
 /**
- * The `fieldValidation` parameter.
+ * Reads the `fieldValidation` parameter.
  *
- * @param options what the parameters of the verb are called, e.g. `CreateOptions`.
- * @throws StatusError 422 for any other word.
+ * @param options the name of the verb's options type, e.g. `CreateOptions`.
+ * @throws StatusError 422 for an unknown value.
  */
 export function readFieldValidation(value: string | undefined, options: string): FieldValidation {
   switch (value) {

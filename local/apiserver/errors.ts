@@ -3,7 +3,7 @@ import { failure, StatusError } from "#kube/transport.ts";
 import { causeReason, describeAll, type FieldError, invalid } from "./field-errors.ts";
 import type { Kind } from "./types.ts";
 
-/** Every failure the server answers with, in the words of the real one (k8s.io/apimachinery api/errors). */
+/** All errors that the server returns, worded as on the real API server (k8s.io/apimachinery api/errors). */
 
 /** The names that a failure is about. */
 export type Named = Pick<Kind, "group" | "kind" | "plural" | "resource">;
@@ -13,7 +13,7 @@ function details(kind: Named, name: string, as: "plural" | "kind"): ApiStatus["d
   return { ...(name === "" ? {} : { name }), ...(kind.group === "" ? {} : { group: kind.group }), kind: kind[as] };
 }
 
-/** `Run.kruntimes.io`: the kind as errors of validation name it. */
+/** Formats a kind as validation errors do, e.g. `Run.kruntimes.io`. */
 export function groupKind(kind: NamedKind): string {
   return kind.group === "" ? kind.kind : `${kind.kind}.${kind.group}`;
 }
@@ -25,19 +25,22 @@ export function notFound(kind: Named, name: string): StatusError {
   );
 }
 
-/** The path leads to nothing that is served. */
+/** Nothing is served at the path. */
 export function noSuchResource(advice: string): StatusError {
   const message = `the server could not find the requested resource${advice === "" ? "" : ` (${advice})`}`;
   return new StatusError(failure(404, "NotFound", message, {}));
 }
 
-/** There is such an object already. @param leaving whether it is being deleted. */
+/**
+ * The object already exists.
+ * @param leaving whether it is being deleted.
+ */
 export function alreadyExists(kind: Named, name: string, leaving: boolean): StatusError {
   const message = `${leaving ? "object is being deleted: " : ""}${kind.resource} "${name}" already exists`;
   return new StatusError(failure(409, "AlreadyExists", message, details(kind, name, "plural")));
 }
 
-/** Every name that was drawn for an object was taken. */
+/** Every name that was generated for an object was already taken. */
 export function noFreeName(kind: Named, name: string): StatusError {
   const message = `${kind.resource} "${name}" already exists, the server was not able to generate a unique name for the object`;
   return new StatusError(
@@ -46,7 +49,7 @@ export function noFreeName(kind: Named, name: string): StatusError {
   );
 }
 
-/** The request does not fit the object as it is now. */
+/** The request conflicts with the current state of the object. */
 export function conflict(kind: Named, name: string, why: string, as: "plural" | "kind" = "plural"): StatusError {
   const subject = as === "plural" ? kind.resource : groupKind(kind);
   const message = `Operation cannot be fulfilled on ${subject} "${name}": ${why}`;
@@ -83,7 +86,10 @@ export function invalidPatch(errors: readonly FieldError[]): StatusError {
   return invalidObject({ group: "", kind: "" }, "", errors);
 }
 
-/** Parameters of a request that make no sense. @param kind e.g. `DeleteOptions`. */
+/**
+ * The request parameters are invalid.
+ * @param kind e.g. `DeleteOptions`.
+ */
 export function invalidOptions(kind: string, errors: readonly FieldError[]): StatusError {
   return invalidObject({ group: "meta.k8s.io", kind }, "", errors);
 }
@@ -137,7 +143,7 @@ export function unavailable(kind: Named, name: string, why: string): StatusError
   );
 }
 
-/** The namespace goes and takes nothing new. */
+/** The namespace is being deleted and accepts no new objects. */
 export function namespaceTerminating(kind: Named, name: string, namespace: string): StatusError {
   return forbiddenRequest(
     kind,
@@ -160,7 +166,7 @@ export function methodNotAllowed(): StatusError {
   );
 }
 
-/** The body is in a form that is not read here. */
+/** The media type of the body is not supported. */
 export function unsupportedMediaType(accepted: readonly string[], advice?: string): StatusError {
   const known = `the body of the request was in an unknown format - accepted media types include: ${accepted.join(", ")}`;
   const message = advice === undefined ? known : `${known}: ${advice}`;
@@ -189,13 +195,13 @@ export function versionTooLarge(requested: number, current: number): StatusError
   );
 }
 
-/** The disk of the cluster is full: what is there can be read, and nothing can be changed. */
+/** The cluster's disk is full, so objects can be read but not changed. */
 export function diskFull(): StatusError {
   const message = "the local cluster's disk is full; free some space and try again";
   return new StatusError(failure(503, "ServiceUnavailable", message, { retryAfterSeconds: 1 }), 1000);
 }
 
-/** @param retryAfterMs when to come again. */
+/** @param retryAfterMs when to retry. */
 export function tooManyRequests(retryAfterMs: number): StatusError {
   const seconds = Math.max(1, Math.ceil(retryAfterMs / 1000));
   return new StatusError(

@@ -2,14 +2,14 @@ import type { ApiHandler } from "#kube/in-process-transport.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 
 export interface Extension extends ApiHandler {
-  /** A stream over HTTP: JSON texts of one line each, in batches. */
+  /** Streams single-line JSON documents over HTTP, in batches. */
   lines(request: ApiRequest): Promise<AsyncIterable<readonly string[]>>;
 }
 
-/** APIs that are served beside the API server, by the path that they begin with (what an APIService does in a cluster). */
+/** APIs that are served alongside the API server, keyed by path prefix. They correspond to APIServices in a cluster. */
 export type Extensions = Readonly<Record<string, Extension>>;
 
-/** The extension that serves a path; undefined when the API server does. */
+/** Returns the extension that serves a path, or undefined if the API server serves it. */
 export function extensionAt(extensions: Extensions, path: string): Extension | undefined {
   return Object.entries(extensions).find(([root]) => path === root || path.startsWith(`${root}/`))?.[1];
 }

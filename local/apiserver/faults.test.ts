@@ -30,12 +30,12 @@ test.each(Object.entries(refusals))("%s writes nothing", async (_, { fault, code
   expect(await api.get(ref)).toEqual(object);
 });
 
-test("too many requests say when to come again", async () => {
+test("a too many requests error specifies when to retry", async () => {
   const { write } = await under({ kind: "tooManyRequests", retryAfterMs: 1500 });
   expect((await refusal(write())).retryAfterMs).toBe(1500);
 });
 
-test("a lost request writes nothing, a lost answer has written", async () => {
+test("a lost request writes nothing, but a request with a lost response does", async () => {
   const lost = await under({ kind: "lost" });
   await expect(lost.write()).rejects.toThrow(TransportError);
   expect((await lost.api.get(ref)).spec).toEqual({ size: 1 });
@@ -44,7 +44,7 @@ test("a lost request writes nothing, a lost answer has written", async () => {
   expect((await late.api.get(ref)).spec).toEqual({ size: 2 });
 });
 
-test("whether a lost answer was a refusal is not told", async () => {
+test("a lost response does not reveal whether the request was rejected", async () => {
   const { server, client } = setup();
   server.faults.onRequest = () => ({ kind: "timeoutAfterCommit" });
   await expect(client.of(widgets).create(widget("A"))).rejects.toThrow(TransportError);
@@ -86,7 +86,7 @@ async function watching(faultOf: (event: ServerEvent, watch: number) => WatchEve
 
 const nameOf = (event: ServerEvent): string => ("name" in event.object.metadata ? event.object.metadata.name : "");
 
-test("events may be dropped and doubled, for one watch and not another", async () => {
+test("events can be dropped and duplicated for one watch without affecting another", async () => {
   const { api, open } = await watching((event, watch) =>
     watch === 2 ? undefined : { drop: nameOf(event) === "a", duplicate: nameOf(event) === "b" },
   );
@@ -97,7 +97,7 @@ test("events may be dropped and doubled, for one watch and not another", async (
   expect((await take(sound, 3)).map(nameOf)).toEqual(["a", "b", "c"]);
 });
 
-test("a delayed event holds back those behind it: order is never lost", async () => {
+test("a delayed event holds back later events, so order is preserved", async () => {
   const { api, open, clock } = await watching((event) => ({ delayMs: nameOf(event) === "a" ? 100 : 0 }));
   const iterator = (await open())[Symbol.asyncIterator]();
   const first = iterator.next();
@@ -124,7 +124,7 @@ test("a watch may break instead of delivering", async () => {
   expect((await iterator.next()).done).toBe(true);
 });
 
-test("requests that were carried out are counted by verb, resource and subresource", async () => {
+test("successful requests are counted by verb, resource and subresource", async () => {
   const { server, client } = setup();
   const api = client.of(widgets);
   await api.create(widget("a"));

@@ -5,7 +5,7 @@ import type { Verb } from "./routes.ts";
 import type { Target, UserInfo } from "./types.ts";
 import type { EventQueue, ServerEvent } from "./watcher.ts";
 
-/** Misbehaviour on demand, for tests and the simulation: a real server does all of this, only more rarely. */
+/** Fault injection for tests and the simulation. A real server has all of these faults too, but more rarely. */
 
 /** A request as an interceptor sees it. */
 export interface FaultRequest {
@@ -20,7 +20,7 @@ export interface FaultRequest {
   readonly user: UserInfo | undefined;
 }
 
-/** What happens to one request instead of, before or after being carried out. */
+/** A fault that is injected instead of, before or after executing a request. */
 export type Fault =
   /** 409: the object changed meanwhile. Nothing is written. */
   | { readonly kind: "conflict" }
@@ -32,14 +32,14 @@ export type Fault =
   | { readonly kind: "internal" }
   /** The connection breaks before the request arrives. Nothing is written. */
   | { readonly kind: "lost" }
-  /** The request is carried out, then the connection breaks: the caller cannot know. */
+  /** The request is executed and then the connection breaks, so the caller does not know the outcome. */
   | { readonly kind: "timeoutAfterCommit" }
   /** The request is carried out after a while. */
   | { readonly kind: "delay"; readonly ms: number };
 
 /** The watch that an event is about to be sent on. */
 export interface WatchInfo {
-  /** Counts the watches of this server, from 1. */
+  /** The sequence number of the watch on this server, starting at 1. */
   readonly id: number;
   readonly resource: string;
   readonly namespace: string;
@@ -48,7 +48,7 @@ export interface WatchInfo {
   readonly user: UserInfo | undefined;
 }
 
-/** What happens to one event; later events of the watch never overtake a delayed one. */
+/** A fault that is injected for one event. Later events of the watch never overtake a delayed event. */
 export interface WatchEventFault {
   readonly delayMs?: number;
   readonly drop?: boolean;
@@ -63,7 +63,7 @@ export interface FaultHooks {
   onWatchEvent?: ((watch: WatchInfo, event: ServerEvent) => WatchEventFault | undefined) | undefined;
 }
 
-/** Sends an event of a watch on its way to the reader. */
+/** Delivers a watch event to the reader. */
 export type WatchFault = (event: ServerEvent, queue: EventQueue) => void;
 
 /** Runs a request with an injected fault. */
@@ -89,7 +89,7 @@ export async function withFault<T>(
       try {
         await run();
       } catch (error) {
-        if (!(error instanceof StatusError)) throw error; // the caller does not even learn of a refusal
+        if (!(error instanceof StatusError)) throw error; // even a rejection is hidden from the caller
       }
       throw new TransportError("the connection broke before the answer arrived (injected fault)");
     case "delay":
@@ -106,7 +106,7 @@ interface Held {
   readonly duplicate: boolean;
 }
 
-/** The way of one watch's events through {@link FaultHooks.onWatchEvent}; in order, whatever is delayed. */
+/** Routes one watch's events through {@link FaultHooks.onWatchEvent}, preserving their order despite delays. */
 export function createWatchRoute(hooks: FaultHooks, clock: Clock, info: WatchInfo): WatchFault {
   const held: Held[] = [];
 

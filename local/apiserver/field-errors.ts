@@ -1,6 +1,6 @@
 /**
- * What is wrong with one field, with the texts of the API server (k8s.io/apimachinery field.Error): tools and people
- * read them, so they are the same here.
+ * Field errors, with the same messages as the API server (k8s.io/apimachinery field.Error), because tools and people rely on
+ * them.
  */
 
 /** Kinds of errors, as in `details.causes` after the prefix `FieldValue`. */
@@ -15,10 +15,10 @@ export type FieldErrorType =
   | "TypeInvalid"
   | "InternalError";
 
-/** One thing that is wrong. */
+/** An error in one field. */
 export interface FieldError {
   readonly type: FieldErrorType;
-  /** e.g. `spec.jobs[build].steps[0].name`; `<nil>` where no field is to blame. */
+  /** For example, `spec.jobs[build].steps[0].name`. It is `<nil>` if the error belongs to no field. */
   readonly field: string;
   /** The value and why it is rejected, for example `Invalid value: "x": must be short`. */
   readonly body: string;
@@ -58,7 +58,7 @@ export function duplicate(field: string, value: unknown): FieldError {
   return { type: "Duplicate", field, body: `Duplicate value: ${renderValue(value)}` };
 }
 
-/** The value is none of the allowed ones. */
+/** The value is not one of the allowed values. */
 export function notSupported(field: string, value: unknown, supported: readonly unknown[]): FieldError {
   const values = supported.map((item) => JSON.stringify(typeof item === "string" ? item : JSON.stringify(item)));
   return {
@@ -79,7 +79,7 @@ export function tooMany(field: string, actual: number, max: number): FieldError 
   return { type: "TooMany", field, body: `Too many: ${actual}: ${detail}` };
 }
 
-/** All errors as one text: bare when there is one, in brackets when there are several; repetitions are dropped. */
+/** Joins all errors into one string without duplicates. Several errors are wrapped in brackets. */
 export function describeAll(errors: readonly FieldError[]): string {
   const lines = [...new Set(errors.map((error) => `${error.field}: ${error.body}`))];
   return lines.length === 1 ? (lines[0] ?? "") : `[${lines.join(", ")}]`;

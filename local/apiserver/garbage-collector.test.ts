@@ -6,7 +6,7 @@ import { type Setup, setup, widget, widgets } from "./testing/setup.ts";
 
 const ns = { namespace: "default" };
 
-/** Lets the background work run: it needs no timers, only other promises' turns. */
+/** Lets the background work run. It uses only promises, not timers. */
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 const owned = (owner: KubeObject, more: Partial<OwnerReference> = {}): OwnerReference => ({
@@ -26,7 +26,7 @@ async function names({ client }: Setup): Promise<string[]> {
   );
 }
 
-test("what a deleted object owned goes too, level by level", async () => {
+test("deletes the dependents of a deleted object, level by level", async () => {
   const made = setup();
   const api = made.client.of(widgets);
   const root = await api.create(widget("root"));
@@ -46,7 +46,7 @@ test("kinds may own each other across groups", async () => {
   expect((await made.client.of(configMaps).list(ns)).items).toEqual([]);
 });
 
-test("an object whose owner is absent, or a namesake, does not stay", async () => {
+test("deletes an object whose owner is absent or was replaced under the same name", async () => {
   const made = setup();
   const api = made.client.of(widgets);
   const owner = await api.create(widget("owner"));
@@ -62,7 +62,7 @@ test("an owner of a kind that is not served counts as present", async () => {
   expect(await names(made)).toEqual(["a"]);
 });
 
-test("one of two owners is enough to stay; the reference to the other goes", async () => {
+test("keeps an object while one of two owners exists, and removes the other reference", async () => {
   const made = setup();
   const api = made.client.of(widgets);
   const first = await api.create(widget("first"));
@@ -87,7 +87,7 @@ test("a finalizer keeps a dependent until it is removed", async () => {
   expect(await names(made)).toEqual([]);
 });
 
-test("Pods of a deleted owner get their grace", async () => {
+test("Pods of a deleted owner get their grace period", async () => {
   const made = setup();
   const owner = await made.client.of(widgets).create(widget("owner"));
   const at = { name: "p", ...ns };
@@ -105,7 +105,7 @@ test("Pods of a deleted owner get their grace", async () => {
   expect((await made.client.of(pods).get(at)).metadata.deletionGracePeriodSeconds).toBe(30);
 });
 
-test("Orphan lets go of dependents first, then deletes the owner", async () => {
+test("Orphan releases the dependents first, then deletes the owner", async () => {
   const made = setup();
   const api = made.client.of(widgets);
   const owner = await api.create(widget("owner"));
@@ -115,7 +115,7 @@ test("Orphan lets go of dependents first, then deletes the owner", async () => {
   expect((await api.get({ name: "child", ...ns })).metadata.ownerReferences).toBeUndefined();
 });
 
-test("Foreground keeps the owner until the dependents that block it are gone", async () => {
+test("Foreground keeps the owner until its blocking dependents are deleted", async () => {
   const made = setup();
   const api = made.client.of(widgets);
   const owner = await api.create(widget("owner"));
@@ -136,7 +136,7 @@ test("Foreground keeps the owner until the dependents that block it are gone", a
   expect(await names(made)).toEqual(["free leaving"]);
 });
 
-test("Foreground goes down the levels", async () => {
+test("Foreground propagates through all levels", async () => {
   const made = setup();
   const api = made.client.of(widgets);
   const root = await api.create(widget("root"));
@@ -163,7 +163,7 @@ test("Foreground without dependents is an ordinary deletion", async () => {
   expect(await names(made)).toEqual([]);
 });
 
-test("a circle of owners ends when one of them is deleted", async () => {
+test("deletes a cycle of owners when one of them is deleted", async () => {
   const made = setup();
   const api = made.client.of(widgets);
   const a = await api.create(widget("a"));
@@ -173,7 +173,7 @@ test("a circle of owners ends when one of them is deleted", async () => {
   expect(await names(made)).toEqual([]);
 });
 
-test("a circle of owners that block each other ends in the foreground too", async () => {
+test("Foreground also deletes a cycle of owners that block each other", async () => {
   const made = setup();
   const api = made.client.of(widgets);
   const a = await api.create(widget("a"));
@@ -194,7 +194,7 @@ test("an object may own itself and still be deleted", async () => {
   expect(await names(made)).toEqual([]);
 });
 
-test("a namespace may own what is inside", async () => {
+test("a namespace can own objects inside it", async () => {
   const made = setup();
   const space = await made.client.of(namespaces).create({ metadata: { name: "space" } });
   const reference = { apiVersion: "v1", kind: "Namespace", name: "space", uid: space.metadata.uid };
@@ -203,7 +203,7 @@ test("a namespace may own what is inside", async () => {
   expect((await made.client.of(widgets).list({ namespace: "space" })).items).toHaveLength(1);
 });
 
-test("a server that starts on filled storage finishes what another had begun", async () => {
+test("a server that starts on existing storage finishes an interrupted collection", async () => {
   const storage = createMemoryStorage(100);
   const before = setup({ storage });
   const owner = await before.client.of(widgets).create(widget("owner"));
@@ -214,7 +214,7 @@ test("a server that starts on filled storage finishes what another had begun", a
   expect(await names(after)).toEqual([]);
 });
 
-test("1,000 dependents go with their owner", async () => {
+test("deletes 1,000 dependents with their owner", async () => {
   const made = setup();
   const api = made.client.of(widgets);
   const owner = await api.create(widget("owner"));

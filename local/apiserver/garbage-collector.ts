@@ -63,7 +63,7 @@ export function createGarbageCollector(context: Context, background: Background)
     }
   };
 
-  /** A dependent went or let go: its owner may have been waiting for that. */
+  /** A dependent was deleted or dropped its reference, which its owner may have been waiting for. */
   function examineOwner(owner: OwnerReference, namespace: string | undefined): void {
     const key = keyOfOwner(context, owner, namespace);
     if (key === undefined) return;
@@ -85,7 +85,7 @@ function isLeaving({ metadata }: StoredObject, ...finalizers: string[]): boolean
   return metadata.deletionTimestamp !== undefined && finalizers.some((name) => metadata.finalizers?.includes(name));
 }
 
-/** Where the owner would be; undefined when its kind is not served, and then the reference counts as good. */
+/** Returns the owner's storage key. Returns undefined if its kind is not served, in which case the reference counts as valid. */
 function keyOfOwner(context: Context, owner: OwnerReference, namespace: string | undefined): StorageKey | undefined {
   const kind = context.registry.byKind(owner.apiVersion, owner.kind);
   if (kind === undefined) return undefined;
@@ -130,7 +130,7 @@ function examine(
   deleteObject(context, kind, ...policyFor(context, kind, object, states, dependentsOf));
 }
 
-/** The object, with what has to change first, and how it is to be deleted. */
+/** Returns the object, with any changes that must be made first, and its deletion policy. */
 function policyFor(
   context: Context,
   kind: Kind,
@@ -144,7 +144,7 @@ function policyFor(
   if (!dependents.some((dependent) => isLeaving(dependent.object, foregroundFinalizer))) {
     return [object, { propagationPolicy: "Foreground" }];
   }
-  // A dependent waits for its own dependents already, so this may be a circle, which must not wait for itself.
+  // A dependent is already waiting for its own dependents. This may be a cycle, which must not wait for itself.
   const ownerReferences = (object.metadata.ownerReferences ?? []).map((owner) => ({
     ...owner,
     blockOwnerDeletion: false,
@@ -169,7 +169,7 @@ function finishForeground(
 ): void {
   const dependents = dependentsOf(owner.metadata.uid);
   for (const dependent of dependents) {
-    // Those that leave already report by their own changes; asking them again could go in circles.
+    // Dependents that are already being deleted report through their own changes. Examining them again could loop forever.
     if (dependent.object.metadata.deletionTimestamp === undefined) {
       later(keyOfObject(dependent.kind.resource, dependent.object));
     }

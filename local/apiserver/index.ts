@@ -1,15 +1,17 @@
 /**
- * The embedded API server: Kubernetes' rules for our kinds and the few built-in ones that we use, in this process.
+ * The embedded API server. It implements Kubernetes semantics in process, for the kruntimes kinds and the few built-in kinds
+ * that kruntimes uses.
  *
- * Where it differs from Kubernetes 1.34 on purpose:
- * - no RBAC (everybody who gets in may do everything), no managedFields and no server-side apply; access reviews are answered "allowed";
- * - built-in kinds have no schema: unknown members of their specs are kept, also under `fieldValidation=Strict`;
- * - strategic merge patch is refused (415);
- * - integers in rules are exact up to 2^53 and an error beyond, rules have no cost limit, and functions outside the
- *   documented subset of CEL are refused when the CRD is loaded;
- * - a Pod may be bound by an update of `spec.nodeName`, not only through `pods/binding`;
- * - a refused JSON patch says why in `details.causes`, and an unknown resource is answered with what there is;
- * - collections are deleted without regard to `limit`, and one history of changes serves watches and pages.
+ * It deliberately differs from Kubernetes 1.34 in these ways:
+ * - There is no RBAC, so every authenticated caller may do everything, and access reviews return "allowed".
+ * - There are no managedFields and no server-side apply.
+ * - Built-in kinds have no schema. Unknown members of their specs are kept, even under `fieldValidation=Strict`.
+ * - Strategic merge patch is rejected for custom kinds (415).
+ * - Integers in rules are exact up to 2^53, and larger values are an error. Rules have no cost limit. Functions outside the
+ * documented subset of CEL are rejected when the CRD is loaded.
+ * - A Pod can be bound by updating `spec.nodeName`, as well as through `pods/binding`.
+ * - A rejected JSON patch gives the reason in `details.causes`, and the error for an unknown resource lists the available ones.
+ * - Deleting a collection ignores `limit`, and one change history serves both watches and pagination.
  */
 
 export type { AdmissionRequest, AdmissionRule, Violation } from "./admission.ts";

@@ -18,7 +18,7 @@ interface Shelf {
   count: number;
 }
 
-/** What an earlier process stored. */
+/** The state that an earlier process stored. */
 export interface Restored {
   /** Revision of its last change. */
   readonly revision: number;
@@ -27,9 +27,10 @@ export interface Restored {
 }
 
 /**
- * Objects in maps, gone with the process. Keeps `historyLength` changes of each resource for watches to resume from.
+ * Creates in-memory storage, which is lost when the process exits. It keeps `historyLength` changes per resource for watches to
+ * resume from.
  *
- * @param restored where to begin; what changed before is not known, so watches resume from its revision at the earliest
+ * @param restored the initial state. Earlier changes are unknown, so watches cannot resume from before its revision.
  */
 export function createMemoryStorage(historyLength: number, restored?: Restored): Storage {
   const shelves = new Map<string, Shelf>();
@@ -82,7 +83,7 @@ export function createMemoryStorage(historyLength: number, restored?: Restored):
 
   const remember = (shelf: Shelf, change: Change): Change => {
     shelf.history.push(change);
-    // Cut in one go at twice the length: shifting one entry a write would cost as much as the write.
+    // Trim in one step at twice the length. Shifting one entry per write would cost as much as the write.
     if (shelf.history.length >= 2 * historyLength) {
       const dropped = shelf.history.length - historyLength;
       shelf.compacted = shelf.history[dropped - 1]?.revision ?? shelf.compacted;
@@ -172,7 +173,7 @@ export function createMemoryStorage(historyLength: number, restored?: Restored):
   };
 }
 
-/** Index of the first namespace that may hold something after a place. */
+/** Returns the index of the first namespace that may have objects after a position. */
 function firstNamespace({ namespaces }: Shelf, after: { readonly namespace: string } | undefined): number {
   if (after === undefined) return 0;
   const behind = namespaces.indexAfter(after.namespace);

@@ -6,7 +6,7 @@ import { isObject, isStringMap, type JsonObject } from "./json.ts";
 import { labelValueProblems, nameProblems, qualifiedNameProblems } from "./names.ts";
 import type { Draft, DraftMeta, Kind, StoredObject } from "./types.ts";
 
-/** metav1.ObjectMeta of a request: reading it, and what may not be in it. */
+/** Reads and validates the metav1.ObjectMeta of a request. */
 
 const strings = new Set([
   "name",
@@ -19,7 +19,7 @@ const strings = new Set([
 ]);
 const numbers = new Set(["generation", "deletionGracePeriodSeconds"]);
 const stringMaps = new Set(["labels", "annotations"]);
-/** Accepted from clients and not kept: field ownership belongs to server-side apply, selfLink is history. */
+/** Accepted from clients but not stored. Field ownership is part of server-side apply, and selfLink is obsolete. */
 const ignored = new Set(["managedFields", "selfLink"]);
 
 /**
@@ -86,7 +86,7 @@ function jsonTypeOf(value: unknown): string {
   return typeof value;
 }
 
-/** What is wrong with the metadata of a prepared object, whether new or changed. */
+/** Validates the metadata of a prepared object, whether it is new or updated. */
 export function validateMetadata(kind: Kind, draft: Draft): FieldError[] {
   const { metadata } = draft;
   const errors: FieldError[] = [];
@@ -112,7 +112,7 @@ export function validateMetadata(kind: Kind, draft: Draft): FieldError[] {
   return errors;
 }
 
-/** Sum of keys and values that the API server takes. */
+/** The API server's limit on the total size of keys and values. */
 const maxAnnotationBytes = 256 * 1024;
 
 function validateAnnotations(annotations: Readonly<Record<string, string>> | undefined): FieldError[] {
@@ -148,12 +148,12 @@ function validateOwners(owners: readonly OwnerReference[] | undefined): FieldErr
   return errors;
 }
 
-/** What an update may leave out and the server then keeps. */
+/** Keeps the stored values of the fields that an update may omit. */
 export function inheritMetadata(draft: Draft, old: StoredObject): void {
   const { metadata } = draft;
   metadata.uid ??= old.metadata.uid;
-  metadata.creationTimestamp = old.metadata.creationTimestamp; // changes are ignored, not refused
-  // generation is the server's own: whatever the client sent is overwritten
+  metadata.creationTimestamp = old.metadata.creationTimestamp; // changes are ignored, not rejected
+  // the server owns generation, so the client's value is overwritten
   if (old.metadata.generation === undefined) delete metadata.generation;
   else metadata.generation = old.metadata.generation;
   if (old.metadata.namespace !== undefined) metadata.namespace ??= old.metadata.namespace;
@@ -168,7 +168,7 @@ export function inheritMetadata(draft: Draft, old: StoredObject): void {
 
 const immutable = ["name", "namespace", "uid", "deletionTimestamp", "deletionGracePeriodSeconds"] as const;
 
-/** What an update changes and must not. */
+/** Reports the immutable fields that an update changes. */
 export function validateMetadataUpdate(draft: Draft, old: StoredObject): FieldError[] {
   const errors: FieldError[] = [];
   for (const field of immutable) {

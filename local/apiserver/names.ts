@@ -1,6 +1,6 @@
 import type { NameRule } from "./types.ts";
 
-/** Names, labels and annotations: what the API server takes, and its words when it does not. */
+/** Validates names, labels and annotations, with the API server's rules and messages. */
 
 const label = "[a-z0-9]([-a-z0-9]*[a-z0-9])?";
 const subdomain = `${label}(\\.${label})*`;
@@ -26,7 +26,7 @@ const texts = {
 
 const tooLong = (max: number): string => `must be no more than ${max} bytes`;
 
-/** Everything that is wrong with an object's name under a rule; empty when it is fine. */
+/** Returns all problems with an object's name under a rule. The list is empty if the name is valid. */
 export function nameProblems(name: string, rule: NameRule): string[] {
   switch (rule) {
     case "subdomain":
@@ -76,7 +76,7 @@ export function qualifiedNameProblems(text: string): string[] {
   return problems;
 }
 
-/** Everything that is wrong with the value of a label; empty when it is fine. */
+/** Returns all problems with a label value. The list is empty if the value is valid. */
 export function labelValueProblems(value: string): string[] {
   return check(value, 63, compiled.labelValue, texts.labelValue);
 }

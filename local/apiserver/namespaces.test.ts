@@ -4,7 +4,7 @@ import { refusal, setup, widget, widgets } from "./testing/setup.ts";
 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test("the namespaces of every cluster are there from the start", async () => {
+test("the standard namespaces exist from the start", async () => {
   const list = await setup().client.of(namespaces).list();
   expect(list.items.map(({ metadata, status }) => `${metadata.name} ${status?.phase}`)).toEqual([
     "default Active",
@@ -25,7 +25,7 @@ test("a new namespace is active and carries its name as a label", async () => {
   expect(drawn.metadata.labels?.["kubernetes.io/metadata.name"]).toBe(drawn.metadata.name);
 });
 
-test("an empty namespace goes soon after it was deleted", async () => {
+test("an empty namespace is removed soon after it is deleted", async () => {
   const { client } = setup();
   await client.of(namespaces).create({ metadata: { name: "space" } });
   await client.of(namespaces).delete({ name: "space" });
@@ -33,7 +33,7 @@ test("an empty namespace goes soon after it was deleted", async () => {
   expect((await refusal(client.of(namespaces).get({ name: "space" }))).code).toBe(404);
 });
 
-test("a namespace takes its content with it and waits for finalizers", async () => {
+test("deleting a namespace deletes its contents and waits for finalizers", async () => {
   const { client, server } = setup();
   const at = { namespace: "space" };
   await client.of(namespaces).create({ metadata: { name: "space" } });
@@ -52,7 +52,7 @@ test("a namespace takes its content with it and waits for finalizers", async () 
   expect((await client.of(widgets).list({ namespace: "default" })).items).toHaveLength(1);
 });
 
-test("nothing new may come into a namespace that goes", async () => {
+test("a terminating namespace accepts no new objects", async () => {
   const { client } = setup();
   await client.of(namespaces).create({ metadata: { name: "space" } });
   await client.of(widgets).create(widget("w", {}, { namespace: "space", finalizers: ["example.com/x"] }));
@@ -79,7 +79,7 @@ test.each(["default", "kube-system", "kube-public"])("%s cannot be deleted", asy
   expect(error.message).toBe(`namespaces "${name}" is forbidden: this namespace may not be deleted`);
 });
 
-test("finalizers of the spec change at their own endpoint only", async () => {
+test("spec finalizers only change through their own endpoint", async () => {
   const { client, server } = setup();
   const space = await client.of(namespaces).create({ metadata: { name: "space" } });
   const kept = await client.of(namespaces).update({ ...space, spec: { finalizers: [] } });

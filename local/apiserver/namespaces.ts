@@ -5,7 +5,7 @@ import type { Draft, StoredObject } from "./types.ts";
 import { deleteObject } from "./verbs/delete.ts";
 import { commit } from "./verbs/update.ts";
 
-/** Creates the namespaces that every cluster has, where storage does not hold them yet. */
+/** Creates the namespaces that every cluster has, unless they are already stored. */
 export function bootstrapNamespaces(context: Context): void {
   for (const name of permanentNamespaces) {
     if (context.storage.get({ resource: "namespaces", namespace: "", name }) !== undefined) continue;

@@ -45,7 +45,7 @@ test.each(Object.entries(cases))("%s", (_, { path, want }) => {
   else expect(route).toMatchObject(want);
 });
 
-test("a broken escape is a bad request", () => {
+test("a malformed escape is a bad request", () => {
   expect(() => parseRoute("/api/v1/pods/%zz")).toThrow(StatusError);
 });
 

@@ -20,8 +20,8 @@ const namespaceSubresources = new Set(["status", "finalize"]);
 /**
  * Splits the path of a resource.
  *
- * @returns undefined when the path leads to no resource (`/`, `/version`, `/apis/x`).
- * @throws StatusError 400 for a broken percent-encoding.
+ * @returns undefined if the path does not name a resource (`/`, `/version`, `/apis/x`).
+ * @throws StatusError 400 for malformed percent-encoding.
  */
 export function parseRoute(path: string): Route | undefined {
   const parts = path
@@ -64,9 +64,9 @@ function decode(part: string): string {
 }
 
 /**
- * The verb of a request, as Kubernetes names it.
+ * Returns the Kubernetes verb of a request.
  *
- * @returns undefined when the method does not go with the path (POST to an object, PUT of a collection).
+ * @returns undefined if the method is invalid for the path (POST to an object, PUT to a collection).
  */
 export function verbOf(method: string, route: Route, watch: boolean): Verb | undefined {
   const named = route.name !== undefined;
@@ -74,7 +74,7 @@ export function verbOf(method: string, route: Route, watch: boolean): Verb | und
     case "GET":
       return watch ? "watch" : named ? "get" : "list";
     case "POST":
-      // POST to a subresource (pods/x/binding) creates; POST to an object does not exist.
+      // POST to a subresource (pods/x/binding) is a create. POST to an object is invalid.
       return !named || route.subresource !== undefined ? "create" : undefined;
     case "PUT":
       return named ? "update" : undefined;

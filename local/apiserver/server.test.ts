@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { refusal, setup, take, widget, widgets } from "./testing/setup.ts";
 
-test("an object lives from create to delete with the versions, times and generations of a real server", async () => {
+test("from create to delete, an object has the same versions, times and generations as on a real server", async () => {
   const { client, clock } = setup();
   const api = client.of(widgets);
   const created = await api.create(widget("a", { size: 1 }));
@@ -37,7 +37,7 @@ test("an object lives from create to delete with the versions, times and generat
   });
 });
 
-test("a watch sees what exists, then every change in order", async () => {
+test("a watch sees the existing objects, then every change in order", async () => {
   const { client } = setup();
   const api = client.of(widgets);
   await api.create(widget("a"));

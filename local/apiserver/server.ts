@@ -30,11 +30,11 @@ import { update } from "./verbs/update.ts";
 import { watch } from "./verbs/watch.ts";
 import { createWatchHub } from "./watch-hub.ts";
 
-/** What a server is made of. */
+/** The options of an API server. */
 export interface ApiServerOptions {
   /** apiextensions.k8s.io/v1 objects. An invalid CRD prevents the server from starting. */
   readonly crds: readonly CustomResourceDefinition[];
-  /** Asked about every write after schema validation. */
+  /** Run on every write, after schema validation. */
   readonly admission?: readonly AdmissionRule[];
   readonly clock: Clock;
   readonly random: Random;
@@ -50,25 +50,25 @@ export interface ApiServerOptions {
 export interface ApiServer extends ApiHandler {
   /** Returns a handler that makes requests as a user, whom admission and fault hooks can see. */
   as(user: UserInfo): ApiHandler;
-  /** Like `handle`, with status code and warnings for a transport that has a place for them. */
+  /** Like `handle`, but also returns the status code and warnings, for transports that can carry them. */
   execute(request: ApiRequest, user?: UserInfo): Promise<Answer>;
-  /** What is served, for discovery. */
+  /** The served kinds, for discovery. */
   readonly registry: Registry;
   readonly counters: Counters;
   /** Assign interceptors here to make the server misbehave. */
   readonly faults: FaultHooks;
-  /** Resolves when everything stored so far is durable, if the storage is. */
+  /** Resolves when everything stored so far is durable, if the storage is persistent. */
   settled(): Promise<void>;
   /** Forgets all history: watches and pages from earlier versions get 410. */
   compact(): void;
-  /** Ends all watches and timers. Requests after it fail as lost connections do. */
+  /** Stops all watches and timers. Later requests fail as if the connection were lost. */
   close(): void;
 }
 
 /**
- * A Kubernetes-like API server inside this process.
+ * Creates a Kubernetes-like API server inside this process.
  *
- * @throws Error when a CRD uses what this server does not have, or breaks a rule of structural schemas.
+ * @throws Error if a CRD uses an unsupported feature, or violates a rule of structural schemas.
  */
 export function createApiServer(options: ApiServerOptions): ApiServer {
   const { clock, random } = options;
@@ -164,7 +164,10 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   };
 }
 
-/** Shows what an earlier process stored to those who act on changes: it may have stopped before they had acted. */
+/**
+ * Replays the objects that an earlier process stored to the change listeners, because that process may have stopped before they
+ * acted.
+ */
 function resumeBackground({ registry, storage }: Context, listeners: readonly ChangeListener[]): void {
   for (const { resource } of registry.resources()) {
     for (const object of storage.list(resource)) {

@@ -2,8 +2,8 @@ import { type Change, compareNamespaces, type Storage } from "./storage.ts";
 import type { StoredObject } from "./types.ts";
 
 /**
- * The objects of a resource as they were at a revision, in key order: what is stored now, with the changes since then
- * taken back. That keeps a paged list consistent without keeping copies.
+ * Lists the objects of a resource as of a revision, in key order, by undoing later changes on the current state. This keeps a
+ * paged list consistent without storing copies.
  *
  * @returns undefined when history does not reach back to the revision.
  */
@@ -29,7 +29,7 @@ function takeBack(
   const before = new Map<string, StoredObject | undefined>();
   for (const { object, previous } of changes) {
     const key = positionKey(object);
-    if (!before.has(key)) before.set(key, previous); // the first change after the revision knows what was there
+    if (!before.has(key)) before.set(key, previous); // the first change after the revision has the previous state
   }
   const objects: StoredObject[] = [];
   for (const object of current) {

@@ -1,4 +1,7 @@
-/** Names in order, kept by binary insertion: cheap for tens of thousands, and pages start anywhere without sorting. */
+/**
+ * A sorted list of names, maintained by binary insertion. This is cheap for tens of thousands of names, and a page can start
+ * anywhere without sorting.
+ */
 export class SortedNames {
   readonly #names: string[] = [];
   readonly #compare: (a: string, b: string) => number;

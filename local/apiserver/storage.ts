@@ -17,27 +17,27 @@ export interface StorageKey {
 }
 
 /**
- * What keeps the objects. All of it is synchronous, so that a verb reads, decides and writes without anything in
- * between. One revision counts all changes of all resources; it is the resourceVersion of what it wrote.
+ * Stores the objects. All operations are synchronous, so a verb can read, decide and write without interruption. One revision
+ * counter covers all resources, and becomes the resourceVersion of each written object.
  */
 export interface Storage {
   /** Revision of the last change; at least 1. */
   readonly revision: number;
   get(key: StorageKey): StoredObject | undefined;
   /**
-   * Objects in order of namespace and name.
+   * Lists objects in order of namespace and name.
    *
-   * @param namespace all of them when undefined
-   * @param after only what comes after this place
+   * @param namespace undefined for all namespaces
+   * @param after only lists objects after this position
    */
   list(
     resource: string,
     namespace?: string,
     after?: { readonly namespace: string; readonly name: string },
   ): Iterable<StoredObject>;
-  /** Number of objects that {@link list} would give, without walking them. */
+  /** Counts the objects that {@link list} would return, without iterating over them. */
   count(resource: string, namespace?: string, after?: { readonly namespace: string; readonly name: string }): number;
-  /** Stores under the next revision, which becomes the object's resourceVersion; the draft is frozen by it. */
+  /** Stores a draft under the next revision, which becomes its resourceVersion. This freezes the draft. */
   put(resource: string, draft: Draft): Change;
   /** Removes an object that exists. */
   delete(key: StorageKey): Change;
@@ -46,8 +46,8 @@ export interface Storage {
   /** Forgets the history up to and including a revision. */
   compact(revision: number): void;
   /**
-   * Resolves when everything stored so far survives the death of the process. Absent where nothing does. Who answers to
-   * other processes waits for it: they must never see what is lost again.
+   * Resolves when everything stored so far would survive a crash. Absent if the storage is not persistent. Wait for it before
+   * responding to another process, which must never see data that could still be lost.
    */
   settled?(): Promise<void>;
 }

@@ -5,7 +5,7 @@ import type { FieldError } from "./field-errors.ts";
 /** Metadata of an object while a request is being worked on. */
 export type DraftMeta = NewMeta;
 
-/** An object that a request is about to store: a private copy, free to be changed at its top and in its metadata. */
+/** A private copy of an object that a request is about to store. Its top level and its metadata may be modified. */
 export interface Draft {
   apiVersion: string;
   kind: string;
@@ -25,20 +25,20 @@ export interface StoredObject {
   readonly [field: string]: unknown;
 }
 
-/** An object that is prepared but may not be stored yet: without a resourceVersion at creation. */
+/** An object that is prepared but may not be stored yet. It has no resourceVersion at creation. */
 export type ReadonlyDraft = Omit<StoredObject, "metadata"> & { readonly metadata: Readonly<DraftMeta> };
 
 /** Whether unknown fields are rejected, reported or dropped (the `fieldValidation` parameter). */
 export type FieldValidation = "Strict" | "Warn" | "Ignore";
 
-/** Where a scale subresource finds its numbers, as paths of member names. */
+/** The fields that a scale subresource reads, as paths of member names. */
 export interface ScalePaths {
   readonly specReplicas: readonly string[];
   readonly statusReplicas: readonly string[];
   readonly labelSelector?: readonly string[];
 }
 
-/** What the hooks of a kind may use of the world. */
+/** The dependencies that the hooks of a kind may use. */
 export interface HookDeps {
   /** Milliseconds since the epoch. */
   now(): number;
@@ -58,11 +58,11 @@ export interface Kind {
   readonly shortNames: readonly string[];
   readonly categories: readonly string[];
   readonly namespaced: boolean;
-  /** `plural.group`: how errors call it, and the key of its storage. Versions of one resource share it. */
+  /** `plural.group`, which is used in errors and as the storage key. All versions of a resource share it. */
   readonly resource: string;
   /** Defined by a CustomResourceDefinition. */
   readonly custom: boolean;
-  /** Schema of a custom kind as its definition has it, for those who publish it. */
+  /** The schema of a custom kind as written in its CRD, for publishing. */
   readonly schema?: SchemaSource;
   /** Columns of a custom kind's table. */
   readonly columns?: readonly PrinterColumn[];
@@ -72,37 +72,37 @@ export interface Kind {
   readonly generation: boolean;
   /** Whether a PUT without resourceVersion overwrites. */
   readonly unconditionalUpdate: boolean;
-  /** Fields that a field selector may name, beside metadata.name and metadata.namespace. */
+  /** The fields that a field selector may use, besides metadata.name and metadata.namespace. */
   readonly selectable: ReadonlyMap<string, (object: StoredObject) => string>;
-  /** The answer to an unknown field label. */
+  /** Returns the error message for an unknown field label. */
   unknownField(label: string): string;
   /** Which rule names follow. */
   readonly nameRule: NameRule;
   /** Converts a decoded body of this version to the stored form, by pruning and defaulting. Adds unknown fields to `unknown`. */
   admit(draft: Draft, unknown: string[]): Draft;
-  /** Turns the stored form into this version; the identity where absent. */
+  /** Converts the stored form to this version. If it is absent, no conversion is needed. */
   encode?(object: StoredObject): StoredObject;
-  /** Sets what only the server decides at creation (status, defaults). */
+  /** Sets the fields that the server owns at creation (status, defaults). */
   prepareCreate?(draft: Draft, deps: HookDeps): void;
-  /** Sets what an update must not change; `subresource` is undefined for the object itself. */
+  /** Restores the fields that an update must not change. `subresource` is undefined for the object itself. */
   prepareUpdate?(draft: Draft, old: StoredObject, subresource: string | undefined): void;
-  /** All that is wrong with a prepared object. */
+  /** Returns all validation errors of a prepared object. */
   validate(draft: Draft, old: StoredObject | undefined, subresource: string | undefined): FieldError[];
-  /** Sets what was left out of a validated object, as reading it back from storage would. */
+  /** Fills in the omitted fields of a validated object, as reading it back from storage would. */
   complete?(draft: Draft): void;
   /** Seconds between the request and the end of a graceful deletion; absent where deletion is immediate. */
   gracePeriod?(object: StoredObject, requested: number | undefined): number;
-  /** Sets what a deletion that has to wait changes beside metadata. */
+  /** Sets the fields outside metadata that change when a deletion has to wait. */
   prepareDelete?(draft: Draft): void;
-  /** Whether something beside metadata.finalizers keeps a deleted object (a namespace with content). */
+  /** Returns whether something other than metadata.finalizers blocks the deletion, such as the contents of a namespace. */
   holdsDeletion?(object: ReadonlyDraft | Draft): boolean;
-  /** Why an object may not be deleted at all; undefined when it may. */
+  /** Returns the reason why an object cannot be deleted, or undefined if it can. */
   forbidsDeletion?(object: StoredObject): string | undefined;
   /** Whether an accepted deletion is answered with the object rather than with a Status. */
   readonly returnsDeleted: boolean;
 }
 
-/** What names of a kind may look like. */
+/** The naming rule of a kind. */
 export type NameRule = "subdomain" | "label" | "label1035" | "path";
 
 /** The object or collection that a request is about. */
@@ -122,12 +122,12 @@ export interface UserInfo {
   readonly extra?: Readonly<Record<string, readonly string[]>>;
 }
 
-/** The answer of a verb, before a transport gives it bytes. */
+/** The response of a verb, before a transport serializes it. */
 export interface Answer {
-  /** HTTP status of the answer. */
+  /** The HTTP status of the response. */
   readonly code: number;
   readonly body: unknown;
-  /** Texts for `Warning` headers, e.g. unknown fields under `fieldValidation=Warn`. */
+  /** Messages for `Warning` headers, e.g. unknown fields under `fieldValidation=Warn`. */
   readonly warnings: readonly string[];
 }
 

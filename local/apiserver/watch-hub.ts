@@ -33,7 +33,7 @@ export function createWatchHub(clock: Clock, revision: () => number): WatchHub {
   const bookmarked = new Set<Subscription>();
   let cancelBookmarks: Cancel | undefined;
 
-  // One timer for all, and only while somebody wants bookmarks: an idle server has no timers.
+  // Use one timer for all watches, and only while any watch wants bookmarks, so that an idle server has no timers.
   const scheduleBookmarks = (): void => {
     if (cancelBookmarks !== undefined || bookmarked.size === 0) return;
     cancelBookmarks = clock.after(bookmarkIntervalMs, () => {
@@ -91,8 +91,8 @@ function send(subscriptions: Set<Subscription> | undefined, change: Change): voi
 }
 
 /**
- * What a watch with a selector sees of a change: an object that begins to match is ADDED, one that ceases to is
- * DELETED (in its last matching form, with the version of the change).
+ * Returns the event that a watch with a selector sees for a change. An object that starts matching is ADDED. An object that
+ * stops matching is DELETED, with its last matching state and the version of the change.
  */
 export function eventFor(change: Change, match: Match): ServerEvent | undefined {
   const { type, object, previous } = change;

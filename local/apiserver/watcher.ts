@@ -16,18 +16,18 @@ interface Waiter {
 export class EventQueue implements AsyncIterableIterator<ServerEvent> {
   readonly #limit: number;
   readonly #onClose: () => void;
-  /** Read from `#head` on: shifting a long array for each event would cost as much as sending it. */
+  /** Read from `#head` onward, because shifting a long array for each event would cost as much as sending the event. */
   #events: ServerEvent[] = [];
   #head = 0;
-  /** Calls of `next` that wait, oldest first. */
+  /** Pending calls of `next`, oldest first. */
   readonly #waiting: Waiter[] = [];
   #closed = false;
   #preloaded = 0;
   #error: Error | undefined;
 
   /**
-   * @param limit events that may wait; beyond it the watch ends.
-   * @param onClose called once when no more events will be taken.
+   * @param limit the maximum number of buffered events. Exceeding it ends the watch.
+   * @param onClose called once, when the queue stops accepting events.
    */
   constructor(limit: number, onClose: () => void) {
     this.#limit = limit;
@@ -38,13 +38,13 @@ export class EventQueue implements AsyncIterableIterator<ServerEvent> {
     return this.#closed;
   }
 
-  /** Events that were there before the watch; they do not count against the limit. */
+  /** Queues the events from before the watch began. They do not count against the limit. */
   preload(events: readonly ServerEvent[]): void {
     for (const event of events) this.#events.push(event);
     this.#preloaded += events.length;
   }
 
-  /** Hands an event to the reader, or keeps it; closes the watch instead when the buffer is full. */
+  /** Delivers an event to the reader, or buffers it. Closes the watch if the buffer is full. */
   push(event: ServerEvent): void {
     if (this.#closed) return;
     const waiter = this.#waiting.shift();
@@ -59,7 +59,7 @@ export class EventQueue implements AsyncIterableIterator<ServerEvent> {
     this.close();
   }
 
-  /** Ends after what is buffered; with an error the reader's next call after that throws it. */
+  /** Ends the watch after the buffered events. If an error is given, the reader's next call after those events throws it. */
   close(error?: Error): void {
     if (this.#closed) return;
     this.#closed = true;

@@ -8,7 +8,7 @@ import type { PodLogs } from "../node/pod-logs.ts";
 import { AgentFileLog } from "./agent-file-log.ts";
 import type { LogFiles } from "./line-file.ts";
 
-/** The logs of the agents of this machine: the files that the node keeps, and its word when they grow. */
+/** Serves the logs of local agents from the node's files, using the node's notifications when they grow. */
 export function fileLogs(deps: {
   readonly client: Client;
   readonly layout: NodeLayout;

@@ -12,7 +12,7 @@ import type { PodLogs } from "../node/pod-logs.ts";
 import { fileLogs } from "./file-logs.ts";
 import { systemLogFiles } from "./log-file.ts";
 
-/** The logs API of a local cluster: the same routes as in a real one, over the files that the node keeps. */
+/** Serves the logs API of a local cluster from the node's files, with the same routes as on Kubernetes. */
 export function localLogs(deps: {
   readonly client: Client;
   readonly clock: Clock;

@@ -36,8 +36,8 @@ async function backwards(log: FileLog, sinceMs = Number.NEGATIVE_INFINITY): Prom
   return lines;
 }
 
-test("forwards, backwards, and on from every position, the lines of one Run are the same; others are skipped", async () => {
-  // Long lines of others make every border of the windows fall within one.
+test("reads the same lines of a Run forwards, backwards and from every position, and skips others", async () => {
+  // Long lines from other Runs make every window boundary fall inside a line.
   const line = fc.tuple(
     fc.constantFrom("mine", "other", "junk"),
     fc.oneof(fc.integer({ min: 0, max: 200 }), fc.integer({ min: 10_000, max: 15_000 }), fc.constant(150_000)),
@@ -65,7 +65,7 @@ test("forwards, backwards, and on from every position, the lines of one Run are 
   );
 });
 
-test("a line that is being written is read when it is whole", async () => {
+test("a partly written line is read once it is complete", async () => {
   const whole = record("mine", 1, "split");
   await appendFile(path, whole.slice(0, 20));
   const log = open();
@@ -93,7 +93,7 @@ test("an open log outlives its file", async () => {
   await log.close();
 });
 
-test("the search backwards ends where the records are older than the Run", async () => {
+test("the backward search stops at records that are older than the Run", async () => {
   for (let n = 1; n <= 400; n++) await appendFile(path, record("mine", n, "x".repeat(1000), n * 1000));
   const log = open();
   const found = await backwards(log, 350_000);
@@ -118,7 +118,7 @@ test.each(Object.entries(positions))("a position at %s", async (_, { position, w
   await log.close();
 });
 
-test("a log that is closed while it is read reads nothing more", async () => {
+test("a log that is closed during a read reads nothing more", async () => {
   await appendFile(path, record("mine", 1, "x".repeat(1000)).repeat(300));
   const log = open();
   const failed = expect(backwards(log)).rejects.toThrow("closed");
@@ -126,7 +126,7 @@ test("a log that is closed while it is read reads nothing more", async () => {
   await failed;
 });
 
-test("a read under way when its file is closed gets the bytes of that file, not of one that is opened next", async () => {
+test("a read in progress when its file is closed gets that file's bytes, not the next file's", async () => {
   await appendFile(path, Buffer.alloc(4_000_000, "a"));
   const other = join(directory, "other.log");
   await appendFile(other, Buffer.alloc(4_000_000, "b"));

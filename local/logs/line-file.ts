@@ -3,13 +3,16 @@ import { parseTime } from "#api/time.ts";
 import { type LogBatch, type LogLine, type Position, PositionLostError } from "#extension-api/logs/ports.ts";
 import type { Cancel } from "#kube/ports.ts";
 
-/** A log that only grows, and loses its oldest lines; the adapter is `log-file.ts`. All places are counted from its first byte ever. */
+/**
+ * An append-only log whose oldest lines are discarded. All offsets count from the first byte ever written. The adapter is
+ * `log-file.ts`.
+ */
 export interface LogFile {
-  /** Where the oldest line begins that is kept. */
+  /** Returns the offset of the oldest retained line. */
   start(): number;
-  /** Where it ends. */
+  /** Returns the offset of the end. */
   size(): number;
-  /** The bytes from `from` up to but without `to`; fewer at the end. */
+  /** Returns the bytes from `from` to `to` (exclusive), or fewer at the end of the log. */
   read(from: number, to: number): Promise<Buffer>;
   close(): void;
 }
@@ -17,7 +20,7 @@ export interface LogFile {
 export interface LogFiles {
   /** @returns undefined when there is no such file yet */
   open(path: string): LogFile | undefined;
-  /** Resolves when everything is in the files that processes had printed before the call. */
+  /** Resolves when all output that processes printed before the call is in the files. */
   pipesDrained(): Promise<void>;
 }
 
@@ -29,13 +32,13 @@ export interface FileLogOptions {
 
 const newline = 0x0a;
 
-/** Bytes that are read at a time; backwards it grows from the smaller to the larger. */
+/** The number of bytes per read. When reading backwards, the window grows from the smaller size to the larger. */
 const window = 64 * 1024;
 const largestWindow = 1024 * 1024;
 
 /**
- * The log of a container in files: positions are offsets of line starts. All methods that take a `prefix` skip lines that begin
- * otherwise without decoding them.
+ * A container's log in files. Positions are the offsets at which lines start. Methods that take a `prefix` skip other lines
+ * without decoding them.
  */
 export class FileLog {
   readonly #options: FileLogOptions;
@@ -44,15 +47,15 @@ export class FileLog {
 
   constructor(options: FileLogOptions) {
     this.#options = options;
-    // Opened now, so that it stays readable when the Pod goes.
+    // Open it now, so that it stays readable after the Pod is deleted.
     this.#open();
   }
 
-  /** The place after the last line there is. */
+  /** Returns the position after the last line. */
   async end(): Promise<Position> {
     const start = this.#start();
     let end = this.#size();
-    // The process that writes may have been killed within a line.
+    // The writer may have been killed in the middle of a line.
     while (end > start) {
       const from = Math.max(start, end - window);
       const last = (await this.#read(from, end)).lastIndexOf(newline);
@@ -69,7 +72,7 @@ export class FileLog {
     return timeAt(bytes, 0);
   }
 
-  /** Whether lines can be read on from there without a gap. */
+  /** Returns whether reading can resume from this position without a gap. */
   async has(position: Position): Promise<boolean> {
     const offset = isOffset(position) ? Number(position) : -1;
     const start = this.#start();
@@ -78,7 +81,7 @@ export class FileLog {
     return (await this.#read(offset - 1, offset))[0] === newline;
   }
 
-  /** The lines before `end`, newest batch first; those older than `sinceMs` may be left out. */
+  /** Yields the lines before `end`, newest batch first. Lines older than `sinceMs` may be omitted. */
   async *backwards(prefix: Buffer, end: Position, sinceMs: number): AsyncGenerator<readonly LogLine[]> {
     let to = Number(end);
     for (let size = window; ; size = Math.min(2 * size, largestWindow)) {
@@ -86,10 +89,10 @@ export class FileLog {
       if (to <= start) return;
       const from = Math.max(start, to - size);
       const bytes = await this.#read(from, to);
-      // The first line has its beginning in an earlier window, unless the file begins here.
+      // The first line starts in an earlier window, unless the file starts here.
       const first = from === start ? 0 : bytes.indexOf(newline) + 1;
       if (from > start && (first === 0 || first === bytes.length)) {
-        if (size === largestWindow) to = from; // no line of ours is so long
+        if (size === largestWindow) to = from; // no kruntimes line is this long
         continue;
       }
       const lines = linesOf(bytes, first, from, prefix).lines;
@@ -113,7 +116,7 @@ export class FileLog {
     let offset = Math.max(start, Number(from ?? 0));
     const end = this.#size();
     for (let size = window; offset < end; ) {
-      // What is removed while it is read is passed over.
+      // Skip data that is removed during the read.
       offset = Math.max(offset, this.#start());
       const bytes = await this.#read(offset, Math.min(end, offset + size));
       const { lines, length } = linesOf(bytes, 0, offset, prefix);
@@ -160,8 +163,8 @@ export class FileLog {
 const isOffset = (position: Position): boolean => /^\d{1,15}$/.test(position);
 
 /**
- * The whole lines in `bytes` from `start` on that begin with the prefix, and the length of all whole lines.
- * @param offset of `bytes` in the file
+ * Returns the complete lines in `bytes` from `start` that begin with the prefix, and the length of all complete lines.
+ * @param offset the offset of `bytes` in the file
  */
 function linesOf(
   bytes: Buffer,
@@ -181,13 +184,15 @@ function linesOf(
   return { lines, length: from - start };
 }
 
-/** Whether the first line of a window is a record from before that time: then everything above it is older still. */
+/**
+ * Returns whether the first line of a window is a record from before the given time. If so, all earlier lines are older still.
+ */
 function isOlder(bytes: Buffer, first: number, sinceMs: number): boolean {
   const time = timeAt(bytes, first);
   return time !== undefined && time < sinceMs;
 }
 
-/** The time of the record whose line begins there. */
+/** Returns the time of the record whose line starts at `start`. */
 function timeAt(bytes: Buffer, start: number): number | undefined {
   const end = bytes.indexOf(newline, start);
   return end < 0 ? undefined : parseTime(RecordLine.read(bytes.toString("utf8", start, end))[0]?.time);

@@ -6,12 +6,12 @@ import { setImmediate as turn } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { systemLogFiles } from "./log-file.ts";
 
-test("what a process had printed before it told of its end, on whatever other way, is there after the drain", async () => {
+test("output printed before a process reports its end on another channel is available after the drain", async () => {
   const directory = mkdtempSync(join(tmpdir(), "krt-drain-"));
   const done = join(directory, "done");
   const go = join(directory, "go");
-  // Descriptor 3 stands for the API server, over which the agent reports the end. It has something to say first, so that
-  // the event loop comes to it first.
+  // Descriptor 3 represents the API server, through which the agent reports the end. It is written to first, so that the event
+  // loop handles it first.
   const script = `until [ -e ${go} ]; do sleep 0.01; done; echo begun >&3; head -c 40000 /dev/zero; echo over >&3; touch ${done}`;
   const child = spawn("sh", ["-c", script], { stdio: ["ignore", "pipe", "ignore", "pipe"] });
   let printed = 0;
@@ -30,7 +30,7 @@ test("what a process had printed before it told of its end, on whatever other wa
     });
   });
   for (let turns = 0; turns < 5; turns++) await turn();
-  // Nothing is read until everything is written: the worst order.
+  // Nothing is read until everything is written, which is the worst case.
   writeFileSync(go, "");
   const limit = performance.now() + 10_000;
   while (!existsSync(done) && performance.now() < limit);

@@ -5,10 +5,10 @@ import type { LogFile, LogFiles } from "./line-file.ts";
 /** Reads up to this size are synchronous, because the end of a log was just written and is still in memory. */
 const directBytes = 64 * 1024;
 
-/** Logs in files of this machine, for reading. What was open stays readable when it is removed. */
+/** Reads logs from local files. An open file stays readable after it is removed. */
 export const systemLogFiles: LogFiles = {
   open: (path) => (exists(path) ? new SystemLogFile(path) : undefined),
-  // What a process had written to its pipe is readable now; one whole turn of the event loop takes it in.
+  // Data that a process wrote to its pipe is readable now, and one full turn of the event loop reads it.
   pipesDrained: () => new Promise((resolve) => setImmediate(() => setImmediate(resolve))),
 };
 
@@ -44,7 +44,7 @@ class SystemLogFile implements LogFile {
       if (begin >= end) continue;
       const part = await segment.read(begin, end);
       parts.push(part);
-      // The end of the log, or of what is kept of it by now: nothing is joined over a gap.
+      // Stop at the end of the log or of its retained part. Data is never joined across a gap.
       if (part.length < end - begin) break;
     }
     return parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts);
@@ -116,7 +116,7 @@ class Segment {
     this.#release();
   }
 
-  /** Not before reads under way are over: the number of a closed descriptor may be another file's. */
+  /** Wait for reads in progress, because a closed descriptor's number may be reused for another file. */
   #release(): void {
     if (this.#reads === 0) closeSync(this.#descriptor);
   }

@@ -11,7 +11,7 @@ import { FileLines } from "../node/file-lines.ts";
 import { AgentFileLog } from "./agent-file-log.ts";
 import { systemLogFiles } from "./log-file.ts";
 
-test("records that the node removed are told with their number, and a cursor before them is a 410", async () => {
+test("reports how many records the node removed, and a cursor before them gets a 410", async () => {
   const directory = mkdtempSync(join(tmpdir(), "krt-missing-"));
   const path = join(directory, "runtimed.log");
   const files = new FileLines({ fileBytes: 2000, files: 2 });

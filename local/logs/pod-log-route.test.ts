@@ -68,13 +68,13 @@ test.each([
   ["the last lines", { tailLines: "2" }, ["b", "c"]],
   ["no line at all", { tailLines: "0" }, []],
   ["no more bytes than allowed", { limitBytes: "3" }, ["a", "b"]],
-])("a log gives %s", async (_sentence, query, lines) => {
+])("a log returns %s", async (_sentence, query, lines) => {
   const { ask } = start("a", "b", "c");
   const text = lines.map((line) => `${line}\n`).join("");
   expect(await textOf(await ask(query))).toBe("limitBytes" in query ? text.slice(0, 3) : text);
 });
 
-test("lines can be had from a time on, and with their times", async () => {
+test("lines can be requested since a time, and with timestamps", async () => {
   const { ask } = start("before any record", record(1, 1), record(2, 5), "of no record", record(3, 8));
   const tail = [record(2, 5), "of no record", record(3, 8)].map((line) => `${line}\n`).join("");
   expect(await textOf(await ask({ sinceTime: "2026-01-01T00:05:00Z" }))).toBe(tail);
@@ -85,7 +85,7 @@ test("lines can be had from a time on, and with their times", async () => {
   );
 });
 
-test("a log that is followed gives what comes, and ends when the Pod is gone", async () => {
+test("a followed log streams new lines, and ends when the Pod is deleted", async () => {
   const { ask, print, removePod, readers } = start("a", "b");
   const answer = await ask({ follow: "true", tailLines: "1" });
   const pieces = (answer.body as AsyncIterable<string>)[Symbol.asyncIterator]();
@@ -102,7 +102,7 @@ test("a log that is followed gives what comes, and ends when the Pod is gone", a
   expect(readers.size).toBe(0);
 });
 
-test("what a Pod printed before it went is still given", async () => {
+test("returns the output that a Pod printed before it was deleted", async () => {
   const { ask, print, removePod } = start("a");
   const answer = await ask({ follow: "true" });
   const pieces = (answer.body as AsyncIterable<string>)[Symbol.asyncIterator]();
@@ -114,7 +114,7 @@ test("what a Pod printed before it went is still given", async () => {
   expect((await pieces.next()).done).toBe(true);
 });
 
-test("a follower that leaves while nothing is printed is let go", async () => {
+test("releases a follower that disconnects while the log is idle", async () => {
   const { ask, controller, readers } = start("a");
   const answer = await ask({ follow: "true" });
   const pieces = (answer.body as AsyncIterable<string>)[Symbol.asyncIterator]();
@@ -132,7 +132,7 @@ test.each([
   ["a number of lines that is none", { tailLines: "-1" }, "tailLines: Invalid value"],
   ["a time that is none", { sinceTime: "noon" }, "sinceTime: Invalid value"],
   ["two beginnings", { sinceTime: "2026-01-01T00:05:00Z", sinceSeconds: "1" }, "at most one of"],
-])("asking for %s is refused", async (_sentence, query, message) => {
+])("rejects a request for %s", async (_sentence, query, message) => {
   const { ask } = start();
   await expect(ask(query)).rejects.toMatchObject({ code: 400, message: expect.stringContaining(message) });
 });

@@ -64,7 +64,7 @@ async function* linesOf(
   }
 }
 
-/** Every line begins as it likes. */
+/** An empty prefix matches every line. */
 const anything = Buffer.alloc(0);
 
 async function lastLines(log: FileLog, end: string, { tailLines, sinceMs }: Options): Promise<string[]> {
@@ -89,7 +89,7 @@ async function* comingLines(log: FileLog, from: string, signal: AbortSignal): As
   signal.addEventListener("abort", onAbort);
   try {
     for (let position = from; ; ) {
-      // Armed before reading: what is printed meanwhile is not missed.
+      // Subscribe before reading, so that output printed in the meantime is not missed.
       const grown = new Promise<void>((resolve) => {
         wake = resolve;
       });

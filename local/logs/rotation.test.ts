@@ -32,7 +32,7 @@ async function numbers(log: FileLog, from?: string): Promise<number[]> {
 const numberOf = (text: string) => Number(text.split(" ")[1]);
 const range = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, n) => from + n);
 
-test("a log takes no more room than its limit, and the newest lines are what is kept", async () => {
+test("a log stays within its size limit and keeps the newest lines", async () => {
   const files = new FileLines(limits);
   append(files, 1, 500);
   const names = readdirSync(directory);
@@ -46,11 +46,11 @@ test("a log takes no more room than its limit, and the newest lines are what is 
   files.close();
 });
 
-test("the limits are those of a kubelet that nobody has configured", () => {
+test("the limits match the kubelet's defaults", () => {
   expect(defaultLogLimits).toEqual({ fileBytes: 10 * 1024 * 1024, files: 5 });
 });
 
-test("a reader that stays gets each line once over every change of files, also when it is read from the other end", async () => {
+test("a follower gets each line once across rotations, and so does a backward read", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(fc.integer({ min: 0, max: 12 }), { maxLength: 30 }), async (steps) => {
       rmSync(directory, { recursive: true });
@@ -83,7 +83,7 @@ test("a reader that stays gets each line once over every change of files, also w
   );
 });
 
-test("a place that is not kept any more is none to go on from; who was there gets what is left", async () => {
+test("a discarded position cannot be resumed, and a reader that was there gets the remaining lines", async () => {
   const files = new FileLines(limits);
   append(files, 1, 3);
   const log = open();
@@ -99,7 +99,7 @@ test("a place that is not kept any more is none to go on from; who was there get
   files.close();
 });
 
-test("a reader that slept while all of its files were removed goes on with those there are", async () => {
+test("a reader whose files were all removed while it was idle continues with the current files", async () => {
   const files = new FileLines(limits);
   append(files, 1, 1);
   const log = open();
@@ -109,7 +109,7 @@ test("a reader that slept while all of its files were removed goes on with those
   files.close();
 });
 
-test("after a restart of the node the log goes on where it was, and its places are good still", async () => {
+test("after a node restart, the log continues and its positions stay valid", async () => {
   const before = new FileLines(limits);
   append(before, 1, 15);
   const first = open();
@@ -124,7 +124,7 @@ test("after a restart of the node the log goes on where it was, and its places a
   after.close();
 });
 
-test("what was open when the Pod went is readable to its end", async () => {
+test("a log that was open when the Pod was deleted is readable to its end", async () => {
   const files = new FileLines(limits);
   append(files, 1, 25);
   const log = open();

@@ -4,10 +4,10 @@ import type { LineFiles } from "./pod-logs.ts";
 
 interface OpenFile {
   readonly descriptor: number;
-  /** Bytes of the log before this file. */
+  /** The offset of this file in the log. */
   readonly start: number;
   size: number;
-  /** A write failed within a line: what comes next begins another one. */
+  /** A write failed in the middle of a line, so the next write starts a new line. */
   isBroken: boolean;
 }
 
@@ -28,7 +28,7 @@ export class FileLines implements LineFiles {
   append(path: string, lines: Uint8Array): void {
     let file = this.#open.get(path) ?? this.#openFile(path);
     if (file.size > 0 && file.size + lines.length > this.#limits.fileBytes) file = this.#rotate(path, file);
-    // Written at once: what was printed before a crash of this process is in the file.
+    // Write synchronously, so that output printed before a crash of this process is in the file.
     if (file.isBroken) write(file, newline);
     write(file, lines);
   }

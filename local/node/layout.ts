@@ -1,19 +1,19 @@
 import { podVolumes, type ReferenceKind, referencePaths } from "#api/pod-layout.ts";
 
-/** Where a local cluster keeps things, below its state directory. Names only, nothing is made here. */
+/** The paths that a local cluster uses below its state directory. This module creates no files. */
 export interface NodeLayout {
   readonly stateDirectory: string;
   /** The directories of all Pods, by UID. */
   readonly pods: string;
-  /** Everything of one Pod. */
+  /** The directory for all files of one Pod. */
   podDirectory(podUid: string): string;
   /** The directory that represents a volume with the lifetime of its Pod. */
   podVolume(podUid: string, volume: string): string;
   /** The directory that represents a mounted Secret or ConfigMap. */
   podReference(podUid: string, kind: ReferenceKind, name: string): string;
-  /** Socket on which the agent of a Pod serves artifacts: all Pods share the ports of this machine. */
+  /** The socket on which a Pod's agent serves artifacts. It is a socket because all Pods share this machine's ports. */
   artifactSocket(podUid: string): string;
-  /** The same for sessions and functions. */
+  /** The socket on which a Pod's agent serves sessions and functions. */
   serviceSocket(podUid: string): string;
   /** Socket of a Pod's executor. Its path also identifies the processes that the executor starts. */
   executorSocket(podUid: string): string;

@@ -31,7 +31,7 @@ test.each(Object.entries(cases))("%s", async (_, { chunks, want }) => {
   expect(await handed(...chunks)).toEqual(want);
 });
 
-test("a line without end comes in pieces and fills no memory", async () => {
+test("an unterminated line is delivered in pieces and does not fill memory", async () => {
   const batches = await handed(...Array(20).fill("x".repeat(10_000)), "\n");
   expect(batches.join("").replaceAll("\n", "")).toBe("x".repeat(200_000));
   expect(Math.max(...batches.map((lines) => lines.length))).toBeLessThan(80_000);

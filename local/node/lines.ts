@@ -3,7 +3,7 @@ import type { Readable } from "node:stream";
 const newline = 0x0a;
 const lineEnd = Buffer.from("\n");
 
-/** A longer line comes in pieces, as the kubelet cuts it; records of our log are shorter than 16 KiB. */
+/** Longer lines are split, as the kubelet does. kruntimes log records are shorter than 16 KiB. */
 const maxLineBytes = 64 * 1024;
 
 /**

@@ -3,9 +3,9 @@ import { basename, dirname } from "node:path";
 
 /** How much of a container's output is retained. The defaults match the kubelet. */
 export interface LogLimits {
-  /** Bytes after which another file is begun. */
+  /** The size in bytes at which a new file is started. */
   readonly fileBytes: number;
-  /** Files that are kept, the one that grows included. */
+  /** The number of files to keep, including the current file. */
   readonly files: number;
 }
 
@@ -22,7 +22,7 @@ export interface LogSegment {
 /** The path of a rotated file. Its name contains the log offset at which the file starts. */
 export const rotatedPath = (path: string, start: number): string => `${path}.${String(start).padStart(15, "0")}`;
 
-/** The files of a log in order; the last is the one that grows, if it was begun. */
+/** Returns the files of a log in order. The last is the current file, if it exists. */
 export function logSegments(path: string): readonly LogSegment[] {
   const prefix = `${basename(path)}.`;
   const starts = namesBeside(path)
@@ -33,7 +33,7 @@ export function logSegments(path: string): readonly LogSegment[] {
   return exists(path) ? [...rotated, { path, start: endOf(rotated) }] : rotated;
 }
 
-/** Where the log ends whose files these are. */
+/** Returns the end offset of the log that consists of these files. */
 export function endOf(segments: readonly LogSegment[]): number {
   const last = segments.at(-1);
   return last === undefined ? 0 : last.start + statSync(last.path).size;

@@ -15,7 +15,7 @@ import { PodLogs } from "./pod-logs.ts";
 const ref = { name: "p", namespace: "default" };
 const layout = nodeLayout("/state");
 
-/** A machine whose processes and directories are only written down. */
+/** A fake machine that only records processes and directories. */
 class Machine {
   readonly clock = new VirtualClock();
   readonly api: ApiServer = createApiServer({ crds: [], clock: this.clock, random: seededRandom(1) });
@@ -24,11 +24,11 @@ class Machine {
   readonly published = new Map<string, Record<string, Uint8Array>>();
   readonly ended: string[] = [];
   started = 0;
-  /** What the node does with what a process prints. */
+  /** The node's handler for a process's output. */
   print: (line: string) => void = () => {};
   isDiskFull = false;
 
-  /** A process of the node; its Pods' processes live until it says otherwise. */
+  /** Starts a node. The processes of its Pods live until the node stops them. */
   startNode(): Promise<void> {
     return createNode({
       client: this.client,
@@ -61,7 +61,7 @@ class Machine {
     }).start(new AbortController().signal);
   }
 
-  /** A Pod that an earlier process of the node has brought to run. */
+  /** Creates a Pod that an earlier node process started. */
   async runningPod(): Promise<Pod> {
     const spec = { nodeName, containers: [{ name: "runtime", image: "i", args: ["executor"] }] };
     const made = await this.client.of(pods).create({ metadata: ref, spec });
@@ -87,7 +87,7 @@ afterEach(() => {
   machine = new Machine();
 });
 
-test("a node that starts anew keeps the Pods of the one before and starts their containers, also when the first write is refused", async () => {
+test("a restarted node keeps existing Pods and starts their containers, even if the first write fails", async () => {
   const { uid = "" } = (await machine.runningPod()).metadata;
   let refusals = 1;
   machine.api.faults.onRequest = ({ verb }) => (verb === "update" && refusals-- > 0 ? { kind: "conflict" } : undefined);
@@ -100,7 +100,7 @@ test("a node that starts anew keeps the Pods of the one before and starts their 
   expect(machine.started).toBe(1);
 });
 
-test("a Pod that was being deleted when the node ended goes, with its processes and its directory", async () => {
+test("a Pod that was terminating when the node stopped is removed, with its processes and directory", async () => {
   const { uid = "" } = (await machine.runningPod()).metadata;
   await machine.client.of(pods).delete(ref);
   expect((await machine.pod())?.metadata.deletionTimestamp).toBeDefined();
@@ -111,7 +111,7 @@ test("a Pod that was being deleted when the node ended goes, with its processes 
   expect([...machine.directories]).toEqual([]);
 });
 
-test("the directory of a Pod that the node before has run goes with the Pod", async () => {
+test("the directory of a Pod from the previous node process is removed with the Pod", async () => {
   await machine.runningPod();
   await machine.startNode();
   await machine.clock.elapse(1000);
@@ -121,7 +121,7 @@ test("the directory of a Pod that the node before has run goes with the Pod", as
   expect([...machine.directories]).toEqual([]);
 });
 
-test("a Pod that was removed while there was no node leaves neither process nor directory", async () => {
+test("a Pod that was removed while the node was down leaves no process or directory", async () => {
   machine.directories.add(layout.podDirectory("gone"));
   await machine.startNode();
   await machine.clock.elapse(1000);
@@ -129,7 +129,7 @@ test("a Pod that was removed while there was no node leaves neither process nor 
   expect([...machine.directories]).toEqual([]);
 });
 
-test("a full disk loses lines of a log, and not the node", async () => {
+test("a full disk drops log lines but does not crash the node", async () => {
   await machine.startNode();
   const spec = { containers: [{ name: "runtime", image: "i", args: ["executor"] }] };
   await machine.client.of(pods).create({ metadata: ref, spec });
@@ -139,7 +139,7 @@ test("a full disk loses lines of a log, and not the node", async () => {
   expect(() => machine.print("a line")).not.toThrow();
 });
 
-test("mounted Secrets and ConfigMaps are there before the agent, follow their objects, and go with them", async () => {
+test("mounted Secrets and ConfigMaps exist before the agent starts, and follow updates and deletions", async () => {
   const directory = (kind: string, name: string, uid: string) =>
     `${layout.podDirectory(uid)}/references/${kind}/${name}`;
   const text = (path: string) =>

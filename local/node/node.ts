@@ -31,7 +31,7 @@ export interface NodeDeps {
 export interface Directories {
   make(path: string): void;
   remove(path: string): Promise<void>;
-  /** Names in a directory; none when it does not exist. */
+  /** Returns the names in a directory, or none if it does not exist. */
   list(path: string): Promise<readonly string[]>;
   /** Atomically replaces the files in a directory. The keys are the file names. */
   publish(path: string, values: ReadonlyMap<string, Uint8Array>): void;
@@ -41,14 +41,14 @@ export interface LocalNode {
   start(signal: AbortSignal): Promise<void>;
   /** Stops all Pods immediately, without draining. Resolves when no process is left. */
   stop(): Promise<void>;
-  /** Ends one container's process as a crash would. False when there is none. */
+  /** Kills one container's process to simulate a crash. Returns false if there is no such process. */
   crash(pod: { name: string; namespace: string }, container: string): boolean;
 }
 
 /** Name of the only node of a local cluster. */
 export const nodeName = "local";
 
-/** How often each container was started again, as the status counts it; a start over an earlier process counts, too. */
+/** Returns the restart count of each container from the status. Replacing an earlier process also counts as a restart. */
 function restartsOf({ status }: Pod): ReadonlyMap<string, number> {
   const started = status?.containerStatuses?.filter((container) => container.started === true) ?? [];
   return new Map(started.map(({ name, restartCount }) => [name, restartCount + 1]));
@@ -72,7 +72,7 @@ export function createNode(deps: NodeDeps): LocalNode {
     find: (kind, namespace, name) => referenced[kind].get(`${namespace}/${name}`),
   });
   const runners = new Map<string, PodRunner>();
-  /** What Pods mount, by UID. */
+  /** The references that each Pod mounts, by Pod UID. */
   const mounted = new Map<string, readonly MountedReference[]>();
   const keyOfUid = new Map<string, string>();
   /** The UIDs of Pods that a previous cluster process started. */
@@ -113,7 +113,7 @@ export function createNode(deps: NodeDeps): LocalNode {
     return write(pod, waitingStatus(pod, runner, clock.now()));
   }
 
-  /** A Pod that went, or was replaced by one of the same name, leaves no process behind. */
+  /** Stops the processes of a Pod that was deleted, or replaced by a Pod with the same name. */
   async function endOthers(key: string, uid: string | undefined): Promise<void> {
     for (const [other, otherKey] of keyOfUid) {
       if (otherKey === key && other !== uid) await forget(other);
@@ -155,7 +155,7 @@ export function createNode(deps: NodeDeps): LocalNode {
     return runner;
   }
 
-  /** A disk that is full loses lines of a log, and not the cluster. */
+  /** A full disk drops log lines, but does not crash the cluster. */
   function takeOutput(pod: string, uid: string): (container: string, lines: Uint8Array) => void {
     let isLosing = false;
     return (container, lines) => {
@@ -169,7 +169,7 @@ export function createNode(deps: NodeDeps): LocalNode {
     };
   }
 
-  /** Drains until the deadline that deletionTimestamp is, then ends what is left and removes the object. */
+  /** Drains until the deadline in deletionTimestamp, then stops the remaining processes and removes the object. */
   async function terminate(pod: Pod): Promise<Outcome> {
     const { uid, deletionTimestamp = "" } = pod.metadata;
     const runner = runners.get(uid);

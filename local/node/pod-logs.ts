@@ -4,15 +4,15 @@ import type { Cancel } from "#kube/ports.ts";
 
 /** Appends to logs; the adapter is `file-lines.ts`. */
 export interface LineFiles {
-  /** @param lines whole lines with their ends */
+  /** @param lines complete lines, including their line endings */
   append(path: string, lines: Uint8Array): void;
-  /** Lets go of the files below a directory that is removed; for adapters that keep files open. */
+  /** Closes the files below a directory that is being removed. Only adapters that keep files open need it. */
   releaseBelow?(directory: string): void;
 }
 
 /**
- * What the agents of all Pods print: kept in files for each container, as the kubelet does, and handed on live to
- * those who follow a Run.
+ * The output of all Pods' agents. It is stored in files per container, as the kubelet does, and streamed to clients that follow
+ * a Run.
  */
 export class PodLogs {
   readonly #files: LineFiles;
@@ -23,7 +23,7 @@ export class PodLogs {
     this.#files = files;
   }
 
-  /** Takes whole lines that a container printed. */
+  /** Accepts complete lines that a container printed. */
   take(path: string, lines: Uint8Array): void {
     this.#files.append(path, lines);
     for (const grown of this.#readers.get(path) ?? []) grown();
@@ -36,7 +36,7 @@ export class PodLogs {
     }
   }
 
-  /** Calls `follower` with every record of every Run from now on; not with the marks at the end of attempts. */
+  /** Calls `follower` with every new record of every Run, except the markers at the end of attempts. */
   follow(follower: (record: LogRecord) => void): Cancel {
     this.#followers.add(follower);
     return () => this.#followers.delete(follower);

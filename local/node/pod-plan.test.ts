@@ -44,7 +44,7 @@ function pod(change: (pod: Pod) => void = () => {}): Pod {
   return made;
 }
 
-test("paths of the Pod become directories of this machine, in flags and variables", () => {
+test("maps Pod paths to local directories, in flags and variables", () => {
   const plan = planPod(pod(), layout, new Set(["store"])) as PodPlan;
   expect(plan.containers).toEqual([
     {
@@ -117,12 +117,12 @@ test.each(Object.entries(failures))("%s", (_, { change, want, says }) => {
   expect(failure.message).toContain(says);
 });
 
-test("a state directory that is too deep for a socket is named", () => {
+test("the error names a state directory whose path is too long for a socket", () => {
   const failure = planPod(pod(), nodeLayout(`/${"d".repeat(100)}`), new Set(["store"])) as PlanFailure;
   expect(failure.message).toContain("choose a shorter path");
 });
 
-test("Secrets and ConfigMaps of the platform are directories that the agent finds by their names", () => {
+test("kruntimes Secrets and ConfigMaps are directories that the agent finds by name", () => {
   const plan = planPod(
     pod((made) => {
       made.spec.volumes?.push(

@@ -16,7 +16,7 @@ export interface PodPlan {
   readonly containers: readonly ContainerPlan[];
   /** Directories that must exist before the start. */
   readonly directories: readonly string[];
-  /** Directories whose content is to be kept as the objects are. */
+  /** Directories whose contents are kept in sync with their objects. */
   readonly references: readonly MountedReference[];
 }
 
@@ -26,7 +26,7 @@ export interface PlanFailure {
   readonly message: string;
 }
 
-/** Containers of these components are run; anything else in a Pod needs an image, which a local cluster has not. */
+/** Only the containers of these components are run. Any other container needs an image, and a local cluster has no images. */
 const components = new Set(["agent", "executor"]);
 
 /** Longest path of a unix socket on Linux, without the closing zero (unix(7)). */
@@ -63,7 +63,10 @@ export function planPod(pod: Pod, layout: NodeLayout, claims: ReadonlySet<string
   return { containers, directories: [...new Set(volumes.values())], references };
 }
 
-/** A Secret or ConfigMap for the agent. One of the template's own would have to be at a path of the machine. */
+/**
+ * Plans a Secret or ConfigMap volume for the agent. A volume from the user's template would have to appear at a path on the
+ * machine.
+ */
 function referenceVolume(pod: Pod, volume: Volume, layout: NodeLayout): MountedReference | undefined {
   if (!isReservedVolume(volume.name)) return undefined;
   const [kind, name] = volume.secret
@@ -84,7 +87,7 @@ function volumeDirectory(
     if (claims.has(claimName)) return layout.claim(pod.metadata.namespace ?? "default", claimName);
     return { reason: "ClaimNotFound", message: `persistentvolumeclaim "${claimName}" not found; create it` };
   }
-  // A token is of no use here: the agent gets the one of the local API server.
+  // A token is not needed here, because the agent gets the local API server's token.
   if (volume.emptyDir !== undefined || volume.projected !== undefined) {
     return layout.podVolume(pod.metadata.uid, volume.name);
   }
@@ -122,7 +125,7 @@ function planContainer(
   };
 
   const result = args.map((arg) => {
-    // Beside the volumes of the Pod, which its programs may look into.
+    // Keep it outside the Pod's volumes, which its programs can read.
     if (arg.startsWith("--artifact-port=")) return `--artifact-socket=${layout.artifactSocket(pod.metadata.uid)}`;
     if (arg.startsWith("--service-port=")) return `--service-socket=${layout.serviceSocket(pod.metadata.uid)}`;
     const flag = /^(--[a-z-]+=)(.*)$/s.exec(arg);
@@ -161,7 +164,7 @@ function directoryAbove(
   return below.directory.slice(0, -rest.length);
 }
 
-/** The downward API, as far as our own templates use it. */
+/** Implements the subset of the downward API that the kruntimes templates use. */
 function variableValue(pod: Pod, variable: EnvVar): string | undefined {
   if (variable.valueFrom === undefined) return variable.value ?? "";
   const { fieldPath } = (variable.valueFrom.fieldRef ?? {}) as { fieldPath?: string };

@@ -8,24 +8,24 @@ export interface MountedReference {
   readonly directory: string;
 }
 
-/** What of the node this needs. */
+/** The parts of the node that this module depends on. */
 export interface ReferencePorts {
   /** Atomically replaces all values in a directory. */
   publish(directory: string, values: ReadonlyMap<string, Uint8Array>): void;
   find(kind: ReferenceKind, namespace: string, name: string): Secret | ConfigMap | undefined;
 }
 
-/** Keeps the volumes of Secrets and ConfigMaps as these are now; an object that is not there is an empty directory. */
+/** Keeps Secret and ConfigMap volumes in sync with their objects. A missing object yields an empty directory. */
 export class PodReferences {
   readonly #ports: ReferencePorts;
-  /** Version that is in a directory. */
+  /** The version that each directory contains. */
   readonly #published = new Map<string, string>();
 
   constructor(ports: ReferencePorts) {
     this.#ports = ports;
   }
 
-  /** @throws an error of the disk; what was there before stays, and the next call tries again */
+  /** @throws a disk error. The previous contents remain, and the next call retries. */
   publish(namespace: string, references: readonly MountedReference[]): void {
     for (const { kind, name, directory } of references) {
       const object = this.#ports.find(kind, namespace, name);
@@ -43,7 +43,7 @@ export class PodReferences {
   }
 }
 
-/** In a Secret all values are base64; a ConfigMap has those apart that are no text. */
+/** All values of a Secret are base64. A ConfigMap keeps its binary values separately. */
 function valuesOf(kind: ReferenceKind, object: (Secret & ConfigMap) | undefined): Map<string, Uint8Array> {
   const { data = {}, binaryData = {} } = object ?? {};
   const decode = (value: string, encoding: "base64" | "utf8") => Buffer.from(value, encoding);

@@ -10,11 +10,11 @@ interface Started extends Process {
   end(how: string): void;
 }
 
-/** Processes that do nothing until the test says so. */
+/** Fake processes that the test controls. */
 class Doubles implements Processes {
   readonly started: Started[] = [];
   readonly endedPods: { except: readonly number[] }[] = [];
-  /** The machine cannot start, or look at, processes. */
+  /** When true, the machine cannot start or list processes. */
   trouble = false;
 
   start(request: StartRequest): Process {
@@ -82,7 +82,7 @@ test("only the agent learns how to reach the API server", () => {
   expect(processes.last("executor").request.env).toEqual({ LANG: "C" });
 });
 
-test("a Pod is ready when its agent says so, and no longer when it takes that back", () => {
+test("a Pod's readiness follows its agent's reports", () => {
   const { processes, runner, changes } = start();
   expect(runner.ready).toBe(false);
   processes.last("agent").request.onMessage({ ready: true });
@@ -95,7 +95,7 @@ test("a Pod is ready when its agent says so, and no longer when it takes that ba
   expect(runner.ready).toBe(false);
 });
 
-test("a process that ends is started again, at once and then with a growing delay", async () => {
+test("a process that exits is restarted, first immediately and then with a growing delay", async () => {
   const { clock, processes, runner } = start();
   processes.last("agent").end("exit code 1");
   await clock.settle();
@@ -113,7 +113,7 @@ test("a process that ends is started again, at once and then with a growing dela
   expect(processes.count("agent")).toBe(3);
 });
 
-test("a process that ran for ten minutes is started again as if it had never ended", async () => {
+test("the restart delay resets after a process has run for ten minutes", async () => {
   const { clock, processes, runner } = start();
   for (let n = 0; n < 5; n++) {
     processes.last("agent").end("exit code 1");
@@ -130,7 +130,7 @@ test("a process that ran for ten minutes is started again as if it had never end
   expect(runner.containerStatuses()[0]?.restartCount).toBe(7);
 });
 
-test("a machine that can start no process is tried again with a growing delay, and says why", async () => {
+test("if no process can be started, retries with a growing delay and reports why", async () => {
   const processes = new Doubles();
   processes.trouble = true;
   const { clock, runner } = start(processes);
@@ -143,7 +143,7 @@ test("a machine that can start no process is tried again with a growing delay, a
   expect([processes.count("agent"), processes.count("executor")]).toEqual([1, 1]);
 });
 
-test("an executor is started again although its programs could not be looked for", async () => {
+test("an executor is restarted even if its programs could not be listed", async () => {
   const { clock, processes } = start();
   processes.trouble = true;
   processes.last("executor").end("signal SIGKILL");
@@ -153,7 +153,7 @@ test("an executor is started again although its programs could not be looked for
   expect(processes.count("executor")).toBe(2);
 });
 
-test("a late message of an agent that has ended changes nothing", async () => {
+test("ignores a late message from an agent that has exited", async () => {
   const { clock, processes, runner } = start();
   const first = processes.last("agent");
   first.end("exit code 1");
@@ -162,7 +162,7 @@ test("a late message of an agent that has ended changes nothing", async () => {
   expect(runner.ready).toBe(false);
 });
 
-test("when the executor ends its programs end with it, and the agent does not", async () => {
+test("when the executor exits, its programs stop and the agent keeps running", async () => {
   const { clock, processes, runner } = start();
   processes.last("agent").request.onMessage({ ready: true });
   const { pid } = processes.last("agent");
@@ -173,7 +173,7 @@ test("when the executor ends its programs end with it, and the agent does not", 
   expect(processes.count("agent")).toBe(1);
 });
 
-test("a drain is the agent's; when it has ended everything else ends too", async () => {
+test("the agent handles a drain, and all other processes stop when it exits", async () => {
   const { clock, processes, runner } = start();
   processes.last("agent").request.onMessage({ ready: true });
   runner.drain();
@@ -188,7 +188,7 @@ test("a drain is the agent's; when it has ended everything else ends too", async
   expect(processes.count("agent")).toBe(1);
 });
 
-test("a Pod that is ended starts nothing again", async () => {
+test("a stopped Pod restarts nothing", async () => {
   const { clock, processes, runner } = start();
   processes.last("agent").end("exit code 1");
   await clock.settle();

@@ -20,7 +20,7 @@ export interface RunnerDeps {
   readonly workingDirectory: string;
   readonly errorLog: (container: string) => string;
   readonly onOutput: (container: string, lines: Uint8Array) => void;
-  /** Something that the Pod's status shows has changed. */
+  /** Called when anything in the Pod's status changes. */
   readonly onChange: () => void;
 }
 
@@ -29,7 +29,7 @@ interface Slot {
   process: Process | undefined;
   ready: boolean;
   restarts: number;
-  /** Ends in a row that came soon after their start. */
+  /** The number of consecutive exits soon after a start. */
   failures: number;
   startedAt: number;
   lastEnd: string | undefined;
@@ -37,8 +37,8 @@ interface Slot {
 }
 
 /**
- * The processes of one Pod: starts them, starts again what ends, follows readiness as the agent reports it, and ends
- * all of them. When the executor ends, its programs end with it, as they do with PID 1 of a container.
+ * Manages the processes of one Pod. It starts, restarts and stops them, and tracks the readiness that the agent reports. When
+ * the executor exits, its programs are stopped too, as when PID 1 of a container exits.
  */
 export class PodRunner {
   readonly podUid: string;
@@ -46,7 +46,7 @@ export class PodRunner {
   readonly #slots: Slot[];
   #state: "running" | "draining" | "ended" = "running";
 
-  /** @param restarts how often containers were started again before, by name */
+  /** @param restarts the previous restart counts, by container name */
   constructor(
     podUid: string,
     containers: readonly ContainerPlan[],
@@ -68,7 +68,7 @@ export class PodRunner {
     for (const slot of this.#slots) this.#start(slot);
   }
 
-  /** True when the agent takes work and everything runs. */
+  /** True when the agent accepts work and all processes are running. */
   get ready(): boolean {
     return this.#state === "running" && this.#slots.every((slot) => slot.ready);
   }
@@ -100,7 +100,7 @@ export class PodRunner {
     this.#deps.onChange();
   }
 
-  /** Ends one container's process, as a crash would (drills). False when there is none of that name. */
+  /** Kills one container's process to simulate a crash in drills. Returns false if no container has that name. */
   crash(container: string): boolean {
     const slot = this.#slots.find(({ plan }) => plan.name === container);
     if (slot?.process === undefined) return false;
@@ -108,12 +108,12 @@ export class PodRunner {
     return true;
   }
 
-  /** Ends everything now. Resolves when no process of the Pod is left and all that they printed was handed on. */
+  /** Stops all processes immediately. Resolves when none is left and all their output has been forwarded. */
   async end(): Promise<void> {
     this.#state = "ended";
     const ended = this.#slots.map(({ process }) => process?.ended);
     for (const slot of this.#slots) slot.cancelRestart?.();
-    // The executor is left alive until its programs end with it: should this process be killed meanwhile, it ends them.
+    // Keep the executor alive until its programs are stopped, so that it can stop them if this process is killed first.
     this.#agent()?.process?.signal("SIGKILL");
     await this.#deps.processes.endPod(this.podUid);
     for (const slot of this.#slots) slot.process?.signal("SIGKILL");
@@ -145,12 +145,12 @@ export class PodRunner {
       return;
     }
     slot.process = process;
-    // Whether the executor works is the agent's judgement; it is ready only while it reaches the executor.
+    // The agent checks the executor's health, and is only ready while it can reach the executor.
     if (!isAgent) slot.ready = true;
     this.#inBackground(process.ended.then((how) => this.#onEnd(slot, how)));
   }
 
-  /** The process, or why there is none: the machine may be out of files or processes for a while. */
+  /** Returns the process, or the reason why it could not start. The machine may temporarily be out of files or processes. */
   #tryStart(request: StartRequest): Process | string {
     try {
       return this.#deps.processes.start(request);
@@ -203,7 +203,7 @@ export class PodRunner {
     try {
       await this.#deps.processes.endPod(this.podUid, new Set(others));
     } catch (error) {
-      // The container is started again all the same; the end of the Pod ends them.
+      // Restart the container anyway. The programs are stopped when the Pod ends.
       this.#deps.logger.warn("an executor exited, but its programs may still be running", {
         podUid: this.podUid,
         error,

@@ -2,7 +2,7 @@ import { timestamp } from "#api/time.ts";
 import type { Pod, PodCondition, PodStatus } from "#kube/builtin.ts";
 import type { PlanFailure } from "./pod-plan.ts";
 
-/** What of a runner is visible in the status of its Pod. */
+/** The parts of a runner that appear in its Pod's status. */
 export interface RunnerView {
   readonly ready: boolean;
   containerStatuses(): NonNullable<PodStatus["containerStatuses"]>;

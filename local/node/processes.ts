@@ -17,7 +17,7 @@ export interface StartRequest {
   readonly workingDirectory: string;
   /** File that standard error is appended to. */
   readonly errorLog: string;
-  /** Gets standard output: one or more whole lines with their ends. */
+  /** Receives standard output as one or more complete lines, including their line endings. */
   readonly onOutput: (lines: Uint8Array) => void;
   /** Gets messages that the process sends about itself, e.g. its readiness. */
   readonly onMessage: (message: unknown) => void;
@@ -30,5 +30,5 @@ export interface Process {
   signal(name: "SIGTERM" | "SIGKILL"): void;
 }
 
-/** Marks all processes of a Pod, children of children too. Users cannot set it: its prefix is reserved. */
+/** Marks all processes of a Pod, including all descendants. Users cannot set it, because its prefix is reserved. */
 export const podMark = "KRUNTIME_POD_UID";

@@ -11,7 +11,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(root, { recursive: true, force: true }));
 
-test("published values are what the agent reads, replaced as a whole, with nothing left of those before", async () => {
+test("the agent reads the published values, which are replaced atomically without leftovers", async () => {
   const path = join(root, "secrets", "db");
   const read = async () => {
     const data = await systemReferences(root).read("Secret", "db");
@@ -25,6 +25,6 @@ test("published values are what the agent reads, replaced as a whole, with nothi
   expect(await read()).toEqual({ password: "two" });
   publish({});
   expect(await read()).toEqual({});
-  expect(await readdir(path)).toHaveLength(2); // the values of now, and the link to them
+  expect(await readdir(path)).toHaveLength(2); // the current values, and the link to them
   expect((await stat(path)).mode & 0o077).toBe(0);
 });

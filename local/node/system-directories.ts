@@ -12,7 +12,7 @@ import { readdir, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { Directories } from "./node.ts";
 
-/** Real directories, for their owner's eyes only. */
+/** Real directories that only their owner can access. */
 export const systemDirectories: Directories = {
   make(path) {
     mkdirSync(path, { recursive: true, mode: 0o700 });
@@ -20,7 +20,7 @@ export const systemDirectories: Directories = {
   async remove(path) {
     await rm(path, { recursive: true, force: true });
   },
-  // As the kubelet does it: a directory for the values of now, and a link to it that is replaced.
+  // Like the kubelet, writes the current values to a directory and then replaces a link to it.
   publish(path, values) {
     mkdirSync(path, { recursive: true, mode: 0o700 });
     const link = join(path, "..data");

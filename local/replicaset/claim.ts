@@ -4,7 +4,7 @@ import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { controllerReference, replicaSets } from "#kube/builtin.ts";
 import { isActive } from "./plan.ts";
 
-/** A Pod whose owner has to change; `owners` is what the list should be. */
+/** A Pod whose owner has to change. `owners` is the desired list. */
 export interface Claim {
   readonly pod: Pod;
   readonly owners: readonly OwnerReference[];
@@ -26,8 +26,8 @@ export function couldAdopt(set: ReplicaSet, pod: Pod): boolean {
 }
 
 /**
- * Sorts the Pods of a namespace: those the set controls already, those it should adopt (orphans that match), and those
- * it should let go (relabelled so that they no longer match).
+ * Sorts the Pods of a namespace into Pods that the set already controls, matching orphans to adopt, and Pods to release because
+ * their labels no longer match.
  */
 export function claim(
   set: ReplicaSet,

@@ -59,7 +59,7 @@ const ready = (since: string): PodStatus => ({
   conditions: [{ type: "Ready", status: "True", lastTransitionTime: since }],
 });
 
-test("missing Pods are made from the template and owned by the set", async () => {
+test("missing Pods are created from the template and owned by the set", async () => {
   const cluster = await start();
   const set = await cluster.setApi.create(replicaSet(3));
   const made = await cluster.pods();
@@ -104,7 +104,7 @@ test("a Pod that was deleted or has ended is replaced", async () => {
   await cluster.controller.stop();
 });
 
-test("surplus goes, the least useful first", async () => {
+test("surplus Pods are deleted, least useful first", async () => {
   const cluster = await start();
   await cluster.setApi.create(replicaSet(3));
   const [a, b, c] = await cluster.pods();
@@ -152,7 +152,7 @@ test("ready and available Pods are counted, available after minReadySeconds", as
   await cluster.controller.stop();
 });
 
-test("a deleted set takes its Pods with it", async () => {
+test("deleting a set deletes its Pods", async () => {
   const cluster = await start();
   await cluster.setApi.create(replicaSet(2));
   expect(await cluster.pods()).toHaveLength(2);
@@ -161,7 +161,7 @@ test("a deleted set takes its Pods with it", async () => {
   await cluster.controller.stop();
 });
 
-test("an orphan that matches is adopted instead of making another", async () => {
+test("adopts a matching orphan instead of creating a Pod", async () => {
   const cluster = await start();
   await cluster.podApi.create({
     metadata: { name: "orphan", namespace: "default", labels: { app: "x" } },
@@ -174,7 +174,7 @@ test("an orphan that matches is adopted instead of making another", async () => 
   await cluster.controller.stop();
 });
 
-test("a Pod that was relabelled is let go and replaced", async () => {
+test("a relabelled Pod is released and replaced", async () => {
   const cluster = await start();
   await cluster.setApi.create(replicaSet(1));
   const [pod] = await cluster.pods();
@@ -187,7 +187,7 @@ test("a Pod that was relabelled is let go and replaced", async () => {
   await cluster.controller.stop();
 });
 
-test("a refusal is shown in the status and tried again", async () => {
+test("a rejection is shown in the status and retried", async () => {
   const cluster = await start();
   cluster.server.faults.onRequest = ({ verb, resource }) =>
     verb === "create" && resource === "pods" ? { kind: "internal" } : undefined;
@@ -203,7 +203,7 @@ test("a refusal is shown in the status and tried again", async () => {
   await cluster.controller.stop();
 });
 
-test("a lost answer to a creation makes one Pod too many at most, and it goes again", async () => {
+test("a lost response to a create causes at most one extra Pod, which is deleted again", async () => {
   const cluster = await start();
   let lost = 0;
   cluster.server.faults.onRequest = ({ verb, resource }) => {
@@ -217,7 +217,7 @@ test("a lost answer to a creation makes one Pod too many at most, and it goes ag
   await cluster.controller.stop();
 });
 
-test("a Pod that the caches never knew of is replaced, too", async () => {
+test("also replaces a Pod that the caches never saw", async () => {
   const cluster = await start();
   let creations = 0;
   cluster.server.faults.onRequest = ({ verb, resource }) =>
@@ -234,7 +234,7 @@ test("a Pod that the caches never knew of is replaced, too", async () => {
   await cluster.controller.stop();
 });
 
-test("slow watches do not make Pods twice", async () => {
+test("slow watches do not cause duplicate Pods", async () => {
   const cluster = await start();
   cluster.server.faults.onWatchEvent = () => ({ delayMs: 500 });
   await cluster.setApi.create(replicaSet(3));
@@ -259,7 +259,7 @@ const late: Record<string, string> = {
 };
 
 test.each(Object.entries(late))(
-  "somebody removes a Pod and wants one less: no other is removed or made while %s",
+  "after deleting a Pod and scaling down by one, no other Pod is deleted or created while %s",
   async (_, resource) => {
     const cluster = await start();
     await cluster.setApi.create(replicaSet(2));
@@ -277,7 +277,7 @@ test.each(Object.entries(late))(
   },
 );
 
-test("a settled set costs no writes", async () => {
+test("a settled set causes no writes", async () => {
   const cluster = await start();
   await cluster.setApi.create(replicaSet(2));
   await cluster.pods();

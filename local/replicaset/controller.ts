@@ -12,7 +12,7 @@ import { isConflict, isNotFound } from "#kube/transport.ts";
 import { type Claim, claim, controllerUid, couldAdopt } from "./claim.ts";
 import { type Plan, plan, podOf, withFailure } from "./plan.ts";
 
-/** What the controller works with. */
+/** The dependencies of the controller. */
 export interface ReplicaSetControllerDeps {
   readonly client: Client;
   readonly clock: Clock;
@@ -22,9 +22,9 @@ export interface ReplicaSetControllerDeps {
   readonly namespace?: string;
 }
 
-/** A controller that was made but not started. */
+/** A controller that is created but not started. */
 export interface ReplicaSetController {
-  /** Starts to watch and to act; resolves when everything that exists is known. */
+  /** Starts watching and reconciling. Resolves when the caches have synced. */
   start(signal?: AbortSignal): Promise<void>;
   stop(): Promise<void>;
   /** Resolves when no ReplicaSet waits for a pass; for tests and simulation. */
@@ -32,9 +32,9 @@ export interface ReplicaSetController {
 }
 
 /**
- * Keeps the number of Pods that each ReplicaSet asks for, as the ReplicaSet controller of kube-controller-manager
- * does: makes missing ones, replaces those that ended, removes the least useful surplus, adopts and releases by labels, and
- * counts in the status. The Pods of a deleted ReplicaSet are the garbage collector's.
+ * Maintains the desired number of Pods for each ReplicaSet, like the ReplicaSet controller of kube-controller-manager. It
+ * creates missing Pods, replaces finished Pods, deletes the least useful surplus, adopts and releases Pods by label, and reports
+ * the counts in the status. The garbage collector deletes the Pods of a deleted ReplicaSet.
  */
 export function createReplicaSetController(deps: ReplicaSetControllerDeps): ReplicaSetController {
   const { client, clock } = deps;
@@ -46,7 +46,7 @@ export function createReplicaSetController(deps: ReplicaSetControllerDeps): Repl
     ...deps,
     indexes: {
       controller: (pod) => [controllerUid(pod) ?? ""].filter((uid) => uid !== ""),
-      // orphans alone: the passes look for Pods to adopt, and there are hardly any
+      // index only orphans, because each pass looks for Pods to adopt and there are very few
       orphans: (pod) => (controllerUid(pod) === undefined ? [pod.metadata.namespace ?? ""] : []),
     },
   });
@@ -79,13 +79,13 @@ export function createReplicaSetController(deps: ReplicaSetControllerDeps): Repl
     const { owned, adopt, release } = claim(set, candidates);
     for (const change of release) await rewriteOwners(change);
     for (const change of adopt) await rewriteOwners(change);
-    // An adopted Pod counts at once: otherwise a new one would be made in its place.
+    // Count an adopted Pod immediately, or a new Pod would be created in its place.
     const counted = [...owned, ...adopt.map(({ pod }) => podCache.get(keyOf(pod)) ?? pod)];
     const planned = plan(set, counted, clock.now());
     const { status, nextAvailableMs } = planned;
     const isSettled = planned.create === 0 && planned.remove.length === 0;
     const { create, remove } = isSettled ? planned : await confirmed(set, planned);
-    // What the caches do not know can go without an event that would tell of it.
+    // A Pod that the caches have not seen can be deleted without any event.
     const isBehind = create < planned.create || remove.length < planned.remove.length;
 
     const failure =
@@ -129,7 +129,7 @@ export function createReplicaSetController(deps: ReplicaSetControllerDeps): Repl
       try {
         await podApi.delete(pod.metadata, { preconditions: { uid } });
       } catch (error) {
-        if (!isNotFound(error) && !isConflict(error)) throw error; // gone already, or a namesake has come
+        if (!isNotFound(error) && !isConflict(error)) throw error; // already deleted, or replaced by a Pod with the same name
       }
       podCache.noteDelete(pod);
     }

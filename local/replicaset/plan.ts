@@ -2,7 +2,7 @@ import type { New } from "#api/meta.ts";
 import { controllerReference, type Pod, type PodCondition, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { inDeletionOrder, isReady, readySince } from "./rank.ts";
 
-/** What one pass over a ReplicaSet should do; pure. */
+/** The actions for one pass over a ReplicaSet, computed by a pure function. */
 export interface Plan {
   readonly create: number;
   readonly remove: readonly Pod[];
@@ -11,7 +11,7 @@ export interface Plan {
   readonly nextAvailableMs: number | undefined;
 }
 
-/** A Pod that counts: it has neither ended nor begun to go. */
+/** Returns whether a Pod is neither finished nor terminating. */
 export function isActive(pod: Pod): boolean {
   const { phase } = pod.status ?? {};
   return phase !== "Succeeded" && phase !== "Failed" && pod.metadata.deletionTimestamp === undefined;
@@ -21,7 +21,7 @@ export function isActive(pod: Pod): boolean {
 const burst = 500;
 
 /**
- * @param pods all that the ReplicaSet controls.
+ * @param pods all Pods that the ReplicaSet controls.
  * @param now milliseconds since the epoch.
  */
 export function plan(set: ReplicaSet, pods: readonly Pod[], now: number): Plan {
@@ -73,7 +73,7 @@ export function withFailure(
   return { ...rest, conditions: [...others, condition] };
 }
 
-/** A new Pod of the set; the server completes its name with five random letters. */
+/** Builds a new Pod for the set. The server appends five random letters to its name. */
 export function podOf(set: ReplicaSet): New<Pod> {
   const { metadata = {}, spec } = set.spec.template;
   return {

@@ -55,13 +55,13 @@ const cases: Record<string, [first: Traits, last: Traits]> = {
 };
 
 test.each(Object.entries(cases))("%s", (_, [first, last]) => {
-  // Names speak for the opposite order, and both orders of input must agree.
+  // The names sort in the opposite order, and both input orders must give the same result.
   const pods = [pod("z", first), pod("a", last)];
   expect(inDeletionOrder(pods).map(({ metadata }) => metadata.name)).toEqual(["z", "a"]);
   expect(inDeletionOrder(pods.reverse()).map(({ metadata }) => metadata.name)).toEqual(["z", "a"]);
 });
 
-test("from a crowded node before a lonely one", () => {
+test("prefers a Pod on a crowded node to a Pod that is alone on its node", () => {
   const pods = [pod("a", { node: "lonely" }), pod("b", { node: "full" }), pod("c", { node: "full" })];
   expect(inDeletionOrder(pods).map(({ metadata }) => metadata.name)).toEqual(["b", "c", "a"]);
 });

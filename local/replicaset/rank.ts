@@ -5,7 +5,7 @@ import { conditionOf, type Pod } from "#kube/builtin.ts";
  * cost, then the least disruption.
  */
 
-/** Lower goes first; default 0. */
+/** Pods with a lower cost are deleted first. Default: 0. */
 export const deletionCostAnnotation = "controller.kubernetes.io/pod-deletion-cost";
 
 const phaseRank: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1, Running: 2 };
@@ -25,7 +25,7 @@ export function readySince(pod: Pod): number | undefined {
 
 function deletionCost(pod: Pod): number {
   const text = pod.metadata.annotations?.[deletionCostAnnotation];
-  // An annotation that is no number counts as absent, as the API server refuses none.
+  // A non-numeric annotation counts as absent, because the API server does not reject it.
   return text !== undefined && /^[+-]?\d+$/.test(text) ? Number(text) : 0;
 }
 
@@ -35,7 +35,7 @@ function restarts(pod: Pod): number {
 
 const created = (pod: Pod): number => Date.parse(pod.metadata.creationTimestamp ?? "") || 0;
 
-/** Each key in turn; the Pod with the smaller one goes first. */
+/** The sort keys, in order. The Pod with the smaller key is deleted first. */
 const keys: readonly ((pod: Pod, sharing: number) => number)[] = [
   (pod) => (pod.spec.nodeName === undefined ? 0 : 1),
   (pod) => phaseRank[pod.status?.phase ?? "Pending"] ?? 0,

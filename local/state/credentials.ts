@@ -4,7 +4,7 @@ import { type Certificate, isFresh, loopbackCertificate } from "#tls/certificate
 import { readText, writePrivate } from "./files.ts";
 import type { StateLayout } from "./layout.ts";
 
-/** How clients know the server, and the server its clients. */
+/** The credentials with which the server and its clients authenticate each other. */
 export interface Credentials extends Certificate {
   readonly token: string;
 }
@@ -12,8 +12,8 @@ export interface Credentials extends Certificate {
 const tokenForm = /^[0-9a-f]{64}$/;
 
 /**
- * Token and certificate of a state directory. They are made once and kept, so that a kubeconfig that was copied elsewhere
- * stays good over restarts.
+ * Returns the token and certificate of a state directory. They are created once and kept, so that a copied kubeconfig stays
+ * valid across restarts.
  *
  * @param now milliseconds since the epoch
  */
@@ -34,7 +34,7 @@ function certificateOf(layout: StateLayout, now: number, random: Random): Certif
   const key = readText(layout.key);
   if (cert !== undefined && key !== undefined && isFresh({ cert }, now)) return { cert, key };
   const made = loopbackCertificate(now, random);
-  // The certificate counts only with its key, so the key comes first.
+  // The certificate is useless without its key, so write the key first.
   writePrivate(layout.key, made.key);
   writePrivate(layout.certificate, made.cert);
   return made;

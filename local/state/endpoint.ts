@@ -13,7 +13,7 @@ export interface Endpoint {
   readonly http: number;
 }
 
-/** A local cluster that runs. */
+/** A running local cluster. */
 export interface RunningCluster {
   readonly pid: number | "unknown";
   /** Absent while it starts. */
@@ -21,7 +21,7 @@ export interface RunningCluster {
   readonly kubeconfig: string;
 }
 
-/** Notes where the cluster is served, for those who look for it and for the next start. */
+/** Records where the cluster is served, for clients and for the next start. */
 export function writeEndpoint(directory: string, endpoint: Endpoint): void {
   writePrivate(stateLayout(directory).endpoint, `${JSON.stringify(endpoint)}\n`);
 }
@@ -49,7 +49,7 @@ const isPort = (value: unknown): value is number =>
  * @throws a Node.js error with its `code` if the directory cannot be read, for example EACCES for another user's directory
  */
 export function runningCluster(directory: string): RunningCluster | undefined {
-  // A lock that may not be seen would count as none.
+  // An unreadable lock would look like no lock.
   if (!isThere(directory)) return undefined;
   const pid = stateHolder(directory);
   if (pid === undefined) return undefined;

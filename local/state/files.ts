@@ -12,14 +12,17 @@ export function readText(file: string): string | undefined {
   }
 }
 
-/** Replaces a file as a whole: readers see the old or the new text, never half of it. */
+/** Replaces a file atomically, so that readers see either the old or the new contents. */
 export function writePrivate(file: string, text: string): void {
   const fresh = `${file}.new`;
   writeFileSync(fresh, text, { mode: 0o600, flush: true });
   renameSync(fresh, file);
 }
 
-/** Whether there is a directory. @throws Error of Node.js with its `code` where it may not be read, or is none */
+/**
+ * Returns whether the directory exists.
+ * @throws a Node.js error with its `code` if the path is unreadable or is not a directory
+ */
 export function isThere(directory: string): boolean {
   try {
     readdirSync(directory);

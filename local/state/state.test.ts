@@ -32,7 +32,7 @@ const hello = async () => textAnswer(200, "hello");
 const openToOthers = (directory: string) =>
   readdirSync(directory).filter((name) => (statSync(join(directory, name)).mode & 0o077) !== 0);
 
-test("every file of a state directory is its owner's alone, whatever the mode of the directory", async () => {
+test("only the owner can access the files of a state directory, regardless of the directory's mode", async () => {
   const directory = newDirectory();
   chmodSync(directory, 0o755);
   const state = open(directory);
@@ -46,7 +46,7 @@ test("every file of a state directory is its owner's alone, whatever the mode of
   state.release();
 });
 
-test("files that an earlier version left open to everybody are closed, and the lock holds meanwhile", () => {
+test("restricts files that an earlier version left world-readable, and keeps the lock meanwhile", () => {
   const directory = newDirectory();
   open(directory).release();
   const files = ["lock", "cluster.sqlite", "cluster.sqlite-wal", "cluster.sqlite-shm"].map((name) =>
@@ -59,7 +59,7 @@ test("files that an earlier version left open to everybody are closed, and the l
   const state = open(directory);
   expect(openToOthers(directory)).toEqual([]);
   expect(() => open(directory)).toThrow("is in use");
-  // Another process asks the kernel, which forgets the locks of a process that closes the file.
+  // Check from another process, because the kernel releases a process's locks when it closes the file.
   const lock = join(import.meta.dirname, "../../local/apiserver/sqlite/lock.ts");
   const ask = `const { stateHolder } = await import(${JSON.stringify(lock)}); console.log(stateHolder(${JSON.stringify(directory)}));`;
   const holder = execFileSync(process.execPath, ["--input-type=module", "-e", ask], { encoding: "utf8" });
@@ -67,7 +67,7 @@ test("files that an earlier version left open to everybody are closed, and the l
   state.release();
 });
 
-test("the kubeconfig leads to the server, which is trusted and trusts", async () => {
+test("the kubeconfig reaches the server, and both sides authenticate", async () => {
   const directory = newDirectory();
   const state = open(directory, "memory");
   const authorized = bearerCheck(state.credentials.token);
@@ -86,7 +86,7 @@ test("the kubeconfig leads to the server, which is trusted and trusts", async ()
   state.release();
 });
 
-test("who looks for a cluster finds the process, its address and its kubeconfig while it runs", async () => {
+test("a running cluster's process, address and kubeconfig can be looked up", async () => {
   const directory = newDirectory();
   expect(runningCluster(directory)).toBeUndefined();
   const state = open(directory);
@@ -111,7 +111,7 @@ test("who looks for a cluster finds the process, its address and its kubeconfig 
   next.release();
 });
 
-test("a cluster that is kept has the same address, token and certificate after a restart", async () => {
+test("a persistent cluster has the same address, token and certificate after a restart", async () => {
   const directory = newDirectory();
   const run = async () => {
     const state = open(directory);
@@ -124,7 +124,7 @@ test("a cluster that is kept has the same address, token and certificate after a
   expect(await run()).toEqual(await run());
 });
 
-test("an address that somebody else took meanwhile is given up", async () => {
+test("uses a new address if another process has taken the previous one", async () => {
   const directory = newDirectory();
   const first = open(directory);
   const served = await first.serve(hello, {});
@@ -141,7 +141,7 @@ test("an address that somebody else took meanwhile is given up", async () => {
   second.release();
 });
 
-test("objects are kept over a restart by sqlite and forgotten by memory", () => {
+test("sqlite keeps objects across a restart, and memory does not", () => {
   const directory = newDirectory();
   const key = { resource: "things", namespace: "", name: "a" };
   for (const [choice, kept] of [

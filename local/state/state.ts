@@ -14,16 +14,16 @@ import { writePrivate } from "./files.ts";
 import { kubeconfigText } from "./kubeconfig.ts";
 import { type StateLayout, stateLayout } from "./layout.ts";
 
-/** What keeps the objects: gone with the process, or in a file of the state directory. */
+/** Where objects are stored: in memory, or in a file in the state directory. */
 export type StorageChoice = "memory" | "sqlite";
 
 /** A state directory that belongs to this process. */
 export interface ClusterState {
   readonly storage: Storage;
   readonly credentials: Credentials;
-  /** Serves the cluster where it was served before, if that is free, and writes the kubeconfig. */
+  /** Serves the cluster on its previous address if that is free, and writes the kubeconfig. */
   serve(handler: HttpHandler, options: Pick<ListenOptions, "upgrades">): Promise<Served>;
-  /** Stores what is pending and lets others have the directory. */
+  /** Stores pending changes and unlocks the directory. */
   release(): void;
 }
 
@@ -31,7 +31,7 @@ export interface ClusterState {
 export interface Served {
   /** Address for the processes of the node: plain HTTP. */
   readonly url: string;
-  /** Path of the kubeconfig, whose address is HTTPS: kubectl sends its token over that only. */
+  /** The path of the kubeconfig. It uses HTTPS, because kubectl only sends its token over TLS. */
   readonly kubeconfig: string;
   close(): Promise<void>;
 }
@@ -40,9 +40,9 @@ export interface Served {
 const watchHistory = 1000;
 
 /**
- * Takes a state directory, which exists.
+ * Locks and opens an existing state directory.
  *
- * @throws StateInUseError when another process has it
+ * @throws StateInUseError if another process holds it
  */
 export function openState(
   directory: string,
@@ -91,7 +91,7 @@ export function openState(
 }
 
 function openStorage({ database, reserve: file }: StateLayout, clock: Clock): DurableStorage {
-  // Before the database, which needs some room to be opened.
+  // Create the reserve first, because the database needs some space to open.
   const reserve = fileReserve(file, clock);
   return createSqliteStorage({ database: openDatabase(database), watchHistory, soon, reserve });
 }

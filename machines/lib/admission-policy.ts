@@ -33,7 +33,7 @@ export function quoted(text: string): string {
   return `'${text}'`;
 }
 
-/** CEL: a list or map that may be absent, and is then empty. */
+/** Returns CEL for a list or map that defaults to empty if it is absent. */
 export const orEmpty = (path: string, empty: "[]" | "{}"): string => `(has(${path}) ? ${path} : ${empty})`;
 
 /** The extra fields that Kubernetes adds to the user of a token that is bound to a Pod. */

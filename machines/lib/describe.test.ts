@@ -125,7 +125,7 @@ const unsupported: Record<string, { machine: Parameters<typeof describe>[0]; wan
 };
 
 test.each(Object.entries(unsupported))(
-  "%s is refused, since documents and rules would leave it out",
+  "rejects %s, because documents and rules would omit it",
   (_, { machine, want }) => {
     expect(() => describe(machine)).toThrow(UnsupportedChartError);
     expect(() => describe(machine)).toThrow(want);
@@ -150,7 +150,7 @@ test.each(Object.entries(phases))("the states of %s are phases of its schema", (
   expect(states.filter((state) => !known.includes(state))).toEqual([]);
 });
 
-test.each(lifecycles)("nothing leaves a terminal state of $name", ({ machine }) => {
+test.each(lifecycles)("no transition leaves a terminal state of $name", ({ machine }) => {
   const model = describe(machine);
   const leaving = model.transitions.filter((each) => each.moves && !each.reopens && isTerminalState(model, each.from));
   expect(leaving).toEqual([]);

@@ -22,7 +22,7 @@ export interface TransitionModel {
   /** Unique within the statechart. For example, `Running FAIL 2` is the second branch of FAIL in Running. */
   readonly id: string;
   readonly from: string;
-  /** The state it was in, when the transition only writes something or has an effect. */
+  /** The target state. It equals the source state if the transition only updates the status or has an effect. */
   readonly to: string;
   /** Whether it leaves the state. */
   readonly moves: boolean;
@@ -45,18 +45,17 @@ interface Definition {
 }
 
 /**
- * A machine uses an XState feature that the generated documentation and rules would omit.
- *
- * What to do: write it as plain transitions between atomic states with named guards.
+ * A machine uses an XState feature that the generated documentation and rules would omit. Rewrite it as plain transitions
+ * between atomic states with named guards.
  */
 export class UnsupportedChartError extends Error {
   override readonly name = "UnsupportedChartError";
 }
 
 /**
- * Walks a machine into its model.
- * @throws UnsupportedChartError for nested states, `always`, `after`, `invoke`, final states, entry and exit actions,
- * unnamed guards, and transitions without description or writer.
+ * Builds the model of a machine.
+ * @throws UnsupportedChartError for nested states, `always`, `after`, `invoke`, final states, entry and exit actions, unnamed
+ * guards, and transitions without description or writer.
  */
 export function describe(machine: AnyStateMachine): ChartModel {
   const { root } = machine;
@@ -139,7 +138,7 @@ function nameOf(named: unknown): string | undefined {
   return typeof named.type === "string" ? named.type : undefined;
 }
 
-/** Emitted actions carry the name of the effect that they emit; a generated test holds them to it. */
+/** Emitting actions are named after the effect that they emit. A generated test enforces this. */
 function isEffect(machine: AnyStateMachine, action: string): boolean {
   const implementation: unknown = machine.implementations.actions[action];
   return (

@@ -3,10 +3,10 @@ import { type Writer, writers } from "./meta.ts";
 import { inOrder } from "./reach.ts";
 import { movesByWriter } from "./writers.ts";
 
-/** Which status writes one identity may make; without reopening, from = to included. */
+/** The status writes that one identity may make. Moves without reopening include staying in the same phase. */
 export interface WriterTable {
   readonly moves: Readonly<Record<string, readonly string[]>>;
-  /** By one reopening edge, which raises `attempt` by one. States without such an edge are left out. */
+  /** The phases that are reachable by one reopening transition, which increments `attempt`. Omits states that have none. */
   readonly reopens: Readonly<Record<string, readonly string[]>>;
 }
 
@@ -72,7 +72,7 @@ const nested = (table: Readonly<Record<string, readonly string[]>>) =>
 const celMap = (entries: readonly (readonly [string, string])[]) =>
   `{${entries.map(([key, value]) => `${celText(key)}: ${value}`).join(", ")}}`;
 
-/** Names of states and writers are words; nothing in them needs escaping. */
+/** State and writer names are plain words, so they need no escaping. */
 function celText(word: string): string {
   if (!/^[A-Za-z]+$/.test(word)) throw new RangeError(`"${word}" is not a valid state or writer name`);
   return `'${word}'`;

@@ -36,7 +36,7 @@ const refused: Record<string, { status: unknown; error: string; want: string }> 
   },
 };
 
-// A status as JSON: what the type promises is exactly what is not certain.
+// Accepts a status as raw JSON, because these tests violate its type.
 const restoreAny: (status: unknown) => unknown = (status) => restoreRun(status as Parameters<typeof restoreRun>[0]);
 
 test.each(Object.entries(refused))("%s is rejected", (_, { status, error, want }) => {

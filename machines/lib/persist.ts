@@ -3,9 +3,7 @@ import type { Static, TSchema } from "#api/schema.ts";
 
 /**
  * A status has a phase that the statechart does not know. Either a newer version wrote it, or it belongs to a mode that is not
- * implemented.
- *
- * What to do: leave the object alone and upgrade this component.
+ * implemented. Leave the object alone and upgrade this component.
  */
 export class UnknownPhaseError extends Error {
   override readonly name = "UnknownPhaseError";
@@ -22,9 +20,8 @@ export class UnknownPhaseError extends Error {
 }
 
 /**
- * A status has a field of the wrong type. The API server would reject such a status, so it came from another source.
- *
- * What to do: correct the field that `path` names.
+ * A status has a field of the wrong type. The API server would reject such a status, so it came from another source. Correct the
+ * field that `path` names.
  */
 export class MalformedStatusError extends Error {
   override readonly name = "MalformedStatusError";

@@ -1,8 +1,8 @@
 import type { ChartModel, TransitionModel } from "./describe.ts";
 
 /**
- * Every state that can be reached from `from` by transitions that `may` accepts, `from` itself included: a status
- * write that keeps the phase needs none.
+ * Returns every state that is reachable from `from` by transitions that `may` accepts. It includes `from`, because a status
+ * write that keeps the phase needs no transition.
  */
 export function reachable(model: ChartModel, from: string, may: (transition: TransitionModel) => boolean): Set<string> {
   const found = new Set([from]);

@@ -43,7 +43,7 @@ test("settle continues until the observer has no event, and collects the effects
   expect(settled.changed).toBe(true);
 });
 
-test("an observer that is content changes nothing", () => {
+test("an observer without an event changes nothing", () => {
   const settled = settle({ machine: counter, snapshot: start, observe: () => undefined });
   expect(settled).toEqual({ snapshot: start, effects: [], changed: false, taken: [] });
   expect(settled.snapshot).toBe(start);
@@ -64,7 +64,7 @@ test("an event without a transition changes nothing", () => {
   });
 });
 
-test("an event that only asks for something is asked once, and the status is not written", () => {
+test("an event that only requests an effect is sent once, and the status is not written", () => {
   const settled = settle({ machine: counter, snapshot: start, observe: () => ask });
   expect(settled).toEqual({ snapshot: start, effects: [{ type: "asked" }], changed: false, taken: [] });
 });
@@ -84,7 +84,7 @@ test("the maximum number of events does not cause an error", () => {
   expect(settled.snapshot.context.count).toBe(maxSteps);
 });
 
-test("the snapshot that comes in is never changed", () => {
+test("the input snapshot is never modified", () => {
   const frozen = counter.resolveState({ value: "Open", context: Object.freeze({ count: 0 }) });
   step(counter, frozen, add);
   expect(frozen.context.count).toBe(0);

@@ -39,7 +39,7 @@ export class UnsettledError extends Error {
   }
 }
 
-/** A pass of one instance takes at most this many events; the longest honest one (a retry) needs three. */
+/** The maximum number of events in one pass of an instance. The longest legitimate pass, a retry, needs three. */
 export const maxSteps = 8;
 
 /** Applies one event. Returns the same snapshot reference if the event has no transition or no guard passes. */

@@ -16,7 +16,7 @@ function edge(from: string, to: string, more: Partial<TransitionModel> = {}): Tr
   return { ...plain, id: `${from} GO ${to}`, from, to, moves: from !== to, ...more };
 }
 
-/** A chart that can be opened again, as workflows will be by a Retry. */
+/** A statechart that can be reopened, as a workflow is by a Retry. */
 const reopening: ChartModel = {
   guards: [],
   name: "reopening",
@@ -31,7 +31,7 @@ const reopening: ChartModel = {
   ],
 };
 
-test("what is reached without reopening is admitted, and a phase may stay as it is", () => {
+test("allows phases that are reachable without reopening, and an unchanged phase", () => {
   expect(transitionTable(reopening)).toEqual({
     initial: "Pending",
     moves: { Pending: ["Pending", "Running", "Failed"], Running: ["Running", "Failed"], Failed: ["Failed"] },
@@ -39,7 +39,7 @@ test("what is reached without reopening is admitted, and a phase may stay as it 
   });
 });
 
-test("the rule has the form that the API server was tried with", () => {
+test("the rule has the form that was tested against the API server", () => {
   expect(transitionRule(reopening)).toEqual({
     rule:
       "!oldSelf.hasValue() ? self.phase == 'Pending' : self.phase in {'Pending': ['Pending', 'Running', 'Failed'], " +
@@ -58,7 +58,7 @@ test("without a reopening edge the rule has no term for it", () => {
   expect(transitionRule(closed).rule).not.toContain("attempt");
 });
 
-test("a writer moves along its own edges only", () => {
+test("a writer can only use its own transitions", () => {
   expect(movesByWriter(reopening)).toEqual({
     scheduler: { Pending: ["Pending", "Running", "Failed"], Running: ["Running", "Failed"], Failed: ["Failed"] },
     controller: { Pending: ["Pending"], Running: ["Running", "Failed"], Failed: ["Failed"] },
@@ -71,7 +71,7 @@ test("a state with an invalid name cannot appear in a rule", () => {
   expect(() => transitionRule({ ...reopening, states })).toThrow(`"It's" is not a valid state name`);
 });
 
-/** Reachability once more, by repeated composition of the relation instead of a search. */
+/** Computes reachability independently, by repeatedly composing the relation instead of searching. */
 function closure(model: ChartModel): Set<string> {
   const pairs = new Set(model.states.map(({ name }) => `${name} ${name}`));
   for (let size = 0; size !== pairs.size; ) {

@@ -57,7 +57,7 @@ function celMap(map: Readonly<Record<string, readonly string[]>>): string {
   return `{${entries.join(", ")}}`;
 }
 
-/** State names are words; nothing in them needs escaping. */
+/** State names are plain words, so they need no escaping. */
 function celText(word: string): string {
   if (!/^[A-Za-z]+$/.test(word)) throw new RangeError(`"${word}" is not a valid state name`);
   return `'${word}'`;

@@ -19,7 +19,7 @@ export function uniteTables(now: TransitionTable, before: TransitionTable | unde
   return { initial: now.initial, moves: unite(now.moves, before.moves), reopens: unite(now.reopens, before.reopens) };
 }
 
-/** The same for each writer. */
+/** Returns the transitions that either release allows, for each writer. */
 export function uniteWriters(now: WriterTables, before: WriterTables | undefined): WriterTables {
   const tables: Record<string, WriterTable> = { ...before, ...now };
   for (const [writer, table] of Object.entries(tables)) {
@@ -30,7 +30,7 @@ export function uniteWriters(now: WriterTables, before: WriterTables | undefined
   return tables;
 }
 
-/** In the order of the first, so that the text of a rule does not change without need. */
+/** Keeps the order of the first table, so that the text of a rule does not change unnecessarily. */
 function unite(now: Moves, before: Moves): Moves {
   const from = new Set([...Object.keys(now), ...Object.keys(before)]);
   return Object.fromEntries(

@@ -32,7 +32,7 @@ test("a move receives the status, the event and the fields that the statechart a
   expect(step(machine, added, { type: "FAIL" }).snapshot.context.status).toEqual({ count: 3, reason: "Asked" });
 });
 
-test("a move that needs more than its event has is an error of types", () => {
+test("a move that needs more than its event provides is a type error", () => {
   // @ts-expect-error FAIL has no `by`
   charts.createStateConfig({ on: { FAIL: { actions: write(add) } } });
   // @ts-expect-error ADD has no reason, and the chart adds none

@@ -1,4 +1,7 @@
-/** Work that is a chain of steps, whose phase follows from theirs: a job, a step that uses an Action. */
+/**
+ * Shared transitions for a sequence of steps, such as a job or a step that uses an Action. Its phase is derived from the steps'
+ * phases.
+ */
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { isActive, mustStartAnother, sumOfSteps } from "../derive.ts";
 import { causeOf, type OutputsFailedReason, outputsFailedReasons, skipWaiting } from "../job-status.ts";
@@ -6,7 +9,9 @@ import { write } from "../lib/write.ts";
 import { cannotStartReasons } from "../step-status.ts";
 import type { Move, Why } from "./turn.ts";
 
-/** `outputs` are its own, as far as they have a value; `continued`: by its `continue-on-error` a failure does not count. */
+/**
+ * `outputs` contains the sequence's outputs that have a value. `continued` is true if `continue-on-error` tolerates a failure.
+ */
 type End = { outputs?: Record<string, string>; continued?: boolean; now: number };
 
 export type ChainEvent =
@@ -33,7 +38,7 @@ export const chainGuards = {
   mustStartAnother: ({ context }: Of) => mustStartAnother(context.status.steps ?? []),
 };
 
-/** The transitions by which Running ends with its steps. */
+/** Returns the transitions that leave Running when the steps end. */
 export function followsSteps<Fields extends WithSteps>({
   succeed,
   fail,

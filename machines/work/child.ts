@@ -1,4 +1,7 @@
-/** Work that is a child which runs elsewhere, created once and followed to its end: the Run of a step, the WorkflowRun of a job. */
+/**
+ * Shared transitions for work that creates one child object and follows it until it ends, such as a step's Run or a job's
+ * WorkflowRun.
+ */
 import type { Reason } from "#api/reasons.ts";
 import { write } from "../lib/write.ts";
 import { hasNamesLeft } from "../step-status.ts";
@@ -8,9 +11,9 @@ import type { Move, Why } from "./turn.ts";
 export type AbsenceEvent<Name> =
   /** A live read has confirmed that the object does not exist. */
   | { type: "CHILD_MISSING"; now: number }
-  /** An object of another owner has that name. */
+  /** An object with another owner has that name. */
   | ({ type: "NAME_TAKEN"; message: string; now: number } & Name)
-  /** The API server will not have it. */
+  /** The API server rejected the child. */
   | { type: "CHILD_REFUSED"; message: string; now: number };
 
 type Of = { readonly context: { readonly status: { readonly startTime?: string; readonly collision?: number } } };

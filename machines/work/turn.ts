@@ -6,14 +6,14 @@ import { cannotStartReasons } from "../step-status.ts";
 /** The status update of a transition: the fields after an event. */
 export type Move<Fields, Event> = (fields: Fields, event: Event) => Fields;
 
-/** An end without success. */
+/** The explanation of an unsuccessful end. */
 export interface Why<Of extends Reason = Reason> {
   readonly reason: Of;
   readonly message: string;
   readonly now: number;
 }
 
-/** The ways out of Waiting on which nothing runs. */
+/** Returns the transitions that leave Waiting without running anything. */
 export function neverBegins<Fields extends object, Skip extends Reason>(of: {
   readonly fail: Move<Fields, Why<(typeof cannotStartReasons)[number]>>;
   readonly skip: Move<Fields, Why<NoInfer<Skip>>>;

@@ -26,17 +26,17 @@ import { Workspaces } from "./storage/workspaces.ts";
 const clones = 4;
 const transfers = 4;
 
-/** How often an executor that is not healthy, or may have become so, is asked. */
+/** How often the agent checks an executor that is or may be unhealthy. */
 const healthIntervalMs = 1000;
 const firstHealthIntervalMs = 20;
 
-/** Directories of workspaces that are removed at a time: a large one does not hold up the others. */
+/** The number of workspace directories that are removed concurrently, so that a large one does not delay the others. */
 const removals = 4;
 
-/** So long a Pod that ends waits for its store to take the last logs. */
+/** How long a terminating Pod waits for its store to accept the last logs. */
 const keepLogsMs = 15_000;
 
-/** Claimed, and not over. */
+/** Returns whether a Run is claimed and not finished. */
 const isAtWork = ({ status }: Run) => ["Running", "Ready", "Finalizing"].includes(status?.phase ?? "");
 
 interface ExecutorState {
@@ -47,7 +47,7 @@ interface ExecutorState {
 }
 
 export interface Agent {
-  /** Resolves when the agent has caught up with what it left before a restart, and takes work. */
+  /** Resolves when the agent has recovered its state from before a restart, and accepts work. */
   start(): Promise<void>;
   /** Stops accepting work. Resolves when nothing is running, or after `timeoutMs`. */
   drain(timeoutMs: number): Promise<void>;
@@ -61,8 +61,7 @@ export interface Agent {
 }
 
 /**
- * The agent of a Runtime Pod: watches the Runs that are assigned to it and the workspaces that are bound to it, and
- * nothing else.
+ * Creates the agent of a Runtime Pod. It only watches the Runs assigned to the Pod and the workspaces bound to it.
  *
  * @param onReady called when readiness changes
  */
@@ -70,7 +69,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
   const { client, clock, random, logger, self, executor, store, keeper } = deps;
   const life = new AbortController();
   const runners = new Map<string, AttemptRunner>();
-  /** Assignments that are over, by Run UID, until the watch has caught up with our own report. */
+  /** Finished assignments by Run UID, kept until the watch has caught up with the agent's own report. */
   const over = new Map<string, number>();
   const shared = { clock, random, logger, namespace: self.namespace };
   const runInformer = createInformer(client, runs, {
@@ -93,7 +92,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     life: life.signal,
     isLeaving: () => draining,
     onWritten: (run, basis) => {
-      // A Run that leaves the selection goes by its watch event; noting it here would keep it in the cache.
+      // A Run that no longer matches the selector is removed by its watch event. Recording it here would keep it in the cache.
       if (run.status?.assignedPod === self.pod && !isTerminal(run.status.phase)) runInformer.noteWrite(run, basis);
     },
     onDone: (runner) => {
@@ -102,7 +101,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       const run = runInformer.get(keyOf(runner.run));
       if (run?.metadata.uid === runner.runUid) {
         over.set(runner.runUid, runner.epoch);
-        // The same Run may be here again: retried, or handed back and assigned anew.
+        // The same Run may be back, because it was retried, or handed back and reassigned.
         consider(run);
       }
       cleanUp(runner.workspace);
@@ -121,7 +120,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
   });
   const ender = createBackgroundEnder(deps, workspaces);
   let caughtUp = false;
-  /** While programs without a Run are being ended. */
+  /** Set while programs without a Run are being stopped. */
   let endingStrays: Promise<void> | undefined;
   let draining = false;
   let ready = false;
@@ -147,7 +146,10 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     return runInformer.byIndex("workspace", name).length > 0;
   }
 
-  /** Has the directory of the workspace removed if it is being deleted; what is not done now comes again by an event. */
+  /**
+   * Removes the workspace's directory if the workspace is being deleted. If that cannot happen now, a later event triggers it
+   * again.
+   */
   function cleanUp(name: string | undefined): void {
     const workspace = workspaceInformer.get(`${self.namespace}/${name}`);
     if (workspace?.metadata.deletionTimestamp !== undefined) cleaner.enqueue(keyOf(workspace));
@@ -164,7 +166,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     }
     if (!isNew(run)) return;
     if (run.status?.phase === "Scheduled") begin(run);
-    // A claim that an earlier process of ours sent before it died, and that was stored after this one had started.
+    // A previous agent process sent this claim before it died, and it was stored after this process started.
     else if (isAtWork(run)) void resumeLate(run);
   }
 
@@ -189,7 +191,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     else void admit(runner);
   }
 
-  /** Why the Pod cannot take the Run; undefined when it can. */
+  /** Returns why the Pod cannot accept the Run, or undefined if it can. */
   function refusalOf(runner: AttemptRunner): string | undefined {
     if (draining) return `Pod ${self.pod} is draining`;
     const isIsolated = runner.run.spec.isolation === "Pod";
@@ -207,9 +209,9 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     return runner.workspace === undefined ? undefined : workspaces.refusal(runner.workspace);
   }
 
-  /** The boot id is read before the claim: if the executor restarts in between, the attempt is not started there. */
+  /** Reads the boot ID before the claim, so that the attempt does not start if the executor restarts in between. */
   async function admit(runner: AttemptRunner): Promise<void> {
-    // Nobody knows any more how much room they had asked for.
+    // The capacity that the stray programs requested is no longer known.
     if (endingStrays !== undefined) await endingStrays;
     // `close()` does not wait, so the next session can arrive in another slot while the previous one still holds its ports.
     if (isService(runner.run)) await Promise.all(runners.values().map(({ ending }) => ending));
@@ -239,7 +241,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     const unowned = new Map(attempts.filter(({ runUid }) => !owned.has(runUid)).map((id) => [executionKey(id), id]));
     const strays = [...unowned.values()].map(endStray);
     keeper?.keepLeft(({ runUid, attempt }) => runners.get(runUid)?.id.attempt === attempt, life.signal);
-    // With its Run the knowledge has gone in which directory a program works, so none is removed before all have ended.
+    // Without its Run, a program's directory is unknown, so no directory is removed until all stray programs have exited.
     endingStrays = Promise.all(strays).then(() => {
       endingStrays = undefined;
       if (life.signal.aborted) return;
@@ -254,7 +256,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     if (event === undefined) return;
     const runner = new AttemptRunner(run, context);
     runners.set(runner.runUid, runner);
-    // One that never started has perhaps never been prepared; it will be, and then it asks itself.
+    // An attempt that never started may not have been prepared. It makes this check itself when it is prepared.
     const hasBegun = event.type === "RESUME" && event.execution !== "NeverStarted";
     if (hasBegun && runner.workspace !== undefined) workspaces.noteUse(runner.workspace);
     runner.resume(event, boot.bootId, summary?.exitTime);
@@ -281,7 +283,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     }
   }
 
-  /** What the executor knows and which boot of it that is; waits until it answers. */
+  /** Waits until the executor responds, and returns its executions and boot ID. */
   async function askExecutor(): Promise<ExecutorState> {
     for (;;) {
       try {
@@ -309,7 +311,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     }
   }
 
-  /** Ready means: the executor is healthy and the first sync is done. An API outage changes nothing about it. */
+  /** The agent is ready when the executor is healthy and the first sync is done. An API outage does not affect readiness. */
   async function watchHealth(): Promise<void> {
     while (!life.signal.aborted) {
       let healthy = false;
@@ -317,7 +319,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
         const health = await executor.health(life.signal);
         healthy = health.healthy;
         for (const runner of runners.values()) runner.noteExecutor(health.bootId);
-        // For workspaces that were over while no agent was there, or before their last Run was.
+        // Handles workspaces that ended while no agent was running, or before their last Run ended.
         for (const owner of health.backgroundOwners ?? []) ender.enqueue(owner);
       } catch (error) {
         // An executor that its watchdog kills cannot log the reason itself.

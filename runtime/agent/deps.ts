@@ -14,7 +14,7 @@ import type { WorkerPort } from "./functions/worker-port.ts";
 import type { LogKeeper } from "./logs/log-keeper.ts";
 import type { Semaphore } from "./semaphore.ts";
 
-/** The Pod that this agent is the agent of. */
+/** The Pod that this agent runs in. */
 export interface AgentIdentity {
   readonly pod: string;
   readonly podUid: string;
@@ -26,21 +26,21 @@ export interface AgentIdentity {
   readonly capacity: Amounts;
 }
 
-/** Whose artifacts are being stored, known beyond the end of the agent. */
+/** Tracks the attempts whose artifacts are being stored, across agent restarts. */
 export interface Collections {
-  /** @returns false when storing them has brought an earlier agent down: they are not to be stored */
+  /** @returns false if storing these artifacts crashed an earlier agent, in which case they must not be stored */
   begin(id: ExecutionId): Promise<boolean>;
   end(id: ExecutionId): Promise<void>;
 }
 
-/** The one assignment of an isolated Pod, known beyond the end of the agent. */
+/** Tracks the single assignment of an isolated Pod, across agent restarts. */
 export interface OneRun {
   readonly isTaken: boolean;
-  /** @returns false when the Pod has had another one */
+  /** @returns false if the Pod has already had another assignment */
   take(assignment: string): boolean;
 }
 
-/** Everything that the agent needs of the world, and what it is. */
+/** The agent's dependencies and identity. */
 export interface AgentDeps {
   readonly client: Client;
   readonly clock: Clock;
@@ -58,15 +58,15 @@ export interface AgentDeps {
   readonly references: References;
   readonly sink: LogSink;
   readonly self: AgentIdentity;
-  /** Where sessions and functions are reached; absent for an agent that has no port for them. */
+  /** The endpoint of sessions and functions. Absent if the agent has no port for them. */
   readonly serviceEndpoint?: Promise<RunEndpoint>;
-  /** Where the workers of functions connect; absent with `serviceEndpoint`. */
+  /** The port that function workers connect to. Absent if `serviceEndpoint` is absent. */
   readonly workers?: Promise<WorkerPort>;
   readonly logLimits: LogLimits;
   readonly artifactLimits: ArtifactLimits;
   /** Milliseconds between two sweeps of the store; see `sweeper.ts`. */
   readonly sweepIntervalMs: number;
-  /** Absent where the agent has no private place that outlives it. */
+  /** Absent if the agent has no private directory that survives a restart. */
   readonly collections?: Collections;
 }
 
@@ -76,7 +76,7 @@ export interface Pools {
   readonly transfer: Semaphore;
 }
 
-/** What the work for one attempt is done with. */
+/** The dependencies of one attempt. */
 export interface AttemptDeps {
   readonly deps: AgentDeps;
   readonly pools: Pools;

@@ -17,7 +17,7 @@ async function arrange(
   const clock = new VirtualClock();
   const api = new TinyApi();
   const client = createClient(memoryTransport(api, clock));
-  // Finalizers keep what is being deleted.
+  // Finalizers keep deleted objects around.
   const finalizers = ["example.com/kept"];
   await client.of(namespaces).create({ metadata: { name: "n", finalizers } });
   const pod: Pod = { metadata: { uid: "uid", name: "p", namespace: "n", finalizers }, spec: { containers: [] } };
@@ -34,7 +34,7 @@ async function arrange(
   };
   const podUid = change.otherUid ? "another" : uid;
   const drain = createDrain({ client, clock, logger: silentLogger, self: { ...self, podUid } }, agent, drainMs);
-  /** The answer, and how long it took. */
+  /** Returns the response and how long it took. */
   async function ask(): Promise<{ answer: string; ms: number }> {
     const begun = clock.monotonic();
     let answer: string | undefined;
@@ -49,21 +49,21 @@ async function arrange(
 
 const readsOf = (api: TinyApi) => api.requests.filter(({ path }) => path.endsWith("/pods/p")).length;
 
-test("a Pod that is being deleted drains for as long as is left", async () => {
+test("a Pod that is being deleted drains for the remaining time", async () => {
   const { drain, drains, ask } = await arrange({ deleted: true });
   expect(await ask()).toMatchObject({ answer: "drained" });
   expect(drains).toEqual([drainMs]);
   expect(drain.confirmed).toBe("deleted");
 });
 
-test("a Pod that stays is not drained, whoever calls", async () => {
+test("a Pod that is not being deleted is not drained, whoever calls", async () => {
   const { drain, drains, ask } = await arrange();
   expect(await ask()).toMatchObject({ answer: "Pod p is not being deleted" });
   expect(drains).toEqual([]);
   expect(drain.confirmed).toBeUndefined();
 });
 
-test("a Pod that stays now may be deleted later", async () => {
+test("a Pod that is not being deleted now can still drain later", async () => {
   const { client, drains, ask } = await arrange();
   await ask();
   await client.of(pods).delete({ name: "p", namespace: "n" });
@@ -71,13 +71,13 @@ test("a Pod that stays now may be deleted later", async () => {
   expect(drains).toEqual([drainMs]);
 });
 
-test("a Pod that was removed, or replaced by one of the same name, is deleted", async () => {
+test("a Pod that was removed, or replaced under the same name, counts as deleted", async () => {
   const { drains, ask } = await arrange({ otherUid: true });
   expect(await ask()).toMatchObject({ answer: "drained" });
   expect(drains).toEqual([drainMs]);
 });
 
-test("in a namespace that goes away nothing is waited for", async () => {
+test("does not wait in a terminating namespace", async () => {
   const { drain, drains, ask } = await arrange({ deleted: true, namespaceDeleted: true });
   expect((await ask()).ms).toBeLessThan(1000);
   expect(drains).toEqual([0]);
@@ -93,7 +93,7 @@ test("an agent that may not read its namespace drains as usual", async () => {
   expect(drains).toEqual([drainMs]);
 });
 
-test("while the API server is away the question stays open, and what it took is no longer left for the drain", async () => {
+test("retries while the API server is down, and subtracts that time from the drain", async () => {
   const { api, drains, ask } = await arrange({ deleted: true });
   let failures = 10;
   api.before = ({ path }: ApiRequest) => {
@@ -104,7 +104,7 @@ test("while the API server is away the question stays open, and what it took is 
   expect(drains[0]).toBeGreaterThan(drainMs - 12_000);
 });
 
-test("an API server that does not come back lets the Pod go on until the drain timeout", async () => {
+test("if the API server stays down, the Pod keeps running until the drain timeout", async () => {
   const { api, drain, drains, ask } = await arrange({ deleted: true });
   api.before = () => {
     throw new TransportError("away");
@@ -117,7 +117,7 @@ test("an API server that does not come back lets the Pod go on until the drain t
   expect(drain.confirmed).toBeUndefined();
 });
 
-test("an idle agent whose identity is gone does not hold its Pod", async () => {
+test("an idle agent whose identity was deleted does not delay its Pod", async () => {
   const { api, drains, ask } = await arrange({ deleted: true, idle: true });
   let questions = 0;
   api.before = () => {
@@ -128,7 +128,7 @@ test("an idle agent whose identity is gone does not hold its Pod", async () => {
   expect([questions, drains]).toEqual([1, []]);
 });
 
-test("callers at one time share one drain", async () => {
+test("concurrent callers share one drain", async () => {
   const { api, clock, drain, drains } = await arrange({ deleted: true });
   const before = readsOf(api);
   const all = Promise.all([drain.request(), drain.request(), drain.request()]);

@@ -4,7 +4,7 @@ import { isNotFound } from "#kube/transport.ts";
 import type { Agent } from "./agent.ts";
 import type { AgentDeps } from "./deps.ts";
 
-/** Pause before the API server is asked again, in milliseconds. */
+/** The delay before retrying the API server, in milliseconds. */
 const askAgainMs = 1000;
 
 type Wish = "kept" | "deleted" | "namespace-deleted";
@@ -16,7 +16,7 @@ export interface Drain {
    * out. Concurrent callers share one drain.
    */
   request(): Promise<string>;
-  /** What is being deleted, as far as {@link request} found out; nothing, until it did. */
+  /** The deletion that {@link request} has confirmed, if any. */
   readonly confirmed: "deleted" | "namespace-deleted" | undefined;
 }
 
@@ -59,7 +59,7 @@ export function createDrain(
       } catch (error) {
         logger.warn("cannot read the Pod to confirm that it is being deleted", { error });
       }
-      // An agent whose identity was taken away never gets an answer: an idle one has nothing to wait for.
+      // An agent whose identity was deleted never gets a response, and an idle agent has nothing to wait for.
       if (agent.activeRuns === 0 || clock.monotonic() + askAgainMs >= end) return undefined;
       await sleep(clock, askAgainMs);
     }

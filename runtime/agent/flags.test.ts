@@ -19,7 +19,7 @@ const parse = (change: Record<string, string | undefined> = {}, environment = en
   );
 };
 
-test("what the pool writes into a Pod template is understood", () => {
+test("parses the flags that the pool writes into a Pod template", () => {
   expect(parse({ "drain-timeout": "90s", "artifact-root": "/artifacts", "artifact-claim": "store" })).toMatchObject({
     self: { pod: "p", podUid: "u", namespace: "n", runtime: "bash", capacity: { runs: 2 } },
     socket: "/socket/executor.sock",
@@ -39,10 +39,10 @@ const wrong: Record<string, { change: Record<string, string | undefined>; says: 
   "a capacity of halves": { change: { capacity: '{"runs":0.5}' }, says: 'use a value such as {"runs":2}' },
 };
 
-test.each(Object.entries(wrong))("%s is refused with advice", (_, { change, says }) => {
+test.each(Object.entries(wrong))("rejects %s with advice", (_, { change, says }) => {
   expect(() => parse(change)).toThrow(says);
 });
 
-test("a Pod that does not know itself is refused", () => {
+test("rejects a Pod without its own identity", () => {
   expect(() => parse({}, { ...env, POD_UID: "" })).toThrow("environment variable POD_UID is required");
 });

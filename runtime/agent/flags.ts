@@ -21,7 +21,7 @@ export interface AgentFlags {
   readonly drainMs: number;
   readonly sweepIntervalMs: number;
   readonly clusterUid: string;
-  /** Which artifact store the Runtime has: the flags of its driver. */
+  /** The driver flags of the Runtime's artifact store. */
   readonly store: StoreFlags;
   /** Where allowed Secrets and ConfigMaps are mounted; absent when the Runtime lists none. */
   readonly references: string | undefined;
@@ -29,16 +29,16 @@ export interface AgentFlags {
   readonly artifactAddress: AgentAddress | undefined;
   /** Where sessions and functions are served; absent when they are not. */
   readonly serviceAddress: AgentAddress | undefined;
-  /** Whose components may call that port. */
+  /** The installation whose components may call that port. */
   readonly installation?: Installation;
-  /** Where an isolated Pod notes its one Run. */
+  /** The file in which an isolated Pod records its single Run. */
   readonly oneRunFile: string | undefined;
   readonly podIp: string | undefined;
   /** Absent when no logs are kept. */
   readonly keptLogs: { readonly spool: string; readonly budgetBytes: number } | undefined;
-  /** The Pod has no executor: its agent reads the store, and does nothing else. */
+  /** The Pod has no executor, and its agent only reads the store. */
   readonly isReader?: true;
-  /** Port of probes and of the drain hook; absent under a local cluster, which hears of readiness by a message. */
+  /** The port for probes and the drain hook. Absent in a local cluster, where readiness is reported by a message. */
   readonly port: number | undefined;
 }
 

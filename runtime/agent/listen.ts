@@ -8,8 +8,8 @@ import type { AgentAddress } from "./services/agent-address.ts";
 const retryMs = 5000;
 
 /**
- * Resolves with the port (0 for a socket) when the server is open. A port that is taken (a program of a Run may have it) is tried until
- * it is free: nothing else that the agent does depends on it.
+ * Resolves with the port (0 for a socket) when the server is listening. If the port is in use, for example by a Run's program,
+ * it retries until the port is free. Nothing else in the agent depends on the server.
  *
  * @throws the last error once `ending` is aborted
  */
@@ -35,7 +35,7 @@ export async function listen(
 }
 
 async function open(server: Server, address: AgentAddress): Promise<number> {
-  // A socket that an earlier process of ours left.
+  // Remove a socket that an earlier agent process left.
   if ("socket" in address) await rm(address.socket, { force: true });
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);

@@ -31,7 +31,7 @@ import { LogKeeper } from "./logs/log-keeper.ts";
 import { agentRoutes } from "./probes.ts";
 import { openServices } from "./services/open-services.ts";
 
-/** Of the 30 s between the end of a drain and SIGKILL; the executor takes a few of them first. */
+/** Part of the 30 seconds between the end of a drain and SIGKILL. The executor uses a few of those seconds first. */
 const writeDownMs = 20_000;
 
 /** `kruntimes agent`: the process in the container `runtimed`. Ends with SIGTERM. */
@@ -71,7 +71,7 @@ export async function main(args: readonly string[]): Promise<void> {
   }
   const executor = new RemoteExecutor(directChannel(flags.socket, grpcChannel(flags.socket), systemClock));
   const files = await openSystemFiles(flags.workspaceRoot, await diskOf(flags.workspaceRoot));
-  // In a Pod of a real cluster the directory for temporary files is the agent's own, and outlives a restart of its container.
+  // On Kubernetes, the temporary directory is private to the agent, and survives a container restart.
   if (flags.port !== undefined) await removeLeftClones();
   const serviceEndpoint = openServices(flags, { ...ports, keeper, find: (uid) => agent.service(uid) });
   const agent: Agent = createAgent(
@@ -91,7 +91,7 @@ export async function main(args: readonly string[]): Promise<void> {
       logLimits: defaultLogLimits,
       artifactLimits: defaultArtifactLimits,
       sweepIntervalMs: flags.sweepIntervalMs,
-      // As for clones: only there the directory is private.
+      // As with clones, the directory is only private on Kubernetes.
       ...(flags.port !== undefined && {
         collections: collectionMarks({ client, clock: systemClock, logger, self: flags.self }),
       }),
@@ -121,7 +121,7 @@ async function serveKubelet(
   await serveHttp({ port, logger: deps.logger, routes: agentRoutes(agent, drain, deps.storeErrors) });
   process.once("SIGTERM", () => {
     deps.logger.info("ending", { drained: drain.confirmed });
-    // In a namespace that goes away there is nobody to write it down for.
+    // In a terminating namespace, nobody needs the results.
     const writtenDown = drain.confirmed === "deleted" ? agent.drain(writeDownMs) : Promise.resolve(agent.stop());
     void writtenDown.then(() => process.exit(0));
   });

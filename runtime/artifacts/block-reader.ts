@@ -1,4 +1,4 @@
-/** Takes a stream apart by counts of bytes. */
+/** Reads a stream in pieces of given sizes. */
 export class BlockReader {
   readonly #source: AsyncIterator<Uint8Array>;
   #rest: Uint8Array = new Uint8Array();
@@ -7,7 +7,7 @@ export class BlockReader {
     this.#source = bytes[Symbol.asyncIterator]();
   }
 
-  /** The next bytes, at least one and at most `limit`; `undefined` at the end. */
+  /** Returns between one and `limit` bytes, or `undefined` at the end. */
   async some(limit: number): Promise<Uint8Array | undefined> {
     while (this.#rest.length === 0) {
       const next = await this.#source.next();

@@ -221,7 +221,7 @@ const invalid: Record<string, { plant: Plant; message: RegExp }> = {
   },
 };
 
-test.each(Object.entries(invalid))("refused before anything is stored: %s", async (_, { plant, message }) => {
+test.each(Object.entries(invalid))("rejects before storing anything: %s", async (_, { plant, message }) => {
   const { files, volume, collect } = await setup(tight);
   await files.writeFile(`${dir}/0-good`, bytes("x")).catch(() => {});
   await plant(files);
@@ -231,7 +231,7 @@ test.each(Object.entries(invalid))("refused before anything is stored: %s", asyn
   expect(await volume.list(volume.root, 10)).toHaveLength(packed ? 1 : 0);
 });
 
-test("however many files there are, no more than the directories on the way to one of them are held", async () => {
+test("only holds the ancestor directories of one file in memory, however many files there are", async () => {
   const { files, store, request } = await setup();
   for (const top of ["a", "b", "c"])
     for (const path of ["1/x", "2/x/y", "3"]) await files.makeDirectory(`${dir}/${top}/${path}`);
@@ -254,13 +254,13 @@ test("however many files there are, no more than the directories on the way to o
   expect({ held, most }).toEqual({ held: 0, most: 4 });
 });
 
-test("everything at its limit is stored", async () => {
+test("stores artifacts that are exactly at every limit", async () => {
   const { files, collect } = await setup({ ...tight, totalBytes: 3000 });
   for (const name of ["a", "b", "c"]) await files.writeFile(`${dir}/${name}`, Buffer.alloc(1000));
   expect((await collect()).map(({ sizeBytes }) => sizeBytes)).toEqual([1000, 1000, 1000]);
 });
 
-/** Bytes that no compression makes fewer. */
+/** Returns incompressible bytes. */
 const noise = (name: string) =>
   Buffer.concat(Array.from({ length: 60 }, (_, n) => createHash("sha256").update(`${name}${n}`).digest()));
 
@@ -284,7 +284,7 @@ test("a file that grows while it is stored is cut off at the limit", async () =>
   await expect(collectArtifacts(growing, store, request)).rejects.toThrow(/artifact "a" is larger than 1000 bytes/);
 });
 
-test("a file that vanishes or cannot be read is the artifact's fault", async () => {
+test("a file that vanishes or cannot be read makes the artifact invalid", async () => {
   const { files, store, request } = await setup();
   await files.writeFile(`${dir}/a`, bytes("x"));
   for (const code of ["Missing", "Denied", "Unsafe"] as const) {
@@ -293,7 +293,7 @@ test("a file that vanishes or cannot be read is the artifact's fault", async () 
   }
 });
 
-test("a store that fails can be asked again, and then has everything", async () => {
+test("retrying after a store failure stores everything", async () => {
   const { files, request, volume } = await setup();
   await files.writeFile(`${dir}/a`, bytes("1"));
   await files.writeFile(`${dir}/b`, bytes("2"));

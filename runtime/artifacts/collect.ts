@@ -10,20 +10,20 @@ import { blameArtifact } from "#stores/errors.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
 
 export interface CollectRequest {
-  /** What KRUNTIME_ARTIFACTS_DIR named. */
+  /** The directory in KRUNTIME_ARTIFACTS_DIR. */
   readonly directory: string;
   readonly runUid: string;
   /** Name of the Runtime, for messages. */
   readonly runtime: string;
   readonly limits: ArtifactLimits;
-  /** Whether a name holds the value of a Secret; default: none does. */
+  /** Returns whether a name contains the value of a Secret. By default, no name does. */
   readonly reveals?: (name: string) => boolean;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
   readonly signal?: AbortSignal;
 }
 
-/** A program may give a file any time; RFC 3339 has four digits for the year. */
+/** A program can set any time on a file, but RFC 3339 only has four digits for the year. */
 const endOfTime = Date.UTC(10_000, 0);
 
 interface Found extends Entry {
@@ -31,12 +31,12 @@ interface Found extends Entry {
 }
 
 /**
- * Stores what a Run left in its artifacts directory and returns the references, ordered by name. Everything is checked
- * before the first byte is stored. It can be called again after a store failed.
+ * Stores the contents of a Run's artifacts directory and returns the references, ordered by name. Everything is checked before
+ * the first byte is stored. It can be called again after a store failure.
  *
- * @param store absent when the Runtime has none: then the directory must be empty.
- * @throws ArtifactInvalidError when something there cannot be an artifact (reason ArtifactInvalid, final).
- * @throws StoreUnavailableError when the store failed; try again.
+ * @param store absent if the Runtime has no store, in which case the directory must be empty.
+ * @throws ArtifactInvalidError if an entry cannot be an artifact (reason ArtifactInvalid, not retryable).
+ * @throws StoreUnavailableError if the store failed. Retry the call.
  */
 export async function collectArtifacts(
   files: Files,
@@ -71,7 +71,7 @@ async function childrenOf(files: Files, directory: string, maxArtifacts: number)
   try {
     return await files.list(directory, maxArtifacts);
   } catch (error) {
-    if (isFilesError(error, "Missing")) return []; // the Run removed it: it has no artifacts
+    if (isFilesError(error, "Missing")) return []; // the Run removed the directory, so it has no artifacts
     if (isFilesError(error, "TooMany")) {
       throw new ArtifactInvalidError(
         `there are more than ${maxArtifacts} artifacts; put the files into a subdirectory, which counts as one artifact`,
@@ -81,7 +81,7 @@ async function childrenOf(files: Files, directory: string, maxArtifacts: number)
   }
 }
 
-/** Looks at everything of an artifact and keeps nothing of it: a directory is walked again when it is stored. */
+/** Checks all entries of an artifact without retaining them. A directory is walked again when it is stored. */
 async function examine(files: Files, request: CollectRequest, entry: Entry, budget: EntryBudget): Promise<Found> {
   const what = `artifact "${entry.name}"`;
   const type = plainKind(entry, what);
@@ -136,7 +136,7 @@ async function storeOne(
     sizeBytes: stored.sizeBytes,
     digest: stored.digest,
     contentType: contentTypeOf(name, type),
-    // The archive of a directory has both for each of its files.
+    // A directory's archive records both for each of its files.
     ...(type === "File" && (mode & 0o111) !== 0 && { executable: true }),
     ...(type === "File" && modifiedAt >= 0 && modifiedAt < endOfTime && { modifiedAt: timestamp(modifiedAt) }),
     createdAt: timestamp(now()),
@@ -157,7 +157,7 @@ async function* readFile(files: Files, path: string, what: string): AsyncGenerat
   }
 }
 
-/** Stops at the limit with the message that fits; the store's own check is for callers without one. */
+/** Stops at the limit with a specific message. The store's own check is for callers that have no such message. */
 async function* count(
   bytes: AsyncIterable<Uint8Array>,
   maxBytes: number,

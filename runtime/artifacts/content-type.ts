@@ -1,4 +1,4 @@
-/** Media types of files that Runs often leave; anything else is plain bytes. */
+/** The media types of files that Runs commonly produce. Any other file is treated as binary. */
 const types: Readonly<Record<string, string>> = {
   bz2: "application/x-bzip2",
   css: "text/css",

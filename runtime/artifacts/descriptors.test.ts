@@ -33,7 +33,7 @@ async function openFiles(): Promise<number> {
   return count;
 }
 
-test("however collecting and staging end, on the real file system, no descriptor stays open", async () => {
+test("collecting and staging leak no descriptors on the real file system, however they end", async () => {
   const files = await temporary();
   const volume = await temporary();
   const faults: Faults = {};

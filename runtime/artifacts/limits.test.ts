@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { showBytes } from "./limits.ts";
 
-test("a limit is told in the largest unit that says it exactly", () => {
+test("a limit is shown in the largest unit that represents it exactly", () => {
   expect([0, 2 ** 20, 2 ** 30, 1.5 * 2 ** 30, 2 ** 30 + 1].map(showBytes)).toEqual([
     "0 bytes",
     "1 MiB",

@@ -1,7 +1,9 @@
 const mebibyte = 1024 * 1024;
 const gibibyte = 1024 * mebibyte;
 
-/** What a directory artifact may unfold to. The same limits hold when it is packed, so what was stored can be staged. */
+/**
+ * The limits on an unpacked directory artifact. They also apply when it is packed, so that every stored artifact can be staged.
+ */
 export interface TreeLimits {
   /** Files and directories. */
   readonly entries: number;
@@ -14,7 +16,7 @@ export interface TreeLimits {
 export interface ArtifactLimits {
   /** Artifacts of one Run. */
   readonly artifacts: number;
-  /** Bytes of one artifact as it is stored (a directory compressed). */
+  /** The stored size of one artifact in bytes. Directories are measured compressed. */
   readonly artifactBytes: number;
   /** Bytes of all artifacts of one Run as they are stored. */
   readonly totalBytes: number;
@@ -29,7 +31,7 @@ export const defaultArtifactLimits: ArtifactLimits = {
   tree: { entries: 100_000, bytes: 10 * gibibyte, depth: 100 },
 };
 
-/** A number of bytes for people: `1 GiB`, `10 MiB`, `77 bytes`. */
+/** Formats a number of bytes, e.g. `1 GiB`, `10 MiB` or `77 bytes`. */
 export function showBytes(bytes: number): string {
   if (bytes >= gibibyte && bytes % gibibyte === 0) return `${bytes / gibibyte} GiB`;
   if (bytes >= mebibyte && bytes % mebibyte === 0) return `${bytes / mebibyte} MiB`;

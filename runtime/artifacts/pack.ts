@@ -10,9 +10,9 @@ const blockBytes = 512;
 const maxPlainNameBytes = 100;
 
 /**
- * A directory as tar.gz. The same tree always gives the same bytes: entries come in the order of the walk, without owners and
- * user-specific mode bits (only whether a file is executable is kept). Files keep their times, in seconds: `make` and its like
- * go by them.
+ * Packs a directory as tar.gz. The same tree always gives the same bytes, because entries are in walk order and have no owners
+ * or mode bits other than the executable bit. Files keep their modification times in seconds, because tools such as `make` rely
+ * on them.
  */
 export function packDirectory(
   files: Files,
@@ -55,7 +55,7 @@ async function* fileEntry(
       sent += next.value.length;
       yield next.value;
     }
-    // The header promised the size; a shorter body would shift everything after it.
+    // The header specified the size, so a shorter body would shift everything after it.
     if (sent !== size) throw new ArtifactInvalidError(`${what} became shorter while it was being stored`);
     yield Buffer.alloc((blockBytes - (size % blockBytes)) % blockBytes);
   } finally {
@@ -77,7 +77,7 @@ const latest = (8 ** 11 - 1) * 1000;
 function header({ path, type, mode, size, modifiedAt }: Described): Buffer {
   const mtime = new Date(Math.min(Math.max(0, modifiedAt), latest));
   const fields = { type, mode, size, uid: 0, gid: 0, mtime };
-  // Names from 100 bytes on always go into an extended header: how the plain one splits them is told differently by programs.
+  // Names of 100 bytes or more always use an extended header, because programs disagree on how the plain header splits them.
   const short = Buffer.byteLength(path) < maxPlainNameBytes;
   const plain = new Header({ ...fields, path: short ? path : "long-name" });
   const extended = plain.encode() || !short;

@@ -6,7 +6,7 @@ import { ArtifactInvalidError } from "#stores/port.ts";
 import { through } from "#stores/streams.ts";
 
 export interface TarEntry {
-  /** As the archive has it, without the slash that ends a directory. Not checked: see the unpacker. */
+  /** The path in the archive, without a directory's trailing slash. The unpacker validates it. */
   readonly path: string;
   /** `File`, `Directory`, or another type as the `tar` package names it, such as `SymbolicLink`, `Link` or `FIFO`. */
   readonly type: string;
@@ -21,9 +21,9 @@ export interface TarEntry {
 const blockBytes = 512;
 /** An extended header holds a path and a few numbers. */
 const maxMetaBytes = 64 * 1024;
-/** All extended headers of an archive: one for each of 100,000 long names, and an end for a flood of them. */
+/** The total size of an archive's extended headers. It allows 100,000 long names, but stops a flood of headers. */
 const maxAllMetaBytes = 128 * 1024 * 1024;
-/** Archivers fill up their last record with zeros (10 KiB by default); a flood of them is a bomb. */
+/** Archivers pad their last record with zeros (10 KiB by default). Much more padding is an archive bomb. */
 const maxPaddingBytes = 1024 * 1024;
 const meta: ReadonlySet<string> = new Set([
   "ExtendedHeader",
@@ -41,12 +41,12 @@ export function readTarGz(bytes: AsyncIterable<Uint8Array>, visit: Visit): Promi
 }
 
 /**
- * Reads a tar archive strictly: every entry in order, with its content. `visit` need not consume the content.
+ * Reads a tar archive strictly, and visits every entry in order with its content. `visit` need not consume the content.
  *
- * Not the parser of the `tar` package: that one skips what it does not understand, and decodes long names chunk by chunk;
- * here every oddity is an error.
+ * It does not use the parser of the `tar` package, which skips data that it does not understand and decodes long names chunk by
+ * chunk. Here, every anomaly is an error.
  *
- * @throws ArtifactInvalidError for damage, truncation, or anything after the end.
+ * @throws ArtifactInvalidError for damage, truncation, or data after the end.
  */
 export async function readTar(bytes: AsyncIterable<Uint8Array>, visit: Visit): Promise<void> {
   const reader = new BlockReader(bytes);
@@ -58,7 +58,7 @@ export async function readTar(bytes: AsyncIterable<Uint8Array>, visit: Visit): P
       ? new ArtifactInvalidError(`the archive is damaged: ${error.message}`, { cause: error })
       : error;
   } finally {
-    await reader.close().catch(() => {}); // what ended the reading is reported already
+    await reader.close().catch(() => {}); // the original error is already being reported
   }
 }
 
@@ -79,7 +79,7 @@ async function readEntries(reader: BlockReader, visit: Visit): Promise<void> {
         extended = await readExtended(reader, sizeBytes, extended);
         continue;
       case "GlobalExtendedHeader":
-        await readMeta(reader, sizeBytes); // comments of `git archive` and the like; it cannot name files
+        await readMeta(reader, sizeBytes); // comments from tools such as `git archive`, which cannot name files
         continue;
       case "NextFileHasLongPath":
         extended = new Pax({ ...extended, path: await readLongName(reader, sizeBytes) });
@@ -124,7 +124,7 @@ function entryOf(header: Header, sizeBytes: number, extended: Pax | undefined): 
     ...(linkPath !== "" && { linkPath }),
     mode: header.mode ?? 0,
     sizeBytes,
-    ...(modifiedAt > 0 && { modifiedAt }), // false for what is no time, too
+    ...(modifiedAt > 0 && { modifiedAt }), // also false for an invalid time
   };
 }
 
@@ -137,7 +137,7 @@ async function readExtended(reader: BlockReader, sizeBytes: number, extended: Pa
   return readable(() => Pax.parse(text, extended));
 }
 
-/** The decoder throws plain errors for what it cannot read, such as a number beyond 2^53. */
+/** The decoder throws plain errors for values that it cannot read, such as a number beyond 2^53. */
 function readable<T>(decode: () => T): T {
   try {
     return decode();

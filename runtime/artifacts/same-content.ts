@@ -16,7 +16,7 @@ export async function fileDigest(files: Files, path: string): Promise<string> {
   }
 }
 
-/** Whether two directories hold the same names and the same bytes. One that cannot be compared is not the same. */
+/** Returns whether two directories have the same names and contents. A directory that cannot be compared counts as different. */
 export async function sameTree(files: Files, one: string, other: string, limits: TreeLimits): Promise<boolean> {
   const alike = async (compared: Compared): Promise<boolean> => {
     const others = walkTree(files, other, limits, other);
@@ -39,10 +39,10 @@ export async function sameTree(files: Files, one: string, other: string, limits:
   }
 }
 
-/** What has to be the same of an entry below a directory, as one text. */
+/** Returns the properties of a directory entry that must match, as one string. */
 type Compared = (files: Files, top: string, entry: TreeEntry) => Promise<string>;
 
-/** Cheap, and so looked at first. */
+/** This is cheap, so it is compared first. */
 const shapeOf: Compared = async (_files, _top, { path, type, info }) =>
   JSON.stringify([path, type, type === "File" && info.sizeBytes]);
 

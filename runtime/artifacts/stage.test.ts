@@ -63,7 +63,7 @@ async function stage(
     await stageInputs(files, store, { inputs, layout, owner: who, limits, ...(signal && { signal }) });
   } finally {
     await files.makeDirectory(layout.inputs);
-    expect(await files.list(layout.inputs, 10)).toEqual([]); // nothing half-received stays
+    expect(await files.list(layout.inputs, 10)).toEqual([]); // no partly received input remains
   }
 }
 
@@ -89,7 +89,7 @@ test("a Run without a workspace gets its inputs in its own directory", async () 
   expect(Buffer.from(await s.files.readFile("/workspace/runs/u/x", 100)).toString()).toBe("the file");
 });
 
-test("one input may lie inside another", async () => {
+test("one input can be inside another", async () => {
   const s = await setup();
   await stage(s, [
     { ref: s.directory, path: "tools" },
@@ -98,7 +98,7 @@ test("one input may lie inside another", async () => {
   expect(await read(s.files, "tools/sub/dist.tgz")).toBe("the file");
 });
 
-test("no inputs need no store; inputs without a store are refused", async () => {
+test("a store is only required if there are inputs", async () => {
   const s = await setup();
   const layout = runLayout("/workspace", { runUid: "u", attempt: 1 });
   await prepareRun(s.files, layout);
@@ -109,7 +109,7 @@ test("no inputs need no store; inputs without a store are refused", async () => 
   );
 });
 
-test("what an earlier attempt of the same step staged is replaced, even when it was changed since", async () => {
+test("replaces an input that an earlier attempt of the same step staged, even if it was changed", async () => {
   const s = await setup();
   const inputs = [
     { ref: s.file, path: "x" },
@@ -124,7 +124,7 @@ test("what an earlier attempt of the same step staged is replaced, even when it 
   expect(await s.files.stat(`${work}/tools/left`)).toBeUndefined();
 });
 
-test("what was staged as a file may be replaced by a directory, and the reverse", async () => {
+test("a staged file can be replaced by a directory, and vice versa", async () => {
   const s = await setup();
   await stage(s, [{ ref: s.file, path: "x" }]);
   await stage(s, [{ ref: s.directory, path: "x" }], { attempt: 2 });
@@ -133,7 +133,7 @@ test("what was staged as a file may be replaced by a directory, and the reverse"
   expect(await read(s.files, "x")).toBe("the file");
 });
 
-test("what another step staged is not replaced, unless it is the same", async () => {
+test("an input that another step staged is not replaced unless it is identical", async () => {
   const s = await setup();
   await stage(s, [
     { ref: s.file, path: "x" },
@@ -159,7 +159,7 @@ test("what another step staged is not replaced, unless it is the same", async ()
   expect(await read(s.files, "tools/sub/data")).toBe("DATA");
 });
 
-test("a user's file of the same content is left as it is and does not become ours", async () => {
+test("a user's file with the same content is left unchanged and not recorded as staged", async () => {
   const s = await setup();
   await s.files.writeFile(`${work}/x`, bytes("the file"), 0o600);
   await stage(s, [{ ref: s.file, path: "x" }]);
@@ -219,7 +219,7 @@ const occupied: Record<string, { path?: string; directory?: boolean; plant: Plan
 };
 
 test.each(Object.entries(occupied))(
-  "refused: %s at the destination",
+  "rejects %s at the destination",
   async (_, { path = "x", directory, plant, message }) => {
     const s = await setup();
     await plant(s);
@@ -242,12 +242,12 @@ test.each([
   [".Kruntimes/x", /reserved name/],
   ["x\0y", /U\+0000/],
   ["n".repeat(256), /longer than 255/],
-])("refused as a destination: %j", async (path, message) => {
+])("rejects %j as a destination", async (path, message) => {
   const s = await setup();
   await expect(stage(s, [{ ref: s.file, path }])).rejects.toThrow(message);
 });
 
-test("two inputs cannot have one path", async () => {
+test("two inputs cannot have the same path", async () => {
   const s = await setup();
   const staging = stage(s, [
     { ref: s.file, path: "x" },
@@ -295,7 +295,7 @@ test.each(Object.entries(wrongRefs))("refused: %s", async (_, { change, message 
   expect(await s.files.stat(`${work}/x`)).toBeUndefined();
 });
 
-test("artifacts of another namespace are refused", async () => {
+test("rejects artifacts from another namespace", async () => {
   const s = await setup();
   const volume = memoryVolume({ now: () => 0 });
   const theirs = createFilesystemStore({
@@ -321,13 +321,13 @@ test("an unsafe archive leaves nothing behind", async () => {
   expect(await s.files.stat(`${work}/evil`)).toBeUndefined();
 });
 
-test("bytes that were changed in the store are found out", async () => {
+test("detects data that was changed in the store", async () => {
   const s = await setup();
   s.faults.read = (chunk, path) => (path.includes("/artifacts/dist") ? Buffer.from(chunk).fill(0x78) : chunk);
   await expect(stage(s, [{ ref: s.file, path: "x" }])).rejects.toThrow(/the downloaded data has digest/);
 });
 
-test("a store that sends more than it has announced is not believed, though the beginning is right", async () => {
+test("rejects a store that sends more than it announced, even if the beginning is correct", async () => {
   const { file, files, store: honest } = await setup();
   const open = async () => ({ sizeBytes: file.sizeBytes, read: () => tooMuch(), close: async () => {} });
   let pieces = 0;
@@ -339,7 +339,7 @@ test("a store that sends more than it has announced is not believed, though the 
   expect([pieces, await files.stat(`${work}/x`)]).toEqual([1, undefined]);
 });
 
-test("a store that sends too little is asked again, and the Run never sees the half", async () => {
+test("retries if the store sends too little, and the Run never sees the partial input", async () => {
   const s = await setup();
   s.faults.read = (chunk, path) => (path.includes("/artifacts/dist") ? chunk.subarray(0, 3) : chunk);
   const staging = () => stage(s, [{ ref: s.file, path: "x" }]);
@@ -351,7 +351,7 @@ test("a store that sends too little is asked again, and the Run never sees the h
   expect(await read(s.files, "x")).toBe("the file");
 });
 
-test("a store that is down is asked again", async () => {
+test("retries if the store is down", async () => {
   const s = await setup();
   s.faults.fail = (call, path) => (call === "read" && path.includes("/artifacts/dir") ? "Failed" : undefined);
   const inputs = [
@@ -373,7 +373,7 @@ test("a full workspace is an error that names the input", async () => {
   await expect(staging).rejects.toThrow(/spec\.artifactInputs\[0\].*injected NoSpace/);
 });
 
-test("an archive that unfolds too far is refused", async () => {
+test("rejects an archive that expands too much", async () => {
   const s = await setup();
   const layout = runLayout("/workspace", { runUid: "consumer", attempt: 1, workspace: "w" });
   await prepareRun(s.files, layout);
@@ -388,7 +388,7 @@ test("an abort ends the staging with its reason", async () => {
   ).rejects.toThrow("cancelled");
 });
 
-test("gzip of anything else than tar is refused", async () => {
+test("rejects gzip data that is not a tar archive", async () => {
   const s = await setup();
   const stored = await s.store.put({ runUid: "odd", name: "d" }, stream(gzipSync("just text")), { maxBytes: 10_000 });
   await expect(stage(s, [{ ref: { ...s.directory, ...stored, name: "d" }, path: "x" }])).rejects.toThrow(

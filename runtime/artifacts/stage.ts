@@ -27,25 +27,25 @@ export interface StageRequest {
   readonly inputs: readonly ArtifactInput[];
   readonly layout: RunLayout;
   /**
-   * Who stages: a destination that the same owner staged earlier is replaced. It is one text for all attempts of a step
-   * (for a Run without a workflow its UID), and it is compared, not interpreted.
+   * Identifies who stages the inputs. A destination that the same owner staged earlier is replaced. It is an opaque string that
+   * is the same for all attempts of a step. For a Run without a workflow, it is the Run's UID.
    */
   readonly owner: string;
   readonly limits: TreeLimits;
   readonly signal?: AbortSignal;
 }
 
-/** An input cannot be put in place; the message names it. The Run fails with reason ArtifactInputFailed, for good. */
+/** An input cannot be staged, and the message names it. The Run fails permanently with the reason ArtifactInputFailed. */
 export class ArtifactInputError extends Error {
   override readonly name = "ArtifactInputError";
 }
 
 /**
- * Puts the artifact inputs of a Run in place, in their order. Each is received and checked beside the working directory and
- * then renamed into it, so a Run never sees half an input. It can be called again after a store failed.
+ * Stages a Run's artifact inputs in order. Each is downloaded and checked next to the working directory and then renamed into
+ * it, so a Run never sees a partial input. It can be called again after a store failure.
  *
- * @param store absent when the Runtime has none: then there must be no inputs.
- * @throws ArtifactInputError (final), StoreUnavailableError (try again), or the reason of the signal.
+ * @param store absent if the Runtime has no store, in which case there must be no inputs.
+ * @throws ArtifactInputError (not retryable), StoreUnavailableError (retryable), or the signal's reason.
  */
 export async function stageInputs(
   files: Files,
@@ -70,7 +70,7 @@ export async function stageInputs(
     } catch (error) {
       throw inputError(what, error);
     } finally {
-      await files.remove(incoming).catch(() => {}); // goes with the attempt's directory at the latest
+      await files.remove(incoming).catch(() => {}); // it is removed with the attempt's directory at the latest
     }
   }
 }
@@ -110,12 +110,12 @@ async function stageOne(
   }
 
   await makeParent(files, destination, layout.workingDirectory);
-  await noteStaged(files, layout.staged, path, owner); // before it is there: after a crash it is still known to be ours
+  await noteStaged(files, layout.staged, path, owner); // record it first, so that its owner is known after a crash
   if (existing !== undefined) await files.rename(destination, `${incoming}/old`);
   await files.rename(complete, destination);
 }
 
-/** Receives the bytes of a reference into a new file and compares them with what the reference promises. */
+/** Downloads a reference into a new file, and verifies the data against the reference. */
 async function receive(
   files: Files,
   store: ArtifactStore,

@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import { type Files, isFilesError } from "#files/port.ts";
 
 /**
- * Notes of what was staged where and for whom, one small file for each destination. They let a later attempt of the same
- * step replace what an earlier one staged, and nothing else. A Run can forge them, but only about paths that it may write anyway.
+ * Records which owner staged each destination, in one small file per destination. The records let a later attempt of a step
+ * replace only the inputs that an earlier attempt staged. A Run can forge them, but only for paths that it can write anyway.
  */
 
 const maxRecordBytes = 16 * 1024;

@@ -40,14 +40,14 @@ async function* bytes(count: number, before: () => Promise<void> = async () => {
   }
 }
 
-/** The error of a promise, which is looked at from the beginning. */
+/** Returns the error of a promise, attaching the handler immediately. */
 const errorOf = (work: Promise<unknown>) =>
   work.then(
     () => undefined,
     (error: unknown) => error,
   );
 
-test("what is put can be opened and read", async () => {
+test("a stored artifact can be opened and read", async () => {
   const { store } = make();
   const { location } = await store.put(target, bytes(3), options);
   const opened = await store.open({ driver: "Filesystem", location });
@@ -57,7 +57,7 @@ test("what is put can be opened and read", async () => {
   expect(Buffer.concat(read).toString()).toBe("xxx");
 });
 
-test("a transfer that is slow, but goes on, may take as long as it takes", async () => {
+test("a slow transfer that makes progress has no time limit", async () => {
   const { clock, store } = make();
   const step = () => new Promise<void>((resolve) => clock.after(50_000, resolve));
   const stored = store.put(target, bytes(20, step), options);
@@ -65,7 +65,7 @@ test("a transfer that is slow, but goes on, may take as long as it takes", async
   expect((await stored).sizeBytes).toBe(20);
 });
 
-test("a store in which nothing moves is given up, and what it gives later is closed", async () => {
+test("gives up on a stalled store, and closes its late result", async () => {
   const late = Promise.withResolvers<void>();
   let closed = 0;
   const { clock, store, held } = make({
@@ -83,7 +83,7 @@ test("a store in which nothing moves is given up, and what it gives later is clo
   expect(closed).toBe(1);
 });
 
-test("aborted, a call ends with the reason of the signal at once, and the next one does not begin", async () => {
+test("an aborted call fails immediately with the signal's reason, and the next call does not start", async () => {
   const { store, abort } = make({ put: () => new Promise(() => {}) });
   const error = errorOf(store.put(target, bytes(1), options));
   abort.abort(new Error("not wanted"));
@@ -91,7 +91,7 @@ test("aborted, a call ends with the reason of the signal at once, and the next o
   await expect(store.stat({ driver: "Filesystem", location: {} })).rejects.toThrow("not wanted");
 });
 
-test("the place of a transfer is kept until what was begun has ended", async () => {
+test("a transfer keeps its slot until its work has finished", async () => {
   const semaphore = new Semaphore(1);
   const { signal } = new AbortController();
   const begun = Promise.withResolvers<void>();

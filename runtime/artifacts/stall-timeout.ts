@@ -5,9 +5,9 @@ export interface StallOptions {
   readonly clock: Clock;
   /** Aborted when the result is no longer needed. */
   readonly signal: AbortSignal;
-  /** How long the store may do nothing at all, milliseconds; asked whenever it has done something. */
+  /** Returns how long the store may make no progress, in milliseconds. It is called after each sign of progress. */
   readonly stallMs: () => number;
-  /** Gets a promise for everything that is begun; it settles when that has really ended. */
+  /** Receives a promise for each started operation, which settles when the operation has really finished. */
   readonly hold: (work: Promise<unknown>) => void;
 }
 

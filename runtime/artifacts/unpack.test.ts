@@ -46,7 +46,7 @@ async function unpack(archive: Uint8Array, tree: TreeLimits = limits, chunk = 65
   try {
     await unpackTarGz(files, stream(archive, chunk), "/w/target", tree);
   } finally {
-    // Whatever the archive was: nothing appeared beside the target.
+    // Regardless of the archive, nothing was created next to the target.
     expect((await files.list("/w", 10)).map(({ name }) => name)).toEqual(["sentinel", "target"]);
   }
   return files;
@@ -65,7 +65,7 @@ async function contents(files: Files, directory: string): Promise<Record<string,
 const file = (path: string, content = "x"): RawEntry => ({ path, content });
 const directory = (path: string): RawEntry => ({ path: `${path}/`, type: "Directory" });
 
-test("files and directories come out with their content, executables stay executable", async () => {
+test("extracts files and directories with their content, and keeps the executable bit", async () => {
   const archive = tarGz(
     directory("bin"),
     { path: "bin/run", content: "#!", mode: 0o755 },
@@ -78,12 +78,12 @@ test("files and directories come out with their content, executables stay execut
   });
 });
 
-test("set-user-ID and write bits of an archive are not taken over", async () => {
+test("ignores the set-user-ID and write bits in an archive", async () => {
   const files = await unpack(tarGz({ path: "f", content: "x", mode: 0o6777 }));
   expect(await files.stat("/w/target/f")).toMatchObject({ mode: 0o750 });
 });
 
-test("directories that the archive does not mention are made", async () => {
+test("creates directories that the archive does not list", async () => {
   expect(Object.keys(await contents(await unpack(tarGz(file("a/b/c"))), "/w/target"))).toEqual(["a", "a/b", "a/b/c"]);
 });
 
@@ -282,7 +282,7 @@ function damaged(bytes: Buffer, at: number): Buffer {
   return copy;
 }
 
-test.each(Object.entries(hostile))("an archive is refused: %s", async (_, { archive, message, tree }) => {
+test.each(Object.entries(hostile))("rejects an archive: %s", async (_, { archive, message, tree }) => {
   const error = await unpack(archive, tree).then(
     () => new ArtifactInvalidError(""),
     (reason: unknown) => reason,
@@ -291,7 +291,7 @@ test.each(Object.entries(hostile))("an archive is refused: %s", async (_, { arch
   expect(error instanceof Error && error.message).toMatch(message);
 });
 
-test("a bomb is stopped by what its header says, before its content is read", async () => {
+test("rejects a bomb by its header, before its content is read", async () => {
   let sent = 0;
   const bomb = gzipSync(Buffer.concat([tarEntry({ ...file("a", ""), size: 2 ** 30 }), Buffer.alloc(5_000_000, noise)]));
   const files = new MemoryFiles({ root: "/w", now: () => 0 });
@@ -307,7 +307,7 @@ test("a bomb is stopped by what its header says, before its content is read", as
   expect(sent).toBeLessThan(bomb.length);
 });
 
-test("an error of the source is not taken for damage", async () => {
+test("a source error is not mistaken for damage", async () => {
   const archive = tarGz(file("a", "x".repeat(10_000)));
   const broken = (async function* () {
     yield archive.subarray(0, 50);
@@ -338,7 +338,7 @@ async function sample(files: Files): Promise<string> {
 const pack = async (files: Files, source: string) =>
   readAll(packDirectory(files, source, walkTree(files, source, limits, "artifact"), "artifact"));
 
-test("what is packed comes out the same", async () => {
+test("packing and unpacking restores the same tree", async () => {
   const files = await temporary();
   const source = await sample(files);
   const archive = await pack(files, source);
@@ -359,7 +359,7 @@ test("what is packed comes out the same", async () => {
 
 const changed = new Date("2021-03-04T05:06:07Z");
 
-test("the same tree gives the same bytes, wherever and by whomever it was made", async () => {
+test("the same tree gives the same bytes, regardless of its location and owner", async () => {
   const [one, two] = [await temporary(), new MemoryFiles({ root: "/m", now: () => changed.getTime() })];
   const source = await sample(one);
   for (const { path, type } of await treeOf(one, source, limits))
@@ -367,7 +367,7 @@ test("the same tree gives the same bytes, wherever and by whomever it was made",
   expect((await pack(one, source)).equals(await pack(two, await sample(two)))).toBe(true);
 });
 
-test("files keep the times at which they were changed, in seconds, and one without a time is new", async () => {
+test("files keep their modification times in seconds, and a file without a time gets the current time", async () => {
   const files = await temporary();
   const source = await sample(files);
   utimesSync(`${source}/run.sh`, changed, changed);
@@ -380,7 +380,7 @@ test("files keep the times at which they were changed, in seconds, and one witho
   expect((await files.stat(`${target}/data`))?.modifiedAt).toBeGreaterThan(begun);
 });
 
-test("other programs can read what is packed", async () => {
+test("other programs can read a packed archive", async () => {
   const files = await temporary();
   const source = await sample(files);
   utimesSync(`${source}/run.sh`, changed, changed);
@@ -414,7 +414,7 @@ test("a file that shrinks while it is packed is an error, not a broken archive",
   await expect(readAll(packDirectory(shrinking, source, tree, "artifact"))).rejects.toThrow(/became shorter/);
 });
 
-test("a checksum helper that works is what makes the hostile archives reach their checks", () => {
+test("the checksum helper works, so the hostile archives reach their checks", () => {
   const block = tarEntry(file("a")).subarray(0, 512);
   const before = Buffer.from(block);
   checksum(block);

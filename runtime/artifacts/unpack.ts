@@ -12,9 +12,9 @@ export const executableMode = 0o750;
 const directoryMode = 0o750;
 
 /**
- * Unpacks a tar.gz into `directory`, which must exist and be empty. On an error the caller removes what is there.
+ * Unpacks a tar.gz into `directory`, which must exist and be empty. After an error, the caller removes its contents.
  *
- * @throws ArtifactInvalidError for an unsafe, damaged or too large archive.
+ * @throws ArtifactInvalidError for an unsafe, damaged or oversized archive.
  */
 export async function unpackTarGz(
   files: Files,
@@ -48,13 +48,13 @@ export async function unpackTarGz(
   });
 }
 
-/** Of a hash: two of 100,000 different paths have the same with a probability below 2^-90. */
+/** The length of a path's hash. Among 100,000 paths, the probability of a collision is below 2^-90. */
 const keptBytes = 16;
 
 /** Validates each entry's header before anything is written for it. */
 class Guard {
   readonly #limits: TreeLimits;
-  /** Paths by a short hash: the paths of an archive can be long. */
+  /** Short hashes of the paths, because paths in an archive can be long. */
   readonly #seen = new Set<string>();
   #bytes = 0;
 

@@ -11,7 +11,7 @@ export interface TreeEntry {
   readonly info: FileInfo;
 }
 
-/** Files and directories that several trees may have together. */
+/** A limit on the files and directories of several trees combined. */
 export class EntryBudget {
   readonly #limit: number;
   #taken = 0;

@@ -1,4 +1,4 @@
-/** Processes that outlive their execution until their owner is cancelled: a server that one Run starts for the next. */
+/** Processes that outlive their execution until their owner is cancelled, such as a server that one Run starts for the next. */
 import { type KillTarget, type KillWorld, killAll } from "#runtime/executor/kill.ts";
 import { type ExecutionId, executionKey } from "#runtime/executor-client.ts";
 
@@ -28,12 +28,12 @@ export class Background {
     return this.#kept.has(executionKey(id));
   }
 
-  /** Ends what one execution has left. */
+  /** Stops the processes that one execution left. */
   endOf(id: ExecutionId, graceMs: number): Promise<void> {
     return this.#end(executionKey(id), graceMs);
   }
 
-  /** Ends all that belongs to an owner. */
+  /** Stops all processes of an owner. */
   async endFor(owner: string, graceMs: number): Promise<void> {
     const own = [...this.#kept].filter(([, kept]) => kept.owner === owner);
     await Promise.all(own.map(([key]) => this.#end(key, graceMs)));

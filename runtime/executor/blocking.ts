@@ -8,7 +8,7 @@ import { closeSync, constants, readFileSync } from "node:fs";
 import { Socket } from "node:net";
 import type { Libc } from "#runtime/executor/libc.ts";
 
-/** Milliseconds between two looks. */
+/** The interval between checks, in milliseconds. */
 const lookMs = 50;
 
 /** Node has no fcntl; this is how it sets the flag for its own streams. */
@@ -29,14 +29,14 @@ export class BlockingEnds {
     for (const [fd, known] of this.#ends) {
       this.#libc?.keepBlocking(fd);
       if (this.#libc !== undefined || !isNonBlocking(fd)) continue;
-      // Not made before it is needed: that sets the flag itself.
+      // Create the socket only when it is needed, because creating it sets the flag.
       const socket = known ?? (new Socket({ fd, readable: false, writable: true }) as Switch);
       this.#ends.set(fd, socket);
       socket._handle.setBlocking(true);
     }
   }
 
-  /** Readers see no end before this. */
+  /** Closes the write ends. Readers see no end of file until then. */
   close(): void {
     clearInterval(this.#timer);
     for (const [fd, socket] of this.#ends) {
@@ -52,6 +52,6 @@ function isNonBlocking(fd: number): boolean {
     const [, flags = "0"] = /^flags:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${fd}`, "utf8")) ?? [];
     return (Number.parseInt(flags, 8) & constants.O_NONBLOCK) !== 0;
   } catch {
-    return false; // a sandbox whose /proc does not tell
+    return false; // a sandbox whose /proc does not report the flag
   }
 }

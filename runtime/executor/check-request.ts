@@ -1,4 +1,4 @@
-/** The form of an Execute request. Pure; used by the executor and its simulated double. */
+/** Validates an Execute request. It is pure, and used by both the executor and its simulated double. */
 import { type ExecuteRequest, InvalidExecuteRequestError } from "#runtime/executor-client.ts";
 
 /**
@@ -39,7 +39,7 @@ function checkPath(field: string, path: string): void {
   if (!path.startsWith("/")) refuse(field, `must be an absolute path, not ${JSON.stringify(path.slice(0, 64))}`);
 }
 
-/** The kernel ends arguments, names and paths at a zero byte, so what follows one would silently be lost. */
+/** The kernel ends arguments, names and paths at a zero byte, so anything after it would be silently lost. */
 function checkText(field: string, text: string): void {
   if (text.includes("\0"))
     refuse(field, "contains a NUL byte, which is not allowed in arguments, variables or paths; remove it");

@@ -80,7 +80,7 @@ const cases: [string, Partial<Command>, object, "spawned" | "forked"][] = [
   ["an argument that is too long", script("x".repeat(200_000)), { error: "E2BIG" }, "forked"],
 ];
 
-test.each(cases)("either way: %s", async (_, command, expected, way) => {
+test.each(cases)("with either method: %s", async (_, command, expected, way) => {
   let pid: number | undefined;
   const noting: Libc = {
     ...libc,
@@ -95,7 +95,7 @@ test.each(cases)("either way: %s", async (_, command, expected, way) => {
   expect(pid === undefined ? "forked" : "spawned").toBe(way);
 });
 
-test("of many that end together each is told, and no descriptor stays", async () => {
+test("reports each of many simultaneous exits, and leaks no descriptors", async () => {
   const open = () => readdirSync("/proc/self/fd").length;
   const before = open();
   const codes = Array.from({ length: 50 }, (_, code) => code);

@@ -13,20 +13,20 @@ export interface Command {
   readonly args: readonly string[];
   readonly workingDir: string;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Standard input is fed by us; otherwise it is /dev/null. */
+  /** Whether the executor feeds standard input. Otherwise it is /dev/null. */
   readonly input?: boolean;
 }
 
 export interface Child {
   readonly pid: number;
   readonly stdin: Writable | null;
-  /** Where it got no pipes. */
+  /** Set if the child was given no pipes. */
   readonly sockets?: readonly [stdout: Readable | null, stderr: Readable | null];
 }
 
 export type Exited = (code: number | null, signal: string | null) => void;
 
-/** Of two names for a number the first, as Node has it: SIGABRT, not SIGIOT. */
+/** If a number has two names, use the first, as Node.js does (SIGABRT, not SIGIOT). */
 export const signalNames: ReadonlyMap<number, string> = new Map(
   Object.entries(constants.signals)
     .map(([name, number]) => [number, name] as const)
@@ -34,10 +34,10 @@ export const signalNames: ReadonlyMap<number, string> = new Map(
 );
 
 /**
- * The quick way, for a program that simply starts. What takes the lore of execvp(3) or ends in an error is left to
- * {@link forkChild}: a relative directory in PATH, a script without `#!`, a program that is not there.
+ * The fast path, for a program that starts without complications. {@link forkChild} handles the special cases of execvp(3) and
+ * errors, such as a relative directory in PATH, a script without `#!` or a missing program.
  *
- * @returns undefined when nothing was started
+ * @returns undefined if nothing was started
  */
 export function spawnChild(
   libc: Libc,
@@ -77,9 +77,9 @@ const isAbsolute = (path: string | undefined) => path !== undefined && !/(^|:)(?
 const hasZero = (text: string) => text.includes("\0");
 
 /**
- * Node's own way.
+ * Starts the child with the Node.js API.
  *
- * @throws the error of the system, with its `code`, when the program cannot be started.
+ * @throws the system error, with its `code`, if the program cannot be started.
  */
 export function forkChild(
   command: Command,
@@ -94,7 +94,7 @@ export function forkChild(
   });
   const { pid } = child;
   if (pid === undefined) return new Promise((_, reject) => child.once("error", reject));
-  child.on("error", () => {}); // of signals sent through the child object, which we never do
+  child.on("error", () => {}); // only raised for signals sent through the child object, which is never used for that
   child.on("exit", exited);
   return { pid, stdin: child.stdin, sockets: [child.stdout, child.stderr] };
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { parseFlags } from "#runtime/executor/command.ts";
 
-test("an interpreter by name, or a command word by word", () => {
+test("accepts an interpreter by name, or a command word by word", () => {
   expect(parseFlags(["--socket=/run/s", "--interpreter=python"])).toEqual({
     socketPath: "/run/s",
     interpreter: "python",
@@ -24,6 +24,6 @@ const bad: Record<string, { args: string[]; says: string }> = {
   "an unknown flag": { args: ["--socket=/s", "--interpreter=bash", "--verbose"], says: "--verbose" },
 };
 
-test.each(Object.entries(bad))("%s is refused with advice", (_, { args, says }) => {
+test.each(Object.entries(bad))("rejects %s with advice", (_, { args, says }) => {
   expect(() => parseFlags(args)).toThrow(says);
 });

@@ -8,7 +8,7 @@ import { startTestExecutor } from "#runtime/testing/test-executor.ts";
 
 const channels = {
   "over gRPC": grpcChannel,
-  // With nothing to fall back on.
+  // Without a fallback.
   "called directly": (path: string) => directChannel(path, grpcChannel(`${path}.none`), systemClock),
 };
 

@@ -3,7 +3,7 @@ import { environmentOf, marksIn } from "#runtime/executor/environment.ts";
 
 const request = { runUid: "uid-1", attempt: 2, bootId: "b", workingDir: "/w", args: [] };
 
-test("container, user, platform and marks: a later one wins", () => {
+test("user variables override the container's, then the platform's and the marks override those", () => {
   const names = ["FROM_CONTAINER", "FROM_USER", "FROM_PLATFORM", "KRUNTIME_ATTEMPT"];
   const all = (value: string) => Object.fromEntries(names.map((name) => [name, value]));
   const env = environmentOf(

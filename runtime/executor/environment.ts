@@ -1,7 +1,7 @@
-/** The environment of a process, and the marks in it by which its descendants are found again. Pure. */
+/** Pure functions for the environment of a process, and the marks in it that identify its descendants. */
 import type { ExecuteRequest, ExecutionId } from "#runtime/executor-client.ts";
 
-/** Whose process it is: the attempt, and the executor (by the path of its socket) that started it. */
+/** Identifies the owner of a process by its attempt, and by the socket path of the executor that started it. */
 export interface Marks extends ExecutionId {
   readonly executor: string;
 }
@@ -11,7 +11,7 @@ const attemptName = "KRUNTIME_ATTEMPT";
 const executorName = "KRUNTIME_EXECUTOR";
 const operationName = "KRUNTIME_OPERATION";
 
-/** Container, then user, then platform, then the marks: a later one wins. */
+/** Merges the container's, the user's and the platform's variables and the marks. Later values override earlier ones. */
 export function environmentOf(
   request: ExecuteRequest,
   containerEnv: Readonly<Record<string, string | undefined>>,
@@ -31,7 +31,9 @@ export function environmentOf(
   };
 }
 
-/** The marks in an environment as `/proc/PID/environ` has it: `NAME=value` items, each ended by a zero byte. */
+/**
+ * Returns the marks in an environment in the format of `/proc/PID/environ`, where each `NAME=value` item ends with a zero byte.
+ */
 export function marksIn(environ: Buffer): Marks | undefined {
   const runUid = valueIn(environ, runUidName);
   const attempt = valueIn(environ, attemptName);
@@ -41,7 +43,7 @@ export function marksIn(environ: Buffer): Marks | undefined {
   return { runUid, attempt: Number(attempt), executor, ...(operation !== undefined && { operation }) };
 }
 
-/** The first item of a name counts, as for getenv. */
+/** Returns the first value of a name, as getenv does. */
 function valueIn(environ: Buffer, name: string): string | undefined {
   const prefix = `${name}=`;
   for (let at = environ.indexOf(prefix); at >= 0; at = environ.indexOf(prefix, at + 1)) {

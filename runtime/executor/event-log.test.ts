@@ -15,7 +15,7 @@ function filled(limit = 10_000, onCapacity = () => {}): EventLog {
 
 const seqs = (events: readonly { seq: number }[]) => events.map((event) => event.seq);
 
-test("events are numbered from 1 and read from any number on", () => {
+test("events are numbered from 1 and can be read from any number", () => {
   const log = filled();
   expect(seqs(log.read(0, 1e9))).toEqual([1, 2, 3, 4]);
   expect(seqs(log.read(3, 1e9))).toEqual([3, 4]);
@@ -23,14 +23,14 @@ test("events are numbered from 1 and read from any number on", () => {
   expect([log.firstSeq, log.lastSeq, log.ended]).toEqual([1, 4, true]);
 });
 
-test("a read is bounded in bytes, but gives at least one event", () => {
+test("a read is limited in bytes, but returns at least one event", () => {
   const log = filled();
   expect(seqs(log.read(1, 1))).toEqual([1]);
   expect(seqs(log.read(2, 1))).toEqual([2]);
   expect(seqs(log.read(1, 200))).toEqual([1, 2]);
 });
 
-test("acknowledged events are dropped, numbers go on", () => {
+test("acknowledged events are dropped, and numbering continues", () => {
   const log = filled();
   log.acknowledge(2);
   expect(seqs(log.read(0, 1e9))).toEqual([3, 4]);
@@ -39,7 +39,7 @@ test("acknowledged events are dropped, numbers go on", () => {
   expect([log.firstSeq, log.lastSeq]).toEqual([5, 4]);
 });
 
-test("the log is full from its limit on, and tells once when there is room again", () => {
+test("the log is full at its limit, and notifies once when it has capacity again", () => {
   let rooms = 0;
   const log = new EventLog(3000, () => {
     rooms++;
@@ -55,7 +55,7 @@ test("the log is full from its limit on, and tells once when there is room again
   expect(rooms).toBe(1);
 });
 
-test("a flood of empty-handed events fills the log too", () => {
+test("a flood of nearly empty events also fills the log", () => {
   const log = new EventLog(1000, () => {});
   for (let count = 0; count < 8; count++) log.output(1, count % 2 === 0 ? "stdout" : "stderr", bytes(1));
   expect(log.full).toBe(true);
@@ -65,7 +65,7 @@ test("a flood of empty-handed events fills the log too", () => {
 const pieces = (log: EventLog) =>
   log.read(0, 1e9).map((event) => (event.kind === "output" ? Buffer.from(event.bytes).toString() : event.kind));
 
-test("pieces that follow each other closely are one event, until somebody reads it", () => {
+test("chunks that follow each other closely merge into one event until it is read", () => {
   const log = new EventLog(1e6, () => {});
   const print = (time: number, text: string, stream: "stdout" | "stderr" = "stdout") =>
     log.output(time, stream, Buffer.from(text));
@@ -94,7 +94,7 @@ test("pieces that follow each other closely are one event, until somebody reads 
   expect(pieces(log)).toEqual(["h"]);
 });
 
-test("an event is never larger than the contract says, and what was read never changes", () => {
+test("an event never exceeds the contract's size limit, and never changes once read", () => {
   const log = new EventLog(1e9, () => {});
   let written = Buffer.alloc(0);
   const given: { bytes: Uint8Array; was: Buffer }[] = [];
@@ -123,6 +123,6 @@ test("readers wake at the next event and when something else changed", async () 
   await second;
 });
 
-test("nothing comes after the end", () => {
+test("no event follows the end", () => {
   expect(() => filled().output(5, "stdout", bytes(1))).toThrow("after the end");
 });

@@ -1,4 +1,7 @@
-/** What happened in one execution, kept until the reader has taken it. Pure; used by the executor and its simulated double. */
+/**
+ * The events of one execution, kept until the reader has taken them. It is pure, and used by both the executor and its simulated
+ * double.
+ */
 import type { ExecutionEvent, ExecutionExit, OutputStream } from "#runtime/executor-client.ts";
 import { eventCost, outputChunkBytes, sharedTimestampMs } from "#runtime/proto/limits.ts";
 
@@ -12,9 +15,9 @@ export class EventLog {
   #retained = 0;
   #total = 0;
   #ended = false;
-  /** The latest event that a reader got; it changes no more. */
+  /** The latest event that a reader received. It no longer changes. */
   #read = 0;
-  /** Where the bytes of the last event are, if they were several pieces. */
+  /** The buffer of the last event, if it was merged from several chunks. */
   #joint: Buffer | undefined;
   readonly #written: Record<OutputStream, number> = { stdout: 0, stderr: 0 };
   #changed: PromiseWithResolvers<void> | undefined;
@@ -22,7 +25,7 @@ export class EventLog {
   readonly #onCapacity: () => void;
 
   /**
-   * @param limitBytes the log is full from this many retained bytes on (each event counts a little more than its output).
+   * @param limitBytes the number of retained bytes at which the log is full. Each event counts a little more than its output.
    * @param onCapacity called when the log stops being full.
    */
   constructor(limitBytes: number, onCapacity: () => void) {
@@ -30,7 +33,7 @@ export class EventLog {
     this.#onCapacity = onCapacity;
   }
 
-  /** Sequence number of the oldest event that is kept (of the next one when none is). */
+  /** The sequence number of the oldest retained event, or of the next event if none is retained. */
   get firstSeq(): number {
     return this.#firstSeq;
   }
@@ -40,12 +43,12 @@ export class EventLog {
     return this.#firstSeq + this.#events.length - 1;
   }
 
-  /** True once the `exited` event is in; it is the last. */
+  /** True once the `exited` event, which is always last, has been added. */
   get ended(): boolean {
     return this.#ended;
   }
 
-  /** Cost of all events ever, for telling how much has come since. */
+  /** The total cost of all events so far, for measuring how much has arrived since an earlier point. */
   get totalCost(): number {
     return this.#total;
   }
@@ -79,7 +82,7 @@ export class EventLog {
     this.#ended = true;
   }
 
-  /** Drops the events up to and including `seq`: the reader has them for good. */
+  /** Drops the events up to and including `seq`, which the reader will not need again. */
   acknowledge(seq: number): void {
     const count = Math.min(seq - this.#firstSeq + 1, this.#events.length);
     if (count <= 0) return;
@@ -89,7 +92,9 @@ export class EventLog {
     if (wasFull && !this.full) this.#onCapacity();
   }
 
-  /** Retained events from `seq` on, as many as cost about `maxBytes`, at least one when there is any. */
+  /**
+   * Returns retained events from `seq` onward, up to a cost of about `maxBytes`. Returns at least one event if any is available.
+   */
   read(seq: number, maxBytes: number): readonly ExecutionEvent[] {
     const start = Math.max(0, seq - this.#firstSeq);
     let end = start;
@@ -107,7 +112,7 @@ export class EventLog {
     return this.#changed.promise;
   }
 
-  /** Lets waiting readers look again, because something outside the log has changed for them. */
+  /** Wakes waiting readers, because something outside the log has changed. */
   wake(): void {
     this.#changed?.resolve();
     this.#changed = undefined;

@@ -6,7 +6,7 @@ import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
 import { startExecutor } from "./main.ts";
 
-test("what a script leaves behind has a second to end, in which only time counts that its output is taken", async () => {
+test("leftover processes have a second to exit, counting only time while their output is being read", async () => {
   const directory = await mkdtemp(`${tmpdir()}/execution-`);
   const socketPath = `${directory}/s`;
   const clock = new VirtualClock();

@@ -1,4 +1,4 @@
-/** One execution from its start until nothing of it is left. */
+/** One execution, from its start until all its processes have exited. */
 import { sleep } from "#kube/ports.ts";
 import type { Background } from "#runtime/executor/background.ts";
 import { environmentOf, type Marks } from "#runtime/executor/environment.ts";
@@ -26,12 +26,12 @@ import {
 
 export interface ExecutionWorld extends KillWorld {
   readonly pipes: PipeSource;
-  /** Absent where it is not to be had. */
+  /** Absent if it is unavailable. */
   readonly libc?: Libc | undefined;
   /** Marks the processes of this executor. */
   readonly executor: string;
   readonly containerEnv: Readonly<Record<string, string | undefined>>;
-  /** Command prefix for scripts of requests that bring none. */
+  /** The command prefix for scripts whose request specifies none. */
   readonly interpreter: readonly string[];
   readonly retainedBytes: number;
   readonly memory: Memory;
@@ -39,7 +39,7 @@ export interface ExecutionWorld extends KillWorld {
   readonly tags: ProcessTags;
 }
 
-/** How long processes that the first one left behind may take to end by themselves, then between SIGTERM and SIGKILL. */
+/** How long leftover processes have to exit on their own. It is also the time between SIGTERM and SIGKILL. */
 const leftoverGraceMs = 1000;
 const leftoverKillGraceMs = 2000;
 /** How long to wait for the end of the output after all known processes have exited. */
@@ -71,7 +71,7 @@ export class Execution implements ProcessListener {
   #starting: Promise<void> | undefined;
   #process: RunningProcess | undefined;
   #paused = false;
-  /** Bytes that may still be taken though the log is full; undefined while a writer may be alive. */
+  /** The number of bytes that may still be read although the log is full. Undefined while a writer may be alive. */
   #residueLeft: number | undefined;
   #allClosed = false;
   #killing: { readonly cause: EndedBy; readonly grace: Grace; done: Promise<number> } | undefined;
@@ -148,9 +148,9 @@ export class Execution implements ProcessListener {
   }
 
   exited(code: number | null, signal: string | null): void {
-    // Decided now: what is killed after the first process has ended by itself changes nothing about its result.
+    // Decide the cause now, because killing processes after the first process has exited does not change its result.
     const cause = this.#killing?.cause ?? "exited";
-    this.#leaderExited.abort("exited"); // without a reason of ours it would build an exception each time
+    this.#leaderExited.abort("exited"); // without an explicit reason it would build an exception each time
     void this.#settle(cause, signal === null ? { exitCode: code ?? 0 } : { signal });
   }
 
@@ -176,7 +176,7 @@ export class Execution implements ProcessListener {
         this.log.started(this.#world.clock.now());
         return;
       } catch (error) {
-        // Whoever wrote the script may have forked meanwhile, and that child has it open until it executes its program.
+        // The script's writer may have forked in the meantime, and that child keeps the script open until it calls exec.
         const busy = (error as NodeJS.ErrnoException).code === "ETXTBSY" && tries < busyTries;
         if (!busy) {
           this.#fail(startFailure(error, argv, paths));
@@ -187,7 +187,7 @@ export class Execution implements ProcessListener {
     }
   }
 
-  /** The first process has ended: see that the rest does too, take what is left of the output, record the end. */
+  /** Runs after the first process exits. Stops the other processes, reads the remaining output, and records the result. */
   async #settle(cause: ExitCause, end: { exitCode: number } | { signal: string }): Promise<void> {
     const outOfMemory = cause === "exited" && this.#memory.ranOut(end);
     if (this.id.operation === undefined) await this.#windDown();
@@ -216,7 +216,7 @@ export class Execution implements ProcessListener {
     for (let left = leftoverGraceMs; left > 0 && this.#killing === undefined && !this.#quiet(); ) {
       const before = clock.monotonic();
       const blocked = this.#paused;
-      // While output is open its end tells us; a group that has closed it can only be polled.
+      // While the output is open, its end signals the exit. A group that has closed its output can only be polled.
       if (this.#allClosed) await sleep(clock, groupPollMs);
       else await this.#closedWithin(groupPollMs);
       if (!blocked) left -= clock.monotonic() - before;
@@ -233,7 +233,8 @@ export class Execution implements ProcessListener {
     const groupGone = !processes.groupExists(this.#process.pid);
     if (groupGone) this.#takeResidue();
     if (!this.#allClosed) return false;
-    // A group of zombies, which PID 1 has yet to reap, exists but runs nothing; only a scan can tell, so it is the last resort.
+    // A group of zombies that PID 1 has yet to reap exists but runs nothing. Only a scan can detect this, so it is the last
+    // resort.
     return groupGone || !anyLeft(this.#target(), processes);
   }
 

@@ -19,7 +19,7 @@ import {
   StillRunningError,
 } from "#runtime/executor-client.ts";
 
-/** Ends are gathered for this long before one scan looks for what they left behind. */
+/** Finished executions are batched for this long before one scan looks for their leftover processes. */
 const sweepDelayMs = 1000;
 const sweepGraceMs = 2000;
 
@@ -38,7 +38,9 @@ export class Executions {
     this.#world = world;
   }
 
-  /** Kills what an earlier executor on the same socket left behind: its executions are lost, and lost ones must not run. */
+  /**
+   * Kills the processes that an earlier executor on the same socket left behind, because lost executions must not keep running.
+   */
   async clearPredecessors(): Promise<number> {
     return await killAll({ owns: (marks) => marks.executor === this.#world.executor }, { due: 0 }, this.#world);
   }
@@ -57,7 +59,7 @@ export class Executions {
     if (this.#over.has(request)) throw new AttemptOverError(request);
     const before = { runUid: request.runUid, attempt: request.attempt - 1 };
     this.#over.add(before);
-    // A server of the attempt before would keep its port from this one.
+    // A server from the previous attempt would otherwise hold a port that this attempt needs.
     void this.#world.background.endOf(before, 0);
     const execution = new Execution(request, this.#world);
     this.#table.set(key, execution);
@@ -92,7 +94,10 @@ export class Executions {
     return [...this.#openAttempts.values()];
   }
 
-  /** Takes more of the standard input of an operation. @throws {ExecutionNotFoundError} */
+  /**
+   * Accepts more standard input for an operation.
+   * @throws {ExecutionNotFoundError}
+   */
   input(request: InputRequest): Promise<number> {
     const execution = this.#table.get(executionKey(request));
     if (execution === undefined) throw new ExecutionNotFoundError(request);
@@ -108,7 +113,7 @@ export class Executions {
     this.#over.add(id);
     const live = this.#of(id).filter((execution) => !execution.over);
     await Promise.all(live.map((execution) => execution.kill(graceMs, cause)));
-    // The end of one program is the end of all its processes; operations may leave some that live on.
+    // When a task's program ends, all its processes end. Operations may leave processes running.
     if (live.length > 0 && this.#table.has(executionKey(id)) && id.operation === undefined) return;
     const grace = { due: this.#world.clock.monotonic() + graceMs };
     await killAll({ owns: (marks) => this.#isOurs(marks) && isOf(id, marks) }, grace, this.#world);
@@ -128,7 +133,7 @@ export class Executions {
     }
   }
 
-  /** The one that is named; of an attempt with operations, all of these. */
+  /** Returns the named execution or, for an attempt with operations, all of its operations. */
   #of(id: ExecutionId): readonly Execution[] {
     const named = this.#table.get(executionKey(id));
     if (named !== undefined) return [named];
@@ -136,7 +141,7 @@ export class Executions {
     return [...this.#table.values()].filter((one) => one.id.runUid === id.runUid && one.id.attempt === id.attempt);
   }
 
-  /** Kills everything and takes no more; resolves when no process is left. */
+  /** Kills all executions and accepts no more. Resolves when no process is left. */
   async stop(graceMs: number): Promise<void> {
     this.#stopping = true;
     this.#cancelSweep?.();
@@ -170,7 +175,7 @@ export class Executions {
   }
 
   #isLive(marks: Marks): boolean {
-    // What a command of a session leaves in the background is there until the session ends.
+    // The background processes of a session's command keep running until the session ends.
     if (marks.operation !== undefined) return !this.#over.has({ runUid: marks.runUid, attempt: marks.attempt });
     return this.#table.get(executionKey(marks))?.over === false || this.#world.background.has(marks);
   }

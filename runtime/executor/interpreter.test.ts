@@ -28,21 +28,21 @@ beforeAll(async () => {
 
 afterAll(() => rm(directory, { recursive: true }));
 
-test("python3 is preferred to python, python does too", () => {
+test("prefers python3, and falls back to python", () => {
   expect(findInterpreter({ interpreter: "python" }, `${directory}/both`)).toEqual({ command: ["python3", "-u"] });
   expect(findInterpreter({ interpreter: "python" }, `/none:${directory}/only-python`)).toEqual({
     command: ["python", "-u"],
   });
 });
 
-test("an image without the interpreter is a problem with advice", () => {
+test("reports a missing interpreter with advice", () => {
   const { problem } = findInterpreter({ interpreter: "bash" }, `${directory}/only-python`); // there, but not executable
   expect(problem).toBe("the image has no bash in PATH: use an image that has it, or set spec.server.command");
   expect(findInterpreter({ interpreter: "python" }, "").command).toEqual(["python3", "-u"]);
   expect(findInterpreter({ interpreter: "node" }, "").problem).toContain("no node in PATH");
 });
 
-test("a command of the Runtime is used as it is, and checked", () => {
+test("the Runtime's command is checked and used unchanged", () => {
   const command = [`${directory}/both/python`, "-X", "dev"];
   expect(findInterpreter({ command }, "")).toEqual({ command });
   expect(findInterpreter({ command: ["/none/x"] }, "").problem).toBe(
@@ -97,7 +97,7 @@ test.each(Object.entries(commands))("%s", (_, { script, interpreter, want }) => 
   expect(argvOf(request, ["bash"])).toEqual(want.map((word) => word.replace("DIR", directory)));
 });
 
-test("a missing directory, a missing script and a script that is no file cannot be started", () => {
+test("a missing directory, a missing script and a script that is not a file cannot be started", () => {
   const message = (over: object) => argvOf({ ...base, workingDir: directory, args: [], ...over }, ["bash"]);
   expect(message({ workingDir: "/none" })).toEqual({
     exitCode: 127,
@@ -147,7 +147,7 @@ test.each(Object.entries(failures))("%s is explained", (_, { error, program, exi
   expect(result.message).toContain(says);
 });
 
-test("a PATH of the Run's own that hides a program is named as the cause", () => {
+test("names the Run's PATH as the cause if it hides a program", () => {
   const told = (own: string | undefined, program = "bash") =>
     startFailure(failure("ENOENT"), [program], { own, container: process.env.PATH }).message;
   expect(told("/opt/tool/bin")).toMatch(
@@ -157,7 +157,7 @@ test("a PATH of the Run's own that hides a program is named as the cause", () =>
   expect(told(undefined, "frob")).toBe("frob was not found");
 });
 
-test("so it is where the first line of a script has env look for it", async () => {
+test("also names the Run's PATH if a script's shebang uses env to find the program", async () => {
   const script = `${directory}/by-env`;
   await writeFile(script, "#!/usr/bin/env bash\ntrue\n", { mode: 0o755 });
   const argv = (own: string | undefined) =>

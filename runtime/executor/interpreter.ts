@@ -1,11 +1,11 @@
-/** Adapter: which program runs a script, and whether it can be started. Reads the file system, changes nothing. */
+/** Adapter that determines which program runs a script, and whether it can be started. It only reads the file system. */
 import { accessSync, closeSync, constants, openSync, readSync, type Stats, statSync } from "node:fs";
 import { errorMessage } from "#api/error-message.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 
 export type InterpreterName = "bash" | "python" | "node";
 
-/** Command prefixes in order of preference. Python writes through, or its output would come in blocks of 8 KiB. */
+/** Command prefixes in order of preference. Python runs unbuffered, or its output would arrive in blocks of 8 KiB. */
 const interpreters: Readonly<Record<InterpreterName, readonly (readonly [string, ...string[]])[]>> = {
   bash: [["bash"]],
   python: [
@@ -15,7 +15,7 @@ const interpreters: Readonly<Record<InterpreterName, readonly (readonly [string,
   node: [["node"]],
 };
 
-/** What runs scripts by default, and what is wrong with it (for Health). */
+/** The default interpreter for scripts, and any problem with it (for Health). */
 export interface DefaultInterpreter {
   readonly command: readonly string[];
   /** Undefined when it can be started. */
@@ -50,13 +50,13 @@ export function findProgram(name: string, path: string | undefined): string | un
   return places.find((candidate) => name !== "" && isExecutable(candidate));
 }
 
-/** The program could not be started; code as shells have it. */
+/** The program could not be started. The exit code follows shell conventions. */
 export interface StartFailure {
   readonly exitCode: 126 | 127;
   readonly message: string;
 }
 
-/** The whole command of a request, or why there is none. */
+/** Returns the full command of a request, or the reason why it cannot be built. */
 export function argvOf(
   request: ExecuteRequest,
   standard: readonly string[],
@@ -70,7 +70,7 @@ export function argvOf(
   const head = headOf(script);
   if (head === undefined) return { exitCode: 127, message: `the script ${script} is not a readable file` };
   if (head.startsWith("#!") && isExecutable(script)) {
-    // `env` would only say that there is no such file.
+    // `env` would only report that there is no such file.
     const [, program] = /^#! *\S*\/env +([^\s-]\S*)/.exec(head) ?? [];
     const message = program && hidden(program, paths);
     return message ? { exitCode: 127, message } : [script, ...args];
@@ -79,14 +79,14 @@ export function argvOf(
   return [...prefix, script, ...args];
 }
 
-/** Where programs are looked for. */
+/** The search paths for programs. */
 export interface SearchPaths {
   /** The PATH that the Run sets; absent when it sets none. */
   readonly own?: string | undefined;
   readonly container?: string | undefined;
 }
 
-/** The error of a failed start in words. `argv` is what was tried. */
+/** Describes why a start failed. `argv` is the command that was tried. */
 export function startFailure(error: unknown, argv: readonly string[], paths: SearchPaths = {}): StartFailure {
   const [program = ""] = argv;
   const code = (error as NodeJS.ErrnoException).code ?? "";
@@ -125,7 +125,7 @@ export function startFailure(error: unknown, argv: readonly string[], paths: Sea
   }
 }
 
-/** What is wrong when only the Run's own PATH keeps a program from being found. */
+/** Explains the problem if only the Run's own PATH prevents a program from being found. */
 function hidden(program: string, { own, container }: SearchPaths): string | undefined {
   if (own === undefined || program.includes("/") || findProgram(program, own) !== undefined) return undefined;
   const candidate = findProgram(program, container);
@@ -134,7 +134,7 @@ function hidden(program: string, { own, container }: SearchPaths): string | unde
   return `${program} was not found, because env sets PATH to ${JSON.stringify(own)}: add ${directory} to that PATH, or extend PATH in the script`;
 }
 
-/** A script that is there but "not found" names an interpreter that is not. */
+/** If an existing script is "not found", the interpreter that it names is missing. */
 function missing(program: string): string {
   const head = program.startsWith("/") ? headOf(program) : undefined;
   if (head === undefined || !head.startsWith("#!")) return `${program} was not found`;
@@ -170,7 +170,7 @@ function isExecutable(path: string): boolean {
   }
 }
 
-/** Undefined for what is not there or cannot be reached; an exception for each miss would be slow. */
+/** Returns undefined for a missing or inaccessible path, because an exception for each miss would be slow. */
 function statOf(path: string): Stats | undefined {
   try {
     return statSync(path, { throwIfNoEntry: false });

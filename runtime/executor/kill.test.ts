@@ -42,7 +42,7 @@ test.each(Object.entries(cases))("%s", (_, { all, leader, want }) => {
   expect(membersOf(target, all).map((member) => member.pid)).toEqual(want);
 });
 
-/** Processes that die of the signals given; `after` makes more appear. */
+/** Fake processes that die from the given signals. `after` adds more processes. */
 class FakeProcesses implements Processes {
   readonly sent: string[] = [];
   entries: ProcessEntry[];
@@ -83,7 +83,7 @@ async function finished(clock: VirtualClock, killing: Promise<number>): Promise<
   return result;
 }
 
-test("the group gets SIGTERM once as a whole, escapees each for themselves, nobody gets it twice", async () => {
+test("the group gets one SIGTERM, escaped processes get their own, and none gets it twice", async () => {
   const clock = new VirtualClock();
   const processes = new FakeProcesses(
     [entry(10), entry(11, { group: 10 }), entry(12, { marks: ours })],
@@ -96,7 +96,7 @@ test("the group gets SIGTERM once as a whole, escapees each for themselves, nobo
   expect(clock.monotonic()).toBeLessThan(50);
 });
 
-test("what ignores SIGTERM gets SIGKILL when the grace is over, not before", async () => {
+test("a process that ignores SIGTERM gets SIGKILL after the grace period, not before", async () => {
   const clock = new VirtualClock();
   const processes = new FakeProcesses([entry(10)], (_, signal) => signal === "SIGKILL");
   const killing = killAll({ owns, leader: { pid: 10, exited: alive } }, { due: 1000 }, { clock, processes });
@@ -107,7 +107,7 @@ test("what ignores SIGTERM gets SIGKILL when the grace is over, not before", asy
   expect(clock.monotonic()).toBeLessThan(1050);
 });
 
-test("a grace that is lowered meanwhile counts", async () => {
+test("a grace period that is shortened during the kill takes effect", async () => {
   const clock = new VirtualClock();
   const processes = new FakeProcesses([entry(10)], (_, signal) => signal === "SIGKILL");
   const grace = { due: 60_000 };
@@ -118,7 +118,7 @@ test("a grace that is lowered meanwhile counts", async () => {
   expect(clock.monotonic()).toBeLessThan(200);
 });
 
-test("clean-up commands that a program starts after SIGTERM are left alone during the grace", async () => {
+test("cleanup commands that a program starts after SIGTERM can run during the grace period", async () => {
   const clock = new VirtualClock();
   const processes = new FakeProcesses([entry(10)], () => false);
   processes.onScan = (scan) => {

@@ -1,12 +1,12 @@
-/** Ends all processes of an execution, wherever they hid. */
+/** Stops all processes of an execution, including those that left its group. */
 import { type Clock, sleep } from "#kube/ports.ts";
 import type { Marks } from "#runtime/executor/environment.ts";
 import type { ProcessEntry, Processes, ProcessSignal } from "#runtime/executor/proc-scan.ts";
 
-/** First process of an execution; it leads a process group and a session, both with its number. */
+/** The first process of an execution. It leads a process group and a session, which both have its PID. */
 export interface Leader {
   readonly pid: number;
-  /** Aborted when it has ended; from then on its number may be given to others. */
+  /** Aborted when the process has exited. From then on, its PID may be reused. */
   readonly exited: AbortSignal;
 }
 
@@ -55,13 +55,13 @@ export async function killAll(target: KillTarget, grace: Grace, { clock, process
     const left = grace.due - clock.monotonic();
     if (left <= 0) {
       signalAll(members, target, processes, "SIGKILL");
-      if (!killed) poll = firstPollMs; // nothing resists this signal: the end is near
+      if (!killed) poll = firstPollMs; // no process can ignore this signal, so poll quickly
       killed = true;
     } else if (first) {
       signalAll(members, target, processes, "SIGTERM");
-      signalAll(members, target, processes, "SIGCONT"); // a stopped process takes SIGTERM only when it goes on
+      signalAll(members, target, processes, "SIGCONT"); // a stopped process only handles SIGTERM once it is continued
     }
-    // The end of the leader is known without polling; that of the others is not.
+    // The leader's exit is known without polling, but the other processes must be polled.
     await sleep(clock, left <= 0 ? poll : Math.min(poll, left), exited?.aborted ? undefined : exited);
     poll = Math.min(poll * 2, longestPollMs);
   }

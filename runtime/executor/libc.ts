@@ -8,19 +8,22 @@ import { isMainThread } from "node:worker_threads";
 import type { Pipe } from "#runtime/executor/pipes.ts";
 import type { WithTag } from "#runtime/executor/tags.ts";
 
-/** A program, and all that its process begins with. No text has a zero byte. */
+/** A program and the initial state of its process. No string may contain a zero byte. */
 export interface Launch {
   readonly path: string;
   readonly argv: readonly string[];
   /** `NAME=value` */
   readonly environment: readonly string[];
   readonly workingDir: string;
-  /** Descriptors above 2; without `input` that is /dev/null. */
+  /** Descriptors above 2. Without `input`, standard input is /dev/null. */
   readonly stdio: { readonly input: number | undefined; readonly stdout: number; readonly stderr: number };
 }
 
 export interface Libc {
-  /** Closed in every program that is not given it. @throws when there are no descriptors left */
+  /**
+   * Creates a pipe that is closed in every program that is not given it.
+   * @throws if there are no descriptors left
+   */
   pipe(): Pipe;
   /**
    * Starts a process as the leader of a new session, with no signal blocked or ignored.
@@ -30,7 +33,7 @@ export interface Libc {
   spawn(launch: Launch, exited: (status: number) => void): number | undefined;
   /** Like the method of `Processes`, but the common result does not cost an exception. */
   groupExists(group: number): boolean;
-  /** Takes O_NONBLOCK from an open file that has it. */
+  /** Clears O_NONBLOCK on an open file. */
   keepBlocking(fd: number): void;
   /** Keeps a descriptor out of all programs that are started later. */
   closeOnExec(fd: number): void;
@@ -42,7 +45,7 @@ export interface Libc {
   createKillTimer(): ((ms: number) => void) | undefined;
 }
 
-// Of Linux on x64 and arm64, with glibc as with musl.
+// The values for Linux on x64 and arm64, with both glibc and musl.
 const O_CLOEXEC = 0o2000000;
 const F_SETFD = 2;
 const FD_CLOEXEC = 1;
@@ -62,7 +65,7 @@ const opaqueBytes = 1024;
 
 let loaded: Promise<Libc> | undefined;
 
-/** @throws where that is not to be had: another system, or an installation without Koffi's part. */
+/** @throws if the library is unavailable, either on another system or in an installation without Koffi's native module. */
 export function loadLibc(): Promise<Libc> {
   loaded ??= load();
   return loaded;
@@ -101,7 +104,7 @@ async function load(): Promise<Libc> {
 
   const answer = new Int32Array(2);
   const children = new Map<number, (status: number) => void>();
-  // One signal may stand for several ends. Each is asked for by its number: the other children are Node's.
+  // One signal can cover several exits. Wait for each child by PID, because the other children belong to Node.js.
   process.on("SIGCHLD", () => {
     for (const [pid, exited] of children) {
       if (waitpid(pid, answer, WNOHANG) !== pid) continue;

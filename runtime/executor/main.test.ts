@@ -1,4 +1,4 @@
-/** The executor as a process: its start, its end, its socket, and what happens to what it started. */
+/** Tests the executor as a process: its startup, shutdown and socket, and what happens to its children. */
 
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, rm, stat, symlink, writeFile } from "node:fs/promises";
@@ -34,7 +34,7 @@ async function inProcess(socketPath: string) {
   return await startExecutor({ socketPath, interpreter: "bash", log: silentLogger });
 }
 
-test("SIGTERM kills all executions, tells their watchers that it was not the program, and leaves nothing behind", async () => {
+test("SIGTERM kills all executions, reports the executor as the cause, and leaves nothing behind", async () => {
   const socketPath = `${directory}/term`;
   const executor = await startTestExecutor(socketPath);
   const client = new GrpcExecutorClient(socketPath);
@@ -60,7 +60,7 @@ test("SIGTERM kills all executions, tells their watchers that it was not the pro
   client.close();
 });
 
-test("what an executor that was killed hard left behind is gone before its successor serves", async () => {
+test("the leftovers of a hard-killed executor are stopped before its successor serves", async () => {
   const socketPath = `${directory}/kill`;
   const first = await startTestExecutor(socketPath);
   const client = new GrpcExecutorClient(socketPath);
@@ -68,7 +68,7 @@ test("what an executor that was killed hard left behind is gone before its succe
   await client.execute(execution);
   await untilFirstOutput(client, execution);
   await first.end("SIGKILL");
-  expect(childrenOf(socketPath)).toHaveLength(1); // nothing but the end of a container would end them
+  expect(childrenOf(socketPath)).toHaveLength(1); // only the end of a container would stop them
   const second = await startTestExecutor(socketPath);
   expect(childrenOf(socketPath)).toEqual([]);
   expect(second.log()).toContain("killed processes left by a previous executor");
@@ -81,7 +81,7 @@ test("an executor that stops responding is killed, so that its container restart
   expect(await executor.end("SIGSTOP")).toEqual({ code: null, signal: "SIGKILL" });
 });
 
-test("a local node can end what an executor left behind, and only that", async () => {
+test("a local node can stop an executor's leftovers, and nothing else", async () => {
   const [mine, other] = await Promise.all(
     [`${directory}/mine`, `${directory}/other`].map((path) => startTestExecutor(path)),
   );
@@ -100,7 +100,7 @@ test("a local node can end what an executor left behind, and only that", async (
   await other.end("SIGTERM");
 });
 
-test("an image without the interpreter is unhealthy with advice, and becomes healthy when it has it", async () => {
+test("an image without the interpreter is unhealthy with advice, until the interpreter appears", async () => {
   const command = `${directory}/late-interpreter`;
   const socketPath = `${directory}/unhealthy`;
   const executor = await startExecutor({ socketPath, command: [command], log: silentLogger });
@@ -165,14 +165,14 @@ test("the socket is for user and group only", async () => {
   await executor.stop(0);
 });
 
-test("a path that is too long or taken by something else is refused with advice", async () => {
+test("rejects a path that is too long or already in use, with advice", async () => {
   await expect(inProcess(`${directory}/${"x".repeat(100)}`)).rejects.toThrow("use a shorter directory");
   await mkdir(`${directory}/taken`);
   await expect(inProcess(`${directory}/taken`)).rejects.toThrow("is not a socket");
   expect((await readdir(directory)).filter((name) => /^(taken|x+)\.pipes$/.test(name))).toEqual([]);
 });
 
-test("services that are optional in the contract are answered as unimplemented", async () => {
+test("the contract's optional services respond as unimplemented", async () => {
   const executor = await inProcess(`${directory}/optional`);
   const client = new Client(`unix:${directory}/optional`, credentials.createInsecure());
   const { serialize, deserialize, path } = {
@@ -188,7 +188,7 @@ test("services that are optional in the contract are answered as unimplemented",
   await executor.stop(0);
 });
 
-test("a call that is given up does not wait, and a client finds its way back to a new executor", async () => {
+test("an aborted call does not wait, and a client reconnects to a new executor", async () => {
   const socketPath = `${directory}/back`;
   const client = new GrpcExecutorClient(socketPath);
   await expect(client.health()).rejects.toThrow(ExecutorUnavailableError);
@@ -204,7 +204,7 @@ test("a call that is given up does not wait, and a client finds its way back to 
   await executor.stop(0);
 });
 
-/** Lets time go by until the work is done. */
+/** Advances time until the work is done. */
 async function passing<T>(clock: VirtualClock, work: Promise<T>): Promise<T> {
   const over = new AbortController();
   void work.finally(() => over.abort());
@@ -215,21 +215,21 @@ async function passing<T>(clock: VirtualClock, work: Promise<T>): Promise<T> {
   return work;
 }
 
-test("the end of a program is pushed: it is known although no time passes", async () => {
+test("a program's exit is pushed, so it is known without time passing", async () => {
   const socketPath = `${directory}/pushed`;
   const clock = new VirtualClock();
   const options = { socketPath, interpreter: "bash", log: silentLogger, clock } as const;
   const executor = await passing(clock, startExecutor(options));
   const client = new GrpcExecutorClient(socketPath);
   const id = { runUid: "pushed", attempt: 1 };
-  // From here on the clock stands still, so whatever is polled stays unknown.
+  // From here on the clock is stopped, so polling detects nothing.
   await client.execute({ ...id, bootId: executor.bootId, workingDir: directory, args: ["true"], env: {} });
   expect(exitOf(await eventsOf(client, id)).exitCode).toBe(0);
   client.close();
   await passing(clock, executor.stop(0));
 });
 
-test("an executor whose directory is removed ends by itself, with what it started", async () => {
+test("an executor exits with its processes when its directory is removed", async () => {
   await mkdir(`${directory}/removed`);
   const socketPath = `${directory}/removed/socket`;
   const executor = await startTestExecutor(socketPath);
@@ -244,7 +244,7 @@ test("an executor whose directory is removed ends by itself, with what it starte
   client.close();
 });
 
-test("an executor whose starter is gone ends by itself", async () => {
+test("an executor exits when its parent process has exited", async () => {
   const socketPath = `${directory}/orphan.sock`;
   const executor = await startTestExecutor(socketPath, { below: ["sh", "-c", '"$@"; exit', "sh"] });
   expect(existsSync(socketPath)).toBe(true);

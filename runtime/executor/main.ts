@@ -1,4 +1,4 @@
-/** Entry of the executor: the process that runs beside the user's image and starts all its processes. */
+/** The entry point of the executor, which runs in the user's container and starts all its processes. */
 
 import { randomUUID } from "node:crypto";
 import { statSync } from "node:fs";
@@ -23,7 +23,7 @@ import type { ExecutorHealth } from "#runtime/executor-client.ts";
 import { retainedBytes } from "#runtime/proto/limits.ts";
 
 export type ExecutorOptions = {
-  /** Where the socket goes; its directory must exist and is also used for pipes. At most 107 bytes. */
+  /** The socket path, at most 107 bytes. Its directory must exist, and is also used for pipes. */
   readonly socketPath: string;
   /** Environment of the container. Default: this process's own. */
   readonly containerEnv?: Readonly<Record<string, string | undefined>>;
@@ -79,7 +79,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
     ...(libc && { groupExists: libc.groupExists }),
     scan: () => scanProcesses(watchdog?.renew),
   });
-  // Before any process is started, which would stand in the way of dividing the cgroup.
+  // Do this before starting any process, because a process would prevent splitting the cgroup.
   const { memory, ...ofMemory } = systemMemory(`${socketPath}.largest`, { clock, processes }, log);
   const background = new Background({ clock, processes });
   const pipes = libc === undefined ? new NamedPipes(`${socketPath}.pipes`, path) : plainPipes(libc.pipe);
@@ -155,7 +155,7 @@ export async function runExecutor(options: ExecutorOptions): Promise<void> {
 
 /** Resolves with an exit code when no process is left that could stop the executor. Node.js has no event for a parent's exit. */
 function abandoned(socketPath: string, starter: number): Promise<number> {
-  // A directory that is mounted stays at its path when it is removed, without a link.
+  // A mounted directory stays at its path when it is removed, but has no links.
   const isGone = () => process.ppid !== starter || !statSync(dirname(socketPath), { throwIfNoEntry: false })?.nlink;
   return new Promise((done) => setInterval(() => isGone() && done(1), 1000).unref());
 }

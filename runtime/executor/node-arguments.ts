@@ -1,5 +1,5 @@
 /**
- * Arguments for the node that runs an executor. It counts against the memory of the user's container, and a fork copies its page
- * tables; measured after 1,000 executions: 89 MB resident in place of 110.
+ * The Node.js arguments for an executor. Its memory counts against the user's container, and a fork copies its page tables.
+ * After 1,000 executions, they reduce resident memory from 110 MB to 89 MB.
  */
 export const executorNodeArguments: readonly string[] = ["--max-semi-space-size=1"];

@@ -3,7 +3,7 @@ import { OverAttempts } from "#runtime/executor/over-attempts.ts";
 
 const id = (runUid: string, attempt: number) => ({ runUid, attempt });
 
-test("an attempt is over with all before it, a later one is not", () => {
+test("ending an attempt ends all earlier attempts, but not later ones", () => {
   const over = new OverAttempts();
   over.add(id("a", 3));
   expect([1, 2, 3, 4].map((attempt) => over.has(id("a", attempt)))).toEqual([true, true, true, false]);
@@ -12,7 +12,7 @@ test("an attempt is over with all before it, a later one is not", () => {
   expect(over.has(id("b", 1))).toBe(false);
 });
 
-test("the Runs that were not touched for longest are dropped first", () => {
+test("the least recently used Runs are dropped first", () => {
   const over = new OverAttempts(2);
   over.add(id("a", 1));
   over.add(id("b", 1));

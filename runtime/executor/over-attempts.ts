@@ -11,12 +11,15 @@ export class OverAttempts {
   readonly #operations = new Map<string, Set<string>>();
   readonly #limit: number;
 
-  /** @param limit how many Runs, and operations of each attempt, are remembered; the oldest go first. A late start can only be as late as its RPC deadline. */
+  /**
+   * @param limit how many Runs, and operations of each attempt, are remembered. The oldest are dropped first. A start cannot
+   * arrive later than its RPC deadline.
+   */
   constructor(limit = 10_000) {
     this.#limit = limit;
   }
 
-  /** This attempt and all before it are over. */
+  /** Records that this attempt and all earlier attempts have ended. */
   add(id: ExecutionId): void {
     if (id.attempt < 1) return;
     const attempt = executionKey({ runUid: id.runUid, attempt: id.attempt });
@@ -26,7 +29,7 @@ export class OverAttempts {
     }
     this.#operations.delete(attempt);
     const highest = Math.max(id.attempt, this.#highest.get(id.runUid) ?? 0);
-    this.#highest.delete(id.runUid); // moves it to the young end of the insertion order
+    this.#highest.delete(id.runUid); // moves it to the end of the insertion order
     this.#highest.set(id.runUid, highest);
     if (this.#highest.size <= this.#limit) return;
     for (const oldest of this.#highest.keys()) {

@@ -29,7 +29,7 @@ test("pipes carry bytes, end with their writer, and have no name once they are o
   expect(await readdir(directory)).toEqual([]);
 });
 
-test("more are made before they run out, also for many at once", async () => {
+test("more pipes are created before they run out, even for many requests at once", async () => {
   const pipes = new NamedPipes(`${directory}/b`, process.env.PATH);
   const taken = await Promise.all(Array.from({ length: 100 }, () => pipes.take()));
   const ends = taken.flatMap((pair) => pair ?? []).flatMap((pipe) => [pipe.readEnd, pipe.writeEnd]);
@@ -38,7 +38,7 @@ test("more are made before they run out, also for many at once", async () => {
   await pipes.close();
 });
 
-test("what an earlier process left in the directory is removed", async () => {
+test("removes the files that an earlier process left in the directory", async () => {
   await mkdir(`${directory}/c`);
   await writeFile(`${directory}/c/0`, "not a pipe");
   const pipes = new NamedPipes(`${directory}/c`, process.env.PATH);
@@ -48,7 +48,7 @@ test("what an earlier process left in the directory is removed", async () => {
   await pipes.close();
 });
 
-test("without mkfifo there are none, and nobody waits for them", async () => {
+test("without mkfifo there are no pipes, and callers do not wait", async () => {
   const pipes = new NamedPipes(`${directory}/d`, "/none");
   expect(await pipes.take()).toBeUndefined();
   expect(await pipes.take()).toBeUndefined();

@@ -1,6 +1,6 @@
 /**
- * Adapter: pipes for the output of processes. Node gives children sockets in place of pipes, and those cannot be opened by name,
- * so `echo oops > /dev/stderr` or `tee /dev/stdout` in a script would fail with "No such device or address". Pipes can.
+ * Adapter that provides pipes for process output. Node.js gives children sockets instead of pipes. Unlike pipes, sockets cannot
+ * be opened by name, so `echo oops > /dev/stderr` or `tee /dev/stdout` in a script would fail with "No such device or address".
  */
 import { spawn } from "node:child_process";
 import { closeSync, constants, mkdirSync, openSync, readSync, rmSync, unlinkSync, writeSync } from "node:fs";
@@ -14,13 +14,15 @@ export interface Pipe {
 }
 
 export interface PipeSource {
-  /** One pipe for each output stream, or undefined when this machine has no `mkfifo`: sockets must do there. */
+  /**
+   * Returns one pipe for each output stream. Returns undefined if this machine has no `mkfifo`, in which case sockets are used.
+   */
   take(): Promise<readonly [stdout: Pipe, stderr: Pipe] | undefined>;
   /** Removes what is left on disk. */
   close(): Promise<void>;
 }
 
-/** Pipes without a name, each made when it is needed. */
+/** Creates anonymous pipes on demand. */
 export function plainPipes(pipe: () => Pipe): PipeSource {
   return {
     async take() {
@@ -78,14 +80,14 @@ export class NamedPipes implements PipeSource {
 
   async close(): Promise<void> {
     this.#unavailable = true;
-    await this.#refill; // or it would go on making pipes in a directory that is being removed
+    await this.#refill; // otherwise it would keep creating pipes in a directory that is being removed
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
   #open(): Pipe {
     const name = this.#names.pop();
     if (name === undefined) throw new Error("no unused named pipe is available");
-    // A reader that does not wait for a writer first; then the writer finds a reader and does not wait either.
+    // Open the read end first without blocking. The writer then finds a reader and does not block either.
     const readEnd = openSync(name, constants.O_RDONLY | constants.O_NONBLOCK);
     try {
       return { readEnd, writeEnd: openSync(name, constants.O_WRONLY) };
@@ -121,7 +123,7 @@ export class NamedPipes implements PipeSource {
   }
 }
 
-/** For pipes that no process got. */
+/** Closes a pipe that no process received. */
 export function closePipe(pipe: Pipe): void {
   closeSync(pipe.readEnd);
   closeSync(pipe.writeEnd);

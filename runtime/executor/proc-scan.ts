@@ -1,4 +1,4 @@
-/** Adapter: the processes of this machine (in a Pod: of the container) as `/proc` shows them, and signals to them. */
+/** Adapter that lists and signals the processes in `/proc`. In a Pod, these are the container's processes. */
 import { readdirSync, readFileSync } from "node:fs";
 import { type Marks, marksIn } from "#runtime/executor/environment.ts";
 
@@ -15,13 +15,13 @@ export interface ProcessEntry {
 
 export type ProcessSignal = "SIGTERM" | "SIGCONT" | "SIGKILL";
 
-/** What the killing side needs of the machine. */
+/** The system access that is needed to kill processes. */
 export interface Processes {
-  /** All processes but zombies, PID 1 and ourselves. */
+  /** Returns all processes except zombies, PID 1 and this process. */
   scan(): readonly ProcessEntry[];
   /** False when no such process (or group, for a negative number) is left, or it cannot be signalled. */
   signal(pid: number, signal: ProcessSignal): boolean;
-  /** Whether the group has any member; one that ended and was not reaped yet counts. */
+  /** Returns whether the group has any member, including members that have exited but are not reaped yet. */
   groupExists(group: number): boolean;
 }
 
@@ -60,7 +60,8 @@ export const systemProcesses: Processes = {
 function readProcess(pid: number): ProcessEntry | undefined {
   const stat = readProcFile(pid, "stat");
   if (stat === undefined) return undefined;
-  // "pid (name) state ppid pgrp session ..."; the name may hold blanks and brackets, so the last bracket counts.
+  // The format is "pid (name) state ppid pgrp session ...". The name can contain spaces and parentheses, so use the last
+  // parenthesis.
   const fields = stat
     .toString("latin1")
     .slice(stat.lastIndexOf(")") + 2)
@@ -95,6 +96,6 @@ function readProcFile(pid: number, file: string): Buffer | undefined {
   try {
     return readFileSync(`/proc/${pid}/${file}`);
   } catch {
-    return undefined; // ended meanwhile, or not ours to read
+    return undefined; // the process has exited, or cannot be read
   }
 }

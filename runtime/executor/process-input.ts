@@ -1,7 +1,7 @@
-/** The standard input of a process, or the keyboard of its terminal, fed by calls that may be repeated. */
+/** The standard input of a process or terminal, fed by idempotent calls. */
 import type { TerminalSize } from "#runtime/executor-client.ts";
 
-/** Where the bytes go: the writing half of a stream. */
+/** The writable half of a stream that receives the input. */
 export interface InputSink {
   write(data: Uint8Array, done: (error?: Error | null) => void): unknown;
   end(): void;
@@ -13,7 +13,7 @@ export class ProcessInput {
   readonly #resize: ((size: TerminalSize) => void) | undefined;
   #taken = 0;
   #ended = false;
-  /** One write after the other, so that the offset of each is known. */
+  /** Serializes the writes, so that the offset of each is known. */
   #last: Promise<unknown> = Promise.resolve();
   /** A repeated call joins the pending one, so that a program that reads nothing does not pile up copies of its input. */
   readonly #pending = new Map<string, Promise<number>>();
@@ -21,7 +21,7 @@ export class ProcessInput {
   constructor(sink: InputSink, resize?: (size: TerminalSize) => void) {
     this.#sink = sink;
     this.#resize = resize;
-    sink.on("error", () => {}); // a program that reads no more; what it does then is its own business
+    sink.on("error", () => {}); // the program has stopped reading, which is not an error here
   }
 
   resize(size: TerminalSize): void {
@@ -29,8 +29,8 @@ export class ProcessInput {
   }
 
   /**
-   * Passes on what is new of `data`, which begins at `offset`.
-   * @returns how many bytes of input have been taken in all; fewer than `offset` where some are missing in between
+   * Forwards the new part of `data`, which starts at `offset`.
+   * @returns the total number of input bytes accepted. It is less than `offset` if there is a gap.
    */
   take(offset: number, data: Uint8Array, end: boolean): Promise<number> {
     const key = `${offset}/${data.byteLength}/${end}`;
@@ -54,7 +54,7 @@ export class ProcessInput {
     return this.#taken;
   }
 
-  /** A program that has closed its input misses nothing by what it does not get. */
+  /** Data for a program that has closed its input can safely be dropped. */
   #write(data: Uint8Array): Promise<void> {
     return new Promise((resolve) => {
       this.#sink.write(data, () => resolve());

@@ -13,7 +13,7 @@ function openIn(directory: string): string[] {
       const path = readlinkSync(`/proc/self/fd/${descriptor}`);
       return path.startsWith(directory) ? [path] : [];
     } catch {
-      return []; // the one that read the directory
+      return []; // the descriptor that read the directory
     }
   });
 }

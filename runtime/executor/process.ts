@@ -62,7 +62,7 @@ export async function startProcess(
       ends.look();
       listener.output(name, bytes);
     });
-    stream.on("error", () => {}); // a reset of the other side is its end, and `close` follows
+    stream.on("error", () => {}); // a reset means that the other side has ended, and `close` follows
     stream.on("close", () => {
       if (--open === 0) listener.closed();
     });

@@ -1,4 +1,4 @@
-/** What only real processes can show: groups, escapes, leftovers, streams, environments. */
+/** Tests behaviour that needs real processes: groups, escapes, leftovers, streams and environments. */
 
 import { mkdtemp, open, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -18,7 +18,7 @@ let made = 0;
 beforeAll(async () => {
   directory = await mkdtemp(`${tmpdir()}/processes-`);
   const env = { PATH: process.env.PATH, FROM_CONTAINER: "container", BOTH: "container", ALL: "container" };
-  // In this process, where the faults of `npm run test:mutation` reach it.
+  // Run in this process, so that the mutations of `npm run test:mutation` apply.
   executor = await startExecutor({ socketPath: `${directory}/s`, interpreter: "bash", containerEnv: env });
   client = new GrpcExecutorClient(`${directory}/s`);
   bootId = (await client.health()).bootId;
@@ -52,7 +52,7 @@ async function outcome(id: ExecutionId) {
 const processesOf = (id: ExecutionId) => systemProcesses.scan().filter((entry) => entry.marks?.runUid === id.runUid);
 const isAlive = (pid: number) => systemProcesses.scan().some((entry) => entry.pid === pid);
 
-/** Numbers that the script has printed, one a line, once there are `count` of them. */
+/** Waits until the script has printed `count` numbers, one per line, and returns them. */
 async function printedNumbers(id: ExecutionId, count: number): Promise<number[]> {
   const stop = new AbortController();
   let text = "";
@@ -146,7 +146,7 @@ async function soFar(id: ExecutionId) {
   return events;
 }
 
-test.concurrent("the exit code of a script wins over what it left behind, which is killed and counted", async () => {
+test.concurrent("reports the script's exit code, and kills and counts its leftovers", async () => {
   const id = await startScript("sleep 100 & echo $!; exit 3");
   const result = await outcome(id);
   expect(result).toMatchObject({ cause: "exited", exitCode: 3, leftoverProcesses: 1 });
@@ -161,14 +161,14 @@ test.concurrent("a leftover that closed its output is killed before the end too"
   expect(isAlive(Number(result.stdout))).toBe(false);
 });
 
-test.concurrent("a leftover in a session of its own that holds the output does not hold up the end", async () => {
+test.concurrent("a leftover in a separate session that holds the output does not delay the end", async () => {
   const id = await startScript("setsid sleep 100 & echo $!");
   const result = await outcome(id);
   expect(result).toMatchObject({ exitCode: 0, leftoverProcesses: 1 });
   expect(isAlive(Number(result.stdout))).toBe(false);
 });
 
-test.concurrent("a daemon that hides in a session of its own without output is found after the end", async () => {
+test.concurrent("a daemon in a separate session without output is found after the end", async () => {
   const id = await startScript(
     "setsid bash -c 'echo $$ > $OUT; exec sleep 100' > /dev/null 2>&1 &\nuntil [ -s $OUT ]; do :; done",
     {
@@ -181,7 +181,7 @@ test.concurrent("a daemon that hides in a session of its own without output is f
   await until("the daemon is gone", async () => !isAlive(daemon));
 });
 
-test.concurrent("what a filter behind the script still writes is not lost", async () => {
+test.concurrent("keeps the output that a filter writes after the script exits", async () => {
   const id = await startScript(
     "exec > >(while kill -0 $$ 2>/dev/null; do sleep 0.01; done; sed s/^/filtered:/)\nprintf 'one\\ntwo\\n'",
   );
@@ -198,13 +198,13 @@ test.concurrent("the process leads a group and a session, reads nothing and star
   expect(new Set(numbers.trim().split(/\s+/)).size).toBe(1);
 });
 
-test.concurrent("arguments arrive as they are", async () => {
+test.concurrent("arguments arrive unchanged", async () => {
   const args = ["", "two words", "*", "$HOME", 'quo"te', "new\nline", "ünï ☃", "-n"];
   const id = await startScript('printf "[%s]" "$@"', { args });
   expect((await outcome(id)).stdout).toBe(args.map((arg) => `[${arg}]`).join(""));
 });
 
-test.concurrent("container, user, platform: a later variable wins, and the marks cannot be forged", async () => {
+test.concurrent("user variables override the container's, the platform's override both, and marks cannot be forged", async () => {
   const id = await startScript("env -0", {
     env: { BOTH: "user", ALL: "user", ODD: "a=b\n", KRUNTIME_RUN_UID: "forged", KRUNTIME_ATTEMPT: "7" },
     platformEnv: { ALL: "platform", KRUNTIME_ATTEMPT: "8" },
@@ -229,7 +229,7 @@ test.concurrent("the output streams can be opened by name, as scripts do", async
   expect(await outcome(id)).toMatchObject({ exitCode: 0, stdout: "fine\nfine\n", stderr: "oops\n" });
 });
 
-test.concurrent("bytes that are not text arrive as they are", async () => {
+test.concurrent("binary output arrives unchanged", async () => {
   const id = await startScript("printf '\\xff\\x00\\xc3\\x28\\n'; printf '\\xe2\\x82' >&2; printf '\\xac' >&2");
   const events = await eventsOf(client, id);
   expect(outputOf(events).toString("hex")).toBe("ff00c3280a");
@@ -247,8 +247,8 @@ test.concurrent("a shebang is honoured", async () => {
   expect((await outcome(id)).stdout).toMatch(/^through .*script-run-\d+ x\n$/);
 });
 
-test.concurrent("a script that somebody still has open for writing is started when it is closed", async () => {
-  // What another process was starting meanwhile can hold a copy of the writer's file for an instant.
+test.concurrent("a script that is still open for writing is started once it is closed", async () => {
+  // A child that another process was starting can briefly hold a copy of the writer's descriptor.
   const script = `${directory}/busy`;
   await writeFile(script, "#!/bin/sh\necho started\n", { mode: 0o755 });
   const writer = await open(script, "r+");
@@ -285,7 +285,7 @@ const failures: Record<string, { over: Partial<ExecuteRequest>; exitCode: number
 };
 
 test.concurrent.each(Object.entries(failures))(
-  "%s is an end with code and message",
+  "%s ends the execution with a code and a message",
   async (_, { over, exitCode, says }) => {
     const result = await outcome(await start(over));
     expect(result).toMatchObject({ cause: "start-failed", exitCode });
@@ -293,12 +293,13 @@ test.concurrent.each(Object.entries(failures))(
   },
 );
 
-test.concurrent("a program that nobody reads writes no more than the bound, and goes on when somebody does", async () => {
+test.concurrent("an unread program pauses at the output limit, and resumes when it is read", async () => {
   const id = await startScript("for ((i = 1; i <= 256; i++)); do printf '%016384d' $i; echo $i > $OUT; done", {
     env: { OUT: `${directory}/progress` },
   });
   await until("it stands still", () => standsStill(id));
-  // 256 KiB retained, and what the pipe, a read and a write hold; far from the 4 MiB that it wants to write.
+  // 256 KiB retained, plus the contents of the pipe, one read and one write. That is far less than the 4 MiB that it wants to
+  // write.
   expect(Number(await readFile(`${directory}/progress`, "utf8"))).toBeLessThan(40);
   const { stdout, exitCode } = await outcome(id);
   expect([stdout.length, exitCode]).toEqual([4 * 1024 * 1024, 0]);
@@ -311,7 +312,7 @@ async function standsStill(id: ExecutionId): Promise<boolean> {
   return (await readFile(`/proc/${leader.pid}/wchan`, "latin1")).includes("pipe");
 }
 
-test("a large output gets through beside a Node in the background, which has made the pipe non-blocking", async () => {
+test("large output gets through while a background Node has made the pipe non-blocking", async () => {
   const server = `${process.execPath} -e 'console.log(1); setInterval(() => {}, 1000)'`;
   const script = `${server} & until [ -e go ]; do sleep 0.01; done; head -c 3000000 /dev/zero | cat; code=$?; kill $!; exit $code`;
   const id = await startScript(script);
@@ -321,7 +322,7 @@ test("a large output gets through beside a Node in the background, which has mad
   expect([exitCode, stderr, stdout.replace("1\n", "").length]).toEqual([0, "", 3_000_000]);
 });
 
-test("the pipe blocks again also when who made it non-blocking prints nothing", async () => {
+test("the pipe blocks again even if the process that made it non-blocking prints nothing", async () => {
   const silent = `${process.execPath} -e 'process.stdout.isTTY; process.kill(process.pid, "SIGKILL")' || true`;
   const id = await startScript(
     `exec 2>&-; ${silent}; while grep -q '^flags.*4001$' /proc/$$/fdinfo/1; do sleep 0.01; done`,
@@ -334,7 +335,7 @@ test.each([
   ["that hid", "setsid sh -c 'echo $$; exec sleep 100 >&- 2>&-' &"],
 ])("a process %s lives until its owner is cancelled", async (owner, script) => {
   const pid = Number((await outcome(await startScript(script, { backgroundOwner: owner }))).stdout);
-  // When this one is gone, a sweep has passed over the other.
+  // Once this process has exited, a sweep has skipped the other one.
   const other = Number((await outcome(await startScript("setsid sh -c 'echo $$; exec sleep 100 >&- 2>&-' &"))).stdout);
   await expect.poll(() => isAlive(other)).toBe(false);
   expect([isAlive(pid), (await client.health()).backgroundOwners]).toEqual([true, [owner]]);
@@ -342,14 +343,14 @@ test.each([
   await expect.poll(() => isAlive(pid)).toBe(false);
 });
 
-test("what an attempt has left for its owner ends when the next attempt begins", async () => {
+test("an attempt's background processes are stopped when the next attempt begins", async () => {
   const id = await startScript("sleep 100 & echo $!; exit 1", { backgroundOwner: "job" });
   const pid = Number((await outcome(id)).stdout);
   await start({ ...id, attempt: 2, args: ["true"] });
   await expect.poll(() => isAlive(pid)).toBe(false);
 });
 
-test("a terminal gets its input once, however often that is sent, and a new size", async () => {
+test("a terminal receives repeated input only once, and can be resized", async () => {
   const id = { runUid: "session", attempt: 1, operation: "t" };
   await start({
     ...id,
@@ -362,7 +363,7 @@ test("a terminal gets its input once, however often that is sent, and a new size
   expect((await outcome(id)).stdout).toContain("[abc] 30 100");
 });
 
-test("an executor that starts and stops beside this one ends none of its programs", async () => {
+test("starting and stopping another executor does not kill this executor's programs", async () => {
   const id = await startScript("echo $$; exec sleep 100");
   const pids = await printedNumbers(id, 1);
   await (await startExecutor({ socketPath: `${directory}/other`, interpreter: "bash" })).stop(0);

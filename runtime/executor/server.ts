@@ -5,7 +5,7 @@ import { directPath, type Listening } from "#runtime/link/channel.ts";
 import { serveDirectly } from "#runtime/link/direct-server.ts";
 import { serveGrpc } from "#runtime/link/grpc-server.ts";
 
-/** The path of a unix socket must fit into `sockaddr_un`, its ending zero byte included. */
+/** The path of a Unix socket must fit in `sockaddr_un`, including its terminating zero byte. */
 const longestSocketPath = 107;
 
 export interface ExecutorServer {
@@ -14,10 +14,10 @@ export interface ExecutorServer {
 }
 
 /**
- * Serves gRPC on the socket, and the same calls for our own agent beside it, until closed. A socket that an earlier server left is
- * replaced: there is one executor for each path.
+ * Serves gRPC on the socket, and the same calls on a second socket for the built-in agent, until closed. A socket left by an
+ * earlier server is replaced, because each path has one executor.
  *
- * @throws when the path is too long, is taken by something that is no socket, or cannot be bound.
+ * @throws if the path is too long, is used by something that is not a socket, or cannot be bound.
  */
 export async function serve(options: ServiceOptions & { readonly socketPath: string }): Promise<ExecutorServer> {
   const { socketPath, clock, log } = options;
@@ -25,7 +25,7 @@ export async function serve(options: ServiceOptions & { readonly socketPath: str
   async function open(path: string, listen: typeof serveGrpc): Promise<Listening> {
     clearPath(path);
     const listening = await listen(path, service);
-    chmodSync(path, 0o660); // the agent runs under the same group, whatever our umask is
+    chmodSync(path, 0o660); // the agent runs under the same group, and needs access regardless of the umask
     return listening;
   }
   const all = [await open(socketPath, serveGrpc)];

@@ -1,4 +1,4 @@
-/** The executions of one executor as the service `Runtime` of the contract, whatever carries its calls. */
+/** Exposes an executor's executions as the contract's `Runtime` service, independent of the transport. */
 import { status } from "@grpc/grpc-js";
 import type { Clock, Logger } from "#kube/ports.ts";
 import type { Executions } from "#runtime/executor/executions.ts";

@@ -1,4 +1,7 @@
-/** Adapter: log lines as JSON on stderr, in the form of `kube/system.ts` but without its library, which costs the executor 7 MB. */
+/**
+ * Adapter that logs JSON lines to stderr in the format of `kube/system.ts`. It avoids that module's library, which would cost
+ * the executor 7 MB.
+ */
 import type { Logger } from "#kube/ports.ts";
 
 export function createStderrLogger(component: string): Logger {
@@ -8,7 +11,7 @@ export function createStderrLogger(component: string): Logger {
     process.stderr.write(`${JSON.stringify(record)}\n`);
   };
   return {
-    debug: () => {}, // as the default level of the other components
+    debug: () => {}, // matches the default level of the other components
     info: (message, fields) => write("info", message, fields),
     warn: (message, fields) => write("warn", message, fields),
     error: (message, fields) => write("error", message, fields),

@@ -38,7 +38,7 @@ function reader(stop = new AbortController()) {
   };
 }
 
-test("events that are there travel together, later ones when they come, and the end ends it", async () => {
+test("batches available events, sends later ones as they arrive, and stops at the exit", async () => {
   const log = new EventLog(1e6, () => {});
   log.started(1);
   log.output(1, "stdout", new Uint8Array(3));
@@ -50,7 +50,7 @@ test("events that are there travel together, later ones when they come, and the 
   expect(seen).toEqual([1, 2, 3]);
 });
 
-test("a reader that has enough gets nothing more until it has drained", async () => {
+test("a reader under backpressure gets nothing more until it has drained", async () => {
   const log = new EventLog(1e6, () => {});
   const slow = reader();
   slow.close();
@@ -64,7 +64,7 @@ test("a reader that has enough gets nothing more until it has drained", async ()
   expect(slow.seen).toEqual([1, 2]);
 });
 
-test("a reader that goes away while nothing happens is let go", async () => {
+test("releases a reader that disconnects while the execution is idle", async () => {
   const log = new EventLog(1e6, () => {});
   const { port, stop } = reader();
   const end = deliver(log, 0, port, () => true, clock);
@@ -72,7 +72,7 @@ test("a reader that goes away while nothing happens is let go", async () => {
   expect(await end).toBe("gone");
 });
 
-test("a reader of an execution that is forgotten is let go", async () => {
+test("releases a reader whose execution is forgotten", async () => {
   const log = new EventLog(1e6, () => {});
   let known = true;
   const end = deliver(log, 0, reader().port, () => known, clock);
@@ -81,7 +81,7 @@ test("a reader of an execution that is forgotten is let go", async () => {
   expect(await end).toBe("gone");
 });
 
-test("a second reader that acknowledges what the first has not been sent overtakes it", async () => {
+test("a second reader overtakes the first by acknowledging events that the first was not sent", async () => {
   const log = new EventLog(1e6, () => {});
   const slow = reader();
   slow.close();
@@ -95,7 +95,7 @@ test("a second reader that acknowledges what the first has not been sent overtak
   expect(await first).toBe("overtaken");
 });
 
-test("asking from a number acknowledges what is before it", async () => {
+test("reading from a sequence number acknowledges the earlier events", async () => {
   const log = new EventLog(1e6, () => {});
   log.started(1);
   log.exited(2, exit);
@@ -103,7 +103,7 @@ test("asking from a number acknowledges what is before it", async () => {
   expect(log.firstSeq).toBe(2);
 });
 
-test("small pieces that follow each other closely travel together, after a short time or when there are plenty", async () => {
+test("small chunks in quick succession are batched until a short delay or a size limit", async () => {
   const time = new VirtualClock();
   const log = new EventLog(1e6, () => {});
   const { port, seen, messages } = reader();
@@ -111,7 +111,7 @@ test("small pieces that follow each other closely travel together, after a short
   const end = deliver(log, 0, port, () => true, time);
   let written = 0;
   const write = async (size: number) => {
-    log.output(1, written++ % 2 === 0 ? "stdout" : "stderr", new Uint8Array(size)); // each an event
+    log.output(1, written++ % 2 === 0 ? "stdout" : "stderr", new Uint8Array(size)); // each write is a separate event
     await time.settle();
   };
   for (let piece = 0; piece < 3; piece++) await write(10);
@@ -132,7 +132,7 @@ test("small pieces that follow each other closely travel together, after a short
   expect(time.pending).toBe(0);
 });
 
-test("what fills the pipe is gathered also after a silence, but not beyond what pauses the program", async () => {
+test("output that fills the pipe is batched even after a silence, but not until the program pauses", async () => {
   const time = new VirtualClock();
   const log = new EventLog(3 * outputChunkBytes, () => {});
   const { port, messages, stop } = reader();

@@ -13,21 +13,22 @@ export interface Reader {
 }
 
 /**
- * - `complete`: the reader got the `exited` event.
- * - `gone`: the reader went away, or the execution was forgotten.
- * - `overtaken`: another reader acknowledged what this one had not been sent yet.
+ * - `complete`: the reader received the `exited` event.
+ * - `gone`: the reader disconnected, or the execution was forgotten.
+ * - `overtaken`: another reader acknowledged events that this reader had not been sent yet.
  */
 export type WatchEnd = "complete" | "gone" | "overtaken";
 
 /** Events are batched into messages of up to about this size, because a reader prints each batch in one write. */
 const messageBytes = retainedBytes;
 /**
- * A program that writes much would cost a message for each piece. Within this time after a message, or after a piece that filled the
- * pipe, they are gathered, unless there is a whole message, or the end. The delay is far below what anybody who follows a log would see.
+ * Without batching, a program with a lot of output would cost one message per chunk. Chunks are batched for this long after a
+ * message, or after a chunk that filled the pipe, unless a message is full or the execution ends. The delay is too short to
+ * notice when following a log.
  */
 const gatherMs = 5;
 
-/** @param known whether the execution is still in the table; asked again after each wait. */
+/** @param known returns whether the execution is still in the table. It is checked after each wait. */
 export async function deliver(
   log: EventLog,
   fromSeq: number,

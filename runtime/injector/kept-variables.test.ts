@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { containerEnvironment, keptPrefix } from "#runtime/injector/kept-variables.ts";
 
-test("what the launcher has set aside is there again under its own name, everything else stays", () => {
+test("restores the variables that the launcher renamed, and leaves all others unchanged", () => {
   expect(
     containerEnvironment({
       [`${keptPrefix}LD_PRELOAD`]: "/usr/lib/libjemalloc.so",

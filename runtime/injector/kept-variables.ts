@@ -1,9 +1,9 @@
 /**
- * Variables of a container that would change how our own Node starts inside the user's image. The launcher renames them
- * before it starts Node, and the executor gives them back to what it starts. Pure.
+ * Container variables that would affect how the executor's Node.js starts inside the user's image. The launcher renames them
+ * before it starts Node.js, and the executor restores them for the programs that it starts. This module is pure.
  */
 export const keptVariables: readonly string[] = [
-  // Would make our loader load libraries that were built for another libc, or speak on stderr.
+  // These would make the executor's loader load libraries built for another libc, or write to stderr.
   "LD_PRELOAD",
   "LD_AUDIT",
   "LD_DEBUG",
@@ -18,10 +18,10 @@ export const keptVariables: readonly string[] = [
   "OPENSSL_CONF",
 ];
 
-/** What the launcher puts before the name of a variable that it sets aside. */
+/** The prefix that the launcher adds to a variable that it renames. */
 export const keptPrefix = "KRUNTIMES_KEPT_";
 
-/** The environment that the container was started with, from the one that the launcher has left. */
+/** Restores the container's original environment from the environment that the launcher left. */
 export function containerEnvironment(
   env: Readonly<Record<string, string | undefined>>,
 ): Readonly<Record<string, string | undefined>> {

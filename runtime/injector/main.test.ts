@@ -26,14 +26,14 @@ async function filesBelow(directory: string): Promise<string[]> {
     .sort();
 }
 
-test("everything is copied, executable and writable by nobody", async () => {
+test("copies everything as executable and read-only", async () => {
   await using made = await world();
   await inject(made.source, made.target);
   expect(await filesBelow(made.target)).toEqual(files);
   expect((await stat(join(made.target, "node"))).mode & 0o777).toBe(0o555);
 });
 
-test("a repeated injection replaces what is there, half-written files included", async () => {
+test("a repeated injection replaces existing files, including half-written ones", async () => {
   await using made = await world();
   await inject(made.source, made.target);
   await writeFile(join(made.target, "tini.new"), "half");
@@ -43,7 +43,7 @@ test("a repeated injection replaces what is there, half-written files included",
   expect(await filesBelow(made.target)).toEqual(files);
 });
 
-test("an incomplete source is told before anything is copied", async () => {
+test("reports an incomplete source before anything is copied", async () => {
   await using made = await world();
   await rm(join(made.source, "lib/ld.so"));
   await expect(inject(made.source, made.target)).rejects.toThrow(
@@ -52,19 +52,19 @@ test("an incomplete source is told before anything is copied", async () => {
   expect(await filesBelow(made.target)).toEqual([]);
 });
 
-test("a target that is not mounted is told with what to do", async () => {
+test("reports an unmounted target with advice", async () => {
   await using made = await world();
   await expect(inject(made.source, join(made.target, "none"))).rejects.toThrow(
     /none is not a directory; mount the executor's volume/,
   );
 });
 
-test("the flag is needed and spelled as the pool writes it", async () => {
+test("the flag is required, and spelled as the pool writes it", async () => {
   await expect(main([])).rejects.toThrow("kruntimes inject: --target is required");
   await expect(main(["--to=/x"])).rejects.toThrow(/valid flags: --target/);
 });
 
-test("the sources are no image", async () => {
+test("the source tree is not an image", async () => {
   await using made = await world();
   await expect(main([`--target=${made.target}`])).rejects.toThrow(/does not contain tini; inject works only in/);
 });

@@ -1,14 +1,14 @@
-/** `kruntimes inject`: brings the executor into a volume that is mounted into the user's container. Adapter: copies files. */
+/** `kruntimes inject`, an adapter that copies the executor into a volume that is mounted in the user's container. */
 import { chmod, constants, copyFile, mkdir, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { neededFlag, parseStrings, UsageError } from "#process/flags.ts";
 
 const component = "inject";
 
-/** What the image must bring for the executor to start; collected when the image is built. */
+/** The files that the executor needs to start. They are collected when the image is built. */
 const needed = ["tini", "kruntimes", "node", "lib/ld.so", "app/kruntimes.mjs"];
 
-/** The folder of the image that is copied: the bundled program is in `app/` of it. */
+/** The image directory to copy. The bundled program is in its `app/` subdirectory. */
 const programs = dirname(import.meta.dirname);
 
 export async function main(args: readonly string[]): Promise<void> {
@@ -17,10 +17,10 @@ export async function main(args: readonly string[]): Promise<void> {
 }
 
 /**
- * Copies `source` into `target`. Can be repeated: a container that is started again finds each file either old or new,
- * never in part.
+ * Copies `source` into `target`. It is safe to repeat, because a restarted container sees either the old or the new version of
+ * each file.
  *
- * @throws UsageError with advice when the source is incomplete or the target cannot take it
+ * @throws UsageError with advice if the source is incomplete or cannot be copied to the target
  */
 export async function inject(source: string, target: string): Promise<void> {
   for (const file of needed) {
@@ -50,7 +50,7 @@ async function copyInto(source: string, target: string): Promise<void> {
   }
 }
 
-/** A program that runs cannot be written to, but it can be replaced. */
+/** A running program cannot be written to, but it can be replaced. */
 async function replace(from: string, to: string): Promise<void> {
   const unfinished = `${to}.new`;
   await rm(unfinished, { force: true });

@@ -1,4 +1,7 @@
-/** Both ends of the calls of `runtime.proto`, apart from what carries them: gRPC, or frames on a socket (`direct-channel.ts`). */
+/**
+ * Both ends of the `runtime.proto` calls, independent of the transport, which is gRPC or frames on a socket
+ * (`direct-channel.ts`).
+ */
 import type { status } from "@grpc/grpc-js";
 import type { Messages } from "#runtime/proto/gen/messages.gen.ts";
 import type { services } from "#runtime/proto/gen/schema.gen.ts";
@@ -37,7 +40,7 @@ export interface Channel {
 
 type Methods = Omit<typeof services.Runtime, "Watch">;
 
-/** The serving end. */
+/** The server side. */
 export interface Service {
   readonly calls: {
     readonly [Method in keyof Methods]: (
@@ -57,15 +60,15 @@ export interface Watcher {
   readonly gone: AbortSignal;
 }
 
-/** The handler of a method, without the types that tie the two together. */
+/** The handler of any method, without the types that link it to its method. */
 export type AnyHandler = (request: Messages[Name]) => Messages[Name] | Promise<Messages[Name]>;
 
 export interface Listening {
-  /** Takes no more connections; resolves when the calls under way have ended. */
+  /** Stops accepting connections, and resolves when the calls in progress have finished. */
   close(): Promise<void>;
   /** Breaks them. */
   abort(): void;
 }
 
-/** Where the built-in executor takes calls as frames, by the path of its gRPC socket. */
+/** Returns the path on which the built-in executor accepts framed calls, given the path of its gRPC socket. */
 export const directPath = (socketPath: string): string => `${socketPath}.d`;

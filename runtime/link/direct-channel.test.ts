@@ -1,4 +1,4 @@
-/** The agent's end against servers that are absent, slow or hostile. With a good one: `executor/contract.test.ts`. */
+/** Tests the agent's side against absent, slow and hostile servers. `executor/contract.test.ts` covers a working server. */
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createConnection, createServer, type Socket } from "node:net";
@@ -33,7 +33,7 @@ function open(clock = new VirtualClock()) {
   return channel;
 }
 
-/** @returns the heads that it has got */
+/** @returns the frame heads that the server has received */
 async function server(answer: (call: unknown, send: Send, socket: Socket) => void): Promise<Frame["head"][]> {
   const heads: Frame["head"][] = [];
   const listener = createServer((socket) => {
@@ -53,7 +53,7 @@ async function executor() {
   return running;
 }
 
-test("a server that has only gRPC, as a Custom one, is called by that", async () => {
+test("uses gRPC for a server that only supports gRPC, such as a Custom server", async () => {
   const { bootId } = await executor();
   rmSync(directPath(socketPath));
   const channel = open();
@@ -61,13 +61,13 @@ test("a server that has only gRPC, as a Custom one, is called by that", async ()
   await expect(Array.fromAsync(channel.stream(Watch, watched))).rejects.toMatchObject({ code: status.NOT_FOUND });
 });
 
-test("a path with no room for the second socket leaves gRPC", async () => {
+test("uses gRPC if the path is too long for the second socket", async () => {
   socketPath = `${directory}/`.padEnd(107, "s");
   const { bootId } = await executor();
   expect(await open().call(Health, {}, 60_000)).toMatchObject({ bootId });
 });
 
-test("a call without an answer ends at its deadline or by its signal, and is cancelled there", async () => {
+test("an unanswered call ends at its deadline or by its signal, and is cancelled on the server", async () => {
   const heads = await server(() => {});
   const clock = new VirtualClock();
   const channel = open(clock);
@@ -82,13 +82,13 @@ test("a call without an answer ends at its deadline or by its signal, and is can
   await expect.poll(() => heads.slice(2)).toEqual([{ call: 1 }, { call: 2 }]);
 });
 
-test("who leaves a stream cancels it", async () => {
+test("leaving a stream cancels it", async () => {
   const heads = await server((call, send) => send({ call }));
   for await (const _ of open().stream(Watch, watched)) break;
   await expect.poll(() => heads.at(-1)).toEqual({ call: 1 });
 });
 
-test.each([0, 60_000])("of messages of %i bytes that nobody reads only so many are kept", async (bytes) => {
+test.each([0, 60_000])("limits the number of unread messages of %i bytes", async (bytes) => {
   const output = { stream: "STREAM_STDOUT", offset: 0, data: Buffer.alloc(bytes) } as const;
   const body = codec.encode(Watch.response, { events: bytes === 0 ? [] : [{ seq: 1, timeMicros: 1, output }] });
   const sent = Math.ceil(5e6 / (bytes + 64));
@@ -107,7 +107,7 @@ test.each([0, 60_000])("of messages of %i bytes that nobody reads only so many a
 test.each([
   ["what is no frame", Buffer.from("HTTP/1.1 400 Bad Request\r\n\r\n")],
   ["a body beyond the limit", Buffer.from("000000027fffffff7b7d", "hex")],
-])("%s ends the connection, and the next call has a new one", async (_, bytes) => {
+])("%s closes the connection, and the next call reconnects", async (_, bytes) => {
   let calls = 0;
   await server((call, send, socket) => (calls++ === 0 ? socket.write(bytes) : send({ call, code: status.OK })));
   const channel = open();
@@ -115,7 +115,7 @@ test.each([
   expect(await channel.call(Health, {}, 1000)).toMatchObject({ healthy: false });
 });
 
-test("for a server that reads no more only so much is kept", async () => {
+test("limits the data buffered for a server that has stopped reading", async () => {
   const stuck = Promise.withResolvers<Socket>();
   await server((_call, _send, socket) => stuck.resolve(socket.pause()));
   const channel = open();
@@ -128,7 +128,7 @@ test("for a server that reads no more only so much is kept", async () => {
   socket.destroy();
 });
 
-test("a request beyond the limit is refused alone", async () => {
+test("an oversized request is rejected without affecting others", async () => {
   const { bootId } = await executor();
   const channel = open();
   const request = { ...codec.decode(Execute.request, Buffer.alloc(0)), script: "x".repeat(9e6) };
@@ -140,7 +140,7 @@ test("a request beyond the limit is refused alone", async () => {
   expect(small).toMatchObject({ value: { bootId } });
 });
 
-test("the executor answers what it does not know or cannot read, and goes on", async () => {
+test("the executor responds to unknown or malformed calls, and keeps serving", async () => {
   await executor();
   const socket = createConnection(directPath(socketPath));
   onTestFinished(() => void socket.destroy());

@@ -1,10 +1,11 @@
 /**
- * Adapter: the calls of the contract as frames on a socket that only the built-in executor has. A call of gRPC is a stream of HTTP/2,
- * and the four of a short Run took a quarter of what the agent spent on it.
+ * Adapter that sends the contract's calls as frames, on a socket that only the built-in executor has. Each gRPC call is an
+ * HTTP/2 stream, and the four calls of a short Run took a quarter of the agent's time for that Run.
  *
- * Bodies are the messages of `runtime.proto`. Heads: `{call, path}` begins a call, `{call}` cancels it. The other way `{call}` is a
- * message of a stream, and `{call, code, details}` the end, with the answer if there is one. Both ends come from one image, so this
- * is no contract. There is no window as in HTTP/2: the executor sends little more than it keeps until it is acknowledged.
+ * Bodies are `runtime.proto` messages. From the client, the head `{call, path}` starts a call and `{call}` cancels it. From the
+ * server, `{call}` is a stream message, and `{call, code, details}` ends the call, with the response if there is one. Both ends
+ * come from the same image, so this format is not a contract. Unlike HTTP/2, it has no flow control window, because the executor
+ * sends little more than it retains until acknowledged.
  */
 import { createConnection, type Socket } from "node:net";
 import { status } from "@grpc/grpc-js";
@@ -14,11 +15,14 @@ import { carryFrames, type Send } from "#runtime/link/frame-socket.ts";
 import { codec } from "#runtime/proto/grpc.ts";
 import { messageBytes } from "#runtime/proto/limits.ts";
 
-/** What waits for the reader of a stream, in bytes: an executor has 256 KiB for a running program, and 1 MiB more at its end. */
+/**
+ * The limit on bytes buffered for a stream's reader. An executor retains 256 KiB for a running program, and 1 MiB more when it
+ * exits.
+ */
 const mostWaitingBytes = 4 * 1024 * 1024;
-/** What waits for a server that does not read, in bytes; calls that are given up stay in it. */
+/** The limit on bytes buffered for a server that is not reading. Aborted calls still count towards it. */
 const mostUnsentBytes = 4 * messageBytes;
-/** What a message counts beyond its bytes. */
+/** The fixed cost of a message, in addition to its bytes. */
 const overheadBytes = 64;
 
 const cancelled: Failure = { code: status.CANCELLED, details: "cancelled" };
@@ -69,7 +73,7 @@ export function directChannel(socketPath: string, otherwise: Channel, clock: Clo
       const fail = open.begin(method.path, codec.encode(method.request, request), signal, {
         message(body) {
           waitingBytes += body.length + overheadBytes;
-          // The other end may be anybody's program. A part that waits would keep the whole of what was read with it.
+          // The peer is untrusted. A buffered slice would retain the whole buffer that it was read with.
           if (waitingBytes > mostWaitingBytes)
             fail({ code: status.RESOURCE_EXHAUSTED, details: "too much data is waiting to be read" });
           else waiting.push(waiting.length > 0 && 2 * body.length < body.buffer.byteLength ? copyOf(body) : body);
@@ -131,7 +135,7 @@ class Connection {
     });
   }
 
-  /** @returns what ends the call from this side, unless it has ended */
+  /** @returns a function that cancels the call, unless it has already ended */
   begin(path: string, request: Buffer, signal: AbortSignal | undefined, receiver: Receiver): (why: Failure) => void {
     const call = ++this.#last;
     const fail = (why: Failure) => {

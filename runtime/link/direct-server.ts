@@ -19,7 +19,7 @@ export async function serveDirectly(path: string, service: Service): Promise<Lis
     socket.on("close", () => connections.delete(socket));
   });
   await once(server.listen(path), "listening");
-  server.on("error", () => {}); // a connection that could not be accepted is made again
+  server.on("error", () => {}); // the client reconnects if its connection could not be accepted
   return {
     close() {
       for (const finish of connections.values()) finish();
@@ -31,7 +31,10 @@ export async function serveDirectly(path: string, service: Service): Promise<Lis
   };
 }
 
-/** Answers the calls of one connection. @returns what ends it as soon as none is under way */
+/**
+ * Serves the calls of one connection.
+ * @returns a function that closes the connection as soon as no call is in progress
+ */
 function attend(socket: Socket, service: Service): () => void {
   /** The controllers that abort each watch when its caller disconnects, by call number. */
   const watches = new Map<unknown, AbortController>();
@@ -58,7 +61,7 @@ function attend(socket: Socket, service: Service): () => void {
       if (method !== undefined) {
         const handle = service.calls[method.name as keyof Service["calls"]] as AnyHandler;
         const response = codec.encode<Name>(method.response, await handle(codec.decode(method.request, body)));
-        // The caller would take the whole connection for broken.
+        // The caller would treat the whole connection as broken.
         if (response.length > messageBytes) throw new RangeError(`the response exceeds ${messageBytes} bytes`);
         send({ call, code: status.OK }, response);
       } else if (path === Watch.path) {

@@ -4,13 +4,16 @@ import { collectAfter } from "#process/garbage-collection.ts";
 import { encodeFrame, type Frame, FrameReader, frameBefore } from "#runtime/link/frames.ts";
 import { messageBytes } from "#runtime/proto/limits.ts";
 
-/** A larger body is not worth copying to its head. */
+/** A larger body is not worth copying into the same buffer as its head. */
 const copiedBytes = 4096;
 
-/** @returns false when the socket has enough for now */
+/** @returns false under backpressure */
 export type Send = (head: object, body?: Uint8Array) => boolean;
 
-/** What is no frame, or what `receive` throws for, ends the connection. Frames that are sent in one go leave in one write. */
+/**
+ * Sends and receives frames on a socket. A malformed frame, or an error from `receive`, closes the connection. Frames that are
+ * sent together use one write.
+ */
 export function carryFrames(socket: Duplex, receive: (frame: Frame) => void): Send {
   const reader = new FrameReader(messageBytes);
   socket.on("error", () => {}); // `close` follows

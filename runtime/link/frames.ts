@@ -1,13 +1,13 @@
 /**
- * Messages between the agent and the executor, or the worker processes of a function: two lengths of 4 bytes (big endian), a head
- * in JSON, and the body as it is.
+ * The message format between the agent and the executor or a function's workers. A frame has two 4-byte big-endian lengths, a
+ * JSON head, and the raw body.
  */
 
 /** Largest head in bytes. */
 export const maxHeadBytes = 64 * 1024;
 const lengthBytes = 8;
 
-/** @returns one message, in one piece so that it takes one write */
+/** @returns the message in one buffer, so that it takes one write */
 export function encodeFrame(head: object, body: Uint8Array = empty): Buffer {
   const frame = frameBefore(head, body.byteLength, body.byteLength);
   frame.set(body, frame.length - body.byteLength);
@@ -37,7 +37,7 @@ export interface Frame {
   readonly body: Buffer;
 }
 
-/** Cuts a stream of bytes into messages. What it holds is bounded: the other side may be anybody's program. */
+/** Splits a byte stream into messages. Its buffer is bounded, because the peer is untrusted. */
 export class FrameReader {
   readonly #maxBodyBytes: number;
   #chunks: Buffer[] = [];
@@ -49,7 +49,7 @@ export class FrameReader {
   }
 
   /**
-   * Takes bytes and gives the messages that are complete by them.
+   * Accepts bytes and returns the messages that they complete.
    * @throws MalformedFrameError
    */
   push(chunk: Buffer): Frame[] {
@@ -72,7 +72,7 @@ export class FrameReader {
     return frames;
   }
 
-  /** Where the message that begins at `at` ends, as far as that is known. */
+  /** Returns the end offset of the message that starts at `at`, as far as it is known. */
   #endOf(bytes: Buffer, at: number): number {
     if (bytes.byteLength < at + lengthBytes) return at + lengthBytes;
     const head = bytes.readUInt32BE(at);

@@ -15,7 +15,7 @@ export function grpcChannel(socketPath: string): Channel {
     "grpc.max_reconnect_backoff_ms": 500,
     "grpc.enable_channelz": 0,
     "grpc-node.flow_control_window": 512 * 1024,
-    "grpc.enable_retries": 0, // what to repeat is the agent's decision
+    "grpc.enable_retries": 0, // the agent decides what to retry
     "grpc.use_local_subchannel_pool": 1, // close() then really ends this client's connection
   });
   return {
@@ -45,7 +45,7 @@ export function grpcChannel(socketPath: string): Channel {
       if (signal?.aborted) return;
       const { requestSerialize, responseDeserialize } = definitionOf(method);
       const call = client.makeServerStreamRequest(method.path, requestSerialize, responseDeserialize, request);
-      call.on("error", () => {}); // also comes after the loop has been left, when nobody listens any more
+      call.on("error", () => {}); // also fires after the loop has exited, when there is no other listener
       const abort = () => call.cancel();
       signal?.addEventListener("abort", abort, { once: true });
       try {

@@ -1,4 +1,4 @@
-/** Acknowledgements, between the executor's event log and the agent's log of a Run. */
+/** Tests the acknowledgements between the executor's event log and the agent's log of a Run. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { recordBytes } from "#api/log-record.ts";
@@ -18,7 +18,7 @@ type Write = readonly [stream: OutputStream, text: string];
 
 const exit = { cause: "exited", exitCode: 0, outOfMemory: false, leftoverProcesses: 0, message: "" } as const;
 
-/** @param messageBytes how much of what is there travels together */
+/** @param messageBytes how much of the available output is sent in one message */
 async function expectAllPrinted(writes: readonly Write[], messageBytes: number): Promise<void> {
   const events = new EventLog(retainedBytes, () => {});
   const left = writes.toReversed();
@@ -53,12 +53,12 @@ async function expectAllPrinted(writes: readonly Write[], messageBytes: number):
 
 const line = `${"x".repeat(1999)}\n`;
 
-test("a program goes on that leaves much without a newline, and then prints a lot on its other stream", async () => {
+test("a program continues after a long unterminated line and a lot of output on its other stream", async () => {
   const lines = Array.from({ length: 5 }, (): Write => ["stderr", line.repeat(32)]);
   await expectAllPrinted([["stdout", "y".repeat(outputChunkBytes)], ...lines], 1);
 });
 
-test("no output, in no messages, pauses a program for good", async () => {
+test("no output or message batching pauses a program permanently", async () => {
   const burst = fc
     .tuple(
       fc.constantFrom<OutputStream>("stdout", "stderr"),

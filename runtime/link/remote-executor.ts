@@ -1,4 +1,4 @@
-/** The executor's port over a channel to its server. */
+/** The executor client that uses a channel to its server. */
 import { status } from "@grpc/grpc-js";
 import { errorMessage } from "#api/error-message.ts";
 import {
@@ -26,12 +26,12 @@ import { fromMicros } from "#runtime/proto/time.ts";
 
 const { Execute, Watch, Acknowledge, List, Cancel, Forget, Input, Health } = services.Runtime;
 
-/** A local call takes about a millisecond; these are for an executor that hangs. */
+/** A local call takes about a millisecond. These deadlines are for an executor that hangs. */
 const healthDeadlineMs = 2_000;
 const callDeadlineMs = 10_000;
-/** A program may leave its input unread for as long as it likes; a call that is cut is repeated. */
+/** A program may leave its input unread indefinitely. A call that times out is retried. */
 const inputDeadlineMs = 30_000;
-/** On top of the grace: the kernel may take long to tear down a large process. */
+/** Added to the grace period, because the kernel may take a long time to tear down a large process. */
 const killDeadlineMs = 20_000;
 
 /** Reconnects automatically when the executor restarts. Until then, each call fails immediately as unavailable. */
@@ -95,7 +95,7 @@ export class RemoteExecutor implements ExecutorClient {
           }
           kept.add(event);
           const upTo = taken?.() ?? event.seq;
-          // A lost acknowledgement is made good by the next one.
+          // The next acknowledgement makes up for a lost one.
           if (kept.cost >= acknowledgeEveryBytes && kept.drop(upTo)) this.acknowledge(id, upTo).catch(() => {});
           complete ||= event.kind === "exited";
         }
@@ -141,7 +141,7 @@ export class RemoteExecutor implements ExecutorClient {
   }
 }
 
-/** Everything that is not an answer of the contract. */
+/** Handles every error that the contract does not define. */
 function unavailable(error: unknown): never {
   if (error instanceof ExecutorUnavailableError) throw error;
   const details = (error as CallError).details ?? errorMessage(error);

@@ -12,7 +12,7 @@ function feed(steps: readonly (readonly [now: number, bytes: number])[]): {
   return { admissions, end: limiter.end() };
 }
 
-test("output within the burst and the rate is recorded without a word", () => {
+test("output within the burst and the rate is recorded without a notice", () => {
   const { admissions, end } = feed([
     [0, 200],
     [1000, 100],
@@ -23,7 +23,7 @@ test("output within the burst and the rate is recorded without a word", () => {
   expect(end).toBeUndefined();
 });
 
-test("output over the rate is dropped, and one notice says how much when it is slow again", () => {
+test("output over the rate is dropped, and one notice reports how much once it slows down", () => {
   const { admissions, end } = feed([
     [0, 200],
     [0, 50],
@@ -38,7 +38,7 @@ test("output over the rate is dropped, and one notice says how much when it is s
   expect(end).toBeUndefined();
 });
 
-test("drops at the end of the stream are told at its end", () => {
+test("drops at the end of the stream are reported when it ends", () => {
   const { end } = feed([
     [0, 200],
     [0, 50],
@@ -46,7 +46,7 @@ test("drops at the end of the stream are told at its end", () => {
   expect(end).toMatch(/^1 records \(50 bytes\) were dropped/);
 });
 
-test("after the total nothing is recorded, and the log says so once", () => {
+test("nothing is recorded after the total limit, and the log reports that once", () => {
   const steps = Array.from({ length: 15 }, (_, i) => [i * 1000, 100] as const);
   const { admissions, end } = feed(steps);
   expect(admissions.map(({ record }) => record)).toEqual([...Array(10).fill(true), ...Array(5).fill(false)]);

@@ -1,7 +1,7 @@
 export interface LogLimits {
-  /** Output of one attempt, after which nothing more is recorded. */
+  /** The total output of one attempt, after which nothing more is recorded. */
   readonly totalBytes: number;
-  /** Output a second that is recorded without end. */
+  /** The sustained output per second that is recorded. */
   readonly bytesPerSecond: number;
   /** The burst that is allowed on top of that rate. */
   readonly burstBytes: number;
@@ -10,8 +10,8 @@ export interface LogLimits {
 const mebibyte = 1024 * 1024;
 
 /**
- * The log of a Pod is shared by its Runs, and by default the kubelet keeps 5 files of 10 MiB: one Run must not push out the
- * others' records. A burst of 16 MiB is a very talkative build; 2 MiB/s is more than anybody reads.
+ * A Pod's Runs share its log, and by default the kubelet keeps 5 files of 10 MiB, so one Run must not push out the records of
+ * others. A burst of 16 MiB fits a very verbose build, and 2 MiB/s is more than anybody reads.
  */
 export const defaultLogLimits: LogLimits = {
   totalBytes: 64 * mebibyte,
@@ -25,7 +25,7 @@ export interface Admission {
   readonly notice?: string;
 }
 
-/** The caps of one attempt. Pure: the time comes in, in milliseconds that never go backwards. */
+/** Enforces the log limits of one attempt. It is pure, and the caller passes the time in monotonic milliseconds. */
 export class LogLimiter {
   readonly #limits: LogLimits;
   #total = 0;
@@ -41,12 +41,12 @@ export class LogLimiter {
     this.#refilledAt = now;
   }
 
-  /** Asks for one message of so many bytes. */
+  /** Decides whether to record a message of the given size. */
   admit(bytes: number, now: number): Admission {
     if (this.#full) return { record: false };
     const { totalBytes, burstBytes } = this.#limits;
     this.#refill(now);
-    // Once dropping, wait until half the burst is there again: otherwise drops and notices would alternate.
+    // After dropping starts, wait until half the burst is available again. Otherwise drops and notices would alternate.
     const needed = this.#droppedRecords > 0 ? burstBytes / 2 : 0;
     if (this.#tokens < bytes || this.#tokens < needed) {
       this.#droppedRecords += 1;
@@ -64,7 +64,10 @@ export class LogLimiter {
     return { record: true, ...(before !== undefined && { notice: before }) };
   }
 
-  /** Asks for several messages of so many bytes in all. @returns false, and takes nothing, unless all come without a notice */
+  /**
+   * Admits several messages with the given total size.
+   * @returns false, without consuming anything, unless all can be recorded without a notice
+   */
   admitAll(bytes: number, now: number): boolean {
     this.#refill(now);
     const fits = this.#droppedRecords === 0 && bytes <= Math.min(this.#tokens, this.#limits.totalBytes - this.#total);

@@ -23,7 +23,7 @@ async function logged(text: string, size: number, room = 9) {
   return sink.records.filter(({ last }) => !last);
 }
 
-test("a value is masked from the line that names it on, however the output is cut", async () => {
+test("a value is masked from the line that registers it onward, however the output is split", async () => {
   const text = "a::add\n::add-mask::horse%0Astaple \nhorse staple\n::add-mask::battery";
   await fc.assert(
     fc.asyncProperty(fc.integer({ min: 1, max: text.length }), async (size) => {
@@ -39,11 +39,11 @@ test("a value is masked from the line that names it on, however the output is cu
   );
 });
 
-test("what cannot be masked any more is withheld, and the log says so", async () => {
+test("output that can no longer be masked is withheld, with a notice", async () => {
   expect(await logged("::add-mask::horse\nhorse\n", 1, 0)).toMatchObject([{ stream: "system" }]);
 });
 
-test("what came before in the same write stands before the word that the rest is withheld", async () => {
+test("earlier output of the same write appears before the notice that the rest is withheld", async () => {
   const { log, sink } = arrange(0);
   await log.write(
     "stdout",
@@ -52,6 +52,6 @@ test("what came before in the same write stands before the word that the rest is
   expect(sink.records).toMatchObject([{ message: "before" }, { stream: "system" }]);
 });
 
-test("a last line without its end that names too much is withheld with that word, too", async () => {
+test("an unterminated last line that registers too much is also withheld with that notice", async () => {
   expect(await logged("before\n::add-mask::horse", 7, 0)).toMatchObject([{ message: "before" }, { stream: "system" }]);
 });

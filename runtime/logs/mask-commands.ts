@@ -3,12 +3,12 @@ import { bufferOf } from "#api/json-bytes.ts";
 const command = Buffer.from("::add-mask::");
 const newline = 10;
 
-/** A line that has not ended after so many bytes is taken as it is. */
+/** A line that has not ended after this many bytes is processed as it is. */
 const maxLineBytes = 64 * 1024;
 
 /**
- * Finds the lines `::add-mask::VALUE` of GitHub Actions in one stream of output. Such a line is held back until it is whole: its value
- * has to be known before any of it is shown.
+ * Finds the GitHub Actions `::add-mask::VALUE` lines in one output stream. Such a line is held back until it is complete,
+ * because its value must be known before any of it is shown.
  */
 export class MaskCommands {
   #held: Buffer = Buffer.alloc(0);
@@ -36,14 +36,14 @@ export class MaskCommands {
   }
 }
 
-/** So many of the last bytes may be the beginning of the command. */
+/** Returns how many trailing bytes may be the start of the command. */
 function begun(data: Buffer): number {
   let length = Math.min(command.length - 1, data.length);
   while (length > 0 && !data.subarray(-length).equals(command.subarray(0, length))) length--;
   return length;
 }
 
-/** As it is written, and as it is meant: the toolkit of GitHub escapes line ends and `%`. */
+/** Returns the value both as written and unescaped, because the GitHub toolkit escapes line endings and `%`. */
 function valuesOf(text: string): string[] {
   const written = text.trim();
   return [...new Set([written, written.replace(/%(?:0A|0D|25)/g, decodeURIComponent)])];

@@ -55,13 +55,13 @@ test("a line without a secret is never held back", () => {
   expect(Buffer.from(masker.push(Buffer.from("all secret\n"))).toString()).toBe("all ***\n");
 });
 
-test("what may become a secret is held back until it is decided", () => {
+test("the possible start of a secret is held back until it is resolved", () => {
   const masker = new Masker(secretPatterns(["secret"]));
   expect(Buffer.from(masker.push(Buffer.from("x sec"))).toString()).toBe("x ");
   expect(Buffer.from(masker.push(Buffer.from("tion"))).toString()).toBe("section");
 });
 
-test("secrets that are not text are masked", () => {
+test("binary secrets are masked", () => {
   const secret = Uint8Array.from([0xff, 0xfe, 0x00, 0x41]);
   const masker = new Masker(secretPatterns([secret]));
   const out = Buffer.concat([

@@ -3,19 +3,19 @@ import { minPatternBytes, PatternIndex } from "./pattern-index.ts";
 /** The string that replaces a secret in the log. */
 export const mask = "***";
 
-/** Shorter values are not masked: they are part of ordinary words, and the log would be unreadable. */
+/** Shorter values are not masked, because they occur in ordinary words and would make the log unreadable. */
 export const minSecretBytes = minPatternBytes;
 
 const maskBytes = Buffer.from(mask);
 
 /**
- * The texts to look for in a set of secret values: their lines, because output is read line by line (a key that is printed
- * with a prefix before each line is still found), each once, the longest first.
+ * Returns the distinct lines of the secret values, longest first. Lines are used because output is read line by line, so a key
+ * that is printed with a prefix on each line is still found.
  */
 export function secretPatterns(values: Iterable<string | Uint8Array>): readonly Buffer[] {
   const patterns = new Map<string, Buffer>();
   for (const value of values) {
-    // latin1 keeps every byte of values that are not text.
+    // latin1 preserves every byte of binary values.
     for (const line of Buffer.from(value as string)
       .toString("latin1")
       .split(/\r?\n/)) {
@@ -31,9 +31,9 @@ interface Span {
 }
 
 /**
- * Replaces secrets in one stream of output, also where chunks or overlapping secrets divide them. The end of a chunk that may be
- * the beginning of a secret is held back until the next chunk or the end decides; patterns have no newline, so whole lines
- * are never held back.
+ * Replaces secrets in one output stream, even if they span chunks or overlap. The end of a chunk that may be the start of a
+ * secret is held back until the next chunk or the end of the stream. Patterns contain no newline, so complete lines are never
+ * held back.
  */
 export class Masker {
   #patterns: PatternIndex;
@@ -42,7 +42,7 @@ export class Masker {
   #shown = 0;
   #taken = 0;
   #held: Buffer = Buffer.alloc(0);
-  /** So many of the held bytes belong to a secret whose mask is written already. */
+  /** The number of held bytes that belong to a secret whose mask is already written. */
   #masked = 0;
 
   /** @param onMask called after each mask, with the number of bytes emitted and the number of input bytes that they represent */
@@ -56,12 +56,12 @@ export class Masker {
     return this.#held.length;
   }
 
-  /** Looks for these from now on. */
+  /** Uses these patterns from now on. */
   use(patterns: readonly Buffer[]): void {
     this.#patterns = new PatternIndex(patterns);
   }
 
-  /** Takes a chunk; returns what can be shown now. */
+  /** Accepts a chunk, and returns the bytes that can be shown now. */
   push(chunk: Uint8Array): Uint8Array {
     if (this.#patterns.longest === 0) {
       this.#shown += chunk.length;
@@ -72,7 +72,7 @@ export class Masker {
     return this.#show(data, this.#patterns.openFrom(data));
   }
 
-  /** The rest, at the end of the stream. */
+  /** Returns the remaining bytes at the end of the stream. */
   end(): Uint8Array {
     return this.#show(this.#held, this.#held.length);
   }
@@ -101,7 +101,7 @@ export class Masker {
     return Buffer.concat(parts);
   }
 
-  /** All places of secrets, overlapping ones joined, in order. */
+  /** Returns the spans of all secrets in order, with overlapping spans merged. */
   #spans(data: Buffer): Span[] {
     const found: Span[] = this.#masked > 0 ? [{ start: 0, end: this.#masked }] : [];
     this.#patterns.find(data, (start, end) => found.push({ start, end }));

@@ -3,7 +3,7 @@ import { PatternIndex } from "./pattern-index.ts";
 
 const index = new PatternIndex(["secret", "secrets", "token"].map((text) => Buffer.from(text)));
 
-test("every place of every pattern is found, in the order of their starts", () => {
+test("finds every occurrence of every pattern, in order of their start", () => {
   const found: [number, number][] = [];
   index.find(Buffer.from("a secrets, token"), (start, end) => found.push([start, end]));
   expect(found).toEqual([
@@ -18,9 +18,9 @@ test.each([
   ["my tok", 3],
   ["my t", 3],
   ["a secret", 2],
-  // A pattern that is there whole does not go on.
+  // A complete match does not extend past the end.
   ["my token", 8],
   ["secrets", 6],
-])("what may go on after %j begins at %i", (text, at) => {
+])("a possible partial match in %j starts at %i", (text, at) => {
   expect(index.openFrom(Buffer.from(text))).toBe(at);
 });

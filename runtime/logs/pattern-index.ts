@@ -1,18 +1,18 @@
 /** The number of bytes by which patterns are indexed, which is also their minimum length. */
 export const minPatternBytes = 3;
 
-/** The first {@link minPatternBytes} bytes from there as one number. */
+/** Returns the {@link minPatternBytes} bytes at an offset as one number. */
 const startOf = (data: Buffer, at: number) =>
   ((data[at] as number) << 16) | ((data[at + 1] as number) << 8) | (data[at + 2] as number);
 
 /**
- * Patterns by how they begin: the time to search output does not grow with their number, as one Secret (a bundle of
- * certificates) can have thousands of lines.
+ * Indexes patterns by their first bytes, so that search time does not grow with their number. One Secret, such as a certificate
+ * bundle, can have thousands of lines.
  */
 export class PatternIndex {
   readonly longest: number;
   readonly #all: readonly Buffer[];
-  /** Whether any begins with that byte: one look rules out most places. */
+  /** Whether any pattern starts with each byte. One lookup rules out most offsets. */
   readonly #firstBytes = new Uint8Array(256);
   readonly #byStart = new Map<number, Buffer[]>();
 
@@ -29,11 +29,11 @@ export class PatternIndex {
     }
   }
 
-  /** Calls `onFound` for every place of a pattern in the data, in the order of their starts. */
+  /** Calls `onFound` for every occurrence of a pattern in the data, in order of their start. */
   find(data: Buffer, onFound: (start: number, end: number) => void): void {
     const first = this.#firstBytes;
     const last = data.length - minPatternBytes;
-    // Nearly all of the time goes by in this loop: nothing is called for a byte that begins no pattern.
+    // This is the hot loop, so it makes no calls for a byte that starts no pattern.
     for (let at = 0; at <= last; at++) {
       if (first[data[at] as number] === 0) continue;
       const candidates = this.#byStart.get(startOf(data, at));

@@ -6,7 +6,7 @@ import { defaultLogLimits } from "./limits.ts";
 import { secretPatterns } from "./masker.ts";
 import { RunLog } from "./run-log.ts";
 
-/** The records of a log that begins at some byte of the stream and takes it in chunks of these sizes. */
+/** Returns the records of a log that starts at a given byte of the stream and receives chunks of the given sizes. */
 async function recordsFrom(bytes: Buffer, begin: number, sizes: readonly number[], secrets: readonly string[]) {
   const sink = new MemorySink();
   const clock = new VirtualClock();
@@ -21,7 +21,7 @@ async function recordsFrom(bytes: Buffer, begin: number, sizes: readonly number[
   return sink.records;
 }
 
-test("each record says where it ends in what the program wrote, masked or not, and wherever the log begins", async () => {
+test("each record has its end offset in the program's output, masked or not, wherever the log starts", async () => {
   const word = fc.constantFrom("a", "secret", "longer than its mask", "abc", "\n", " ");
   const sizes = fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1, maxLength: 5 });
   await fc.assert(
@@ -31,7 +31,7 @@ test("each record says where it ends in what the program wrote, masked or not, a
       const begin = lineStarts[from % lineStarts.length] ?? 0;
       const records = await recordsFrom(bytes, begin, chunks, ["secret", "longer than its mask", "abc"]);
       const ends = records.filter(({ last }) => !last).map(({ end }) => end);
-      // One record a line; the last may have no newline.
+      // One record per line. The last line may have no newline.
       const expected = [
         ...lineStarts.filter((start) => start > begin),
         ...(bytes.at(-1) === 0x0a ? [] : [bytes.length]),

@@ -3,7 +3,7 @@
  * secret.
  */
 export class Positions {
-  /** From so many shown bytes on, what is shown is as far in the stream; in order. */
+  /** Pairs of a shown offset and the corresponding offset in the program's output, in order. */
   #marks: { readonly shown: number; readonly written: number }[] = [];
   #base: number | undefined;
   #shown = 0;
@@ -21,7 +21,7 @@ export class Positions {
     this.#marks.push({ shown, written: taken });
   };
 
-  /** Whether a mask ends within the next so many shown bytes. */
+  /** Returns whether a mask ends within the given number of shown bytes. */
   hasMask(bytes: number): boolean {
     return this.#marks.some(({ shown }) => shown > this.#shown && shown <= this.#shown + bytes);
   }

@@ -11,7 +11,7 @@ function setup() {
   const printed = new Printed(
     new RunLog({ runUid: "u", attempt: 1, sink, clock: new VirtualClock(), limits: defaultLogLimits, secrets: [] }),
   );
-  /** @returns the last event that need not come again */
+  /** @returns the last event that does not need to be replayed */
   async function take(seq: number, offset: number, text: string, stream: "stdout" | "stderr" = "stdout") {
     await printed.take({ kind: "output", seq, offset, stream, time: 0, bytes: Buffer.from(text) });
     return printed.upTo;
@@ -24,7 +24,7 @@ function setup() {
   };
 }
 
-test("events have to come again from the one in which the open line began", async () => {
+test("events are replayed from the event in which the open line began", async () => {
   const { take, lines } = setup();
   expect([
     await take(1, 0, "a\n"),
@@ -38,7 +38,7 @@ test("events have to come again from the one in which the open line began", asyn
   await expect(take(6, 8, "gap")).rejects.toThrow("event 6 begins at byte 8, but byte 7 was expected");
 });
 
-test("lines stay whole when each event of a program that prints a lot ends within one", async () => {
+test("lines stay intact when every event of a large output ends in the middle of a line", async () => {
   const { take, lines } = setup();
   const output = `${"x".repeat(99)}\n`.repeat(10_000);
   for (let at = 0, seq = 1; at < output.length; at += outputChunkBytes, seq++) {
@@ -47,7 +47,7 @@ test("lines stay whole when each event of a program that prints a lot ends withi
   expect(new Set(lines())).toEqual(new Set(["x".repeat(99)]));
 });
 
-test("events that follow at once are printed together, and come again from the one in which the open line began", async () => {
+test("consecutive events are printed together, and replayed from the start of the open line", async () => {
   const { printed, sink } = setup();
   const output = (seq: number, offset: number, text: string, time: number) =>
     ({ kind: "output", seq, offset, stream: "stdout", time, bytes: Buffer.from(text) }) as const;
@@ -64,7 +64,7 @@ test("events that follow at once are printed together, and come again from the o
   expect(seconds).toEqual(["a 0", "b 0", "cc 1", "d 2"]);
 });
 
-test("a line that stays open does not hold up a program that prints a lot elsewhere", async () => {
+test("an open line does not block a program that prints a lot on its other stream", async () => {
   const { take, lines } = setup();
   await take(1, 0, "prompt");
   expect(await take(2, 0, `${"x".repeat(retainedBytes - outputChunkBytes)}\n`, "stderr")).toBe(2);

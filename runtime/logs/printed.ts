@@ -3,14 +3,14 @@ import type { RunLog } from "#runtime/logs/run-log.ts";
 import { KeptEvents } from "#runtime/proto/kept-events.ts";
 import { outputChunkBytes, retainedBytes, sharedTimestampMs } from "#runtime/proto/limits.ts";
 
-/** Below what an executor keeps, and above the two events over which a line may reach. */
+/** Less than an executor retains, and more than the two events that a line may span. */
 const mostWaitingBytes = retainedBytes - outputChunkBytes;
 
 type Output = ExecutionEvent & { readonly kind: "output" };
 
 /**
- * Takes the events of one execution into its log, and knows which of them are in it for good. A line that is open is not: should
- * the agent die, its beginning has to come again.
+ * Writes the events of one execution to its log, and tracks which events are permanently written. An open line is not permanent,
+ * because its beginning must be replayed if the agent dies.
  */
 export class Printed {
   readonly #log: RunLog;
@@ -31,7 +31,7 @@ export class Printed {
     this.#log = log;
   }
 
-  /** Sequence number of the last event that need not come again. */
+  /** The sequence number of the last event that does not need to be replayed. */
   get upTo(): number {
     const { stdout = Number.POSITIVE_INFINITY, stderr = Number.POSITIVE_INFINITY } = this.#open;
     return Math.min(this.#seen, stdout - 1, stderr - 1);
@@ -81,10 +81,10 @@ export class Printed {
     this.#seen = (events.at(-1) ?? first).seq;
     for (const event of events) this.#waiting.add(event);
     this.#waiting.drop(this.upTo);
-    // The program would be paused for a line that stays open while it prints a lot elsewhere.
+    // Otherwise an open line would pause a program that prints a lot on its other stream.
     if (this.#waiting.cost < mostWaitingBytes) return;
     await this.#log.flush();
-    // Half a character, or what may become a secret, may be left; it is not worth a pause.
+    // A partial character or the possible start of a secret may remain, but that is not worth pausing the program.
     this.#open.stdout = undefined;
     this.#open.stderr = undefined;
   }

@@ -37,7 +37,7 @@ const bytes = (text: string) => Buffer.from(text);
 const outputOf = (records: readonly LogRecord[], stream: string) =>
   Buffer.concat(records.filter((record) => record.stream === stream).map(recordBytes));
 
-test("records come in the order of arrival over both streams, numbered without gaps, and a mark behind the last", async () => {
+test("records of both streams are in arrival order, numbered without gaps, and followed by a mark", async () => {
   const { log, sink, lines } = setup();
   await log.write("stdout", bytes("one\n"));
   await log.write("stderr", bytes("two\nthr"));
@@ -83,7 +83,7 @@ test("after the end no timer is left, even when a line was open", async () => {
   expect(clock.pending).toBe(0);
 });
 
-test("a secret is masked in records and in the tail, also when a flush comes in between", async () => {
+test("a secret is masked in records and in the tail, even across a flush", async () => {
   const { log, sink, clock } = setup({ secrets: ["hunter2"] });
   await log.write("stderr", bytes("password hun"));
   await clock.elapse(5000);
@@ -93,7 +93,7 @@ test("a secret is masked in records and in the tail, also when a flush comes in 
   expect(log.stderrTail()).toBe("password ***!");
 });
 
-test("what was held back as a possible secret comes out at the end", async () => {
+test("output held back as a possible secret is emitted at the end", async () => {
   const { log, sink } = setup({ secrets: ["hunter2"] });
   await log.write("stdout", bytes("hunt"));
   await log.end();
@@ -112,13 +112,13 @@ test("the size cap ends the log with one system record", async () => {
   ]);
 });
 
-test("a flood of empty lines costs, too", async () => {
+test("a flood of empty lines also counts against the limits", async () => {
   const { log, sink } = setup({ limits: { totalBytes: 100, bytesPerSecond: 1e6, burstBytes: 1e6 } });
   await log.write("stdout", bytes("\n".repeat(1000)));
   expect(sink.records).toHaveLength(101);
 });
 
-test("drops of a program that ends are told", async () => {
+test("reports dropped output when a program ends", async () => {
   const { log, lines } = setup({ limits: { totalBytes: 1e6, bytesPerSecond: 1, burstBytes: 10 } });
   await log.write("stdout", bytes("12345678\nsecond\nthird\n"));
   await log.end();
@@ -129,7 +129,7 @@ test("drops of a program that ends are told", async () => {
   ]);
 });
 
-test("lines that come together make the records that they make one by one, with masks and under limits", async () => {
+test("batched lines produce the same records as single lines, with masks and under limits", async () => {
   const line = fc.constantFrom("", "plain", "is hunter2", "hunter2 hunter2", "\xff", "x".repeat(20_000));
   const cap = fc.constantFrom(30, 30_000, 1e9);
   const chunks = fc.array(fc.array(line, { maxLength: 6 }), { maxLength: 4 });
@@ -146,13 +146,13 @@ test("lines that come together make the records that they make one by one, with 
   );
 });
 
-test("a message of the platform with several lines becomes several records", async () => {
+test("a multi-line platform message becomes several records", async () => {
   const { log, lines } = setup();
   await log.system("first\nsecond");
   expect(lines()).toEqual(["system: first", "system: second"]);
 });
 
-test("a sink without room makes the writer wait, and nothing is lost", async () => {
+test("a full sink makes the writer wait, and nothing is lost", async () => {
   const received: string[] = [];
   const waiting: (() => void)[] = [];
   const slow = new Writable({
@@ -205,7 +205,7 @@ test("many writers wait on one stream without one listener each", async () => {
   await Promise.all(writes);
 });
 
-test("a sink that is gone is an error for those who wait and for those who come", async () => {
+test("a closed sink is an error for both waiting and later writers", async () => {
   const stuck = new Writable({ highWaterMark: 1, write: () => {} });
   const sink = createStreamSink(stuck);
   const record: LogRecord = { run: runUid, attempt: 1, seq: 1, time: "t", stream: "stdout", message: "x" };
@@ -238,7 +238,7 @@ test("a tail of bytes that are not UTF-8 stays within its size", () => {
   expect(tail.text()).toMatch(/^\uFFFD+$/);
 });
 
-test("output counts as written, and a log as ended, when everything has left the process, not before", async () => {
+test("writes and the end of a log only resolve once everything has left the process", async () => {
   const pending: (() => void)[] = [];
   const pipe = new Writable({ highWaterMark: 1_000_000, write: (_, __, done) => void pending.push(done) });
   const { log } = setup({ sink: createStreamSink(pipe) });
@@ -257,7 +257,7 @@ test("output counts as written, and a log as ended, when everything has left the
   }
 });
 
-test("a sink that breaks while a log waits for its end says so", async () => {
+test("reports a sink that breaks while a log is waiting to end", async () => {
   const pipe = new Writable({ highWaterMark: 1_000_000, write: () => {} });
   const { log } = setup({ sink: createStreamSink(pipe) });
   await log.write("stdout", bytes("last words"));

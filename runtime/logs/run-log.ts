@@ -25,7 +25,7 @@ export interface RunLogOptions {
   readonly onMasks?: (values: readonly string[]) => Promise<readonly Buffer[] | undefined>;
 }
 
-/** A line without its end is shown after this long: a prompt or a progress bar has none. */
+/** An unterminated line, such as a prompt or a progress bar, is shown after this long. */
 const idleFlushMs = 1000;
 
 const nothing = new Uint8Array();
@@ -38,8 +38,8 @@ interface Stream {
 }
 
 /**
- * The log of one attempt: output goes in as it arrives, records go out to the sink, in order over both streams. The caller
- * awaits each write before it takes more output, which passes the sink's pressure on to the program.
+ * The log of one attempt. It receives output as it arrives, and writes records to the sink in order across both streams. The
+ * caller awaits each write before it reads more output, which applies the sink's backpressure to the program.
  */
 export class RunLog {
   readonly #options: RunLogOptions;
@@ -68,11 +68,11 @@ export class RunLog {
   }
 
   /**
-   * Takes output. Resolves when all of it that makes records has left this process.
+   * Accepts output. Resolves when the resulting records have left this process.
    *
-   * @param bytes a chunk, or several that follow each other
-   * @param time when it was written, in milliseconds since the epoch; default: now.
-   * @param offset bytes of the stream before it; asked for with the first output only, because the rest follows without gaps
+   * @param bytes a chunk, or several consecutive chunks
+   * @param time when it was written, in milliseconds since the epoch. Default: now.
+   * @param offset its offset in the stream. It is only used for the first output, because the rest follows without gaps.
    */
   async write(
     stream: "stdout" | "stderr",
@@ -95,13 +95,15 @@ export class RunLog {
     this.#scheduleFlush();
   }
 
-  /** Bytes that were taken and are in no record yet: of a line that is open, or what may be the beginning of a secret. */
+  /**
+   * Returns the number of accepted bytes that are in no record yet, because they belong to an open line or may start a secret.
+   */
   openBytes(stream: "stdout" | "stderr"): number {
     const { commands, masker, splitter } = this.#streams[stream];
     return splitter.pendingBytes + masker.heldBytes + commands.heldBytes;
   }
 
-  /** Makes records of lines that are open. Resolves when they have left this process. */
+  /** Writes the open lines as records. Resolves when they have left this process. */
   async flush(): Promise<void> {
     this.#cancelFlush?.();
     this.#cancelFlush = undefined;
@@ -118,9 +120,9 @@ export class RunLog {
   }
 
   /**
-   * Sends what is left, and a mark that this was all: who learns later that the Run has ended finds it all.
+   * Writes the remaining output and an end mark, so that a reader that later sees the Run end finds the complete log.
    *
-   * @param summary last words of the program, which are masked like its output
+   * @param summary the program's summary, which is masked like its output
    */
   async end(summary: Uint8Array = nothing): Promise<void> {
     this.#cancelFlush?.();
@@ -134,7 +136,7 @@ export class RunLog {
     }
     if (this.#isWithheld) await this.#reportWithheld();
     else if (summary.length > 0) {
-      // What the masker holds back may be a secret that was cut off.
+      // The bytes that the masker holds back may be a truncated secret.
       const markdown = Buffer.from(this.#streams.stdout.masker.push(summary)).toString();
       await this.system(`summary:\n${markdown.trimEnd()}`);
     }
@@ -144,7 +146,10 @@ export class RunLog {
     await this.#emit([{ ...this.#record("system", last, timestamp(this.#options.clock.now())), last: true }]);
   }
 
-  /** A masker for a writer that shares this log: output of other writers may come between the two halves of a Secret. */
+  /**
+   * Creates a masker for a writer that shares this log, because output from other writers may arrive between the two halves of a
+   * Secret.
+   */
   createMasker(): Masker {
     return new Masker(this.#options.secrets);
   }
@@ -200,7 +205,7 @@ export class RunLog {
 
   /** Returns any notice about the limits, followed by the piece's record unless it exceeds the limits. */
   #records(stream: "stdout" | "stderr", piece: Piece, time: string, now: number): LogRecord[] {
-    // The newline counts, so that a flood of empty lines has its cost too.
+    // Count the newline, so that a flood of empty lines is limited too.
     const { record, notice } = this.#limiter.admit(piece.bytes.length + 1, now);
     const end = this.#streams[stream].positions.advance(piece.bytes.length + (piece.partial ? 0 : 1));
     const notices =
@@ -218,7 +223,7 @@ export class RunLog {
     await this.#options.sink.flush?.();
   }
 
-  /** Made for every line, so without a spread, which costs as much as all the rest. */
+  /** This runs for every line, so it avoids a spread, which would cost as much as everything else. */
   #record(stream: LogStream, { bytes, partial }: Piece, time: string, end?: number): LogRecord {
     const { runUid: run, attempt } = this.#options;
     const { message, encoding } = encodeMessage(bytes);
@@ -237,7 +242,7 @@ export class RunLog {
     return record;
   }
 
-  /** One timer at a time: it runs as long as a line is open, not once for each chunk. */
+  /** Keeps one timer running while a line is open, instead of one timer per chunk. */
   #scheduleFlush(): void {
     const { stdout, stderr } = this.#streams;
     if (this.#cancelFlush !== undefined || stdout.splitter.pendingBytes + stderr.splitter.pendingBytes === 0) return;

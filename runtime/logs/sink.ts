@@ -7,6 +7,6 @@ export interface LogSink {
    * then fills, instead of losing output. Rejects if the sink has failed permanently.
    */
   write(records: readonly Printable[]): Promise<void>;
-  /** Resolves when everything that was taken has left this process. A sink that holds nothing back has no such method. */
+  /** Resolves when all accepted records have left this process. A sink that does not buffer omits this method. */
   flush?(): Promise<void>;
 }

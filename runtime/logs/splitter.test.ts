@@ -95,7 +95,7 @@ test.each(Object.entries(cases))("%s", (_, { chunks, want }) => {
   expect(shown(split(chunks.map((chunk) => Buffer.from(chunk))))).toEqual(want);
 });
 
-test("a complete line is given out at once, an open one only when flushed", () => {
+test("a complete line is emitted immediately, and an open line only when flushed", () => {
   const splitter = new LineSplitter();
   expect(shown(splitter.push(Buffer.from("done\nName: ")))).toEqual(["done\n"]);
   expect(splitter.pendingBytes).toBe(6);
@@ -104,7 +104,7 @@ test("a complete line is given out at once, an open one only when flushed", () =
   expect(shown(splitter.push(Buffer.from("\n")))).toEqual(["\n"]);
 });
 
-test("a flush keeps back the beginning of a character", () => {
+test("a flush holds back an incomplete character", () => {
   const splitter = new LineSplitter();
   const euro = Buffer.from("€");
   splitter.push(Buffer.concat([Buffer.from("x"), euro.subarray(0, 2)]));

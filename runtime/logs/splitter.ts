@@ -2,19 +2,19 @@ import { isUtf8 } from "node:buffer";
 import { bufferOf, dataViewOf, jsonBytes, jsonCost } from "#api/json-bytes.ts";
 import { maxMessageBytes } from "#api/log-record.ts";
 
-/** What one record will hold, or a record for each of its `lines`. */
+/** The contents of one record, or of one record for each of its `lines`. */
 export interface Piece {
   /** Without the newline. */
   readonly bytes: Uint8Array;
   /** Whether no newline follows, because the line continues in the next piece or the stream ended without one. */
   readonly partial: boolean;
-  /** Of more than one whole line of UTF-8, with the newlines between them: how many they are. */
+  /** The number of lines, if the piece holds several complete UTF-8 lines separated by newlines. */
   readonly lines?: number;
 }
 
 const newline = 0x0a;
 
-/** A piece for each record. */
+/** Splits a piece into one piece per record. */
 export function apart(piece: Piece): Piece[] {
   if (piece.lines === undefined) return [piece];
   const data = bufferOf(piece.bytes);
@@ -28,10 +28,11 @@ export function apart(piece: Piece): Piece[] {
 }
 
 /**
- * Cuts one stream of output into lines, and lines into pieces that fit a record. Nothing is lost or added: joining the pieces,
- * with a newline after each that is not partial, gives the input, whatever the chunks were.
+ * Splits one output stream into lines, and lines into pieces that fit a record. Nothing is lost or added. Joining the pieces,
+ * with a newline after each piece that is not partial, gives the input regardless of how it was chunked.
  *
- * A piece of UTF-8 text is as long as its JSON form may be, and ends between characters. Other bytes are cut shorter, for base64.
+ * A piece of UTF-8 text is as long as its JSON encoding allows, and ends at a character boundary. Binary pieces are shorter, to
+ * allow for base64.
  */
 export class LineSplitter {
   #pending: Buffer = Buffer.alloc(0);
@@ -41,11 +42,11 @@ export class LineSplitter {
     return this.#pending.length;
   }
 
-  /** Takes a chunk; returns the pieces that are complete now. */
+  /** Accepts a chunk, and returns the pieces that are now complete. */
   push(chunk: Uint8Array): Piece[] {
     const data = bufferOf(chunk);
     const pieces: Piece[] = [];
-    // Only the end of the line that waits is copied to it.
+    // Copy only the end of the pending line.
     const rest = this.#pending.length === 0 ? 0 : data.indexOf(newline) + 1 || data.length;
     if (rest > 0) this.#cut(Buffer.concat([this.#pending, data.subarray(0, rest)]), pieces);
     if (rest < data.length) this.#cut(data.subarray(rest), pieces);
@@ -75,13 +76,13 @@ export class LineSplitter {
     }
     pushLines();
     start = cutFull(data, start, data.length, pieces);
-    // A copy, or the chunk would be kept for as long as the program is silent.
+    // Copy the bytes, or the whole chunk would be retained for as long as the program is silent.
     this.#pending = Buffer.from(data.subarray(start));
   }
 
   /**
-   * Gives out what waits, for a prompt or progress that ends without a newline. The beginning of a character is kept back
-   * until its rest arrives.
+   * Emits the pending bytes, for a prompt or progress output that has no newline. An incomplete character is held back until the
+   * rest arrives.
    */
   flush(): Piece[] {
     const cut = characterStart(this.#pending, 0, this.#pending.length);
@@ -92,7 +93,7 @@ export class LineSplitter {
     return [{ bytes, partial: true }];
   }
 
-  /** The rest, at the end of the stream. */
+  /** Returns the remaining pieces at the end of the stream. */
   end(): Piece[] {
     if (this.#pending.length === 0) return [];
     const bytes = this.#pending;
@@ -101,7 +102,7 @@ export class LineSplitter {
   }
 }
 
-/** Moves full pieces of `data[start, end)` to `pieces`; what remains fits into one piece. Returns where it starts. */
+/** Moves the full pieces of `data[start, end)` to `pieces`. Returns the start of the remainder, which fits in one piece. */
 function cutFull(data: Buffer, start: number, end: number, pieces: Piece[]): number {
   for (let at = start; ; ) {
     const length = pieceLength(data, at, end);
@@ -116,7 +117,7 @@ const shortBytes = Math.floor(maxMessageBytes / 6);
 
 /** Longest prefix of `data[start, end)` that fits a message. */
 function pieceLength(data: Buffer, start: number, end: number): number {
-  // Nearly every line: it fits whatever its bytes are.
+  // Nearly every line is short enough to fit regardless of its bytes.
   if (end - start <= shortBytes) return end - start;
   if (jsonFits(data, start, end) && isUtf8(data.subarray(start, end))) return end - start;
   let remainingBytes = maxMessageBytes;
@@ -128,7 +129,7 @@ function pieceLength(data: Buffer, start: number, end: number): number {
   const textEnd = at === end ? end : betweenCharacters(data, start, at);
   if (isUtf8(data.subarray(start, textEnd))) return textEnd - start;
   const binary = Math.floor(maxMessageBytes / 4) * 3;
-  // Also here between characters where possible, so that one bad byte does not turn the rest of a long line into base64.
+  // Cut at a character boundary here too if possible, so that one bad byte does not turn the rest of a long line into base64.
   return end - start <= binary ? end - start : betweenCharacters(data, start, start + binary) - start;
 }
 

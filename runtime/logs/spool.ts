@@ -1,4 +1,6 @@
-/** Adapter: the logs of attempts on their way into the store, in a directory that only the agent has and that outlives it. */
+/**
+ * Adapter that spools the logs of attempts before they are stored. Its directory is private to the agent and survives a restart.
+ */
 import {
   appendFileSync,
   createReadStream,
@@ -13,7 +15,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { LogTarget } from "#stores/port.ts";
 
-/** Two files of an attempt are kept: its newest 16 to 32 MiB. */
+/** Two files are kept per attempt, which hold its newest 16 to 32 MiB. */
 const defaultFileBytes = 16 * 1024 * 1024;
 
 /** Bytes that are read once; the caller closes them. */
@@ -22,7 +24,7 @@ export interface OpenedLog {
   close(): Promise<void>;
 }
 
-/** Writes are synchronous: they go to the page cache, and what is printed is here, too, whenever the agent dies. */
+/** Writes are synchronous and go to the page cache, so the spool has everything that was printed, whenever the agent dies. */
 export class LogSpool {
   readonly #directory: string;
   readonly #fileBytes: number;
@@ -41,7 +43,7 @@ export class LogSpool {
     }
   }
 
-  /** Those that have anything here. */
+  /** The attempts that have spooled data. */
   get targets(): LogTarget[] {
     return [...this.#logs.values()].map(({ runUid, attempt }) => ({ runUid, attempt }));
   }
@@ -50,7 +52,7 @@ export class LogSpool {
     return this.#logs.has(this.#path(target));
   }
 
-  /** @throws an error of the disk */
+  /** @throws a disk error */
   append(target: LogTarget, lines: Uint8Array): void {
     const path = this.#path(target);
     const log = this.#logs.get(path) ?? { ...target, bytes: 0 };
@@ -63,7 +65,7 @@ export class LogSpool {
     log.bytes += lines.length;
   }
 
-  /** The lines of an attempt; they can be read to their end also when they are removed meanwhile. */
+  /** Opens the lines of an attempt. They can be read to the end even if they are removed in the meantime. */
   open(target: LogTarget): OpenedLog {
     const files: ReadStream[] = this.#files(target)
       .filter(existsSync)

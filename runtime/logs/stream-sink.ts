@@ -60,7 +60,7 @@ class StreamSink implements LogSink {
     this.#broken ??= error;
     this.#writable?.reject(this.#broken);
     this.#writable = undefined;
-    // A stream that is destroyed within a write calls back for none that waits behind it.
+    // A stream that is destroyed during a write does not call back for the writes queued after it.
     for (const { reject } of this.#flushing) reject(this.#broken);
   }
 }

@@ -20,10 +20,10 @@ export class Tail {
   /** The end as text of at most `maxBytes` bytes, without white space around it. Bytes that are not UTF-8 are replaced. */
   text(): string {
     let start = 0;
-    // A cut may have gone through a character: its rest is left out.
+    // Truncation may have split a character, so drop its remaining bytes.
     while (this.#cut && start < 3 && ((this.#kept[start] ?? 0) & 0xc0) === 0x80) start++;
     let text = this.#kept.subarray(start).toString("utf8");
-    // Half a line says little, unless there is nothing else.
+    // Drop a partial first line, unless there is nothing else.
     if (this.#cut) text = text.replace(/^[^\n]*\n(?=[\s\S]*\S)/, "");
     text = text.trim();
     // Replacement characters are longer than the bytes they stand for.

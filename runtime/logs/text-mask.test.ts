@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { maskedLogger, textMask } from "./text-mask.ts";
 
-test("a value is masked in a text, by lines and also where its special characters are written out", () => {
+test("a value is masked in a string, line by line and also in escaped form", () => {
   const mask = textMask(['say "hi"\nsecond line\n']);
   expect(mask(`a say "hi" b ${JSON.stringify('say "hi"')} c second line`)).toBe('a *** b "***" c ***');
   expect(textMask([])("as it is")).toBe("as it is");
 });
 
-test("what an attempt logs has no value either: not in texts, errors, their stacks and causes", () => {
+test("an attempt's log masks values in strings, errors, stacks and causes", () => {
   const lines: [string, Readonly<Record<string, unknown>> | undefined][] = [];
   const logger = maskedLogger(
     { ...silentLogger, error: (...line) => lines.push([line[0], line[1]]) },

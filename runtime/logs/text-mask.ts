@@ -26,7 +26,7 @@ export function textMask(secrets: readonly string[]): TextMask {
   };
 }
 
-/** A logger whose texts and errors go through a mask. */
+/** Returns a logger that masks its strings and errors. */
 export function maskedLogger(logger: Logger, mask: TextMask): Logger {
   const shown = (fields: Readonly<Record<string, unknown>> = {}) =>
     Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, masked(value, mask)]));

@@ -128,14 +128,14 @@ test.each(Object.entries(bad))("refused: %s", (_, { file, reason, message }) => 
   expect(!parsed.ok && parsed.message).toMatch(message);
 });
 
-test("everything at its limit is accepted", () => {
+test("accepts input that is exactly at every limit", () => {
   expect(parseOutputs(bytes(lines(64))).ok).toBe(true);
   expect(parseOutputs(bytes(lines(64), lines(64))).ok).toBe(true);
   expect(parseOutputs(bytes(`${key(outputLimits.keyBytes)}=${key(outputLimits.valueBytes)}`)).ok).toBe(true);
   expect(parseOutputs(Buffer.alloc(outputLimits.totalBytes, "k=v\n")).ok).toBe(true);
 });
 
-test("messages stay short and printable whatever the line is", () => {
+test("messages stay short and printable for any line", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 400 }), (file) => {
       const parsed = parseOutputs(file);
@@ -146,7 +146,7 @@ test("messages stay short and printable whatever the line is", () => {
   );
 });
 
-test("what is written as blocks is read back", () => {
+test("values written as blocks are read back", () => {
   const keys = fc.stringMatching(/^[A-Za-z_][A-Za-z0-9_-]{0,20}$/);
   const values = fc.string({ unit: "grapheme", maxLength: 50 }).filter((value) => value.isWellFormed());
   fc.assert(

@@ -1,12 +1,12 @@
 /**
  * The format of the outputs file:
  *
- * - `KEY=VALUE`: the value is everything after the first `=`, spaces included. A carriage return at the end of the line
- *   belongs to the line ending, not to the value.
- * - `KEY<<DELIM`: the value is the following lines up to a line that is exactly `DELIM`, joined as they are (carriage
- *   returns kept). What comes first decides: a `<<` after a `=` is part of a value.
- * - Blank lines are skipped. There are no comments and no escapes. Of several values for one key the last one counts.
- * - The text is UTF-8; a byte order mark at the start is skipped.
+ * - `KEY=VALUE`: the value is everything after the first `=`, including spaces. A trailing carriage return is part of the line
+ * ending, not of the value.
+ * - `KEY<<DELIM`: the value is the following lines up to a line that is exactly `DELIM`, joined unchanged (including carriage
+ * returns). The first operator wins, so a `<<` after a `=` is part of a value.
+ * - Blank lines are skipped. There are no comments or escapes. If a key appears several times, the last value wins.
+ * - The file is UTF-8. A leading byte order mark is skipped.
  */
 
 export const outputLimits = {
@@ -17,7 +17,7 @@ export const outputLimits = {
   totalBytes: 64 * 1024,
 } as const;
 
-/** How much of the file must be read: one byte over the limit shows that it is too large. */
+/** The number of bytes to read. One byte over the limit shows that the file is too large. */
 export const outputReadBytes = outputLimits.totalBytes + 1;
 
 export type ParsedOutputs =
@@ -106,7 +106,7 @@ function checkValue(line: number, key: string, value: string, limits: Limits): R
   return tooLarge(line, `the value of "${key}" has ${bytes} bytes, over the limit of ${limits.valueBytes}`);
 }
 
-/** The lines of the file, without their newlines; or the first line that is not UTF-8. */
+/** Returns the lines of the file without their newlines, or the first line that is not UTF-8. */
 function decodeLines(file: Uint8Array): string[] | Refusal {
   try {
     return new TextDecoder("utf-8", { fatal: true }).decode(file).split("\n");
@@ -152,7 +152,7 @@ function tooLarge(line: number, what: string): Refusal {
   };
 }
 
-/** Short enough for a message, and without characters that garble it. */
+/** Shortens a string for a message, and removes characters that would garble it. */
 function shortened(text: string): string {
   const shown = text.length <= 60 ? text : `${text.slice(0, 57).toWellFormed()}...`;
   return shown.replace(/\p{Cc}/gu, "\uFFFD");

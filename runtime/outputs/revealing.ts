@@ -1,10 +1,10 @@
 /** Shorter Secret values, such as a username or a port, may appear in a string by chance. */
 const minRevealedChars = 8;
 
-/** The lines around a key or certificate are the same for everybody (RFC 7468). */
+/** The boundary lines of a key or certificate are not secret (RFC 7468). */
 const boundary = /^-----(BEGIN|END) [^-]*-----$/;
 
-/** `password: `, `"token": ` or `PASSWORD=`: what a file with settings has before a value. */
+/** Matches the key before a value in a configuration file, such as `password: `, `"token": ` or `PASSWORD=`. */
 const key = /^["']?[\w.-]+["']?\s*[:=]\s*/;
 
 /**

@@ -171,7 +171,7 @@ test("the last member of a oneof wins", () => {
   expect(typed.decode("Exited", bytes)).toEqual({ ...exited, signal: "SIGKILL" });
 });
 
-test("a variable called __proto__ is a variable like any other", () => {
+test("a variable called __proto__ is an ordinary variable", () => {
   const env = Object.fromEntries([["__proto__", "value"]]);
   const request = { runUid: "", attempt: 0, bootId: "", workingDir: "", script: "", interpreter: [], args: [] };
   const task = { operation: "", input: false, backgroundOwner: "", pathPrefix: "" };

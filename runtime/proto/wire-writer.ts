@@ -49,7 +49,7 @@ export class WireWriter {
       return;
     }
     let rest = value;
-    // Bit operators work on 32 bits only, so the part above is divided.
+    // Bit operators only work on 32 bits, so use division for the higher bits.
     for (; rest >= two32; rest = Math.floor(rest / 128)) this.#buffer[at++] = (rest % 128) | 0x80;
     for (; rest > 0x7f; rest = rest >>> 7) this.#buffer[at++] = (rest & 0x7f) | 0x80;
     this.#buffer[at] = rest;

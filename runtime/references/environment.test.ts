@@ -78,7 +78,7 @@ test("a variable may have any name", async () => {
   expect(Object.entries(env)).toEqual([["__proto__", "x"]]);
 });
 
-test("all values of an object are of one moment", async () => {
+test("all values of an object come from the same version", async () => {
   const read = vi.fn(references.read.bind(references));
   const env = [secret("password"), { ...secret("empty"), name: "W" }];
   await programEnvironment({ env }, new Lookup({ read }, "bash"));

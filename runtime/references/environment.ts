@@ -7,17 +7,17 @@ import { MissingReferenceError } from "./port.ts";
 /** The environment variables of a program, and the secret values to mask in its output. */
 export interface ProgramEnvironment {
   readonly env: Readonly<Record<string, string>>;
-  /** Values of Secrets among them. */
+  /** The values that come from Secrets. */
   readonly secrets: readonly string[];
 }
 
-/** One variable with its name, `=` and the closing zero: MAX_ARG_STRLEN of Linux (execve(2)). */
+/** Maximum size of a variable, including its name, `=` and the terminating NUL (MAX_ARG_STRLEN in Linux, see execve(2)). */
 const maxVariableBytes = 128 * 1024;
 
 /**
- * The variables of a Run, with the values of Secrets and ConfigMaps in place.
+ * Returns the environment variables of a Run, with Secret and ConfigMap references resolved.
  *
- * @throws MissingReferenceError when one is missing that is not optional, or cannot be the value of a variable
+ * @throws MissingReferenceError if a required value is missing, or a value is not valid in a variable
  */
 export async function programEnvironment(
   { env = [] }: Pick<RunSpec, "env">,
@@ -42,7 +42,7 @@ export async function programEnvironment(
   return { env: Object.fromEntries(values), secrets };
 }
 
-/** The value as a variable can hold it. No message repeats a part of it. */
+/** Converts a value to a string that a variable can hold. Error messages never include the value. */
 function textOf(bytes: Uint8Array, name: string, kind: ReferenceKind, ref: { name: string; key: string }): string {
   const refuse = (problem: string, advice: string) =>
     new MissingReferenceError(
@@ -58,8 +58,8 @@ function textOf(bytes: Uint8Array, name: string, kind: ReferenceKind, ref: { nam
 }
 
 /**
- * The values of Secrets that a program may have, as they are now: for an agent that has restarted while the program runs,
- * and cannot know what they were at its start.
+ * Returns the current values of the Secrets that a program may have. An agent that restarted while the program was running uses
+ * these, because it cannot know the original values.
  */
 export async function secretsNow(
   { env = [] }: Pick<RunSpec, "env">,

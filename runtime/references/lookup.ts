@@ -2,10 +2,10 @@ import type { ReferenceKind } from "#api/pod-layout.ts";
 import { listedIn } from "#api/references.ts";
 import { MissingReferenceError, type ReferenceData, type References } from "./port.ts";
 
-/** How long a change takes until a Pod sees it, in words. */
+/** Explains how long a change takes to reach a Pod. */
 const soon = "changes take a minute or two to reach the Pods";
 
-/** Reads what a Run refers to, each object once, so that all values of one are of one moment. */
+/** Reads the objects that a Run refers to. Each object is read once, so that its values are consistent. */
 export class Lookup {
   readonly #references: References;
   readonly #runtime: string;
@@ -20,8 +20,8 @@ export class Lookup {
   }
 
   /**
-   * All values of an object; empty when there is no such object.
-   * @throws MissingReferenceError when the Runtime does not list it
+   * Returns all values of an object, or an empty map if it does not exist.
+   * @throws MissingReferenceError if the Runtime does not list the object
    */
   async data(kind: ReferenceKind, name: string): Promise<ReferenceData> {
     const key = `${kind}/${name}`;

@@ -4,11 +4,11 @@ import type { ReferenceKind } from "#api/pod-layout.ts";
 export type ReferenceData = ReadonlyMap<string, Uint8Array>;
 
 /**
- * The Secrets and ConfigMaps that the Runtime lists. They are mounted into the agent, which has no right to read any by the
- * API. What is read is of one moment, and may be behind the API server for as long as a kubelet takes (a minute or two).
+ * The Secrets and ConfigMaps that the Runtime lists. They are mounted into the agent, which has no permission to read them
+ * through the API. Each read is a consistent snapshot, and may lag the API server by the kubelet's sync delay (a minute or two).
  */
 export interface References {
-  /** All values of one object; undefined when the Runtime does not list it. */
+  /** Returns all values of an object, or undefined if the Runtime does not list it. */
   read(kind: ReferenceKind, name: string): Promise<ReferenceData | undefined>;
 }
 

@@ -10,7 +10,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(root, { recursive: true, force: true }));
 
-/** Puts values in place as a kubelet does: a new directory, and a link that is replaced at once. */
+/** Writes values as a kubelet does, by creating a new directory and replacing a symlink atomically. */
 async function mount(name: string, version: string, values: Record<string, string>): Promise<string> {
   const directory = join(root, "secrets", name);
   await mkdir(join(directory, `..${version}`), { recursive: true });
@@ -28,7 +28,7 @@ const read = async (name: string) => {
   return data && Object.fromEntries([...data].map(([key, value]) => [key, Buffer.from(value).toString()]));
 };
 
-test("values are read as they are now", async () => {
+test("reads the current values", async () => {
   const directory = await mount("db", "1", { user: "ada", password: "one" });
   expect(await read("db")).toEqual({ user: "ada", password: "one" });
   await mount("db", "2", { password: "two" });
@@ -36,7 +36,7 @@ test("values are read as they are now", async () => {
   expect(await read("db")).toEqual({ password: "two" });
 });
 
-test("an object that is not there is empty, one that is not listed is none", async () => {
+test("a missing object is empty, and an unlisted object is undefined", async () => {
   await mkdir(join(root, "secrets", "later"), { recursive: true });
   expect(await read("later")).toEqual({});
   await mount("gone", "1", {});
@@ -45,7 +45,7 @@ test("an object that is not there is empty, one that is not listed is none", asy
   expect(await systemReferences(root).read("ConfigMap", "db")).toBeUndefined();
 });
 
-test("values that are replaced while they are read are read anew", async () => {
+test("values that are replaced during a read are read again", async () => {
   await mount("busy", "0", { a: "0", b: "0" });
   for (let n = 1; n < 60; n++) {
     const reading = read("busy");
@@ -57,7 +57,7 @@ test("values that are replaced while they are read are read anew", async () => {
   }
 });
 
-test("the first values that a kubelet is still writing are none yet", async () => {
+test("initial values are ignored while the kubelet is still writing them", async () => {
   await mkdir(join(root, "secrets", "coming", "..1"), { recursive: true });
   expect(await read("coming")).toEqual({});
 });

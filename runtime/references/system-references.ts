@@ -1,13 +1,13 @@
-/** {@link References} in mounted volumes. Adapter: touches the system. */
+/** Adapter that reads {@link References} from mounted volumes. */
 import { readdir, readFile, realpath, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { referencePaths } from "#api/pod-layout.ts";
 import type { ReferenceData, References } from "./port.ts";
 
-/** What the kubelet names the directory of the values of now; it is a link that is replaced as a whole. */
+/** The kubelet's symlink to the directory with the current values. It is replaced atomically. */
 const current = "..data";
 
-/** So often a volume may be replaced while it is read. */
+/** Maximum number of attempts to read a volume that keeps being replaced. */
 const tries = 5;
 
 /** @param root directory with one directory for each kind, as {@link referencePaths} describes */
@@ -26,17 +26,17 @@ export async function readMounted(directory: string): Promise<ReferenceData> {
     try {
       return await readAll(directory);
     } catch (error) {
-      // The kubelet has just put the next values in place and removed these.
+      // The kubelet has just installed new values and removed the old directory.
       if (!isMissing(error) || n === tries) throw error;
     }
   }
 }
 
-/** All files of one directory of values, so that two keys never come from different versions. */
+/** Reads all files from a single version's directory, so that two keys never come from different versions. */
 async function readAll(directory: string): Promise<ReferenceData> {
   const link = join(directory, current);
   const values = await realpath(link).catch((error: unknown) => {
-    if (isMissing(error)) return directory; // nothing was put there yet
+    if (isMissing(error)) return directory; // the volume is still empty
     throw error;
   });
   const found = new Map<string, Uint8Array>();

@@ -64,12 +64,12 @@ const bad: Record<string, { url: string; values: Record<string, string>; says: s
   "empty hosts": { url: ssh, values: { "ssh-privatekey": "K", known_hosts: "" }, says: "key known_hosts" },
 };
 
-test.each(Object.entries(bad))("refused without repeating a value: %s", (_, { url, values, says }) => {
+test.each(Object.entries(bad))("rejects without revealing a value: %s", (_, { url, values, says }) => {
   expect(() => credentials(url, values)).toThrow(MissingReferenceError);
   expect(() => credentials(url, values)).toThrow(says);
 });
 
-test("password and key are what no message may repeat, and nothing else", () => {
+test("only the password and the key are masked in messages", () => {
   const key = bytes("key");
   const all: GitCredentials[] = [
     login("ada", "p"),

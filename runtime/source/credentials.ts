@@ -54,12 +54,12 @@ const advice: Readonly<Record<string, string>> = {
   known_hosts: "verify the output of `ssh-keyscan HOST`, and store it in that key",
 };
 
-/** ssh does not read a key whose last line is not ended, which is easily lost on the way into a Secret. */
+/** Adds a trailing newline, which is easily lost when a Secret is created. ssh rejects a key without it. */
 function withNewline(key: Uint8Array): Uint8Array {
   return key.at(-1) === 0x0a ? key : Buffer.concat([key, Buffer.from("\n")]);
 }
 
-/** The texts that no message may repeat. */
+/** Returns the strings to mask in messages. */
 export function secretsOf(credentials: GitCredentials | undefined): readonly (string | Uint8Array)[] {
   if (credentials === undefined) return [];
   if (credentials.transport === "ssh") return [credentials.key];

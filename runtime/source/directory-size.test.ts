@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { directorySize } from "./directory-size.ts";
 
-test("files count at any depth, a link as itself, and what is not there as nothing", async () => {
+test("counts files at any depth, does not follow symlinks, and counts a missing path as zero", async () => {
   const root = mkdtempSync(join(tmpdir(), "krt-size-"));
   onTestFinished(() => rmSync(root, { recursive: true }));
   mkdirSync(join(root, "a/b"), { recursive: true });

@@ -1,11 +1,11 @@
-/** Watches a directory that another process fills. Adapter: touches the system. */
+/** Adapter that watches the size of a directory while another process fills it. */
 import { lstat, readdir } from "node:fs/promises";
 import type { Cancel, Clock } from "#kube/ports.ts";
 
-/** How often the size is looked at while something is fetched: at 1 Gbit/s about 25 MB come in between. */
+/** How often the size is checked during a fetch. At 1 Gbit/s, about 25 MB arrive between checks. */
 const intervalMs = 200;
 
-/** Bytes of all files below a directory; it may change meanwhile, and links are not followed. */
+/** Returns the total size in bytes of the files under a directory. Tolerates concurrent changes and does not follow symlinks. */
 export async function directorySize(path: string, limit: number): Promise<number> {
   let total = 0;
   const entries = await readdir(path, { withFileTypes: true }).catch(() => []);

@@ -1,9 +1,9 @@
 import type { GitUrl } from "#runtime/source/git-url.ts";
 import type { GitCredentials } from "#runtime/source/port.ts";
 
-/** How git is called, as data: nothing of the machine's or the user's configuration counts, and nothing can be prompted for. */
+/** Describes how git is invoked. System and user configuration is ignored, and prompts are disabled. */
 
-/** Variables of the agent that git may see: how to find programs, proxies and certificate authorities. */
+/** The agent's environment variables that are passed to git, for finding programs, proxies and certificate authorities. */
 const passedOn = [
   "PATH",
   "http_proxy",
@@ -19,7 +19,7 @@ const passedOn = [
 ];
 
 export interface GitEnvironment {
-  /** A private directory with nothing in it but the {@link secretFiles} of these credentials. */
+  /** A private directory that contains only the {@link secretFiles} of these credentials. */
   readonly home: string;
   readonly url: GitUrl;
   readonly credentials?: GitCredentials;
@@ -62,7 +62,7 @@ export function gitEnvironment(
     GIT_ALLOW_PROTOCOL: url.transport,
     GIT_LFS_SKIP_SMUDGE: "1",
     GIT_SSH_COMMAND: sshCommand(home, credentials),
-    // Not as a setting: the variable of the agent would win.
+    // This cannot be a git setting, because the agent's environment variable would override it.
     ...(credentials?.transport === "https" && credentials.ca && { GIT_SSL_CAINFO: `${home}/${files.ca}` }),
   };
 }
@@ -75,13 +75,13 @@ export function gitOptions({ url, credentials }: GitEnvironment): string[] {
     "credential.helper=",
     "submodule.recurse=false",
     "fetch.recurseSubmodules=false",
-    "fetch.unpackLimit=1", // one pack file: its size can be limited
+    "fetch.unpackLimit=1", // keep a single pack file, so that its size can be limited
     "gc.auto=0",
     "maintenance.auto=false",
     "advice.detachedHead=false",
   ];
   if (url.transport === "https" && credentials?.transport === "https") {
-    // Only for this host: a redirect to another one gets no credentials.
+    // Scope the credentials to this host, so that a redirect to another host does not receive them.
     if (credentials.login) settings.push(`credential.https://${url.host}.helper=${credentialHelper}`);
   }
   return settings.flatMap((setting) => ["-c", setting]);
@@ -107,13 +107,13 @@ export const gitCommands = {
   init: ["init", "--quiet", "--template="],
   remote: (url: string) => ["remote", "add", "origin", url],
   fetch: (ref: string) => ["fetch", "--quiet", "--depth=1", "--no-tags", "--no-recurse-submodules", "origin", ref],
-  /** Sizes of all files of the commit, before any of them is written. */
+  /** Lists the sizes of all files in the commit before any file is written. */
   sizes: ["ls-tree", "-r", "-l", "-z", "--full-tree", "FETCH_HEAD"],
   checkout: ["checkout", "--quiet", "--detach", "FETCH_HEAD"],
   commit: ["rev-parse", "HEAD"],
 } as const;
 
-/** Adds up the sizes in the output of `ls-tree -l -z`, which may come in any chunks. */
+/** Adds up the sizes in the output of `ls-tree -l -z`, which may be split into chunks at any point. */
 export class TreeSize {
   #rest = "";
   bytes = 0;

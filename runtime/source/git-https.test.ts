@@ -38,7 +38,7 @@ const fetching = async (values?: Record<string, string>, ref?: string, url = ser
     ...(values && { credentials: secret(values) }),
   });
 
-test("user and password of a Secret open a private repository of a private authority", async () => {
+test("a username and password from a Secret give access to a private repository with a private CA", async () => {
   const { commit } = await fetching({ username: "ada", password, "ca.crt": server.ca });
   expect(commit).toBe(server.commits[1]);
   expect(await readFile(join(directory, "script"), "utf8")).toBe("echo two\n");
@@ -50,7 +50,7 @@ test("a commit is fetched by its full id", async () => {
   expect(await readFile(join(directory, "script"), "utf8")).toBe("echo one\n");
 });
 
-test("nothing of the Secret stays in the clone", async () => {
+test("the clone contains no data from the Secret", async () => {
   const temporary = await mkdtemp(join(tmpdir(), "git-https-"));
   vi.stubEnv("TMPDIR", temporary);
   await fetching({ username: "ada", password, "ca.crt": server.ca });
@@ -67,7 +67,7 @@ const wrong: Record<string, { values?: Record<string, string>; says: RegExp }> =
   "no credentials": { says: /could not read Username/ },
 };
 
-test.each(Object.entries(wrong))("%s is told in git's own words, without the password", async (_, one) => {
+test.each(Object.entries(wrong))("%s is reported with git's message, without the password", async (_, one) => {
   const values = one.values && { ...one.values, "ca.crt": server.ca };
   const trusting = await git({ ...process.env, GIT_SSL_CAINFO: join(server.repository, "../tls.crt") });
   const error = await trusting
@@ -78,7 +78,7 @@ test.each(Object.entries(wrong))("%s is told in git's own words, without the pas
   expect((error as Error).message).not.toContain("wr0ng");
 });
 
-test("what a server says about the password is masked", async () => {
+test("the password is masked in server messages", async () => {
   await using rude = await startGitServer({
     login: { username: "ada", password },
     commits: [{ script: "" }],
@@ -95,11 +95,11 @@ test("what a server says about the password is masked", async () => {
   expect((error as Error).message).toContain("the password *** is wrong");
 });
 
-test("an authority that nobody trusts gets no password", async () => {
+test("a server with an untrusted CA does not receive the password", async () => {
   await expect(fetching({ username: "ada", password })).rejects.toThrow(/certificate/);
   expect(server.passwords).toEqual([]);
 });
 
-test("an authority that is trusted for one repository is so without a login, too", async () => {
+test("a repository's CA is also trusted without a login", async () => {
   await expect(fetching({ "ca.crt": server.ca })).rejects.toThrow(/could not read Username/);
 });

@@ -1,4 +1,4 @@
-/** What git notes of a file to know later, without reading it, that it has not changed: fields of `struct stat`. */
+/** The `struct stat` fields that git records to detect changes to a file without reading it. */
 export interface IndexStats {
   readonly ctimeNs: bigint;
   readonly mtimeNs: bigint;
@@ -10,7 +10,7 @@ export interface IndexStats {
 }
 
 const headerBytes = 12;
-/** Of an entry, before its path; then follow one to eight zero bytes, to a multiple of eight. */
+/** Size of an entry before its path. The path is padded with one to eight zero bytes, to a multiple of eight. */
 const fixedBytes = 62;
 const checksumBytes = 20;
 const second = 1_000_000_000n;
@@ -32,7 +32,7 @@ export class GitIndex {
     this.#left = isKnown ? bytes.readUInt32BE(8) : 0;
   }
 
-  /** Notes a copy. Paths come in the order of their bytes, a directory as if its name ended with a slash. */
+  /** Records a copied file. Paths must arrive in byte order, with directories sorted as if their names ended in a slash. */
   note(path: Buffer, stats: IndexStats): void {
     while (this.#left > 0) {
       const start = this.#at + fixedBytes;
@@ -48,13 +48,13 @@ export class GitIndex {
 
   #write({ ctimeNs, mtimeNs, dev, ino, uid, gid, size }: IndexStats): void {
     const fields = { 0: ctimeNs / second, 4: ctimeNs % second, 8: mtimeNs / second, 12: mtimeNs % second };
-    // 24 is the mode, which a copy keeps.
+    // Offset 24 holds the mode, which copying preserves.
     for (const [at, value] of Object.entries({ ...fields, 16: dev, 20: ino, 28: uid, 32: gid, 36: size })) {
       this.#bytes.writeUInt32BE(Number(BigInt.asUintN(32, value)), this.#at + Number(at));
     }
   }
 
-  /** @param sha1 of the content, which ends the file */
+  /** @param sha1 computes the checksum of the content, which is stored at the end of the file */
   finish(sha1: (content: Uint8Array) => Uint8Array): Uint8Array {
     const content = this.#bytes.subarray(0, -checksumBytes);
     this.#bytes.set(sha1(content), content.length);

@@ -37,7 +37,7 @@ test.each([
   expect(() => parseGitUrl(url)).toThrow(SourceFailedError);
 });
 
-test("a refusal does not repeat a secret", () => {
+test("a rejection does not reveal a secret", () => {
   const message = (url: string) => {
     try {
       parseGitUrl(url);

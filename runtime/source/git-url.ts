@@ -2,19 +2,19 @@ import { SourceFailedError } from "#runtime/source/port.ts";
 
 export interface GitUrl {
   readonly transport: "https" | "ssh" | "file";
-  /** Host and port as the URL has them; empty for files. */
+  /** Host and port as written in the URL. Empty for file URLs. */
   readonly host: string;
 }
 
 const advice = "use https://host/path, ssh://user@host/path or user@host:path";
-/** `user@host:path`, as git itself reads it. The host cannot start with a dash: ssh would take it for an option. */
+/** Matches `user@host:path` as git parses it. The host cannot start with a dash, because ssh would treat it as an option. */
 const scpForm = /^[A-Za-z0-9_][A-Za-z0-9._-]*@([A-Za-z0-9][A-Za-z0-9.-]*):([^/].*|\/[^/].*)$/;
 
 /**
- * Checks the URL of a repository.
+ * Validates a repository URL.
  *
- * @param allowFiles also accept `file://`; only for tests, since it would read the agent's own file system.
- * @throws SourceFailedError with what to write instead.
+ * @param allowFiles also accept `file://`. Only for tests, because it exposes the agent's file system.
+ * @throws SourceFailedError with advice on how to correct the URL
  */
 export function parseGitUrl(url: string, allowFiles = false): GitUrl {
   if (!url.isWellFormed() || /[\p{Cc}\s]/u.test(url)) throw refuse(url, "contains spaces or control characters");
@@ -25,7 +25,7 @@ export function parseGitUrl(url: string, allowFiles = false): GitUrl {
   switch (parsed.protocol) {
     case "https:":
       if (parsed.username !== "" || parsed.password !== "") {
-        // Not repeated in the message, which many may read.
+        // Keep the value out of the message, which many users can read.
         throw new SourceFailedError(
           "repoURL contains credentials; move them to a Secret and set source.credentialsSecretName",
         );
@@ -47,7 +47,7 @@ export function parseGitUrl(url: string, allowFiles = false): GitUrl {
   }
 }
 
-/** Checks a branch, tag or commit id: nothing that git would read as an option, a range or a pattern. */
+/** Validates a branch, tag or commit id. Rejects anything that git would read as an option, a range or a pattern. */
 export function checkGitRef(ref: string): void {
   const plain = /^[A-Za-z0-9_](?:[A-Za-z0-9._/+@#%=-]*[A-Za-z0-9_+#%=-])?$/.test(ref);
   if (!plain || ref.includes("..") || ref.includes("@{") || ref.includes("//") || ref.endsWith(".lock")) {

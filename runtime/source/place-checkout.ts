@@ -1,6 +1,6 @@
 /**
- * Hands a finished checkout over to the programs of the Pod. Up to here it lay where only the agent reaches, so that nothing which
- * a program writes is configuration of the agent's git; from here on no git of the agent looks at it. Adapter: touches the system.
+ * Adapter that copies a finished checkout to where the Pod's programs can use it. Until then, only the agent can access the
+ * checkout, so programs cannot change the configuration of the agent's git. The agent never runs git on the copy.
  */
 
 import { createHash } from "node:crypto";
@@ -10,10 +10,13 @@ import { handlePath, openDirectory } from "#files/anchor.ts";
 import { pooledDisk } from "#files/disk.ts";
 import { GitIndex } from "./git-index.ts";
 
-/** Files at a time: the trips to the thread pool overlap, and leave threads for others. */
+/** Number of files copied concurrently. This overlaps thread pool calls and still leaves threads for other work. */
 const together = 8;
 
-/** A larger index (some 100,000 files have half of it) is copied as it is, for the sake of memory; git then reads the files again. */
+/**
+ * A larger index is copied unchanged to save memory, and git then reads the files again. About 100,000 files produce half this
+ * size.
+ */
 const maxIndexBytes = 32 * 1024 * 1024;
 
 const indexName = "index";
@@ -23,15 +26,15 @@ const slash = Buffer.from("/");
 interface Level {
   readonly from: Buffer;
   readonly to: Buffer;
-  /** Path below the checkout, with a slash at its end; empty at the top. */
+  /** Path relative to the checkout, with a trailing slash. Empty for the root. */
   readonly path: Buffer;
 }
 
 /**
- * Copies a checkout with its `.git` into an empty directory. What another program has put there meanwhile is an error (EEXIST), and
- * never followed or written to.
+ * Copies a checkout, including `.git`, into an empty directory. An entry that another program creates there in the meantime
+ * causes an error (EEXIST), and is never followed or written to.
  *
- * @param to the directory, held open: names are looked up below it, and not below its path
+ * @param to the open directory. Names are resolved relative to this handle instead of its path.
  */
 export async function placeCheckout(from: string, to: string, signal: AbortSignal): Promise<void> {
   const file = `${from}/${gitDirectory}/${indexName}`;
@@ -60,7 +63,7 @@ async function placeLevel(level: Level, index: GitIndex | undefined, signal: Abo
     const next = entries[at];
     if (next?.isDirectory !== true) continue;
     at += 1;
-    // It comes last, when the numbers of all files are known.
+    // The index is written last, when the stat data of all files is known.
     if (isTop && next.name.toString("latin1") === gitDirectory) continue;
     await placeDirectory(level, next.name, index, signal);
   }
@@ -73,7 +76,7 @@ interface TreeEntry {
   readonly isLink: boolean;
 }
 
-/** In the order of an index. latin1 keeps every byte of names that are not UTF-8. */
+/** Lists entries in index order. latin1 preserves every byte of names that are not UTF-8. */
 async function orderedEntries(directory: Buffer): Promise<readonly TreeEntry[]> {
   const entries = await readdir(directory, { withFileTypes: true, encoding: "latin1" as BufferEncoding });
   return entries
@@ -90,7 +93,7 @@ async function placeFile({ from, to }: Level, { name, isLink }: TreeEntry): Prom
   const source = join(from, name);
   const target = join(to, name);
   if (isLink) await symlink(await readlink(source, { encoding: "buffer" }), target);
-  else await copyFile(source, target, constants.COPYFILE_EXCL); // makes a new file, so no link at its place is followed
+  else await copyFile(source, target, constants.COPYFILE_EXCL); // creates a new file, so a symlink at the target is never followed
   return lstat(target, { bigint: true });
 }
 

@@ -1,9 +1,9 @@
-/** Fetches git sources. The agent's decisions (where to, how long) come in; how git is run is the adapter's. */
+/** Fetches git sources. The agent chooses the destination and the time limit, and the adapter decides how to run git. */
 export interface GitFetcher {
   /**
    * Fetches exactly one ref, without history, and checks it out into `directory`, which must exist and be empty.
    *
-   * @throws SourceFailedError when the repository cannot be had as asked. Aborting rejects with the signal's reason.
+   * @throws SourceFailedError if the repository cannot be fetched as requested. Aborting rejects with the signal's reason.
    */
   fetch(request: GitRequest, signal?: AbortSignal): Promise<GitResult>;
 }
@@ -28,7 +28,7 @@ export class SourceFailedError extends Error {
   override readonly name = "SourceFailedError";
 }
 
-/** What a repository asks for, out of a Secret. */
+/** Credentials for a repository, read from a Secret. */
 export type GitCredentials =
   | {
       readonly transport: "https";

@@ -13,7 +13,7 @@ async function setup(workspace?: string): Promise<{ files: MemoryFiles; layout: 
   return { files, layout };
 }
 
-test("inline source becomes an executable script among the platform's files", async () => {
+test("inline source becomes an executable script in the platform's directory", async () => {
   const { files, layout } = await setup();
   const script = await writeInlineSource(files, layout, "#!/bin/sh\necho größe\n");
   expect(script).toBe("/workspace/.kruntimes/runs/u1/1/source/script");
@@ -21,7 +21,7 @@ test("inline source becomes an executable script among the platform's files", as
   expect(await files.stat(script)).toMatchObject({ mode: 0o755 });
 });
 
-test("inline source of exactly 256 KiB is written, a byte more is refused", async () => {
+test("accepts inline source of exactly 256 KiB and rejects one byte more", async () => {
   const { files, layout } = await setup();
   const script = await writeInlineSource(files, layout, "ö".repeat(maxInlineBytes / 2));
   expect(await files.stat(script)).toMatchObject({ sizeBytes: 262_144 });
@@ -30,7 +30,7 @@ test("inline source of exactly 256 KiB is written, a byte more is refused", asyn
   );
 });
 
-test("inline source that is not valid Unicode is refused, not changed", async () => {
+test("inline source with invalid Unicode is rejected instead of altered", async () => {
   const { files, layout } = await setup();
   await expect(writeInlineSource(files, layout, "echo \ud800")).rejects.toThrow(SourceFailedError);
 });
@@ -38,7 +38,7 @@ test("inline source that is not valid Unicode is refused, not changed", async ()
 const url = "https://example.com/repo.git";
 const repositories = { [url]: { HEAD: { script: "default", "ci/build.sh": "build" }, v1: { main: "old" } } };
 
-test("without a workspace a git source is the working directory, with one it lies beside it", async () => {
+test("a git source is the working directory, or is placed next to the workspace if there is one", async () => {
   const plain = await setup();
   const first = await fetchGitSource(plain.files, createSimulatedGit(plain.files, repositories), plain.layout, {
     url,
@@ -67,7 +67,7 @@ test.each([
   await expect(fetching).rejects.toBeInstanceOf(SourceFailedError);
 });
 
-test("a link in the repository is the program's business", async () => {
+test("symlinks in the repository are left for the program to resolve", async () => {
   const { files, layout } = await setup();
   files.plant(`${layout.workingDirectory}/entry`, "Symlink");
   files.plant(`${layout.workingDirectory}/ci`, "Symlink");

@@ -4,7 +4,7 @@ import { type Files, isFilesError } from "#files/port.ts";
 import type { GitCredentials } from "#runtime/source/port.ts";
 import { type GitFetcher, type GitResult, SourceFailedError } from "#runtime/source/port.ts";
 
-/** Largest inline source, as in the schema. */
+/** Maximum size of inline source. Matches the schema. */
 export const maxInlineBytes = 256 * 1024;
 
 /**
@@ -37,15 +37,15 @@ export interface GitSource {
   readonly url: string;
   readonly ref?: string;
   readonly credentials?: GitCredentials;
-  /** Script inside the repository; default `script`. False: the repository is wanted, and none of its scripts. */
+  /** Script inside the repository. Defaults to `script`. Set to false to fetch the repository without selecting a script. */
   readonly entrypoint?: string | false;
 }
 
 /**
- * Fetches a git source: without a workspace into the working directory, with one beside it, so that a clone never mixes with
- * files that Runs share. Returns the absolute path of the entrypoint.
+ * Fetches a git source and returns the absolute path of the entrypoint. The clone is placed in the working directory or, if the
+ * Run has a workspace, next to it, so that it never mixes with files that Runs share.
  *
- * @throws SourceFailedError when the repository or the entrypoint in it cannot be had.
+ * @throws SourceFailedError if the repository or its entrypoint is unavailable
  */
 export async function fetchGitSource(
   files: Files,
@@ -79,7 +79,7 @@ export async function fetchGitSource(
   return { ...result, script };
 }
 
-/** A repository may hold links; whether they lead anywhere is for the program that follows them to find out. */
+/** Reports whether a path exists. Symlinks are not resolved, which is left to the program that follows them. */
 async function present(files: Files, path: string): Promise<boolean> {
   try {
     const info = await files.stat(path);

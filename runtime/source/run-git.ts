@@ -1,4 +1,4 @@
-/** Runs one git command under limits. Adapter: starts processes. */
+/** Adapter that runs one git command with resource limits. */
 import { spawn } from "node:child_process";
 import type { Clock } from "#kube/ports.ts";
 import { Masker, secretPatterns } from "#runtime/logs/masker.ts";
@@ -8,17 +8,17 @@ export interface GitProcess {
   readonly args: readonly string[];
   readonly cwd: string;
   readonly env: Readonly<Record<string, string>>;
-  /** No file that the command writes may become larger. */
+  /** Maximum size of any file that the command writes. */
   readonly maxFileBytes: number;
   readonly timeoutMs: number;
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  /** Texts that its messages do not repeat. */
+  /** Strings to mask in the command's messages. */
   readonly secrets?: readonly (string | Uint8Array)[];
   readonly onOutput?: (chunk: Uint8Array) => void;
 }
 
-/** How a command ended. `stderr` is its end only, however much it wrote. */
+/** The result of a command. `stderr` holds only the tail of the error output. */
 export interface GitExit {
   readonly ok: boolean;
   readonly timedOut: boolean;
@@ -29,7 +29,7 @@ export interface GitExit {
 const ulimitBlockBytes = 512;
 const stderrBytes = 2048;
 
-/** Runs git to its end. When the signal is aborted, the command and all that it started are killed, and its reason is thrown. */
+/** Runs git to completion. If the signal is aborted, kills git and its child processes and throws the signal's reason. */
 export async function runGit(command: GitProcess): Promise<GitExit> {
   const { args, cwd, env, maxFileBytes, timeoutMs, clock, signal, secrets = [], onOutput } = command;
   signal.throwIfAborted();
@@ -38,13 +38,13 @@ export async function runGit(command: GitProcess): Promise<GitExit> {
     cwd,
     env,
     stdio: ["ignore", "pipe", "pipe"],
-    detached: true, // a process group of its own: git starts helpers
+    detached: true, // use a separate process group, because git starts helpers
   });
   const killAll = () => {
     try {
       if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
     } catch {
-      // it has ended by itself
+      // the process has already exited
     }
   };
   let timedOut = false;

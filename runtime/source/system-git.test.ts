@@ -19,7 +19,7 @@ let first = "";
 const identity = ["-c", "user.name=t", "-c", "user.email=t@example.com", "-c", "init.defaultBranch=main"];
 const git = (cwd: string, ...args: string[]) =>
   execFileSync("git", [...identity, ...args], { cwd, encoding: "utf8" }).trim();
-/** Does not compress. */
+/** Generates incompressible data. */
 const noise = (bytes: number) =>
   Buffer.concat(Array.from({ length: bytes / 64 }, (_, i) => createHash("sha512").update(String(i)).digest()));
 
@@ -67,7 +67,7 @@ test("the default branch is fetched without history and checked out", async () =
   expect(git(target, "branch", "--list")).toMatch(/detached/);
 });
 
-test.each(["v1", "refs/tags/v1", "commit"])("exactly the ref is fetched: %s", async (ref) => {
+test.each(["v1", "refs/tags/v1", "commit"])("fetches exactly the requested ref: %s", async (ref) => {
   const { commit } = await fetcher().fetch({
     url: url(),
     ref: ref === "commit" ? first : ref,
@@ -77,7 +77,7 @@ test.each(["v1", "refs/tags/v1", "commit"])("exactly the ref is fetched: %s", as
   expect(await readFile(join(target, "script"), "utf8")).toBe("echo one\n");
 });
 
-test("a ref that does not exist is told, with what is needed for a short commit id", async () => {
+test("reports a missing ref, with advice for short commit ids", async () => {
   const fetching = (ref: string, directory: string) => fetcher().fetch({ url: url(), ref, directory });
   await expect(fetching("nope", await fresh())).rejects.toThrow(
     /could not fetch nope: .*nope.*needs source.credentialsSecretName/s,
@@ -86,7 +86,7 @@ test("a ref that does not exist is told, with what is needed for a short commit 
   await expect(fetching("nope", await fresh())).rejects.toBeInstanceOf(SourceFailedError);
 });
 
-test("a repository that does not exist is told", async () => {
+test("reports a missing repository", async () => {
   await expect(fetcher().fetch({ url: `file://${base}/none`, directory: await fresh() })).rejects.toThrow(
     /could not fetch HEAD: .*none/,
   );
@@ -98,7 +98,7 @@ test("file URLs are for tests only", async () => {
   );
 });
 
-test("a directory with something in it is refused", async () => {
+test("rejects a non-empty directory", async () => {
   await writeFile(join(await fresh(), "x"), "");
   await expect(fetcher().fetch({ url: url(), directory: target })).rejects.toThrow(/is not empty/);
 });
@@ -109,13 +109,13 @@ test("a repository over the limit is stopped while it is fetched", async () => {
   expect(await readdir(target)).toEqual([]);
 });
 
-test("files that unfold over the limit are never checked out", async () => {
+test("files that expand beyond the limit are never checked out", async () => {
   const fetching = fetcher({ maxBytes: 200_000 }).fetch({ url: url(), ref: "bomb", directory: await fresh() });
   await expect(fetching).rejects.toThrow(/larger than 200000 bytes/);
   expect(await readdir(target)).toEqual([]);
 });
 
-test("hooks and configuration of the machine do not run, submodules are not fetched", async () => {
+test("ignores system hooks and configuration, and does not fetch submodules", async () => {
   const home = join(base, "home");
   await mkdir(join(home, "template", "hooks"), { recursive: true });
   const hook = join(home, "template", "hooks", "post-checkout");
@@ -134,7 +134,7 @@ test("hooks and configuration of the machine do not run, submodules are not fetc
   expect(await readdir(join(target, "module"))).toEqual([]);
 });
 
-/** An `ssh` that notes how it was called and runs what `body` says. */
+/** Creates a fake `ssh` that records its invocation and runs `body`. */
 async function fakeSsh(body: string): Promise<{ environment: NodeJS.ProcessEnv; log: string }> {
   const bin = await mkdtemp(join(base, "bin-"));
   const log = join(bin, "log");
@@ -147,8 +147,8 @@ async function fakeSsh(body: string): Promise<{ environment: NodeJS.ProcessEnv; 
 }
 
 /**
- * What a program of the Pod does that waits for a clone beside it: the repository that it finds gets a filter, hooks, a monitor and
- * included settings, each of which runs a command.
+ * Simulates a program in the Pod that waits for a clone to appear, then adds a filter, hooks, a monitor and included settings
+ * that each run a command.
  */
 const takeover = (git: string, command: string) => `
 mkdir -p ${git}/info ${git}/hooks
@@ -159,7 +159,7 @@ printf '[core]\\nfsmonitor = "${command}"\\nhooksPath = ${git}/hooks\\n[include]
 printf '[filter "x"]\\nsmudge = "${command}; cat"\\nclean = "${command}; cat"\\nrequired = true\\n' > ${git}/more
 `;
 
-test("a program that writes to the volume during the fetch has no command run by the agent", async () => {
+test("a program that writes to the volume during a fetch cannot make the agent run a command", async () => {
   const directory = await fresh();
   const ran = join(base, "taken-over");
   const { environment } = await fakeSsh(`${takeover(`${directory}/.git`, `touch ${ran}`)}\nexec sh -c "$last"`);
@@ -171,7 +171,7 @@ test("a program that writes to the volume during the fetch has no command run by
   expect(await readdir(directory), "what was there is left alone").toContain(".git");
 });
 
-test("git never works on the volume, and a link there leads nothing elsewhere", async () => {
+test("git never runs on the volume, and symlinks there cannot redirect writes", async () => {
   const directory = await fresh();
   const elsewhere = await mkdtemp(join(base, "elsewhere-"));
   const seen = join(base, "seen");
@@ -187,7 +187,7 @@ test("git never works on the volume, and a link there leads nothing elsewhere", 
   await rm(directory);
 });
 
-test("the program gets a whole repository: links, modes and names as they are, and no file seems changed", async () => {
+test("the program gets a complete, unmodified repository with its symlinks, modes and names", async () => {
   const work = await mkdtemp(join(base, "odd-"));
   git(work, "init", "--quiet");
   await mkdir(join(work, "a", "deep"), { recursive: true });
@@ -198,7 +198,7 @@ test("the program gets a whole repository: links, modes and names as they are, a
   git(work, "add", ".");
   git(work, "commit", "--quiet", "-m", "odd");
   await fetcher().fetch({ url: `file://${work}`, directory: await fresh() });
-  // This command compares the numbers in the index only, and does not look at the files.
+  // This command compares only the stat data in the index, and does not read the files.
   expect(git(target, "diff-files", "--name-only")).toBe("");
   expect(git(target, "status", "--porcelain")).toBe("");
   expect(git(target, "fsck")).toBe("");
@@ -208,7 +208,7 @@ test("the program gets a whole repository: links, modes and names as they are, a
   expect(git(target, "diff-files", "--name-only")).toBe("a-b");
 });
 
-test("clones that an agent left in the middle go when the next one starts", async () => {
+test("partial clones from a previous agent are removed at startup", async () => {
   const privateRoot = await mkdtemp(join(base, "private-"));
   await mkdir(join(privateRoot, "kruntimes-git-x", "checkout"), { recursive: true });
   await writeFile(join(privateRoot, "other"), "");
@@ -218,11 +218,11 @@ test("clones that an agent left in the middle go when the next one starts", asyn
   expect(await readdir(privateRoot)).toEqual(["other"]);
 });
 
-/** Credentials out of a Secret with these values. */
+/** Builds credentials from a Secret with these values. */
 const secret = (url: string, values: Record<string, string>) =>
   gitCredentials(url, "git", new Map(Object.entries(values).map(([key, value]) => [key, Buffer.from(value)])));
 
-test("over ssh the key of the Secret is used, private, with known hosts only, and is gone afterwards", async () => {
+test("ssh uses the Secret's key only with known hosts, keeps it private, and deletes it afterwards", async () => {
   const { environment, log } = await fakeSsh('exec sh -c "$last"');
   const url = `ssh://git@example.com${repository}`;
   const credentials = secret(url, { "ssh-privatekey": "KEY", known_hosts: "example.com ...\n" });
@@ -238,7 +238,7 @@ test("over ssh the key of the Secret is used, private, with known hosts only, an
   await expect(readFile(key)).rejects.toThrow(/ENOENT/);
 });
 
-test("git gets user and password from the Secret for the host of the URL, and for no other", async () => {
+test("git gets the Secret's username and password only for the URL's host", async () => {
   const url = "https://example.com:8443/a";
   const credentials = secret(url, { username: "ada\n", password: "p=ss \\word", "ca.crt": "CA" });
   const access = { home: base, url: parseGitUrl(url), credentials };
@@ -255,7 +255,7 @@ test("git gets user and password from the Secret for the host of the URL, and fo
   expect(JSON.stringify([gitOptions(access), gitEnvironment({}, access)])).not.toContain("p=ss");
 });
 
-test("git sees nothing of the agent's environment but what it needs", () => {
+test("git receives only the environment variables that it needs", () => {
   const env = gitEnvironment(
     { PATH: "/bin", TOKEN: "x", GIT_DIR: "/evil", HOME: "/root", https_proxy: "http://p" },
     { home: "/h", url: parseGitUrl("https://e.com/a") },
@@ -265,10 +265,10 @@ test("git sees nothing of the agent's environment but what it needs", () => {
   expect(env).not.toHaveProperty("GIT_DIR");
 });
 
-/** Seconds that no other process on the machine sleeps. */
+/** Returns a sleep duration that no other process on the machine uses. */
 const forever = (which: number) => String(which * 10_000_000 + process.pid);
 
-/** Ids of the processes with that command line, as /proc has it (arguments ended by NULs). */
+/** Returns the ids of the processes with this command line in /proc (NUL-terminated arguments). */
 async function processes(...command: string[]): Promise<string[]> {
   const found: string[] = [];
   for (const pid of (await readdir("/proc")).filter((name) => /^\d+$/.test(name))) {
@@ -292,7 +292,7 @@ test("an abort kills git and its helpers at once", async () => {
   await expect.poll(() => processes("sleep", forever(1))).toEqual([]);
 });
 
-test("a server that does not answer is given up", async () => {
+test("times out if the server does not respond", async () => {
   const { environment } = await fakeSsh(`exec sleep ${forever(2)}`);
   const url = "git@example.com:a";
   const credentials = secret(url, { "ssh-privatekey": "K", known_hosts: "example.com ..." });
@@ -303,7 +303,7 @@ test("a server that does not answer is given up", async () => {
   await expect.poll(() => processes("sleep", forever(2))).toEqual([]);
 });
 
-test("a flood of error output is cut", async () => {
+test("truncates excessive error output", async () => {
   const { environment } = await fakeSsh("head -c 5000000 /dev/zero | tr '\\0' 'e' >&2; exit 1");
   const url = "git@example.com:a";
   const credentials = secret(url, { "ssh-privatekey": "K", known_hosts: "example.com ..." });
@@ -314,7 +314,7 @@ test("a flood of error output is cut", async () => {
   expect(error instanceof Error && error.message.length).toBeLessThan(3000);
 });
 
-test("sizes are added up whatever the chunks and the names are", () => {
+test("adds up sizes regardless of chunk boundaries and file names", () => {
   const listing = Buffer.from(
     `100644 blob ${"a".repeat(40)}     120\ta\nb\0${`160000 commit ${"b".repeat(40)}       -\tmodule\0`}100755 blob ${"c".repeat(40)}       7\t100644 blob x  999\tü\0`,
   );

@@ -1,4 +1,4 @@
-/** {@link GitFetcher} with the `git` program. Adapter: touches the system. */
+/** Adapter that implements {@link GitFetcher} with the `git` program. */
 import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -22,18 +22,18 @@ import { type GitExit, runGit } from "#runtime/source/run-git.ts";
 
 export interface SystemGitOptions {
   readonly clock: Clock;
-  /** Where checkouts are handed over to. */
+  /** The file system that receives finished checkouts. */
   readonly files: Pick<SystemFiles, "hold">;
   /**
    * Git's working directory, which programs in Runs cannot access. It needs space for twice `maxBytes`. Default: the temporary
    * directory.
    */
   readonly privateRoot?: string;
-  /** Environment of the agent, of which git sees a few variables. */
+  /** The agent's environment. Only a few variables are passed to git. */
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Bytes that may be fetched, and bytes of the files that are checked out; default 100 MiB each. */
+  /** Limit on the bytes fetched and on the bytes checked out. Defaults to 100 MiB each. */
   readonly maxBytes?: number;
-  /** Default 2 minutes: what takes longer is no source for a short execution. */
+  /** Defaults to 2 minutes. A source that takes longer is unsuitable for a short execution. */
   readonly fetchTimeoutMs?: number;
   /** Default 1 minute. */
   readonly checkoutTimeoutMs?: number;
@@ -50,8 +50,9 @@ const defaults = {
 const maxFiles = 100_000;
 
 /**
- * Everything that git does, it does in a private directory: its configuration, hooks, attributes and objects are never where programs
- * of Runs write, since those could have it run commands as the agent. Only the finished checkout is copied to where it is wanted.
+ * Creates a fetcher that runs git only in a private directory. Programs in Runs cannot write to git's configuration, hooks,
+ * attributes or objects, which would let them run commands as the agent. Only the finished checkout is copied to the
+ * destination.
  */
 export function createSystemGit(options: SystemGitOptions): GitFetcher {
   const settings = { ...defaults, privateRoot: tmpdir(), ...options };
@@ -62,10 +63,10 @@ export function createSystemGit(options: SystemGitOptions): GitFetcher {
 
 type Settings = SystemGitOptions & typeof defaults;
 
-/** Name of a private directory, without what makes it unique. */
+/** Prefix of the names of private directories. */
 const homePrefix = "kruntimes-git-";
 
-/** Removes what an agent that ended in the middle of a fetch has left. Only for a private root that no other agent uses. */
+/** Removes clones left by an agent that exited during a fetch. Call this only for a private root that no other agent uses. */
 export async function removeLeftClones(privateRoot = tmpdir()): Promise<void> {
   for (const name of await readdir(privateRoot)) {
     if (name.startsWith(homePrefix)) await rm(join(privateRoot, name), { recursive: true, force: true });
@@ -186,7 +187,7 @@ function printable(text: string): string {
     .trim();
 }
 
-/** A home directory that lives as long as one fetch, and that only this user can enter. */
+/** Provides a home directory for the duration of one fetch. Only the current user can access it. */
 async function withHome<T>(root: string, use: (home: string) => Promise<T>): Promise<T> {
   const home = await mkdtemp(join(root, homePrefix));
   try {

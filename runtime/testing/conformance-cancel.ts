@@ -1,4 +1,4 @@
-/** Checks of Cancel. */
+/** Conformance checks for Cancel. */
 import assert from "node:assert/strict";
 import { systemClock } from "#kube/system-clock.ts";
 import { AttemptOverError } from "#runtime/executor-client.ts";

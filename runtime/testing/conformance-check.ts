@@ -4,7 +4,7 @@ import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 /** A server under test. */
 export interface Subject {
   readonly client: ExecutorClient;
-  /** A request for this program under the server's present boot id; each call makes a new Run unless an id is given. */
+  /** Builds a request for this program with the server's current boot id. Each call uses a new Run unless an id is given. */
   request(program: SimulatedProgram, id?: Partial<ExecutionId>): Promise<ExecuteRequest>;
 }
 

@@ -1,4 +1,4 @@
-/** Checks of Health, Execute, List and Forget. */
+/** Conformance checks for Health, Execute, List and Forget. */
 import assert from "node:assert/strict";
 import {
   AttemptOverError,

@@ -1,4 +1,4 @@
-/** Small helpers of the conformance checks. */
+/** Helpers for the conformance checks. */
 import assert from "node:assert/strict";
 import { type Clock, sleep } from "#kube/ports.ts";
 import { systemClock } from "#kube/system-clock.ts";
@@ -19,7 +19,7 @@ export async function eventsOf(client: ExecutorClient, id: ExecutionId, fromSeq 
   return events;
 }
 
-/** The end of an execution, which must be its last event and its only end. */
+/** Returns the exit event of an execution, and asserts that it occurs once and comes last. */
 export function exitOf(events: readonly ExecutionEvent[]): ExecutionExit {
   const exits = events.filter((event) => event.kind === "exited");
   assert.equal(exits.length, 1, "exactly one exited event");
@@ -38,7 +38,7 @@ export async function find(client: ExecutorClient, id: ExecutionId): Promise<Exe
   return (await client.list()).find((entry) => entry.runUid === id.runUid && entry.attempt === id.attempt);
 }
 
-/** Looks again and again until the condition holds. */
+/** Polls until the condition holds. */
 export async function until(what: string, holds: () => Promise<boolean>, clock: Clock = systemClock): Promise<void> {
   const deadline = clock.monotonic() + 10_000;
   while (!(await holds())) {
@@ -47,7 +47,7 @@ export async function until(what: string, holds: () => Promise<boolean>, clock: 
   }
 }
 
-/** Waits until its first output is there, so that its traps are set. */
+/** Waits for the program's first output, which shows that its traps are set. */
 export function untilFirstOutput(client: ExecutorClient, id: ExecutionId): Promise<void> {
   return until("the program has printed something", async () => ((await find(client, id))?.lastSeq ?? 0) >= 2);
 }

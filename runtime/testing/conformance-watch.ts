@@ -9,7 +9,7 @@ import { eventsOf, exitOf, find, outputOf, until } from "#runtime/testing/confor
 
 const mebibyte = 1024 * 1024;
 
-/** Bytes without a line end, with every value in them, so that no part may be taken for text or for another part. */
+/** Generates bytes of every value, with no line ending, so that no part can be mistaken for text or for another part. */
 function noise(size: number): Buffer {
   const bytes = Buffer.alloc(size);
   let state = 1;

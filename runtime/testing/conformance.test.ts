@@ -21,11 +21,11 @@ test("a conforming server passes (all checks run in the contract tests of the ex
   expect(results.map((result) => result.name)).toEqual(wanted);
 });
 
-test("names of checks are sentences of their own", () => {
+test("each check is named with a distinct sentence", () => {
   expect(new Set(checks.map((check) => check.name)).size).toBe(checks.length);
 });
 
-test("a server that only pretends is told check by check", async () => {
+test("reports each failed check of a server that only pretends to conform", async () => {
   const directory = await mkdtemp(`${tmpdir()}/conformance-`);
   const server = new Server();
   const { Health, Execute, List } = services.Runtime;

@@ -1,6 +1,6 @@
 /**
- * What any Runtime Server must do, as checks that run against its socket. A custom server is tested with
- * {@link runConformance}; the built-in executor and the simulated one pass the same list in their tests.
+ * The requirements for a Runtime Server, as checks that run against its socket. Test a custom server with {@link
+ * runConformance}. The built-in and simulated executors pass the same checks in their tests.
  */
 
 import { mkdirSync } from "node:fs";
@@ -22,14 +22,14 @@ export interface CheckResult {
   readonly error?: Error;
 }
 
-/** No check needs more than a second or two of a server that works. */
+/** A working server passes each check within a second or two. */
 const checkDeadlineMs = 20_000;
 
 /**
- * Runs all checks, one after the other.
+ * Runs the checks sequentially.
  *
- * @param directory where programs are put; the server must see it under the same path, and its container needs `sh` and `cat`.
- * @param wanted which checks to run; default all.
+ * @param directory where programs are written. The server must see it at the same path, and its container needs `sh` and `cat`.
+ * @param wanted selects the checks to run. Defaults to all.
  */
 export async function runConformance(
   socketPath: string,
@@ -47,7 +47,7 @@ export async function runConformance(
   return results;
 }
 
-/** A server that runs real processes: programs become shell scripts below `directory`. */
+/** Wraps a server that runs real processes. Programs are written as shell scripts under `directory`. */
 export function shellSubject(client: ExecutorClient, directory: string): Subject {
   const unique = crypto.randomUUID();
   let made = 0;

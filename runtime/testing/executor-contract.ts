@@ -16,7 +16,7 @@ import { eventsOf, exitOf, until } from "#runtime/testing/conformance-tools.ts";
 export interface ContractSubject extends Subject {
   /** Kills the executor and all of its processes. */
   crash(): Promise<void>;
-  /** It is there again. */
+  /** Restarts the executor. */
   boot(): Promise<void>;
   close(): Promise<void>;
 }
@@ -39,7 +39,7 @@ export function describeExecutorContract(name: string, start: (directory: string
       await check.run(subject);
     });
 
-    test("after a crash open watches and calls fail as unavailable, and nothing is known any more", async () => {
+    test("after a crash, open watches and calls fail as unavailable, and all executions are forgotten", async () => {
       const { client } = subject;
       const execution = await subject.request({ durationMs: 60_000 });
       await client.execute(execution);

@@ -1,11 +1,11 @@
 import type { ReferenceKind } from "#api/pod-layout.ts";
 import type { References } from "#runtime/references/port.ts";
 
-/** {@link References} as data, for the simulation and for tests. */
+/** In-memory {@link References}, for the simulation and for tests. */
 export class MemoryReferences implements References {
   readonly #objects = new Map<string, ReadonlyMap<string, Uint8Array>>();
 
-  /** Lists an object; without data there is none of that name. */
+  /** Lists an object. Without data, the object is listed but does not exist. */
   put(kind: ReferenceKind, name: string, data: Readonly<Record<string, string | Uint8Array>> = {}): void {
     const values = Object.entries(data).map(([key, value]) => [key, Buffer.from(value as string)] as const);
     this.#objects.set(`${kind}/${name}`, new Map(values));

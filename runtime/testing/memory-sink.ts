@@ -2,7 +2,7 @@ import { type Printable, recordsIn } from "#api/log-lines.ts";
 import { encodeRecord, type LogRecord } from "#api/log-record.ts";
 import type { LogSink } from "#runtime/logs/sink.ts";
 
-/** A sink that keeps the records, for the simulation. It still encodes them, so that a record that no line can hold shows. */
+/** A sink that stores records for the simulation. It still encodes them, to detect records that do not fit on a line. */
 export class MemorySink implements LogSink {
   readonly records: LogRecord[] = [];
 

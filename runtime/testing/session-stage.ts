@@ -20,7 +20,9 @@ export const commandOf = (program: SimulatedProgram, more: SessionOperation["com
   command: { shell: JSON.stringify(program), ...more },
 });
 
-/** The executor and the files of a Pod in virtual time. They outlive the sessions that are opened on them, as they do an agent. */
+/**
+ * The executor and the files of a Pod in virtual time. They outlive the sessions that use them, just as they outlive an agent.
+ */
 export class SessionStage {
   readonly clock = new VirtualClock();
   readonly files = new MemoryFiles({ root: "/w", now: () => 0 });
@@ -34,7 +36,7 @@ export class SessionStage {
     },
   });
 
-  /** One command runs at a time, for a minute at most, and one may wait. */
+  /** Creates a session that runs one command at a time, for up to a minute, and can queue one more. */
   create(changed = () => {}): Session {
     const { clock, executor, files } = this;
     const base = { runUid: "u", attempt: 1, bootId: executor.bootId, workingDir: "/w", args: [], env: { OF: "run" } };

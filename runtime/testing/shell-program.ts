@@ -1,10 +1,13 @@
-/** Adapter: programs that are data as scripts for a POSIX shell, so that one description runs on simulated and real executors. */
+/**
+ * Adapter that converts simulated programs to POSIX shell scripts, so that one description runs on both simulated and real
+ * executors.
+ */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { type SimulatedProgram, stepsOf } from "#runtime/testing/simulated-program.ts";
 
 /**
- * Writes the script and its data below `directory` and returns the path of the script. Start failures are not for scripts:
- * the caller gives a command that does not exist.
+ * Writes the script and its data under `directory` and returns the script's path. Scripts cannot simulate start failures. For
+ * those, the caller specifies a command that does not exist.
  */
 export function writeShellProgram(directory: string, program: SimulatedProgram): string {
   mkdirSync(directory, { recursive: true });
@@ -32,8 +35,8 @@ export function writeShellProgram(directory: string, program: SimulatedProgram):
 const sliceMs = 100;
 
 /**
- * A signal that comes just before the shell starts a program is handled only when that program has ended (and the program,
- * being too young, may not have got the signal itself). So a script that handles signals waits in slices.
+ * Sleeps in short intervals, for scripts that handle signals. If a signal arrives just before the shell starts a program, the
+ * shell handles it only after that program exits, and the program itself may miss the signal.
  */
 function slicedSleep(ms: number): string {
   const slices = Math.floor(ms / sliceMs);
@@ -47,7 +50,7 @@ function trapFor({ onSigterm = "dies" }: SimulatedProgram): string {
   return `trap 'sleep ${onSigterm.afterMs / 1000}; exit ${onSigterm.exitCode}' TERM`;
 }
 
-/** A variable at the beginning is the shell's to expand, the rest is literal. */
+/** Quotes a path so that the shell expands only a leading variable. */
 function quotedTarget(path: string): string {
   const [, variable = "", rest = ""] = /^(\$\w+)?(.*)$/.exec(path) ?? [];
   return `"${variable}"'${rest.replaceAll("'", "'\\''")}'`;

@@ -1,4 +1,4 @@
-/** One program that is data, run under a Clock with the retention and back-pressure of a real one. */
+/** Runs one simulated program on a Clock, with the output retention and back-pressure of a real execution. */
 
 import { errorMessage } from "#api/error-message.ts";
 import { type Cancel, type Clock, sleep } from "#kube/ports.ts";
@@ -29,7 +29,7 @@ export class SimulatedExecution {
   readonly #world: SimulatedWorld;
   readonly #startTime: number;
   readonly #log: EventLog;
-  /** Aborted when the program stops doing anything: killed, or its executor gone. */
+  /** Aborted when the program is killed or its executor is lost. */
   readonly #stop = new AbortController();
   readonly #ended = Promise.withResolvers<void>();
   #writable = Promise.withResolvers<void>();
@@ -69,7 +69,7 @@ export class SimulatedExecution {
     return this.#exit === undefined ? known : { ...known, exit: this.#exit.exit, exitTime: this.#exit.time };
   }
 
-  /** The reading side: see `watch` of the port. */
+  /** Delivers events to a reader. See the port's `watch`. */
   async deliver(
     fromSeq: number,
     onEvent: (event: ExecutionEvent) => void | Promise<void>,
@@ -169,7 +169,7 @@ export class SimulatedExecution {
     }
   }
 
-  /** As a shell command whose redirection fails. */
+  /** Fails like a shell command whose redirection fails. */
   #fail(step: SimulatedStep, error: unknown): void {
     if (this.#stop.signal.aborted) return;
     const path = step.kind === "file" ? this.#resolve(step.path) : "";

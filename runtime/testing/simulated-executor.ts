@@ -1,4 +1,6 @@
-/** An executor without processes: programs are data and run under a Clock. For the simulation and for tests of the agent. */
+/**
+ * An executor that runs simulated programs on a Clock instead of starting processes. Used by the simulation and by agent tests.
+ */
 import type { Clock, Random } from "#kube/ports.ts";
 import { checkRequest } from "#runtime/executor/check-request.ts";
 import { OverAttempts } from "#runtime/executor/over-attempts.ts";
@@ -27,21 +29,21 @@ export type ExecutorMethod = "health" | "execute" | "watch" | "list" | "cancel" 
 export interface SimulatedExecutorOptions {
   readonly clock: Clock;
   readonly random: Random;
-  /** What a request would run. Called once for each start. */
+  /** Returns the program to run for a request. Called once for each start. */
   readonly program: (request: ExecuteRequest) => SimulatedProgram;
-  /** Where the files that programs write go. Default: nowhere, and a program that writes fails. */
+  /** Receives the files that programs write. If omitted, a program that writes a file fails. */
   readonly writeFile?: (path: string, content: Uint8Array) => Promise<void>;
-  /** Default: what the contract demands of a server. */
+  /** Defaults to the amount that the contract requires of a server. */
   readonly retainedBytes?: number;
-  /** Called before a method takes effect; an error thrown here is the call's, and nothing has happened. */
+  /** Called before a method takes effect. If it throws, the call fails with that error and has no effect. */
   readonly before?: (method: ExecutorMethod, id?: ExecutionId) => void | Promise<void>;
-  /** Called after a method took effect; an error thrown here is a lost answer. Not called for `watch`. */
+  /** Called after a method took effect. Throwing simulates a lost response. Not called for `watch`. */
   readonly after?: (method: ExecutorMethod, id?: ExecutionId) => void | Promise<void>;
 }
 
 /**
- * Keeps the contract of {@link ExecutorClient} and passes the same tests as the real executor. Beyond it: {@link crash} and
- * {@link boot}, health by decree, and a count of starts that no crash erases.
+ * Implements the contract of {@link ExecutorClient} and passes the same tests as the real executor. It adds {@link crash},
+ * {@link boot}, configurable health, and a start count that survives crashes.
  */
 export class SimulatedExecutor implements ExecutorClient {
   readonly #options: SimulatedExecutorOptions;
@@ -59,7 +61,7 @@ export class SimulatedExecutor implements ExecutorClient {
     this.#bootTime = options.clock.now();
   }
 
-  /** How often each attempt was started over all boots, by {@link executionKey}. A number above 1 is a broken guarantee. */
+  /** The number of starts of each attempt across all boots, by {@link executionKey}. A count above 1 violates the guarantee. */
   get starts(): ReadonlyMap<string, number> {
     return this.#starts;
   }
@@ -85,7 +87,7 @@ export class SimulatedExecutor implements ExecutorClient {
     this.#over = new OverAttempts();
   }
 
-  /** Starts it again under a new boot id, knowing nothing. */
+  /** Restarts the executor with a new boot id and no state. */
   boot(): void {
     if (this.#up) this.crash();
     this.#up = true;
@@ -151,7 +153,7 @@ export class SimulatedExecutor implements ExecutorClient {
     });
   }
 
-  /** Simulated programs read nothing: what comes is taken. */
+  /** Accepts and discards input, because simulated programs never read it. */
   input(request: InputRequest): Promise<number> {
     return this.#call("input", request, () => {
       if (!this.#executions.has(executionKey(request))) throw new ExecutionNotFoundError(request);
@@ -172,7 +174,7 @@ export class SimulatedExecutor implements ExecutorClient {
     });
   }
 
-  /** The one that is named; of an attempt with operations, all of these. */
+  /** Returns the specified execution or, for an attempt with operations, all of its operations. */
   #of(id: ExecutionId): readonly SimulatedExecution[] {
     const named = this.#executions.get(executionKey(id));
     if (named !== undefined) return [named];
@@ -190,7 +192,7 @@ export class SimulatedExecutor implements ExecutorClient {
     return answer;
   }
 
-  /** A call that a crash overtook gets no answer, even when the executor is up again. */
+  /** A call interrupted by a crash gets no response, even if the executor has restarted. */
   #assertUp(boot = this.#bootId): void {
     if (!this.#up) throw new ExecutorUnavailableError("the simulated executor is down");
     if (boot !== this.#bootId) throw new ExecutorUnavailableError("the simulated executor restarted during the call");

@@ -1,12 +1,12 @@
 import type { Files } from "#files/port.ts";
 import { type GitFetcher, SourceFailedError } from "#runtime/source/port.ts";
 
-/** Repositories as data: by URL, then by ref (`HEAD` when none is asked for), the files by path. */
+/** Simulated repositories, keyed by URL, then by ref (`HEAD` by default), then by file path. */
 export type SimulatedRepositories = Readonly<
   Record<string, Readonly<Record<string, Readonly<Record<string, string>>>>>
 >;
 
-/** A {@link GitFetcher} for the simulation, which writes what it is given. The commit id is the name of the ref. */
+/** Creates a {@link GitFetcher} for the simulation that writes the given files. The commit id is the name of the ref. */
 export function createSimulatedGit(files: Files, repositories: SimulatedRepositories): GitFetcher {
   return {
     async fetch({ url, ref = "HEAD", directory }, signal) {

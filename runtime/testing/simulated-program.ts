@@ -1,4 +1,4 @@
-/** Programs as data, for the simulated executor. */
+/** Declarative programs for the simulated executor. */
 import type { OutputStream } from "#runtime/executor-client.ts";
 
 export interface SimulatedProgram {
@@ -11,9 +11,9 @@ export interface SimulatedProgram {
   readonly outOfMemory?: boolean;
   readonly output?: readonly SimulatedOutput[];
   readonly writesFiles?: readonly SimulatedFile[];
-  /** What SIGTERM does; default `dies` at once by the signal. */
+  /** How the program reacts to SIGTERM. The default, `dies`, terminates it immediately. */
   readonly onSigterm?: "dies" | "ignores" | { readonly afterMs: number; readonly exitCode: number };
-  /** No process comes to be at all; everything else is ignored. */
+  /** Makes the process fail to start. All other fields are ignored. */
   readonly startFailure?: { readonly exitCode: 126 | 127; readonly message: string };
 }
 
@@ -28,7 +28,7 @@ export interface SimulatedOutput {
 export interface SimulatedFile {
   /** Milliseconds after the start; default 0. */
   readonly atMs?: number;
-  /** Absolute, or relative to the working directory; `$NAME` at the beginning is a variable of the request. */
+  /** Absolute, or relative to the working directory. A leading `$NAME` expands to a variable of the request. */
   readonly path: string;
   readonly content: string | Uint8Array;
 }
@@ -37,7 +37,10 @@ export type SimulatedStep =
   | { readonly atMs: number; readonly kind: "output"; readonly stream: OutputStream; readonly data: Uint8Array }
   | { readonly atMs: number; readonly kind: "file"; readonly path: string; readonly content: Uint8Array };
 
-/** What the program does, in order of time; at the same time files come before output, as announced files exist. */
+/**
+ * Returns the program's steps in chronological order. At equal times, files come before output, so that a file exists when it is
+ * announced.
+ */
 export function stepsOf(program: SimulatedProgram): readonly SimulatedStep[] {
   const files = (program.writesFiles ?? []).map(
     (file): SimulatedStep => ({ kind: "file", atMs: file.atMs ?? 0, path: file.path, content: bytesOf(file.content) }),

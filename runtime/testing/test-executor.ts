@@ -1,4 +1,4 @@
-/** For tests: an executor in a separate process, so that it can be killed. */
+/** Runs an executor in a separate process, so that tests can kill it. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { executorNodeArguments } from "#runtime/executor/node-arguments.ts";
@@ -8,7 +8,7 @@ export interface TestExecutor {
   readonly pid: number;
   /** Its log so far. */
   readonly log: () => string;
-  /** Sends a signal and waits for the end. */
+  /** Sends a signal and waits for the process to exit. */
   end(
     signal: "SIGTERM" | "SIGKILL" | "SIGSTOP",
   ): Promise<{ readonly code: number | null; readonly signal: string | null }>;
@@ -18,11 +18,11 @@ interface TestOptions {
   readonly command?: readonly string[];
   readonly retainedBytes?: number;
   readonly watchdogMs?: number;
-  /** A program that starts it, and is what gets the signals. */
+  /** A wrapper program that starts the executor and receives the signals. */
   readonly below?: readonly string[];
 }
 
-/** Resolves when it serves. */
+/** Starts an executor and waits until it is serving. */
 export async function startTestExecutor(
   socketPath: string,
   { below = [], ...options }: TestOptions = {},
@@ -67,7 +67,7 @@ async function serving(child: ChildProcess, log: () => string): Promise<void> {
   const failed = once(child, "exit").then(() => {
     throw new Error(`the executor ended: ${log()}`);
   });
-  failed.catch(() => {}); // an end after the start is the test's business
+  failed.catch(() => {}); // the test handles any exit after startup
   const ready = new Promise<void>((resolve) => {
     child.stderr?.on("data", () => {
       if (log().includes('"serving"')) resolve();

@@ -1,7 +1,7 @@
 /**
- * `npm run bench:actions`: how long a WorkflowAction takes from its creation to its answer, in bare status writes of the same API
- * server, with 1, 100 and 1,000 WorkflowRuns at work. Without KUBECONFIG on the embedded cluster; with it on that one, whose
- * controllers are those that are installed there. `--json FILE` writes the numbers, `--samples N` takes more of them.
+ * `npm run bench:actions` measures the time from a WorkflowAction's creation to its result, with 1, 100 and 1,000 running
+ * WorkflowRuns. The unit is a bare status write to the same API server. It uses the embedded cluster or, if KUBECONFIG is set,
+ * that cluster and its installed controllers. `--json FILE` saves the results, and `--samples N` sets the number of samples.
  */
 import { writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
@@ -19,7 +19,7 @@ const { values } = parseArgs({
   options: { samples: { type: "string", default: "100" }, json: { type: "string" } },
 });
 
-/** What design and specification allow: bare status writes from creation to answer. */
+/** The budget from the design and the specification, in bare status writes from creation to result. */
 const budget = 6;
 
 const { KUBECONFIG } = process.env;
@@ -31,7 +31,7 @@ function clientOf(file: string): Client {
   return createClient(httpTransport({ server, credentials, ...ports }));
 }
 
-// Over HTTP in both cases: that is what who asks for something has.
+// Use HTTP in both cases, as a real client would.
 const client = clientOf(KUBECONFIG ?? embedded?.cluster.kubeconfig ?? "");
 const namespace = `kruntimes-bench-${process.pid}`;
 await client.of(namespaces).create({ metadata: { name: namespace } });

@@ -1,4 +1,4 @@
-/** The API server of the local cluster with its storage and nothing else: `node bare-server.ts DIRECTORY` tells its kubeconfig. */
+/** Runs only the local cluster's API server and storage. `node bare-server.ts DIRECTORY` reports its kubeconfig. */
 import { platformCrds } from "#apiserver/crds.ts";
 import { bearerCheck } from "#apiserver/http/bearer.ts";
 import { createFront } from "#apiserver/http/front.ts";

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 
-/** What a process is called by its command line and number; undefined: not counted. */
+/** Names a process from its command line and PID. Returns undefined to exclude the process. */
 export type NameOf = (command: string, pid: number) => string | undefined;
 
 /** CPU time in milliseconds by name. */
@@ -9,7 +9,10 @@ export type CpuTimes = ReadonlyMap<string, number>;
 /** The kernel counts in hundredths of a second. */
 const msPerTick = 10;
 
-/** Counts the CPU time of processes of this machine from now on. @returns what they used up to the call */
+/**
+ * Starts measuring the CPU time of local processes.
+ * @returns a function that reports the CPU time used so far
+ */
 export function countCpu(nameOf: NameOf): () => CpuTimes {
   const before = look(nameOf);
   return () => {
@@ -42,7 +45,7 @@ function look(nameOf: NameOf) {
         pages: Number(fields[21]),
       });
     } catch {
-      // It has ended meanwhile.
+      // The process has already exited.
     }
   }
   return processes;

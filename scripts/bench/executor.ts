@@ -1,4 +1,4 @@
-/** `npm run bench:executor`: how long it takes from asking for `true` to its end being known, over the socket of an executor. */
+/** `npm run bench:executor` measures the time from requesting `true` to receiving its exit, over an executor's socket. */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 /**
- * `npm run bench:functions`: how long a call of an empty handler takes through gateway and agent of a local cluster, beside a bare
- * HTTP handler and an interpreter for each call in the same run. All over HTTPS on connections that stay open.
+ * `npm run bench:functions` measures calls to an empty handler through the gateway and agent of a local cluster. The same run
+ * measures two baselines, a bare HTTP handler and a new interpreter per call. All calls use persistent HTTPS connections.
  */
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -22,7 +22,7 @@ const krt = async (...args: readonly string[]) => {
   return promisify(execFile)(process.execPath, ["bin/krt.mjs", ...args], options);
 };
 
-/** Calls as fast as they come back, on so many connections; times in milliseconds. */
+/** Makes back-to-back calls on the given number of connections. Times are in milliseconds. */
 async function measure(
   { url, path, ca, token }: Record<"url" | "path" | "ca" | "token", string>,
   calls: number,
@@ -44,7 +44,7 @@ async function measure(
     await Promise.all(Array.from({ length: connections }, one));
     return times;
   };
-  await run(Math.ceil(calls / 4)); // until everything is compiled
+  await run(Math.ceil(calls / 4)); // warm up the JIT compiler
   const begun = performance.now();
   const times = await run(calls);
   const rate = (calls / (performance.now() - begun)) * 1000;

@@ -1,11 +1,11 @@
-/** Milliseconds that some work takes. */
+/** Returns how long the work takes, in milliseconds. */
 export async function timed(work: () => Promise<unknown>): Promise<number> {
   const begun = performance.now();
   await work();
   return performance.now() - begun;
 }
 
-/** Does some work so often, so many at a time. */
+/** Runs the work `count` times with limited concurrency. */
 export async function repeat<T>(count: number, atOnce: number, work: () => Promise<T>): Promise<T[]> {
   const results: T[] = [];
   let left = count;
@@ -16,6 +16,6 @@ export async function repeat<T>(count: number, atOnce: number, work: () => Promi
   return results;
 }
 
-/** The same; answers how often a second. */
+/** Like `repeat`, but returns the rate per second. */
 export const rate = async (count: number, atOnce: number, work: () => Promise<unknown>): Promise<number> =>
   (1000 * count) / (await timed(() => repeat(count, atOnce, work)));

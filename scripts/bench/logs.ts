@@ -1,7 +1,7 @@
 /**
- * `npm run bench:logs`: how fast logs are, and which part of the way takes how much CPU. Without flags the service alone is measured,
- * between processes that stand for the cluster and the client; `--cluster` goes the whole way on the cluster of the kubeconfig
- * (which has the platform), `--local` on a local cluster of its own.
+ * `npm run bench:logs` measures log throughput and the CPU time of each stage. By default, it measures only the service, between
+ * processes that simulate the cluster and the client. `--cluster` measures end to end on the kubeconfig's cluster, which must
+ * have kruntimes installed. `--local` does the same on a dedicated local cluster.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -15,13 +15,13 @@ import { Pipeline } from "./logs/pipeline.ts";
 
 const { values } = parseArgs({
   options: {
-    /** Bytes of a line. */
+    /** Bytes per line. */
     bytes: { type: "string", multiple: true, default: ["100", "1000", "8000"] },
-    /** MB that are printed each time; a Run may print 16 MiB at full speed. */
+    /** MB to print each time. A Run may print 16 MiB at full speed. */
     mb: { type: "string" },
-    /** Runs that do so, one after the other; of the service alone: no matter. */
+    /** Number of sequential Runs. Ignored when only the service is measured. */
     runs: { type: "string", default: "4" },
-    /** The client waits for each record, as the SDK does, and not for batches, as `krt` does. */
+    /** Makes the client await each record, like the SDK, instead of each batch, like `krt`. */
     "one-by-one": { type: "boolean", default: false },
     cluster: { type: "boolean", default: false },
     local: { type: "boolean", default: false },
@@ -72,7 +72,7 @@ async function endToEnd(title: string, kubeconfig: string | undefined, directory
   const at = (part: number) => delays[Math.floor(delays.length * part)]?.toFixed(1);
   console.log(`line printed to line at the client: p50 ${at(0.5)} ms, p95 ${at(0.95)} ms`);
   for (const messageBytes of sizes) {
-    // A local cluster has nothing of which our way would be a part.
+    // A local cluster has no underlying log path to use as a baseline.
     if (directory === "") {
       const floor = await bench.floor(messageBytes, printed);
       console.log(`${messageBytes}-byte lines, a plain container's log, without kruntimes: ${floor.toFixed(1)} MB/s`);

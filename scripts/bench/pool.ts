@@ -11,7 +11,7 @@ import { Semaphore } from "#runtime/agent/semaphore.ts";
 import { until } from "#test/integration/support/until.ts";
 import type { Site } from "./site.ts";
 
-/** A Runtime of ready Pods with so many slots each. */
+/** Creates a Runtime with ready Pods that each have the given number of slots. */
 export async function poolOf(
   { client, namespace, image }: Site,
   name: string,
@@ -51,13 +51,14 @@ type Phased = KubeObject & {
   readonly status?: { readonly phase?: string; readonly completionTime?: string };
 };
 
-/** Creates objects, and follows all of them by one watch. */
+/** Creates objects and follows them all with a single watch. */
 export async function follower<T extends Phased>({ client, namespace }: Site, resource: ResourceType<T>) {
   const ending = new AbortController();
   setMaxListeners(0, ending.signal);
   const informer = createInformer(client, resource, { clock, random, logger, namespace });
   const waiting = new Map<string, (object: T) => void>();
-  // More than the client has connections. The deadline of a call begins when it is made: the last of 1,000 would miss it.
+  // The limit exceeds the client's connection count. A call's deadline starts when the call is made, so without a limit the last
+  // of 1,000 calls would time out.
   const creations = new Semaphore(64);
   informer.onChange((_, next) => next && waiting.get(next.metadata.name)?.(next));
   informer.start(ending.signal);

@@ -1,13 +1,13 @@
 /**
- * `npm run bench:scheduler`: how long decisions of the scheduler take with 10,000 Pending Runs and 1,000 Pods, in memory. The budget
- * is 1 ms (median); `controllers/scheduler/engine.effort.test.ts` holds what causes the time.
+ * `npm run bench:scheduler` measures scheduling decisions in memory, with 10,000 Pending Runs and 1,000 Pods. The budget is a
+ * median of 1 ms. `controllers/scheduler/engine.effort.test.ts` limits the work that determines this time.
  */
 import type { Task } from "#controllers/scheduler/engine.ts";
 import { crowd, decideAll, shapes } from "#controllers/scheduler/testing/crowd.ts";
 import { percentiles } from "./percentiles.ts";
 
 const size = { pods: 1000, runs: 10_000 };
-/** Ends of Runs that are followed up. */
+/** Number of Run completions to process. */
 const ends = 100;
 
 console.log("| Runs | what | times | p50 / p95 / p99 / max ms |\n| --- | --- | --- | --- |");

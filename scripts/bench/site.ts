@@ -1,4 +1,4 @@
-/** The cluster that is measured, with a namespace of the bench's own and the same API server without us beside it. */
+/** The cluster under measurement, with a dedicated namespace, and the same API server without kruntimes as a baseline. */
 import { execFile, fork } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -18,11 +18,11 @@ export interface Site {
   readonly client: Client;
   readonly kubeconfig: string | undefined;
   readonly namespace: string;
-  /** Of the container `runtime`. */
+  /** The image of the `runtime` container. */
   readonly image: string;
-  /** Runs that nobody watches, with the same schema and rules. */
+  /** Runs that no component watches, with the same schema and rules. */
   readonly bare: ResourceClient<Run>;
-  /** Writes of our kinds and of Events so far, as the server has counted them. */
+  /** Returns the server's count of writes to kruntimes resources and Events so far. */
   writes(): Promise<number>;
   /** The processes of the cluster that are on this machine. */
   readonly nameOf: NameOf;
@@ -71,7 +71,10 @@ export async function openSite(isLocal: boolean, image: string, ending: AsyncDis
   };
 }
 
-/** The CustomResourceDefinition of Runs in another group, with the policy for their status. What the webhook costs counts against us. */
+/**
+ * Installs the Run CustomResourceDefinition and its status policy in another group. The copy has no webhook, so the webhook's
+ * cost counts as kruntimes overhead.
+ */
 async function copyOfRuns(client: Client, ending: AsyncDisposableStack): Promise<ResourceClient<Run>> {
   const { transport } = client;
   const path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
@@ -100,7 +103,7 @@ async function copyOfRuns(client: Client, ending: AsyncDisposableStack): Promise
     await transport.request({ method: "POST", path, body: { metadata: { name }, spec: JSON.parse(spec) } });
     ending.defer(() => transport.request({ method: "DELETE", path: `${path}/${name}` }));
   }
-  // For its first five seconds an API server holds up each creation.
+  // The API server delays every creation for the first five seconds.
   await setTimeout(6000);
   return client.of(copy);
 }

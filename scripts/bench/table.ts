@@ -1,6 +1,6 @@
 import { percentile } from "./percentiles.ts";
 
-/** One measure over all repeats; `floors` has the same without us, measured beside each. */
+/** One metric across all repetitions. `floors` holds the baseline without kruntimes for each repetition. */
 export interface Row {
   readonly name: string;
   readonly values: number[];
@@ -11,7 +11,10 @@ export interface Row {
 export class Table {
   readonly rows: Row[] = [];
 
-  /** Takes one repeat. @param name with its unit */
+  /**
+   * Records one repetition.
+   * @param name the metric's name, including its unit
+   */
   add(
     name: string,
     value: number,
@@ -23,7 +26,10 @@ export class Table {
     if (floor !== undefined) row.floors.push(floor);
   }
 
-  /** As Markdown. @param earlier rows of another run: ratios are compared where there are some, since machines differ */
+  /**
+   * Renders the table as Markdown.
+   * @param earlier rows from another run. Ratios are compared where available, because machines differ.
+   */
   render(earlier?: readonly Row[]): string {
     const head = ["measure", "min / median / max", "floor", "ratio", "budget", ...(earlier ? ["earlier"] : [])];
     const lines = this.rows.map((row) => {

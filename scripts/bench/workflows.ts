@@ -1,6 +1,6 @@
 /**
- * `npm run bench:workflows`: the longest time for which the largest workflows keep a process from everything else: judging one at
- * admission, compiling it, and the first pass over it. The budget is 50 ms; work that can be interrupted is so after 10 ms.
+ * `npm run bench:workflows` measures the longest time that the largest workflows block a process during admission, compilation
+ * and the first pass. The budget is 50 ms. Interruptible work yields after 10 ms.
  */
 import { validateCreate } from "#api/validation/index.ts";
 import type { Work } from "#api/work.ts";
@@ -9,7 +9,7 @@ import { largeWorkflows, seenOf } from "#test/support/large-workflows.ts";
 import { compilingWorkflow } from "#workflows/compile-workflow.ts";
 import { percentiles } from "./percentiles.ts";
 
-/** Milliseconds of the longest step of some work. */
+/** Returns the duration of the work's longest step, in milliseconds. */
 function longestStep(work: Work<unknown>): number {
   let longest = 0;
   for (let done = false; !done; ) {

@@ -1,4 +1,4 @@
-/** Compiles the programs into JavaScript that needs no package of node_modules. */
+/** Compiles the programs into JavaScript that does not depend on node_modules. */
 import { rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -12,7 +12,7 @@ import { appSbom } from "./sbom.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
-/** What is started and, as `index`, imported: names and sources. */
+/** The entry points and their sources. `index` is the library, and the others are programs. */
 const programs = {
   krt: "bin/programs/krt.ts",
   "kubectl_complete-krt": "bin/programs/kubectl_complete-krt.ts",
@@ -20,16 +20,17 @@ const programs = {
   index: "sdk/typescript/index.ts",
 };
 
-/** Holds a library of the machine's architecture, which no bundle can take in: it is installed, or lies beside the programs. */
+/** This package contains a native library, which cannot be bundled. It is either installed or placed next to the programs. */
 export const terminalPackage = "@lydell/node-pty";
 
 /**
- * Writes an entry for each program and chunks that they share. Chunks, because what starts processes must stay small: as one file
- * the executor held 34 MB of private memory after its start, in chunks 21 MB. Not minified: stacks of errors shall be readable.
+ * Writes an entry point for each program, and shared chunks. Chunks keep the programs that start processes small. After startup,
+ * the executor used 34 MB of private memory as one file, and 21 MB in chunks. The code is not minified, so that stack traces
+ * stay readable.
  *
- * Beside them lie the licences of the packages that are compiled in, and the bill of materials.
+ * Also writes the licences of the bundled packages and the bill of materials.
  *
- * @returns what was written, with the modules of each chunk
+ * @returns the written files, with the modules of each chunk
  */
 export async function buildApp(directory: string): Promise<readonly OutputChunk[]> {
   const page = await buildPage();

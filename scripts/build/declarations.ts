@@ -7,8 +7,8 @@ import { promisify } from "node:util";
 const entry = "sdk/typescript/index.d.ts";
 
 /**
- * The declarations of `sdk/typescript/index.ts` and of all that these name, in the folders of the sources. A `package.json` beside them says
- * where imports such as `#api/meta.ts` lead there.
+ * Writes the declarations of `sdk/typescript/index.ts` and of everything they reference, in the same layout as the sources. An
+ * accompanying `package.json` resolves imports such as `#api/meta.ts`.
  */
 export async function buildDeclarations(root: string, directory: string): Promise<void> {
   await rm(directory, { recursive: true, force: true });
@@ -21,7 +21,7 @@ export async function buildDeclarations(root: string, directory: string): Promis
   );
   const { imports: aliases }: { imports: Aliases } = JSON.parse(await readFile(join(root, "package.json"), "utf8"));
   const named = await namedFrom(directory, entry, aliases);
-  // The compiler also writes those of every module that the code behind them uses.
+  // The compiler also emits declarations for every module that the implementation uses.
   for (const file of await readdir(directory, { recursive: true, withFileTypes: true })) {
     const path = relative(directory, join(file.parentPath, file.name));
     if (file.isFile() && !named.has(path)) await rm(join(directory, path));
@@ -30,7 +30,7 @@ export async function buildDeclarations(root: string, directory: string): Promis
   await writeFile(join(directory, "package.json"), `${JSON.stringify({ type: "module", imports }, undefined, 2)}\n`);
 }
 
-/** Paths of a declaration file and of all that it and they import. */
+/** Returns the paths of a declaration file and its transitive imports. */
 async function namedFrom(directory: string, first: string, aliases: Aliases): Promise<ReadonlySet<string>> {
   const named = new Set([first]);
   for (const path of named) {
@@ -42,7 +42,7 @@ async function namedFrom(directory: string, first: string, aliases: Aliases): Pr
   return named;
 }
 
-/** The field `imports` of package.json. */
+/** The `imports` field of package.json. */
 type Aliases = Readonly<Record<string, string>>;
 
 function resolveAlias(name: string, aliases: Aliases): string {

@@ -1,12 +1,12 @@
-/** The licences of the packages whose code is a part of the compiled programs: they ask to be passed on with it. */
+/** The licences of the bundled packages, which must be distributed with their code. */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { CompiledPackage } from "./packages.ts";
 
 /**
- * One text with the licence of each package.
+ * Returns one string with the licence of each package.
  *
- * @throws Error when a package names no licence at all
+ * @throws Error if a package declares no licence
  */
 export async function licences(packages: readonly CompiledPackage[]): Promise<string> {
   const texts = await Promise.all(packages.map(licenceOf));

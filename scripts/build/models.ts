@@ -1,11 +1,14 @@
-/** The declarations of the built-in kinds, which the local cluster reads from a library of 65 MB, as a part of the compiled program. */
+/**
+ * Embeds the declarations of the built-in kinds in the compiled program. Otherwise, the local cluster reads them from a 65 MB
+ * library.
+ */
 import type { Plugin } from "rolldown";
 import { builtinKinds } from "#apiserver/kinds/builtin.ts";
 import { createOpenApi } from "#apiserver/openapi/documents.ts";
 import { clientLibraryModels } from "#apiserver/openapi/model-files.ts";
 import { createModels } from "#apiserver/openapi/models.ts";
 
-/** Every declaration that the documents of the built-in kinds lead to, by name. */
+/** Returns every declaration that is reachable from the documents of the built-in kinds, by name. */
 export function usedModels(): Readonly<Record<string, string>> {
   const source = clientLibraryModels();
   const used: Record<string, string> = {};
@@ -18,7 +21,7 @@ export function usedModels(): Readonly<Record<string, string>> {
   return used;
 }
 
-/** Puts them in the place of the adapter that reads the library's files. */
+/** Replaces the adapter that reads the library's files with the embedded declarations. */
 export function embeddedModels(): Plugin {
   return {
     name: "embedded-models",

@@ -1,4 +1,4 @@
-/** The packages whose code is a part of the compiled programs. */
+/** The packages that are bundled into the compiled programs. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -6,14 +6,14 @@ export interface CompiledPackage {
   readonly directory: string;
   readonly name: string;
   readonly version: string;
-  /** SPDX; undefined when the package names none. */
+  /** The SPDX identifier, or undefined if the package declares no licence. */
   readonly license?: string;
 }
 
 /**
- * Sorted by name; one that is installed in several places is there once.
+ * Returns the bundled packages, sorted by name and without duplicates.
  *
- * @param modules paths of all modules that were compiled
+ * @param modules paths of all compiled modules
  */
 export async function compiledPackages(modules: readonly string[]): Promise<readonly CompiledPackage[]> {
   const directories = new Set(

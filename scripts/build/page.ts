@@ -1,8 +1,8 @@
-/** The page of the console as a part of the compiled program, which has no sources to build it from. */
+/** Embeds the console page in the compiled program, which has no sources to build it from. */
 import type { Plugin } from "rolldown";
 import type { BuiltPage } from "#console/assets/build-page.ts";
 
-/** Puts the built page in the place of the module that builds it. */
+/** Replaces the module that builds the page with the prebuilt page. */
 export function embeddedPage({ files }: BuiltPage): Plugin {
   return {
     name: "embedded-page",

@@ -1,4 +1,4 @@
-/** Bills of materials (CycloneDX 1.5). The packages are read from the lock file: `npm sbom` does that too, but not every npm has it. */
+/** Bills of materials (CycloneDX 1.5), generated from the lock file. `npm sbom` does the same, but some npm versions lack it. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -20,12 +20,12 @@ export interface Sbom {
   readonly components: readonly Component[];
 }
 
-/** Equal contents give equal bills: neither a time nor a number of its own. */
+/** Builds a reproducible bill of materials, with no timestamp or serial number. */
 export function sbomOf(component: Component, components: readonly Component[]): Sbom {
   return { bomFormat: "CycloneDX", specVersion: "1.5", version: 1, metadata: { component }, components };
 }
 
-/** An entry of `package-lock.json`, as far as it is used here. */
+/** The fields of a `package-lock.json` entry that are used here. */
 interface Locked {
   readonly version?: string;
   /** `ALGORITHM-BASE64`, as in HTML. */
@@ -33,7 +33,7 @@ interface Locked {
   readonly license?: string;
 }
 
-/** All packages of the lock file, those for development, too. */
+/** Returns all packages in the lock file, including development dependencies. */
 export async function lockedPackages(root: string): Promise<readonly Component[]> {
   const text = await readFile(join(root, "package-lock.json"), "utf8");
   const { packages } = JSON.parse(text) as { readonly packages: Readonly<Record<string, Locked>> };
@@ -57,13 +57,13 @@ export async function lockedPackages(root: string): Promise<readonly Component[]
   return [...new Map(found).values()];
 }
 
-/** What the compiled programs consist of: the packages whose code is in them, and the Node that comes along. */
+/** Builds the bill of materials of the compiled programs, which lists the bundled packages and the bundled Node. */
 export async function appSbom(
   root: string,
   compiled: readonly { readonly name: string; readonly version: string }[],
 ): Promise<Sbom> {
   const locked = await lockedPackages(root);
-  // One that was installed past the lock file has no hash that anybody knows.
+  // A package that was installed outside the lock file has no known hash.
   const components = compiled.map(
     ({ name, version }): Component =>
       locked.find((each) => each.name === name && each.version === version) ?? { type: "library", name, version },

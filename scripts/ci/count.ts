@@ -1,7 +1,7 @@
 /**
- * Prints `PASSED FAILED` of a vitest JSON report. A run that ended badly without a failed test (a suite that does not
- * load, an unhandled error) and a skipped test count as failures: nothing is skipped silently. What has failed is named on
- * standard error.
+ * Prints `PASSED FAILED` for a vitest JSON report, and lists the failures on standard error. Skipped tests count as failures, so
+ * that nothing is skipped silently. So does a run that fails without a failed test, such as a suite that does not load or an
+ * unhandled error.
  */
 import { readFileSync } from "node:fs";
 

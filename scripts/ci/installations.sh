@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
-# Each way to install the package of the last commit, with the Node of this machine and with that of the checkout, does what users do first.
+# Smoke-tests each way to install the package of the last commit, with both the machine's Node and the checkout's Node.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 place=$(mktemp -d)
 trap "rm -rf '$place'" EXIT
-# Not the Node of the checkout: the one that a user's shell finds.
+# Use the Node that a user's shell finds instead of the checkout's Node.
 PATH=${PATH//"$root/node_modules/.bin:"/}
 export KUBECONFIG=
 git clone -q "$root" "$place/clone"
 tarball=$place/$(cd "$root" && npm pack --silent --pack-destination "$place" | tail -n 1)
 examples=$place/clone/examples/data-sharing
 
-# works KRT...: the main job, a cluster that stays, completion and logs.
+# works KRT...: checks the main job, a persistent cluster, completion and logs.
 works() (
   state=$place/state
   trap "${*@Q} local down --state-dir '$state' >/dev/null; rm -rf '$state'" EXIT
@@ -23,7 +23,7 @@ works() (
   [[ $("$@" __complete -- logs) == *hello* ]]
 )
 
-# The quiet flags keep what npm says of funding and scripts out of the report.
+# The quiet flags keep npm's funding and script notices out of the report.
 install() { npm install --silent --no-fund --no-audit "$@"; }
 
 for node in "" "$(dirname "$(readlink -f "$root/node_modules/.bin/node")"):"; do (

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes the files of a release, installs its package in an empty folder outside the checkout, and does there what users do first.
+# Builds the release files, installs the package in an empty directory outside the checkout, and smoke-tests it there.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 root=$PWD
@@ -16,16 +16,16 @@ cp dist/release/kruntimes-*.tgz "$place"
 cd "$place"
 npm init -y >/dev/null
 npm install --no-fund --no-audit ./kruntimes-*.tgz
-# Not the Node of the checkout: the one that a user's shell finds.
+# Use the Node that a user's shell finds instead of the checkout's Node.
 export PATH=${PATH//"$root/node_modules/.bin:"/}
 examples=node_modules/kruntimes/examples/data-sharing
 npx --no -- krt local run "$examples/runtime.yaml" "$examples/workflow.yaml" --follow
 npx --no -- krt completion bash >/dev/null
 KUBECONFIG=$(npx --no -- krt local up --detach --runtimes bash --state-dir "$place/state")
 export KUBECONFIG
-# The first program of the README, as it stands there.
+# The first program in the README, verbatim.
 sed -n '/^```js$/,/^```$/p' node_modules/kruntimes/README.md | sed '1d;$d' >first.mjs
-# Its types hold for the strictest of users, who has installed nothing else.
+# It must type-check under the strictest settings, with nothing else installed.
 cp first.mjs first.mts
 "$root/node_modules/.bin/tsc" --noEmit --strict --module nodenext --target es2022 first.mts
 npm exec -- node first.mjs | tee printed
@@ -33,7 +33,7 @@ grep -qx 'the answer is 42' printed
 npx --no -- krt list
 npx --no -- krt run --name hello -- echo there </dev/null
 test "$(npx --no -- krt logs hello)" = there
-# The page of the console is a part of the package.
+# The package includes the console page.
 exec 3< <(exec node_modules/.bin/krt console --no-browser)
 console=$!
 read -r _ <&3
@@ -44,7 +44,7 @@ npm exec -- node -e '
   if (!(await fetch(origin + script)).ok) throw new Error(`${script} is missing`);
 ' "$link"
 kill "$console"
-# An older Node cannot load the library; it says so, and what to do.
+# On an older Node, loading the library fails with a message that explains what to do.
 older='data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.1.0"})'
 ! npm exec -- node --import "$older" first.mjs 2>refused
 grep -q 'kruntimes needs Node 24 or newer; .* npm exec -- node PROGRAM' refused

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Prints the path of a kubectl for the tests: $KUBECTL when that is set, else kubectl of the version below, built once
-# for the machine from Go modules into the user's cache. A first build takes some minutes; later calls take none.
+# Prints the path of a kubectl for the tests. Uses $KUBECTL if it is set. Otherwise, builds the version below from Go modules
+# into the user's cache. The first build takes a few minutes, and later calls return immediately.
 set -euo pipefail
 
 version=1.34.4
@@ -40,14 +40,14 @@ if [ ! -x "$cache/kubectl" ]; then
   module="$cache/module"
   rm -rf "$module" && mkdir -p "$module"
   cd "$module"
-  # From 1.21 on, go fetches the toolchain that a module asks for; CGO is not needed.
+  # Go 1.21 and later download the toolchain that a module requires. CGO is not needed.
   export CGO_ENABLED=0 GOFLAGS="-buildvcs=false -mod=mod" GOTOOLCHAIN="${GOTOOLCHAIN:-auto}"
   quiet() { nice -n 19 "$@" >>"$cache/build.log" 2>&1 || { tail -n 30 "$cache/build.log" >&2; die "see $cache/build.log"; }; }
   : >"$cache/build.log"
   "$go" mod init kubectlbuild 2>>"$cache/build.log"
   download=$(nice -n 19 "$go" mod download -json "k8s.io/kubernetes@v$version") || die "$download"
   directory=$(sed -nE 's/^\s*"Dir": "(.*)",?$/\1/p' <<<"$download")
-  # k8s.io/kubernetes names its own parts by directories of its repository; as modules they have versions.
+  # k8s.io/kubernetes refers to its components by directory in its repository, but as modules they need versions.
   while read -r part; do
     "$go" mod edit -replace "$part=$part@$staging"
   done < <(sed -nE 's|^\s*(k8s\.io/[a-z0-9-]+) => \./staging.*|\1|p' "$directory/go.mod")

@@ -58,7 +58,7 @@ test.each(Object.entries(cases))("%s", (_, { file, text, want }) => {
   expect(check(file, text).map((finding) => finding.message)).toEqual(want);
 });
 
-test("the whole project keeps the rules", () => {
+test("the whole project follows the rules", () => {
   const files = execFileSync("git", ["ls-files", "*.ts"], { encoding: "utf8" }).split("\n").filter(existsSync);
   expect(files.flatMap((file) => check(file, readFileSync(file, "utf8")))).toEqual([]);
 });
@@ -67,7 +67,7 @@ test("every adapter in the list exists", () => {
   expect(adapters.filter((path) => !existsSync(path))).toEqual([]);
 });
 
-test("every adapter in the list touches the world: what does not is held to the rules", () => {
+test("every listed adapter has side effects, so no pure file is exempt from the rules", () => {
   const filesOf = (path: string) =>
     execFileSync("git", ["ls-files", "--cached", "--others", path], { encoding: "utf8" })
       .split("\n")

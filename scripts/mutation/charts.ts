@@ -2,15 +2,15 @@ import { markdownTable } from "#machines/lib/table.ts";
 import { modelled } from "#test/model/models.ts";
 import { type Finder, huntAll, type Tally } from "#test/model/mutation.ts";
 
-/** Names of the statecharts that there are. */
+/** Names of all statecharts. */
 export const chartNames = modelled.map(({ name }) => name);
 
 /**
- * Puts one fault after the other into the statecharts, in memory, and looks for it with the generated tests: every transition deleted,
- * every transition led to every other state, every guard negated, every guard taken for true. Prints how many each replay has found of
- * those that it was given, who was missed and who survived.
+ * Mutates the statecharts in memory, one mutation at a time, and runs the generated tests against each mutant. It deletes each
+ * transition, redirects each transition to every other state, negates each guard, and makes each guard always true. Prints how
+ * many of its mutants each replay killed, and which mutants were missed or survived.
  *
- * @returns whether nobody was missed and nobody survived
+ * @returns true if no mutant was missed or survived
  */
 export async function huntCharts(only?: string): Promise<boolean> {
   const charts = modelled.filter(({ name }) => only === undefined || name === only);

@@ -5,10 +5,10 @@ import { Stryker } from "@stryker-mutator/core";
 import { type Equivalent, equivalents } from "./equivalents.ts";
 import { excludedMutations, type MutationSite, placesOf, sample } from "./sites.ts";
 
-/** Where faults are put, with the tests that look for them. */
+/** The code to mutate, with the tests that cover it. */
 const areas = {
   controllers: ["controllers/**/*.test.ts", "test/integration/scheduler*.test.ts"],
-  // An agent is tried with the API server that it works for.
+  // The agent is tested together with its API server.
   runtime: [
     "runtime/**/*.test.ts",
     "test/integration/{agent*,artifact-sweep,out-of-memory,storage-faults,workspace-use}.test.ts",
@@ -24,9 +24,9 @@ export const areaNames = Object.keys(areas).filter((name): name is Area => name 
 export interface Hunt {
   readonly area: Area;
   readonly faults: number;
-  /** Each with its place, what stands there and what stood there instead. */
+  /** Each entry has the location, the original code and the replacement. */
   readonly survivors: readonly string[];
-  /** Survivors that change nothing. */
+  /** The number of survivors that do not change behaviour. */
   readonly equivalent: number;
 }
 
@@ -37,7 +37,7 @@ export interface HuntOptions {
   readonly resume?: string;
 }
 
-/** Draws faults from the code, puts in those of some areas one after the other, and runs the tests that come by there. */
+/** Samples mutants from the code, applies those in the selected areas one at a time, and runs the tests that cover them. */
 export async function* huntCode(
   chosen: ReadonlySet<Area>,
   { faults, seed, resume }: HuntOptions,
@@ -52,7 +52,7 @@ export async function* huntCode(
   }
 }
 
-/** What only tests use is not looked at. */
+/** Code that only tests use is not mutated. */
 const isSource = (file: string) =>
   !/\.(?:test|gen|d)\.ts$|(?:cases|-contract)\.ts$|\/testing\/|\/conformance-/.test(file);
 
@@ -64,7 +64,7 @@ async function hunt(area: Area, places: readonly MutationSite[], resume: string 
     plugins: ["@stryker-mutator/vitest-runner"],
     vitest: { configFile: "scripts/mutation/vitest.config.ts", related: false },
     coverageAnalysis: "perTest",
-    // What runs only when its module is loaded would need a new process for each fault.
+    // Code that runs only at module load would need a new process for each mutant.
     ignoreStatic: true,
     mutator: { excludedMutations },
     concurrency: availableParallelism(),
@@ -73,12 +73,12 @@ async function hunt(area: Area, places: readonly MutationSite[], resume: string 
     tempDirName: mkdtempSync(join(tmpdir(), "krt-mutation-")),
     ignorePatterns: ["dist", "test/cluster"],
     disableTypeChecks: false,
-    // It would read that file with an API that TypeScript has no more.
+    // Stryker would read that file with an API that TypeScript has removed.
     tsconfigFile: "none",
     dryRunTimeoutMinutes: 30,
     timeoutMS: 20_000,
   }).runMutationTest();
-  // The results of an earlier hunt come back, too, also those of another sample.
+  // The results also include earlier runs, which may have used another sample.
   const isDrawn = (fileName: string, line: number) =>
     places.some(({ file, lines: [first, last] }) => resolve(file) === fileName && first <= line && line <= last);
   const tried = results.filter(

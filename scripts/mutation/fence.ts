@@ -1,10 +1,10 @@
-/** Runs before the tests. An executor with a fault in it may take every process of the machine for its own, and would end them all. */
+/** Runs before the tests. A mutated executor could mistake every process on the machine for its own and kill them all. */
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { isOwn } from "./own-processes.ts";
 
-// What an executor starts has the path of its socket in the environment, and tests put that below this directory.
+// Processes that an executor starts have its socket path in their environment, and tests create the socket under this directory.
 const prefix = `krt-${process.pid}-`;
 if (!basename(tmpdir()).startsWith(prefix)) process.env.TMPDIR = mkdtempSync(join(tmpdir(), prefix));
 

@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import { isOwn } from "./own-processes.ts";
 
-test("a child and its group are ours, an orphan by its mark; we ourselves, our parent and everybody are not", async () => {
+test("matches a child, its group and a marked orphan, but not this process, its parent or all processes", async () => {
   const { pid = 0 } = spawn("sleep", ["100"], { detached: true, stdio: "ignore" });
   const orphan = Number(
     execFileSync("sh", ["-c", "sleep 100 >&- 2>&- & echo $!"], { env: { ...process.env, A: "the-mark" } }),

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 
-/** Empty when the process is gone. Nothing of the executor is used here: it may have a fault in it. */
+/** Returns an empty string if the process has exited. Uses no executor code, because that code may be mutated. */
 function read(pid: number, file: string): string {
   try {
     return readFileSync(`/proc/${pid}/${file}`, "latin1");
@@ -15,9 +15,10 @@ function relativesOf(pid: number) {
 }
 
 /**
- * Whether a signal would reach only what this process has started: its descendants, and orphans with the mark in their environment.
+ * Reports whether a signal would reach only processes that this process started: its descendants, and orphans with the marker in
+ * their environment.
  *
- * @param target a process, or a group by a negative number, as for kill(2)
+ * @param target a process ID, or a negative process group ID, as in kill(2)
  */
 export function isOwn(target: number, mark: string): boolean {
   if (Math.abs(target) <= 1 || target === process.pid || -target === relativesOf(process.pid).group) return false;

@@ -2,24 +2,24 @@ import { hash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { Instrumenter } from "@stryker-mutator/instrumenter";
 
-/** A piece of source with few faults that can be put into it. */
+/** A source range with only a few possible mutations. */
 export interface MutationSite {
   readonly file: string;
   /** `line:column-line:column`; lines count from 1, columns from 0. */
   readonly range: string;
   readonly lines: readonly [first: number, last: number];
-  /** What stands there, and before it in its line: the same when lines come and go elsewhere. */
+  /** The site's source, and the text before it on its line. It does not change when lines are added or removed elsewhere. */
   readonly text: string;
   readonly faults: number;
 }
 
 /**
- * Kinds of faults that are left out. Most of them are found by the type checker (an object without its members, a function without its
- * result, a member of what may be missing), and texts are for people.
+ * Mutation types that are skipped. The type checker catches most of them (an object without its members, a function without its
+ * result, a member of a possibly missing value), and strings are meant for people.
  */
 export const excludedMutations = ["StringLiteral", "ObjectLiteral", "ArrowFunction", "OptionalChaining"];
 
-/** What holds more faults is a whole function; those in it have places of their own. */
+/** A site with more mutations is a whole function, and its contents are separate sites. */
 const mostFaults = 4;
 
 const never = () => false;
@@ -53,7 +53,7 @@ export async function mutantsOf(file: string, excluded: readonly string[]): Prom
   return mutants.filter(({ status }) => status === undefined);
 }
 
-/** All places of a file. */
+/** Returns all mutation sites in a file. */
 export async function placesOf(file: string): Promise<MutationSite[]> {
   const lines = readFileSync(file, "utf8").split("\n");
   const spans = (await mutantsOf(file, excludedMutations)).map(({ location: { start, end } }) => ({
@@ -77,12 +77,12 @@ type Point = Readonly<Record<"line" | "column", number>>;
 const between = (lines: readonly string[], start: Point, end: Point): string =>
   [...lines.slice(start.line, end.line), lines[end.line]?.slice(0, end.column)].join("\n").slice(start.column);
 
-/** No line is as long. */
+/** Longer than any line. */
 const maxColumns = 10_000;
 
 /**
- * Draws places until they have as many faults as are wanted. Each place has its lot from the seed and its own text, so a change
- * of the code leaves the rest of the sample as it is.
+ * Samples sites until they have the requested number of mutations. Each site's rank depends only on the seed and the site's
+ * text, so a code change does not affect the rest of the sample.
  */
 export function sample(places: readonly MutationSite[], faults: number, seed: number): MutationSite[] {
   const lots = places.map((place) => ({ place, lot: hash("sha256", `${seed}\0${place.file}\0${place.text}`) }));

@@ -5,12 +5,15 @@ import { type CelRule, patterns } from "#api/schema.ts";
 import { unsupportedEntries } from "#api/unsupported.ts";
 import { cell, code, table } from "../markdown.ts";
 
-/** File name of the page of a kind. */
+/** Returns the file name of a kind's page. */
 export function pageName({ resource }: KindEntry): string {
   return `${resource.kind.replace(/(?<=[a-z])(?=[A-Z])/g, "-").toLowerCase()}.md`;
 }
 
-/** The page of a kind: every field with type, bounds, default and description, then rules, columns and conditions. */
+/**
+ * Renders a kind's page. It lists every field with its type, bounds, default and description, followed by rules, columns and
+ * conditions.
+ */
 export function kindPage(entry: KindEntry): string {
   const crd = customResourceDefinition(entry);
   const [version] = crd.spec.versions;
@@ -74,7 +77,7 @@ function fieldSection(title: string, path: string, node: Structural): string[] {
   return section(title, intro, head, fieldRows(path, node));
 }
 
-/** A row for each field below a node, in the order of the schema. */
+/** Returns a row for each field under a node, in schema order. */
 function fieldRows(path: string, node: Structural): string[][] {
   return Object.entries(node.properties ?? {}).flatMap(([name, field]) => {
     const at = `${path}.${name}`;
@@ -99,7 +102,7 @@ function typeOf(node: Structural): string {
   return node.type ?? "any";
 }
 
-/** Bounds of a field, and of the values of its map or list. */
+/** Describes the bounds of a field, and of its map or list values. */
 function bounds(node: Structural): string {
   const inner = node.items ?? node.additionalProperties;
   const values = inner === undefined || inner.properties !== undefined ? "" : bounds(inner);

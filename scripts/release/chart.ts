@@ -10,13 +10,13 @@ interface Image {
 }
 
 export interface PackedChart {
-  /** Its name in the directory. */
+  /** The archive's file name in the directory. */
   readonly file: string;
   /** The images that it installs by default. */
   readonly sbom: Sbom;
 }
 
-/** Writes `NAME-VERSION.tgz` into a directory, as `helm package` does; equal files give equal bytes. */
+/** Writes `NAME-VERSION.tgz` to a directory, like `helm package`. The output is reproducible. */
 export async function packChart(charts: string, folder: string, target: string): Promise<PackedChart> {
   const about = parse(await readFile(join(charts, folder, "Chart.yaml"), "utf8")) as {
     readonly name: string;
@@ -39,7 +39,7 @@ export async function packChart(charts: string, folder: string, target: string):
   return { file, sbom: sbomOf(chart, images) };
 }
 
-/** Everything in the values that has a repository. */
+/** Returns every entry in the values that has a repository. */
 function imagesIn(values: unknown): readonly Image[] {
   if (typeof values !== "object" || values === null) return [];
   const here = "repository" in values && typeof values.repository === "string" ? [values as Image] : [];

@@ -4,11 +4,11 @@ import type { OciImage } from "./oci-image.ts";
 
 const app = "usr/lib/kruntimes/app/sbom.cdx.json";
 
-/** The files of an image that say what is in it. */
+/** Matches the files that describe an image's contents. */
 export const tellsContents = (path: string): boolean =>
   path === app || /^(etc|usr\/lib)\/os-release$/.test(path) || /^var\/lib\/dpkg\/(status|status\.d\/[^/]+)$/.test(path);
 
-/** Packages of Debian, and those that are compiled into our programs where the image has them. */
+/** Lists the image's Debian packages and, if it contains the kruntimes programs, their bundled packages. */
 export function imageSbom(name: string, version: string, { digest, files }: OciImage): Sbom {
   const system = files.get("etc/os-release") ?? files.get("usr/lib/os-release") ?? "";
   const release = `debian-${/^VERSION_ID="?([^"\n]+)/m.exec(system)?.[1] ?? "unknown"}`;

@@ -11,16 +11,16 @@ interface Descriptor {
 }
 
 export interface OciImage {
-  /** Of the manifest: by it a registry names the image. `sha256:...` */
+  /** The manifest digest (`sha256:...`), which identifies the image in a registry. */
   readonly digest: string;
-  /** The text of each file that was asked for, by its path without a slash in front. */
+  /** The contents of each requested file, by path without a leading slash. */
   readonly files: ReadonlyMap<string, string>;
 }
 
 /**
- * @param file the archive, of one platform
- * @param scratch an empty directory for its parts
- * @param isWanted whether the text of a file is wanted, by its path
+ * @param file a single-platform archive
+ * @param scratch an empty directory to unpack it into
+ * @param isWanted selects the files to read, by path
  */
 export async function readOciImage(
   file: string,
@@ -45,7 +45,7 @@ export async function readOciImage(
   return { digest: descriptor.digest, files };
 }
 
-/** Applies a layer: later ones replace files, and take them away by whiteouts (`.wh.NAME`). */
+/** Applies a layer. Later layers replace files, and delete them with whiteouts (`.wh.NAME`). */
 async function readLayer(
   layer: Buffer,
   isWanted: (path: string) => boolean,

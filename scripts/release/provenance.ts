@@ -1,7 +1,7 @@
-/** An in-toto Statement v1 with SLSA provenance v1: of what, from what and by what the files of a release were made. */
+/** An in-toto Statement v1 with SLSA provenance v1. It records the release files, their inputs and their builder. */
 import type { Component } from "../build/sbom.ts";
 
-/** in-toto ResourceDescriptor, as far as it is used here. */
+/** The fields of an in-toto ResourceDescriptor that are used here. */
 export interface Resource {
   readonly name?: string;
   readonly uri?: string;
@@ -10,16 +10,16 @@ export interface Resource {
 }
 
 export interface Build {
-  /** What was made. */
+  /** The build outputs. */
   readonly subject: readonly Resource[];
-  /** URI of the machine or service that ran the build, which is to be trusted for what this says. */
+  /** URI of the machine or service that ran the build and vouches for this statement. */
   readonly builder: string;
   readonly commit: string;
   /** Whether files differed from that commit. */
   readonly isModified: boolean;
   /** Packages that the build installed. */
   readonly packages: readonly Component[];
-  /** Images that it began with: `debian:bookworm-slim@sha256:...` */
+  /** The base images, such as `debian:bookworm-slim@sha256:...` */
   readonly baseImages: readonly string[];
   readonly version: string;
 }

@@ -15,10 +15,10 @@ beforeEach(async () => {
 });
 afterEach(() => rm(directory, { recursive: true, force: true }));
 
-/** Files by path; one with no text is taken away. */
+/** Files by path. An empty string deletes the file. */
 type Layer = Readonly<Record<string, string>>;
 
-/** An image as builders write it. */
+/** Writes an image archive as a builder would. */
 async function archive(layers: readonly Layer[]): Promise<{ file: string; digest: string }> {
   const blobs = join(directory, "image/blobs/sha256");
   await mkdir(blobs, { recursive: true });
@@ -57,7 +57,7 @@ async function sbomOfImage(layers: readonly Layer[]) {
   return imageSbom("bash", "1.2.3", image);
 }
 
-test("the bill of an image has the packages of its last layer, and not those that were removed", async () => {
+test("an image's SBOM lists the packages in its last layer and omits removed packages", async () => {
   const old = [paragraph("bash", "5.1"), paragraph("gcc", "12")].join("\n");
   const now = [paragraph("bash", "5.2+b1"), paragraph("gcc", "12", "config-files")].join("\n");
   const { metadata, components } = await sbomOfImage([
@@ -68,7 +68,7 @@ test("the bill of an image has the packages of its last layer, and not those tha
   expect(components.map(({ purl }) => purl)).toEqual(["pkg:deb/debian/bash@5.2%2Bb1?arch=amd64&distro=debian-12"]);
 });
 
-test("the bill of the platform has its files of Debian, and what is compiled into the programs", async () => {
+test("the platform's SBOM lists its Debian files and the bundled packages", async () => {
   const app = { metadata: { component: { name: "kruntimes" } }, components: [{ name: "undici" }] };
   const { components } = await sbomOfImage([
     { "var/lib/dpkg/status.d/git": paragraph("git", "2"), "var/lib/dpkg/status.d/gone": paragraph("gone", "1") },
@@ -77,11 +77,11 @@ test("the bill of the platform has its files of Debian, and what is compiled int
   expect(components.map(({ name }) => name)).toEqual(["git", "kruntimes", "undici"]);
 });
 
-test("an image that hides what is in it is refused", async () => {
+test("rejects an image whose contents cannot be determined", async () => {
   await expect(sbomOfImage([{ "etc/os-release": "" }])).rejects.toThrow("does not say which packages");
 });
 
-test("images begin with one that is named by digest, and the provenance names it", async () => {
+test("base images are pinned by digest and listed in the provenance", async () => {
   const bases = await baseImages();
   expect(bases).toHaveLength(1);
   const subject = [{ name: "a.tgz", digest: { sha256: "1" } }];

@@ -1,14 +1,13 @@
 import { appendFileSync, readFileSync } from "node:fs";
 
 /**
- * The seeds that an earlier run has found clean, so that it can be gone on with: one line each. Those that failed are not
- * in it: they run again.
+ * Records the seeds that passed, one per line, so that a run can be resumed. Failed seeds are not recorded, so they run again.
  */
 export class Ledger {
   readonly #path: string | undefined;
   readonly clean: ReadonlySet<number>;
 
-  /** @param path of the file, made when it is not there; without one nothing is remembered */
+  /** @param path the ledger file, which is created if missing. Without a path, nothing is recorded. */
   constructor(path: string | undefined) {
     this.#path = path;
     this.clean = new Set(path === undefined ? [] : parseLedger(textOf(path)));
@@ -19,7 +18,7 @@ export class Ledger {
   }
 }
 
-/** A line that was cut off when the run was killed has no end, and does not count. */
+/** Ignores an unterminated last line, which a killed run may leave. */
 export function parseLedger(text: string): number[] {
   const lines = text.split("\n").slice(0, -1);
   return lines.map((line, index) => {

@@ -3,14 +3,14 @@ import { Worker } from "node:worker_threads";
 import type { SimulationOptions } from "#test/simulation/simulate.ts";
 import type { SeedResult } from "./outcome.ts";
 
-/** Most of what a world makes is garbage at once: with more room for what is new, less of it is copied. */
+/** Most of a world's allocations are short-lived, so a larger young generation reduces copying. */
 const maxYoungGenerationSizeMb = 64;
 
 /**
- * Simulates worlds in threads, each with the next one that nobody has; they end in any order.
+ * Simulates worlds in threads. Each thread takes the next unclaimed seed, so worlds finish in any order.
  *
- * @param seeds taken one by one
- * @throws what ends a thread
+ * @param seeds consumed one at a time
+ * @throws the error that terminates a thread
  */
 export async function runWorlds(
   seeds: Iterable<number>,

@@ -1,11 +1,11 @@
 import { formatDuration } from "#api/duration.ts";
 
 export interface Progress {
-  /** Worlds that are over, and all that there are to be, without those of an earlier run. */
+  /** The number of finished worlds and the total, excluding worlds from an earlier run. */
   readonly done: number;
   readonly total: number;
   readonly failed: number;
-  /** Time since the begin. */
+  /** Elapsed time. */
   readonly ms: number;
 }
 

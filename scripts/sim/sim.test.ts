@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { Ledger, parseLedger } from "./ledger.ts";
 import { progressLine } from "./progress.ts";
 
-test("a run that goes on knows the clean seeds of the one before, but not one whose line was cut off", () => {
+test("a resumed run remembers the seeds that passed, except for a truncated line", () => {
   const path = join(mkdtempSync(join(tmpdir(), "sim-")), "clean");
   const first = new Ledger(path);
   expect(first.clean.size).toBe(0);
@@ -15,11 +15,11 @@ test("a run that goes on knows the clean seeds of the one before, but not one wh
   expect([...new Ledger(path).clean]).toEqual([7, 9]);
 });
 
-test("a file that is no list of seeds is refused", () => {
+test("rejects a file that is not a list of seeds", () => {
   expect(() => parseLedger("7\n{}\n")).toThrow("line 2");
 });
 
-test("the line of progress says how much there is, what failed, and for how long it goes on", () => {
+test("the progress line shows the total, the failures and the remaining time", () => {
   expect(progressLine({ done: 0, total: 10, failed: 0, ms: 0 })).toBe("0 of 10 seeds, 0 failed, 0.00 seeds/s");
   const some = { done: 100, total: 1000, failed: 1, ms: 100_000 };
   expect(progressLine(some)).toBe("100 of 1000 seeds, 1 failed, 1.00 seeds/s, about 15m0s left");

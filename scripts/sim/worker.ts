@@ -1,4 +1,4 @@
-/** A thread that simulates one world after the other, as it is told by {@link runWorlds}. */
+/** A worker thread that simulates the worlds that {@link runWorlds} assigns to it. */
 import { parentPort } from "node:worker_threads";
 import { type SimulationOptions, simulate } from "#test/simulation/simulate.ts";
 import { outcomeOf } from "./outcome.ts";

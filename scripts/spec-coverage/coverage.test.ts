@@ -16,7 +16,7 @@ const page = [
   "| DS-2 it ends | `a.test.ts`: it ends |",
 ].join("\n");
 
-test("rows are read with their tests", () => {
+test("parses rows with their tests", () => {
   expect(parseCoverage(page)).toEqual({
     rules: [
       {
@@ -41,13 +41,13 @@ test.each([
   ["a rule without a test", "| DS-1 it waits | |", '"" is not of the form `file`: title'],
   ["a test without a file", "| DS-1 it waits | it waits |", '"it waits" is not of the form `file`: title'],
   ["an id that stands twice", `${page}\n| DS-1 again | \`a.test.ts\`: it ends |`, "DS-1 stands twice"],
-])("%s is found", (_, text, message) => {
+])("detects %s", (_, text, message) => {
   expect(parseCoverage(text).findings.map((finding) => finding.message)).toContain(message);
 });
 
 const { rules } = parseCoverage(page);
 
-test("a file or a title that does not exist is found", () => {
+test("detects a file or title that does not exist", () => {
   const read = (file: string) => (file === "a.test.ts" ? 'test("it waits for a Pod"' : undefined);
   expect(checkExist(rules, read).map(({ message }) => message)).toEqual([
     "DS-1: there is no file b.test.ts",
@@ -59,7 +59,7 @@ test.each([
   ["…", "matches every test"],
   ["…: …", "matches every test"],
   ["it waits …", "matches 2 tests"],
-])("a title that names no test in particular is found: %s", (title, message) => {
+])("detects an ambiguous title: %s", (title, message) => {
   const text = 'test("it waits for a Pod", () => {});\ntest.each(\n  cases,\n)("it waits %s", async () => {});';
   const wide = parseCoverage(`| DS-1 it waits | \`a.test.ts\`: ${title} |`).rules;
   expect(checkExist(wide, () => text).map((finding) => finding.message)).toEqual([expect.stringContaining(message)]);
@@ -67,7 +67,7 @@ test.each([
   expect(checkExist(exact, () => text)).toEqual([]);
 });
 
-test("a test that did not run, or failed, is found; a title of a table stands for all of its cases", () => {
+test("detects a test that failed or did not run, and matches a table title to all of its cases", () => {
   const ran = [
     { file: "a.test.ts", title: "it waits for a Pod", passed: true },
     { file: "b.test.ts", title: "a 1 b", passed: true },

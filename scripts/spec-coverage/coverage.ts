@@ -1,4 +1,4 @@
-/** One rule of a specification and the tests that are said to prove it. */
+/** One rule of a specification and the tests that are listed as covering it. */
 export interface Rule {
   /** The first word of its row, e.g. `DS-12`. */
   readonly id: string;
@@ -7,7 +7,7 @@ export interface Rule {
   readonly line: number;
 }
 
-/** `…` in a title stands for anything: what a table of cases fills in. */
+/** In a title, `…` is a wildcard for the values that a table-driven test fills in. */
 export interface NamedTest {
   readonly file: string;
   readonly title: string;
@@ -16,7 +16,7 @@ export interface NamedTest {
 /** A test that has run. */
 export interface RanTest {
   readonly file: string;
-  /** Alone, without the groups that it stands in: a group may try the same tests in several surroundings. */
+  /** The title without its enclosing groups, because groups may run the same tests in several environments. */
   readonly title: string;
   readonly passed: boolean;
 }
@@ -30,8 +30,8 @@ const row = /^\| ([A-Z]+-[A-Z]?\d+) (.+?) \| (.+) \|$/;
 const named = /^`([^`]+)`: (.+)$/;
 
 /**
- * The rules of a coverage page: rows `| ID sentence | tests |`, where tests are `` `file`: title `` joined by `<br>`.
- * A row that cannot be read is a finding, as are a rule without a test and an id that stands twice.
+ * Parses the rules of a coverage page. Rows have the form `| ID sentence | tests |`, where tests are `` `file`: title `` joined
+ * by `<br>`. Reports malformed rows, rules without tests, and duplicate ids.
  */
 export function parseCoverage(page: string): { rules: Rule[]; findings: Finding[] } {
   const rules: Rule[] = [];
@@ -57,14 +57,14 @@ export function parseCoverage(page: string): { rules: Rule[]; findings: Finding[
   return { rules, findings };
 }
 
-/** Titles of the tests that a file declares, as they stand there: with `%s` or `$name` where a table of cases fills them in. */
+/** Returns the test titles in a file as written, including the `%s` or `$name` placeholders of table-driven tests. */
 function declared(text: string): string[] {
   return [...text.matchAll(/(?:\btest(?:\.\w+)*|\))\(\s*(["'`])((?:\\.|(?!\1)[^\\])*)\1,\s*(?:async\b|\(|\{)/g)].map(
     ([, , title = ""]) => title.replaceAll(/\\(.)/g, "$1"),
   );
 }
 
-/** Why a title names no test in particular: a rule stays proven then when its only proof is taken away. */
+/** Explains why a title is ambiguous. With such a title, a rule would still appear covered after its only test was removed. */
 function tooWide(title: string, text: string): string | undefined {
   if (!/\p{L}{3}/u.test(title)) return `"${title}" matches every test: name those that would fail`;
   if (!title.includes("…")) return undefined;
@@ -73,10 +73,10 @@ function tooWide(title: string, text: string): string | undefined {
 }
 
 /**
- * Tests that do not exist, and titles that match more than one. A title is looked for in the text of its file, part by part
- * between `…`: what a table of cases fills in stands elsewhere.
+ * Finds tests that do not exist and titles that match more than one test. Each part of a title between `…` is searched for
+ * separately, because the values of table-driven tests appear elsewhere in the file.
  *
- * @param read the text of a file, undefined when there is none
+ * @param read returns a file's contents, or undefined if it does not exist
  */
 export function checkExist(rules: readonly Rule[], read: (file: string) => string | undefined): Finding[] {
   const findings: Finding[] = [];
@@ -94,7 +94,7 @@ export function checkExist(rules: readonly Rule[], read: (file: string) => strin
   return findings;
 }
 
-/** Tests that were not among those that ran, or did not pass. */
+/** Finds tests that did not run or did not pass. */
 export function checkRan(rules: readonly Rule[], ran: readonly RanTest[]): Finding[] {
   const byFile = Map.groupBy(ran, ({ file }) => file);
   const findings: Finding[] = [];

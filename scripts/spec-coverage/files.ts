@@ -5,7 +5,7 @@ import type { RanTest } from "./coverage.ts";
 /** The pages that list rules together with the tests that cover them. */
 export const coveragePages = ["docs/development/spec-coverage.md", "docs/development/security-tests.md"] as const;
 
-/** Text of a file of the repository, with that of the tables of cases, and of the worlds, from which it makes tests. */
+/** Returns the contents of a repository file, together with the case tables and worlds from which it generates tests. */
 export function existingFile(file: string): string | undefined {
   if (!existsSync(file)) return undefined;
   const text = readFileSync(file, "utf8");
@@ -23,7 +23,7 @@ interface Report {
   }[];
 }
 
-/** The tests of a vitest JSON report; files relative to the repository. */
+/** Returns the tests in a vitest JSON report, with paths relative to the repository. */
 export function ranTests(reportFile: string): RanTest[] {
   const { testResults } = JSON.parse(readFileSync(reportFile, "utf8")) as Report;
   return testResults.flatMap(({ name, assertionResults }) =>

@@ -1,6 +1,6 @@
-/** Small things about text on terminals. */
+/** Helpers for terminal text. */
 
-/** How a piece of text looks. */
+/** A text style. */
 export type Paint = keyof typeof codes;
 
 const codes = {
@@ -14,14 +14,13 @@ const codes = {
   cyan: "36",
 } as const;
 
-/** The text in an ANSI color. */
+/** Wraps text in an ANSI color. */
 export function paint(text: string, style: Paint): string {
   return codes[style] === "" || text === "" ? text : `\u001b[${codes[style]}m${text}\u001b[0m`;
 }
 
 /**
- * The text with everything that steers a terminal written out: what programs print as values must not move the cursor, change
- * colors or hide other lines.
+ * Escapes terminal control characters, so that values from programs cannot move the cursor, change colors or hide other lines.
  */
 export function printable(text: string): string {
   return text.replace(steering, writtenOut);
@@ -56,7 +55,7 @@ const escapes: ReadonlyMap<string, string> = new Map([
   ["\t", "\\t"],
 ]);
 
-/** At most so many characters; what is cut shows as `…`. */
+/** Truncates text to the given width, and marks the cut with `…`. */
 export function cut(text: string, width: number): string {
   const characters = [...text];
   if (characters.length <= width) return text;
@@ -65,7 +64,7 @@ export function cut(text: string, width: number): string {
 
 const units = ["B", "KiB", "MiB", "GiB", "TiB"] as const;
 
-/** Bytes for people: `0 B`, `812 B`, `1.5 KiB`. */
+/** Formats a byte count, such as `0 B`, `812 B` or `1.5 KiB`. */
 export function size(bytes: number): string {
   let value = bytes;
   let unit = 0;

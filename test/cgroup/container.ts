@@ -1,4 +1,4 @@
-/** An executor with a modest and a greedy Run; prints how they end. */
+/** Runs an executor with a modest Run and a greedy Run, and prints how they end. */
 import { writeFileSync } from "node:fs";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { startExecutor } from "#runtime/executor/main.ts";

@@ -1,5 +1,5 @@
 #!/bin/busybox sh
-# The first process of the virtual machine: gives container.ts cgroups as the kubelet does.
+# The init process of the virtual machine. It sets up cgroups for container.ts as the kubelet does.
 /bin/busybox --install /bin
 export PATH=/bin
 mount -t proc proc /proc && mount -t sysfs sys /sys && mount -t devtmpfs dev /dev

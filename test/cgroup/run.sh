@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# `npm run test:cgroup -- KERNEL`: the executor's handling of memory on a cgroup v2 root, in a virtual machine without any device.
-# Needs qemu-system-x86_64, a static busybox, cpio and the image of a kernel (/boot/vmlinuz-* of Debian).
+# `npm run test:cgroup -- KERNEL` tests the executor's memory handling on a cgroup v2 root, in a virtual machine without devices.
+# Requires qemu-system-x86_64, a static busybox, cpio and a kernel image (Debian's /boot/vmlinuz-*).
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 kernel=${1:?name the image of a kernel}

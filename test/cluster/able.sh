@@ -1,17 +1,18 @@
-# Whether this machine can be a node at all (sourced): told before anything is built or started, all of it at once.
+# Source this file to check whether the machine can be a node. It reports all problems at once, before anything is built or
+# started.
 
 problems=()
 needs_that() { # COMMAND WHAT-IS-WRONG
   (eval "$1") >/dev/null 2>&1 || problems+=("- $2")
 }
 
-# In namespaces of their own: nothing of a trial outlives it.
+# Each trial runs in separate namespaces, so that it leaves nothing behind.
 trial_overlay='unshare --mount sh -c "mount -t tmpfs none /mnt && cd /mnt && mkdir lower upper work all &&
   mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work none all"'
 trial_bridge='unshare --net sh -c "ip link add krt-trial type bridge && ip link add krt-a type veth peer name krt-b"'
 trial_rules='unshare --net iptables -w -t nat -A PREROUTING -p tcp -m comment --comment trial -m statistic --mode random \
   --probability 0.5 -j RETURN'
-# With cgroup v2 a container's own cgroup often has no controllers to hand on.
+# With cgroup v2, a container's cgroup often has no controllers to delegate.
 trial_cgroups='if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
     for each in cpu memory pids; do grep -qw $each /sys/fs/cgroup/cgroup.controllers || exit 1; done
     dir=/sys/fs/cgroup/krt-trial-$$

@@ -1,11 +1,14 @@
-/** A machine that cannot be a node says so at once, with everything that it lacks: nothing is built, started or waited for. */
+/**
+ * A machine that cannot be a node reports all missing requirements immediately, before building, starting or waiting for
+ * anything.
+ */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
 const up = join(import.meta.dirname, "up.sh");
 
-/** `cluster:up` of a root with fewer rights. */
+/** Runs `cluster:up` as root with reduced privileges. */
 function start(...restriction: string[]) {
   const env = { ...process.env, KUBECONFIG: "" };
   const { status, stderr } = spawnSync("setpriv", [...restriction, up], { encoding: "utf8", env, timeout: 60_000 });

@@ -1,4 +1,4 @@
-/** WorkflowActions on a real API server: by plain kubectl, with the rights of people, and the policies on single verbs. */
+/** Tests WorkflowActions on a real API server, with plain kubectl, user permissions and per-verb policies. */
 import { beforeAll, expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
 import type { KubeObject, ObjectMeta } from "#api/meta.ts";
@@ -16,7 +16,7 @@ const asks = (name: string, action: string) => ({
   spec: { workflowRef: { name }, action },
 });
 
-test("kubectl create and kubectl wait: a Resume with nothing suspended is answered at once, a Stop ends the run", async () => {
+test("with kubectl create and wait, a Resume with nothing suspended completes at once and a Stop ends the run", async () => {
   const admin = adminClient();
   await using namespace = await testNamespace("actions");
   await readyRuntime(admin, bashRuntime(namespace.name));
@@ -66,7 +66,7 @@ test("kubectl create and kubectl wait: a Resume with nothing suspended is answer
   expect((await answer("Terminate")).said).toBe("Succeeded ActionApplied");
 });
 
-test("inputs of a Retry are judged at admission by the frozen Workflow, and what fits runs again", async () => {
+test("Retry inputs are validated at admission against the frozen Workflow, and a valid Retry runs again", async () => {
   const admin = adminClient();
   await using namespace = await testNamespace("retries");
   await readyRuntime(admin, bashRuntime(namespace.name));
@@ -78,7 +78,7 @@ test("inputs of a Retry are judged at admission by the frozen Workflow, and what
     .create({ metadata: ci, spec: { inputs, jobs: { a: { "runs-on": "bash", steps } } } });
   await admin.of(workflowRuns).create({ metadata: ci, spec: { workflowRef: { name: "ci" } } });
   await until(admin, workflowRuns, ci, ({ status }) => status?.phase === "Failed");
-  // The live one does not count any more.
+  // The live Workflow no longer matters.
   await admin.of(workflows).delete(workflow.metadata);
   const retry = (region: string) => {
     const { metadata, spec } = asks("ci", "Retry");
@@ -93,7 +93,7 @@ test("inputs of a Retry are judged at admission by the frozen Workflow, and what
   expect(ended.status).toMatchObject({ attempt: 2, inputs: { region: "south" } });
 });
 
-test("who may only create actions can stop a run, and cannot change it; a policy forbids one action to a group", async () => {
+test("a user who can only create actions can stop but not edit a run, and a policy denies a group one action", async () => {
   const admin = adminClient();
   await using namespace = await testNamespace("operators");
   const policy = `deny-terminate-${namespace.name}`;
@@ -122,7 +122,7 @@ test("who may only create actions can stop a run, and cannot change it; a policy
       developer
         .of(workflowActions)
         .create({ ...asks("ci", action), metadata: { ...asks("ci", action).metadata, namespace: namespace.name } });
-    // A policy takes a moment to be in force: it is tried on a run that does not exist.
+    // A policy takes a moment to take effect, so probe it with a run that does not exist.
     const probe = () =>
       developer.of(workflowActions).create({
         ...asks("absent", "Terminate"),
@@ -148,7 +148,7 @@ test("who may only create actions can stop a run, and cannot change it; a policy
   }
 });
 
-test("the manifests of the guide are accepted, and its Roles are enough to act and to hear what came of it", async () => {
+test("the guide's manifests are accepted, and its Roles are enough to act and read the result", async () => {
   const admin = adminClient();
   await using namespace = await testNamespace("guide");
   const objects = await objectsOfGuide("actions.md");
@@ -188,7 +188,7 @@ test("the manifests of the guide are accepted, and its Roles are enough to act a
   expect([await can("resume", "workflowruns/ci"), await can("stop", "workflowruns/ci")]).toEqual(["yes", "no"]);
 });
 
-test("the policy of the chart asks for the verb of the action on the WorkflowRun", async () => {
+test("the chart's policy requires the action's verb on the WorkflowRun", async () => {
   await using namespace = await testNamespace("verbs");
   const values = { ...(await platformValues()), policies: { enabled: true, workflowActionVerbs: true } };
   const rendered = await helm(

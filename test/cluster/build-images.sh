@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the images of the platform and of the ready-made Runtimes from their Dockerfiles, without a registry: on a Debian
-# that is made here from packages. When the cluster of cluster:up runs, they are brought into it.
+# Builds the platform and built-in Runtime images from their Dockerfiles without a registry, on a Debian base that is built here
+# from packages. If the cluster of cluster:up is running, imports the images into it.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
@@ -19,7 +19,7 @@ base=localhost/kruntimes-base/debian:bookworm
 if ! has_image "$base"; then
   context=$(mktemp -d)
   trap "rm -rf '$context'" EXIT
-  # Without documentation and translations, as the slim images of Debian are.
+  # Omit documentation and translations, like Debian's slim images.
   mmdebstrap --quiet --variant=minbase --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-exclude=/usr/share/man/*' \
     --dpkgopt='path-exclude=/usr/share/locale/*' bookworm "$context/debian.tar"
   printf 'FROM scratch\nADD debian.tar /\nCMD ["bash"]\n' >"$context/Dockerfile"
@@ -33,7 +33,7 @@ for each in kruntimes:Dockerfile kruntimes-bash:images/bash.Dockerfile kruntimes
   say "$image is built"
   if pid_of containerd >/dev/null; then import_image "$image" && say "$image is in the cluster"; fi
 done
-# The examples name images of Docker Hub; in the cluster they stand for these.
+# The examples use Docker Hub image names. In the cluster, those names refer to these images.
 if pid_of containerd >/dev/null; then
   for each in "debian:bookworm-slim $base" "python:3.13-slim localhost/kruntimes-python:test"; do
     read -r name image <<<"$each"

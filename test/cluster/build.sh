@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the programs of the test cluster (or those that are named) from Go modules into the user's cache, once for the
-# machine and version, and prints their folder. Cold about 20 minutes on two cores; nothing to do when they are there.
+# Builds the test cluster's programs (or only the named ones) from Go modules into the user's cache, and prints their directory.
+# A cold build takes about 20 minutes on two cores. Programs are cached per machine and version.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/settings.sh"
@@ -28,7 +28,8 @@ echo "building$missing into $bin (about 20 minutes when nothing is cached, once 
 
 quiet() { nice -n 19 "$@" >>"$log" 2>&1 || { tail -n 30 "$log" >&2; die "$* failed, see $log"; }; }
 
-# module NAME: an empty module to build in, because `go install` of Kubernetes is impossible: it replaces its own parts.
+# module NAME: creates an empty module to build in. Kubernetes cannot be built with `go install`, because it uses replace
+# directives.
 module() {
   rm -rf "$programs/module" && mkdir -p "$programs/module" && cd "$programs/module"
   quiet "$go" mod init "$1"
@@ -42,7 +43,7 @@ program() {
   echo "  $1 in $((SECONDS - start)) s" >&2
 }
 
-# needs NAME...: whether any of them has to be built.
+# needs NAME...: succeeds if any of the programs has to be built.
 needs() {
   local name
   for name in "$@"; do
@@ -51,7 +52,7 @@ needs() {
   return 1
 }
 
-# First, because other tests wait for it.
+# Build kubectl first, because other tests wait for it.
 if needs kubectl; then ln -sf "$("$here/../../scripts/kubectl/build.sh")" "$bin/kubectl"; fi
 if needs $kubernetes_programs etcd; then
   module kubernetesbuild
@@ -87,13 +88,13 @@ if needs versitygw; then
   quiet "$go" get -tool "github.com/versity/versitygw/cmd/versitygw@v$versitygw_version"
   program versitygw github.com/versity/versitygw/cmd/versitygw
 fi
-# Only when named: `npm run test:lifecycle` asks for them.
+# Built only on request, for `npm run test:lifecycle`.
 if needs cert-manager-controller cert-manager-cainjector; then
   module certmanagerbuild
   from=github.com/cert-manager/cert-manager
   directory=$("$go" mod download -json "$from@v$cert_manager_version" | sed -nE 's/^\s*"Dir": "(.*)",?$/\1/p')
   cp -r --no-preserve=mode "$directory"/. . # in its own module, for the replacements that it makes
-  # Their labels are templates of Helm.
+  # Their labels are Helm templates.
   for crd in deploy/crds/*.yaml; do grep -v '{{' "$crd" && echo ---; done >"$programs/cert-manager-crds.yaml"
   for name in controller cainjector; do program "cert-manager-$name" "./cmd/$name"; done
 fi

@@ -1,4 +1,4 @@
-# Certificates and kubeconfigs of the cluster (sourced); made once and kept until the state is purged.
+# The cluster's certificates and kubeconfigs (sourced). They are created once and kept until the state is purged.
 
 pki="$state/pki"
 

@@ -1,4 +1,4 @@
-/** What the charts render, and what they refuse: hardly anything here needs more than helm. */
+/** Tests what the charts render and reject. Most of these tests need only helm. */
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { expect, test } from "vitest";
@@ -37,10 +37,10 @@ const given = {
   },
 };
 
-/** With the certificate of the run-extension-api, too. */
+/** Also provides the run-extension-api certificate. */
 const givenBoth = { webhook: given, runExtensionAPI: { tls: { existingSecret: "mine-too" } } };
 
-/** Values by the name of the committed rendering. Without the kinds and policies: those are committed as they are. */
+/** Values for each committed rendering, by name. CRDs and policies are omitted, because they are committed separately. */
 const renderings: Record<string, { chart: Chart; values: object }> = {
   smallest: { chart: "kruntimes", values: givenBoth },
   "cert-manager": {
@@ -130,7 +130,7 @@ test.each(Object.entries(renderings))("%s is rendered as committed", async (name
   await expect(stdout).toMatchFileSnapshot(`golden/${name}.txt`);
 });
 
-test("kinds and policies are rendered whole, with the names of the release in place", async () => {
+test("CRDs and policies are rendered in full, with the release's names filled in", async () => {
   const { stdout } = await render("kruntimes", givenBoth);
   const objects = parseAllDocuments(stdout).map((document) => document.toJS());
   const named = (kind: string) =>
@@ -145,7 +145,7 @@ test("kinds and policies are rendered whole, with the names of the release in pl
   }
 });
 
-test("a release with the longest name there can be gets Services with names that Kubernetes takes", async () => {
+test("the longest possible release name produces valid Service names", async () => {
   const values = { fullnameOverride: "a".repeat(40), webhook: { tls: { source: "cert-manager" } } };
   const objects = parseAllDocuments((await render("kruntimes", values)).stdout).map((document) => document.toJS());
   const names = objects.filter((object) => object?.kind === "Service").map(({ metadata }) => metadata.name);
@@ -153,7 +153,7 @@ test("a release with the longest name there can be gets Services with names that
   for (const name of names) expect(name).toMatch(/^[a-z]([-a-z0-9]{0,61}[a-z0-9])?$/);
 });
 
-test("the certificates of webhook and run-extension-api are of one authority, made once for a rendering", async () => {
+test("the webhook and run-extension-api certificates share one CA, generated once per rendering", async () => {
   const { stdout } = await render("kruntimes", { crds: { install: false }, policies: { enabled: false } });
   const objects = parseAllDocuments(stdout).map((document) => document.toJS());
   const bundles = objects.flatMap((object) => [
@@ -173,7 +173,7 @@ test("the certificates of webhook and run-extension-api are of one authority, ma
   }
 });
 
-test("the console has a key for its cookies that is as long as it must be, and no token", async () => {
+test("the console has a cookie key of the required length, and no token", async () => {
   const { stdout } = await render("kruntimes", { console: { enabled: true } });
   const objects = parseAllDocuments(stdout).map((document) => document.toJS());
   const named = (kind: string, name: string) =>
@@ -183,7 +183,7 @@ test("the console has a key for its cookies that is as long as it must be, and n
   expect(JSON.stringify(objects.filter((object) => /Role/.test(object?.kind)))).not.toContain("kruntimes-console");
 });
 
-test("the gateway tells its address and authority to all who may log in, and may neither read logs nor write anything", async () => {
+test("the gateway publishes its address and CA to authenticated users, and cannot read logs or write anything", async () => {
   const { stdout } = await render("kruntimes", { gateway: { enabled: true }, runExtensionAPI: { enabled: false } });
   const objects = parseAllDocuments(stdout).map((document) => document.toJS());
   const named = (kind: string, name: string) =>
@@ -200,7 +200,7 @@ test("the gateway tells its address and authority to all who may log in, and may
   expect((await render("kruntimes", { policies: { enabled: false } })).stdout).not.toMatch(/name: \S*gateway/);
 });
 
-test("runExtensionAPI.enabled=false leaves out all of it", async () => {
+test("runExtensionAPI.enabled=false omits all of its resources", async () => {
   const { stdout } = await render("kruntimes", { webhook: given, runExtensionAPI: { enabled: false } });
   expect(stdout).not.toMatch(/name: \S*run-extension-api|kind: APIService/);
 });
@@ -300,7 +300,7 @@ const refusals: Record<string, { chart: Chart; values: object; message: string; 
 };
 
 test.each(Object.entries(refusals))(
-  "%s is refused with a clear message",
+  "%s is rejected with a clear message",
   async (_, { chart, values, message, extra }) => {
     const { code, stderr } = await render(chart, values, extra);
     expect(code).toBe(1);
@@ -312,7 +312,7 @@ test.each(charts)("helm lint finds nothing wrong with %s", async (chart) => {
   expect(await helm(["lint", "--strict", `charts/${chart}`, ...kubeVersion])).toContain("0 chart(s) failed");
 });
 
-test.each(charts)("the version of %s is that of the package", async (chart) => {
+test.each(charts)("the version of %s matches the package", async (chart) => {
   const { version, appVersion } = parse(await readFile(`charts/${chart}/Chart.yaml`, "utf8"));
   const manifest = JSON.parse(await readFile("package.json", "utf8"));
   expect([version, appVersion]).toEqual([manifest.version, manifest.version]);
@@ -333,7 +333,7 @@ interface Rendered {
   };
 }
 
-test("every Deployment has a budget for disruptions, is spread, and says what it needs", async () => {
+test("every Deployment has a disruption budget, is spread, and requests resources", async () => {
   const { stdout } = await render("kruntimes", givenBoth);
   const objects = parseAllDocuments(stdout).flatMap((document) => (document.toJS() ?? []) as Rendered);
   const budgets = objects.filter(({ kind }) => kind === "PodDisruptionBudget");
@@ -355,9 +355,9 @@ test("every Deployment has a budget for disruptions, is spread, and says what it
   }
 });
 
-test("cert-manager is demanded before anything is changed where the cluster does not have it", async () => {
+test("installation fails before changing anything if cert-manager is required but missing", async () => {
   const { stderr } = await attempt("kubectl", ["get", "crd", "certificates.cert-manager.io"]);
-  if (!stderr.includes("NotFound")) return; // somebody's cluster has it
+  if (!stderr.includes("NotFound")) return; // an external cluster may have cert-manager
   await installPlatform();
   const args = ["upgrade", release, "charts/kruntimes", "-n", platformNamespace, "--dry-run=server"];
   const refused = await attempt("helm", [...args, "--set", "webhook.tls.source=cert-manager"]);

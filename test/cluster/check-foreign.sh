@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Whether the cluster of KUBECONFIG can be used by the tests: it answers, is new enough, and lets us do what they do.
+# Checks that the tests can use the KUBECONFIG cluster. It must respond, be recent enough, and grant the required permissions.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/settings.sh"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# crash.sh apiserver|etcd [SECONDS]: kills that part of this machine's cluster, and starts it again after so long.
-# crash.sh kubelet: holds it until its node is NotReady.
+# `crash.sh apiserver|etcd [SECONDS]` kills that component of this machine's cluster and restarts it after the delay. `crash.sh
+# kubelet` pauses the kubelet until its node is NotReady.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/settings.sh"

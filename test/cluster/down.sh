@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Stops the cluster that up.sh started and removes its mounts, network and rules; fails when something stays behind.
-# Certificates, etcd and images stay for the next start, unless `--purge` is given. In a cluster of somebody else, only the
-# release and the namespaces of the tests are removed.
+# Stops the cluster that up.sh started and removes its mounts, network and rules. Fails if anything is left behind. Certificates,
+# etcd and images are kept for the next start, unless `--purge` is given. In an external cluster, removes only the test release
+# and namespaces.
 set -uo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/settings.sh"
@@ -23,7 +23,8 @@ exec 8>"$state/lock"
 flock 8
 demand_no_other_cluster
 
-# What starts containers goes first, then the containers, then what they stand on. No graceful end of Pods: nobody waits.
+# Stop the components that start containers, then the containers, then their infrastructure. Pods are not terminated gracefully,
+# because nothing waits for them.
 for name in kubelet proxy scheduler controller-manager; do end $name; done
 for name in kubelet proxy scheduler controller-manager; do reap $name 3; done
 end apiserver

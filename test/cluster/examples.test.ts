@@ -19,9 +19,9 @@ import { ownCluster, volumeFor } from "./volumes.ts";
 beforeAll(() => installPlatform());
 
 interface Ending {
-  /** Lines that its programs print. */
+  /** Lines that the example's programs print. */
   readonly prints: readonly string[];
-  /** Parts of the status, by name of the Run, or of the Workflow that was started. */
+  /** Expected status fields, by the name of the Run or of the started Workflow. */
   readonly status?: Readonly<Record<string, object>>;
 }
 
@@ -67,7 +67,7 @@ const endings: Record<string, Ending> = {
 
 const folder = join(import.meta.dirname, "../../examples");
 
-/** The files of an example, in the order in which `kubectl apply -f` of the folder takes them. */
+/** Returns an example's files in the order in which `kubectl apply -f` applies the directory. */
 async function textsOf(name: string): Promise<string[]> {
   const files = (await readdir(join(folder, name))).filter((file) => file.endsWith(".yaml")).sort();
   return Promise.all(files.map((file) => readFile(join(folder, name, file), "utf8")));

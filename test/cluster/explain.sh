@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# After a failed run of the tests: keeps what the cluster can tell in a folder, and prints the lines that most likely say why.
+# After a failed test run, saves the cluster's diagnostics to a directory and prints the lines most likely to explain the
+# failure.
 set -uo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/settings.sh"

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # usage: export-root.sh NAME DIRECTORY
-# Writes the root file system of an image to an empty directory: of one that cluster:images has built (kruntimes,
-# kruntimes-bash, kruntimes-python), or of one that is made from roots/NAME.Dockerfile.
+#
+# Writes an image's root file system to an empty directory. The image is either built by cluster:images (kruntimes,
+# kruntimes-bash, kruntimes-python) or built from roots/NAME.Dockerfile.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/settings.sh"

@@ -1,4 +1,4 @@
-/** Files on a real cluster: of a job's steps, and of a workspace on a claim that outlives its Pod. */
+/** Tests the files of a job's steps on a real cluster, and of a workspace on a claim that outlives its Pod. */
 import { beforeAll, expect, test } from "vitest";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { bashRun, bashRuntime, finished, installPlatform, readyPods, readyRuntime } from "./platform.ts";
@@ -7,7 +7,7 @@ import { claimOf, volumeFor } from "./volumes.ts";
 
 beforeAll(() => installPlatform());
 
-test("the steps of a job share their files on one Pod; another job has files of its own", async () => {
+test("the steps of a job share files on one Pod, and another job has separate files", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("job");
   await readyRuntime(client, bashRuntime(namespace.name, { replicas: 2 }));
@@ -44,7 +44,7 @@ test("the steps of a job share their files on one Pod; another job has files of 
   expect(new Set(ofBuild.map((run) => run.status?.assignedPod)).size).toBe(1);
 });
 
-test("files on a claim: Runs of a workspace share them, and a lost workspace leaves nothing to the next one of its name", async () => {
+test("Runs share a workspace's files on a claim, and a lost workspace leaves none to its successor", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("claim");
   await using volume = await volumeFor(namespace.name, "files");

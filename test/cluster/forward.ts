@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { inject } from "vitest";
 import { platformNamespace, release } from "./platform.ts";
 
-/** The Service of a component on a port of 127.0.0.1, as `kubectl port-forward` brings it. */
+/** Forwards a component's Service to a port on 127.0.0.1 with `kubectl port-forward`. */
 export async function forward(component: string, port: number): Promise<Disposable> {
   const args = [
     "--kubeconfig",

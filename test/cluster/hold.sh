@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Says `held` when the cluster of this machine is ours, and holds it until its input ends.
+# Prints `held` once it has locked this machine's cluster, and holds the lock until its input ends.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/settings.sh"

@@ -1,4 +1,4 @@
-# Container images: the store in which they are built, and their way into the cluster (sourced).
+# Functions that build container images in a local store and import them into the cluster (sourced).
 
 image_store="$cache/images"
 image_run=/run/kruntimes-images
@@ -7,7 +7,7 @@ build_images() { buildah --root "$image_store" --runroot "$image_run" --storage-
 image_id() { build_images images --no-trunc -q "$1" 2>/dev/null || true; }
 has_image() { [ -n "$(image_id "$1")" ]; }
 
-# build_image NAME DOCKERFILE CONTEXT [OPTION...]: steps whose files did not change are taken from the last time.
+# build_image NAME DOCKERFILE CONTEXT [OPTION...]: reuses cached steps whose files have not changed.
 build_image() {
   local name=$1 file=$2 context=$3 before log
   shift 3
@@ -19,7 +19,7 @@ build_image() {
   [ -z "$before" ] || [ "$before" = "$(image_id "$name")" ] || build_images rmi "$before" >/dev/null 2>&1 || true
 }
 
-# import_image NAME: brings an image of the store into the cluster, unless the cluster has that very image.
+# import_image NAME: imports an image from the store, unless the cluster already has the same image.
 import_image() {
   local id archive old
   id=$(image_id "$1")
@@ -30,11 +30,11 @@ import_image() {
   ctr_ images import "$archive" >/dev/null
   rm -f "$archive"
   ctr_ images label "$1" "kruntimes.io/id=$id" >/dev/null
-  # The kubelet knows images by their id too; the name has moved on, so nothing needs the old one.
+  # The kubelet also knows images by id. The name now refers to the new image, so the old one is unused.
   [ -z "$old" ] || ctr_ images rm "$old" >/dev/null
 }
 
-# The two images that the cluster itself needs, each of one static program.
+# The two images that the cluster itself needs, each with one static program.
 import_own_images() {
   local name
   for name in pause coredns; do

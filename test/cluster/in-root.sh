@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # usage: in-root.sh ROOT [-u USER] [-e NAME=VALUE]... [-b SOURCE:TARGET]... COMMAND...
-# Runs a command as a container would: in a root directory with only the given variables and directories, as its own first
-# process, without privileges. Nothing outlives it: mounts and processes are in namespaces that end with it.
+#
+# Runs a command as a container would: unprivileged, as PID 1, in a root directory with only the given variables and directories.
+# Its mounts and processes are in namespaces that end with it.
 set -euo pipefail
 if [ "${1:-}" != --inside ]; then
-  # The first process of the new process namespace ends with this one, and all others of it with the first.
+  # PID 1 of the new namespace exits with this process, which ends all other processes in the namespace.
   exec unshare --mount --pid --fork --kill-child -- "$0" --inside "$@"
 fi
 root=$2

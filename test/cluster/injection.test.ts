@@ -1,4 +1,4 @@
-/** The executor that the image of the platform injects works in whatever image a user has. */
+/** The executor that the platform image injects must work in any user image. */
 
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -60,7 +60,8 @@ async function startExecutor(root: string, env: Readonly<Record<string, string>>
     log,
     async [Symbol.asyncDispose]() {
       const exit = once(child, "exit");
-      // Its first process, with which all of the root end: one that has changed its user does not go with its parent.
+      // Kill the root's PID 1, which ends all of its processes. A process that has changed its user does not exit with its
+      // parent.
       process.kill(
         Number.parseInt(readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, "utf8"), 10),
         "SIGKILL",
@@ -70,7 +71,7 @@ async function startExecutor(root: string, env: Readonly<Record<string, string>>
   };
 }
 
-test("what is injected is complete, and nobody may change it", async () => {
+test("the injected files are complete and read-only", async () => {
   expect((await readdir(programs)).sort()).toEqual(["app", "kruntimes", "lib", "node", "tini"]);
   expect((await readdir(join(programs, "lib"))).sort()).toContain("ld.so");
 });
@@ -89,12 +90,12 @@ describe.each(["debian", "no-libstdc++", "musl"])("in the root %s", (name) => {
     expect(results.length).toBeGreaterThan(20);
   });
 
-  test("it starts programs by the C library that it brings", async () => {
+  test("the executor starts programs with its bundled C library", async () => {
     await using executor = await startExecutor(root);
     expect(executor.log).not.toContain("withoutLibc");
   });
 
-  test("variables that the image sets reach its programs, whatever they are called, and not our Node", async () => {
+  test("the image's variables reach its programs, whatever their names, but not the bundled Node", async () => {
     const variables = {
       NODE_OPTIONS: "--no-such-option",
       LD_DEBUG: "statistics",

@@ -1,4 +1,4 @@
-# Kernel settings that kubelet, kube-proxy and the network change: remembered at the start, put back at the end (sourced).
+# Saves and restores the kernel settings that the kubelet, kube-proxy and the network change (sourced).
 
 remembered="$state/kernel-settings"
 

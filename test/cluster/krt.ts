@@ -1,4 +1,4 @@
-/** `krt` as people have it, with a kubeconfig of their own. */
+/** Runs `krt` as a user would, with a separate kubeconfig. */
 import { spawn } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -10,7 +10,7 @@ import type { Outcome } from "./support.ts";
 
 const program = join(import.meta.dirname, "../../bin/krt.mjs");
 
-/** A kubeconfig for the cluster of the tests with one user, and krt with it; removed with its directory. */
+/** Runs krt with a single-user kubeconfig for the test cluster. Disposing removes its directory. */
 export class KrtUser implements AsyncDisposable {
   readonly kubeconfig: string;
   readonly #directory: string;
@@ -20,7 +20,7 @@ export class KrtUser implements AsyncDisposable {
     this.kubeconfig = join(directory, "kubeconfig");
   }
 
-  /** @param user as in a kubeconfig: token, client certificate, exec plug-in; `directory` is where it may keep files */
+  /** @param user returns a kubeconfig user (token, client certificate or exec plug-in), and may store files in `directory` */
   static async make(user: (directory: string) => Promise<object> | object): Promise<KrtUser> {
     const directory = await mkdtemp(join(tmpdir(), "krt-user-"));
     const krt = new KrtUser(directory);
@@ -38,7 +38,7 @@ export class KrtUser implements AsyncDisposable {
     return krt;
   }
 
-  /** Runs krt. `onOutput` is told its output as it comes. */
+  /** Runs krt, and passes its output to `onOutput` as it arrives. */
   async run(args: readonly string[], onOutput: (text: string) => void = () => {}): Promise<Outcome> {
     const child = spawn(process.execPath, [program, ...args], {
       env: { ...process.env, KUBECONFIG: this.kubeconfig },

@@ -1,4 +1,4 @@
-/** Small workflows that also run on the embedded cluster: the same files, the same expectations, on real Pods. */
+/** Runs the embedded cluster's small workflows on real Pods, with the same files and expectations. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
@@ -26,7 +26,7 @@ const cases = [
 
 const client = adminClient();
 let namespace: TestNamespace;
-/** What became of the request to start each case. All of them start at once. */
+/** The outcome of each case's start request. All cases start at once. */
 const started = new Map<string, Promise<string | undefined>>();
 
 beforeAll(async () => {

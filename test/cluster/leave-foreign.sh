@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Removes from the cluster of KUBECONFIG what the tests put there: their release and their namespaces.
+# Removes the test release and namespaces from the KUBECONFIG cluster.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/settings.sh"

@@ -1,7 +1,7 @@
-# What a cluster leaves on the machine when its processes are gone (sourced).
+# Finds what a cluster leaves on the machine after its processes have exited (sourced).
 
 shims() { pgrep -f "containerd-shim-runc-v2 .*-address $containerd_socket"; }
-# Processes whose root is an overlay of our containerd: they outlive a shim that was killed.
+# Lists processes whose root is an overlay of this cluster's containerd. They outlive a killed shim.
 contained() {
   local file
   for file in /proc/[0-9]*/mountinfo; do
@@ -11,7 +11,7 @@ contained() {
 }
 mounts() { awk -v a="$state/" -v b="$run/" 'index($2, a) == 1 || index($2, b) == 1 {print $2}' /proc/mounts | sort -r; }
 bridges() { ip -o link show type bridge | awk -F': ' '{print $2}' | grep -xE "$node_bridge|$pod_bridge"; }
-# Network namespaces of Pods are those whose address on the Pods' bridge is gone with it or still there: CNI names them cni-UUID.
+# Lists the network namespaces of Pods, whether or not the Pod bridge still exists. CNI names them cni-UUID.
 namespaces() { ip netns list 2>/dev/null | awk '/^cni-/ {print $1}'; }
 rules() { iptables-save 2>/dev/null | grep -E -e '(^:|-j |^-A )(KUBE|CNI)-' -e "$pod_network"; }
 
@@ -22,11 +22,11 @@ remove_leftovers() {
   for each in $(namespaces); do ip netns del "$each"; done
   for each in $(bridges); do ip link del "$each"; done
   for table in nat filter mangle; do remove_rules $table; done
-  # Cgroups of Pods: only empty ones can be removed, so no other kubelet is disturbed.
+  # Remove Pod cgroups. Only empty cgroups can be removed, so other kubelets are unaffected.
   find /sys/fs/cgroup -depth -type d -path '*/kubepods*' -exec rmdir {} + 2>/dev/null
 }
 
-# Rules that lead to our chains, then the chains.
+# Removes the rules that jump to this cluster's chains, and then the chains.
 remove_rules() {
   local table=$1 rule chain
   iptables-save -t "$table" 2>/dev/null | grep -E -e '-j (KUBE|CNI)-' -e "$pod_network" | sed 's/^-A/-D/' |

@@ -1,4 +1,4 @@
-/** The logs of Runs through a real API server: who may read them, what comes, and what discovery says. */
+/** Tests Run logs through a real API server: permissions, content and discovery. */
 
 import { createHash } from "node:crypto";
 import { mkdtemp, writeFile } from "node:fs/promises";
@@ -59,7 +59,7 @@ async function collect(items: AsyncIterable<LogItem>): Promise<LogItem[]> {
   return all;
 }
 
-test("a snapshot has what a Run printed, and kubectl gets it as it is", async () => {
+test("a snapshot has a Run's output, and kubectl receives it unchanged", async () => {
   const client = adminClient();
   const run = await client.of(runs).create(bashRun(namespace.name, "hello", "echo hello; echo bad >&2"));
   await finished(client, run);
@@ -73,7 +73,7 @@ test("a snapshot has what a Run printed, and kubectl gets it as it is", async ()
   expect(JSON.parse(raw).items).toHaveLength(2);
 });
 
-test("a Run that goes on is followed to its end, and from every cursor again", async () => {
+test("a running Run can be followed to its end, and again from every cursor", async () => {
   const client = adminClient();
   const script = `for n in 1 2 3 4 5; do echo line $n; ${held}; done`;
   const run = await client.of(runs).create(bashRun(namespace.name, "slow", script));
@@ -91,7 +91,7 @@ test("a Run that goes on is followed to its end, and from every cursor again", a
   }
 });
 
-/** A ServiceAccount that may read the logs of the named Runs, and nothing else; and its token. */
+/** Creates a ServiceAccount that can only read the logs of the named Runs, and returns its token. */
 async function reader(name: string, names: readonly string[], home = namespace.name): Promise<string> {
   const metadata = { name, namespace: home };
   const rules = [{ apiGroups: ["logs.kruntimes.io"], resources: ["runs/log"], verbs: ["get"], resourceNames: names }];
@@ -123,7 +123,7 @@ test("a credential with only get on the named runs/log gets a snapshot through k
 
   let go: Promise<unknown> | undefined;
   const followed = await krt.run(["logs", "-f", "goes-on", ...flags], (shown) => {
-    // What has been printed is here before the Run has ended.
+    // The output arrives before the Run ends.
     if (shown === "begun\n")
       go ??= kubectl(["exec", "-n", namespace.name, pod, "-c", "runtime", "--", "touch", "/tmp/go"]);
   });
@@ -192,7 +192,7 @@ test("bearer token, exec credential and client certificate all work", async () =
 test("discovery and OpenAPI: kubectl knows the group and its subresource, and get runs is not hijacked", async () => {
   const group = "logs.kruntimes.io";
   expect((await kubectl(["api-versions"])).split("\n")).toContain(`${group}/v1alpha1`);
-  // A log is no resource of its own that could be listed; the list is complete and without errors.
+  // Logs are not a listable resource. The resource list is complete and has no errors.
   const resources = await attempt("kubectl", ["api-resources", "--no-headers"]);
   expect({ code: resources.code, stderr: resources.stderr }).toEqual({ code: 0, stderr: "" });
   expect(resources.stdout).toMatch(/^runs\s+rn\s+kruntimes\.io\/v1alpha1\s+true\s+Run$/m);
@@ -201,7 +201,7 @@ test("discovery and OpenAPI: kubectl knows the group and its subresource, and ge
   const as = (name: string) => `--as=system:serviceaccount:${namespace.name}:${name}`;
   expect((await attempt("kubectl", [...canI, as("only-logs")])).stdout).toBe("yes\n");
   expect((await attempt("kubectl", [...canI, as("other-logs")])).stdout).toBe("no\n");
-  // Fresh: what kubectl has cached of discovery would hide a change.
+  // Use a fresh cache, because kubectl's cached discovery data would hide a change.
   const cache = ["--cache-dir", await mkdtemp(join(tmpdir(), "kubectl-cache-"))];
   for (const name of ["runs", "run", "rn"]) {
     expect(await kubectl(["get", name, "done", "-n", namespace.name, "-o", "jsonpath={.apiVersion}", ...cache])).toBe(
@@ -233,7 +233,7 @@ test("errors through the API server keep code and reason: 404, 400, 405, 410", a
   expect(await code(logs.getLogs(namespace.name, "done", { cursor: old }).do().raw())).toBe("410 Expired");
 });
 
-test("through container runtime and node every byte comes as it was printed: 2 MiB without a newline, carriage returns, no UTF-8", async () => {
+test("output passes through the container runtime and node unchanged: 2 MiB lines, carriage returns, invalid UTF-8", async () => {
   const client = adminClient();
   const script = [
     "head -c 2097152 /dev/urandom | tr -d '\\n' > all",
@@ -255,7 +255,7 @@ test("through container runtime and node every byte comes as it was printed: 2 M
   expect(`${hash.digest("hex")}  -`).toBe(sum);
 });
 
-test("an agent that is killed while a Run is followed: nothing is missing and nothing comes twice", async () => {
+test("killing the agent while a Run is followed loses and duplicates nothing", async () => {
   const client = adminClient();
   const script =
     "for n in $(seq 1 60); do echo line $n; while [ $n = 40 -a ! -e /tmp/killed ]; do sleep 0.1; done; sleep 0.05; done";
@@ -271,14 +271,14 @@ test("an agent that is killed while a Run is followed: nothing is missing and no
   for await (const item of await logsOf(client).getLogs(namespace.name, "agent-dies", { follow: true }).stream()) {
     items.push(item);
     if (item.message === "line 10") {
-      // Every process but the first of the container, which ends with the agent. The image has a shell, and no other programs.
+      // Kills every process except the container's PID 1, which exits with the agent. The image has only a shell.
       const kill = "kill -9 -1";
       killed = attempt("kubectl", ["exec", "-n", namespace.name, pod, "-c", "runtimed", "--", "sh", "-c", kill]);
       killed = killed.then(() => inPod({ namespace: namespace.name, name: pod }, "touch /tmp/killed"));
     }
   }
   await killed;
-  // It was really killed, and it is another life of it that printed the rest.
+  // The agent was really killed, and the restarted agent printed the rest.
   await expect.poll(restarts, { timeout: 30_000 }).toBe(before + 1);
   expect(items.filter(({ stream }) => stream === "system").map(({ message }) => message)).toContainEqual(
     expect.stringContaining("the agent restarted"),
@@ -288,10 +288,10 @@ test("an agent that is killed while a Run is followed: nothing is missing and no
   expect((await client.of(runs).get(run.metadata)).status?.phase).toBe("Succeeded");
 });
 
-test("the kubelet changes the file of a log that is followed: what it took away is told with its number, and nothing else is missing", async () => {
+test("when the kubelet rotates a followed log, the removed records are counted and nothing else is missing", async () => {
   const client = adminClient();
   const logs = logsOf(client);
-  // 12 MB: more than a kubelet keeps in one file, at which it looks every ten seconds.
+  // 12 MB is more than the kubelet keeps in one file. It checks the size every ten seconds.
   const flood = 120_000;
   const ticks = 80;
   const script = `yes "$(printf 'x%.0s' {1..100})" | head -n ${flood}; for n in $(seq ${ticks}); do echo tick $n; sleep 0.25; done`;
@@ -309,7 +309,7 @@ test("the kubelet changes the file of a log that is followed: what it took away 
   const options = { cursor: fromStart };
   const followed = await count(await logs.getLogs(namespace.name, "rotated", { ...options, follow: true }).stream());
   expect((await finished(client, run)).status?.phase).toBe("Succeeded");
-  // A line may be in two records, never the other way round.
+  // A line may span two records, but a record never holds two lines.
   expect(followed.lastSeq).toBeGreaterThanOrEqual(flood + ticks);
   expect(followed.shown + followed.missing).toBe(followed.lastSeq);
   const left = await count(await logs.getLogs(namespace.name, "rotated", options).stream());
@@ -320,7 +320,7 @@ test("the kubelet changes the file of a log that is followed: what it took away 
   console.log(`followed over a change of files: ${JSON.stringify(followed)}; read afterwards: ${JSON.stringify(left)}`);
 });
 
-test("a 409 Conflict tells that the Run's Pod, and its log with it, is gone", async () => {
+test("a 409 Conflict reports that the Run's Pod and its log were deleted", async () => {
   const client = adminClient();
   await using other = await testNamespace("logs-gone");
   const [first] = await readyRuntime(client, bashRuntime(other.name));
@@ -346,7 +346,7 @@ test("a 409 Conflict tells that the Run's Pod, and its log with it, is gone", as
   ]);
 });
 
-test("while the service is away logs are a 503; a namespace that is deleted meanwhile waits, and goes when it is back", async () => {
+test("while the service is down, logs return 503 and namespace deletion waits for it", async () => {
   const client = adminClient();
   const deployment = ["deployment", `${release}-run-extension-api`, "-n", platformNamespace];
   const doomed = await testNamespace("logs-doomed");
@@ -377,7 +377,7 @@ test("while the service is away logs are a 503; a namespace that is deleted mean
   expect((await logsOf(client).getLogs(namespace.name, "done").do().snapshot()).items).toHaveLength(1);
 }, 240_000);
 
-test("a second release is refused with a clear message, and is welcome without the API", async () => {
+test("a second release is rejected with a clear message, but accepted without the API", async () => {
   const values = JSON.stringify(await platformValues());
   const install = ["install", "second", "charts/kruntimes", "-n", namespace.name, "--dry-run=server", "--values", "-"];
   const { code, stderr } = await attempt("helm", install, { input: values });
@@ -405,7 +405,7 @@ test("a second release is refused with a clear message, and is welcome without t
   expect(without.stderr).not.toContain("APIService");
 });
 
-test("each line is at the client before its program prints the next", async () => {
+test("each line reaches the client before the program prints the next", async () => {
   const client = adminClient();
   const ticks = "for n in 1 2 3; do echo $n; until [ -e /tmp/seen-$n ]; do sleep 0.05; done; done";
   const { metadata } = await client.of(runs).create(bashRun(namespace.name, "ticks", ticks));

@@ -1,4 +1,4 @@
-/** What a Pod, its containers and the ways to remove it do to the Runs on it: no attempt is lost or repeated in silence. */
+/** Tests how losing a Pod or its containers affects its Runs. No attempt may be silently lost or repeated. */
 
 import { beforeAll, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
@@ -19,17 +19,17 @@ const restartsOf = (container: string) => (pod: Pod) =>
 
 const isReady = ({ status }: Pod) => status?.conditions?.some((one) => one.type === "Ready" && one.status === "True");
 
-test("an agent that crashes goes on with what runs: the same attempt, started once", async () => {
+test("a crashed agent resumes the running attempt without starting it again", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("agent");
   const [pod] = await readyRuntime(client, bashRuntime(namespace.name));
   const name = pod?.metadata.name ?? "";
-  // What is outside of the Run's directory tells how often it was started.
+  // A file outside the Run's directory counts the starts.
   const script = `echo start >>/tmp/starts; ${held}; echo "starts=$(wc -l </tmp/starts)" >>"$KRUNTIME_OUTPUTS"`;
   const run = await client.of(runs).create(bashRun(namespace.name, "long", script));
   await running(client, run.metadata);
   await crash({ namespace: namespace.name, name }, "runtimed");
-  // Created while nobody is there to take it.
+  // Created while no agent is running to claim it.
   const next = await client.of(runs).create(bashRun(namespace.name, "next", "true"));
   await letGo({ namespace: namespace.name, name });
   expect((await finished(client, run)).status).toMatchObject({
@@ -43,7 +43,7 @@ test("an agent that crashes goes on with what runs: the same attempt, started on
   expect(restartsOf("runtime")(after)).toBe(0);
 });
 
-test("an executor that crashes takes its programs with it: AttemptLost, and another attempt where that is wanted", async () => {
+test("an executor crash kills its programs, causing AttemptLost and a retry if configured", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("executor");
   const [pod] = await readyRuntime(client, bashRuntime(namespace.name));
@@ -81,7 +81,7 @@ test("an executor that crashes takes its programs with it: AttemptLost, and anot
   });
 });
 
-test("Runs of a Pod that vanishes go to another one, or fail as PodDeleted; its workspace is lost", async () => {
+test("when a Pod vanishes, its Runs move to another Pod or fail as PodDeleted, and its workspace is lost", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("vanish");
   await readyRuntime(client, bashRuntime(namespace.name, { replicas: 2 }));
@@ -100,7 +100,7 @@ test("Runs of a Pod that vanishes go to another one, or fail as PodDeleted; its 
   expect(status?.assignedPod).not.toBe(gone);
 });
 
-test("an evicted Pod may bring its Runs to an end; what takes longer than the drain is PodEvicted", async () => {
+test("an evicted Pod can finish its Runs, and Runs that outlast the drain end as PodEvicted", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("evict");
   const [pod] = await readyRuntime(client, bashRuntime(namespace.name, { drain: { timeout: "8s" } }));
@@ -122,8 +122,8 @@ test("an evicted Pod may bring its Runs to an end; what takes longer than the dr
   expect((await podsOf(client, namespace.name, "bash")).map(({ metadata }) => metadata.name)).not.toContain(name);
 });
 
-// The kubelet measures volumes once a minute unless it is told otherwise, and looks for what to evict every 10 s.
-test("a Pod whose files outgrow the sizeLimit of its workspace is evicted by the kubelet, and its Runs say so", {
+// By default, the kubelet measures volumes once a minute and checks for evictions every 10 s.
+test("the kubelet evicts a Pod whose workspace exceeds its sizeLimit, and its Runs report that", {
   timeout: 240_000,
 }, async () => {
   const client = adminClient();

@@ -1,6 +1,7 @@
-# The one node: network, containerd, kubelet, kube-proxy (sourced).
+# Sets up the single node: network, containerd, kubelet and kube-proxy (sourced).
 
-# configuration FILE: writes its input there; an equal file stays as it is, because kube-proxy ends when its own is written to.
+# configuration FILE: writes standard input to FILE only if it differs, because kube-proxy exits when its configuration file is
+# written.
 configuration() {
   local text
   text=$(cat)
@@ -24,7 +25,7 @@ start_containerd() {
    "ipam": {"type": "host-local", "dataDir": "$run/cni-ipam", "ranges": [[{"subnet": "$pod_cidr"}]], "routes": [{"dst": "0.0.0.0/0"}]}},
   {"type": "portmap", "capabilities": {"portMappings": true}}]}
 EOF
-  # restrict_oom_score_adj: a root without CAP_SYS_RESOURCE cannot lower the score of the first process of a Pod.
+  # restrict_oom_score_adj is needed because root without CAP_SYS_RESOURCE cannot lower the score of a Pod's first process.
   configuration "$state/etc/containerd.toml" <<EOF
 version = 2
 root = "$state/containerd"
@@ -48,9 +49,9 @@ EOF
   start containerd containerd -c "$state/etc/containerd.toml"
 }
 
-# Bounds of the kubelet: images are imported by hand, so they must not be collected (100 switches that off); the disk of a
-# developer's machine may be fuller than a node's; a heartbeat each 2 s makes the node Ready sooner after a restart.
-# oomScoreAdj and maxOpenFiles: as above, root may lack CAP_SYS_RESOURCE.
+# Images are imported manually, so a threshold of 100 disables image garbage collection. A developer's disk may be fuller than a
+# node's. A 2 s heartbeat makes the node Ready sooner after a restart. oomScoreAdj and maxOpenFiles are set because root may lack
+# CAP_SYS_RESOURCE.
 start_kubelet() {
   configuration "$state/etc/kubelet.yaml" <<EOF
 apiVersion: kubelet.config.k8s.io/v1beta1

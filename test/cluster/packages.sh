@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs those of the given Debian packages that are missing.
+# Installs the given Debian packages if they are missing.
 set -euo pipefail
 missing=
 for package in "$@"; do
@@ -13,7 +13,7 @@ command -v apt-get >/dev/null || {
 echo "installing$missing" >&2
 export DEBIAN_FRONTEND=noninteractive
 log=$(mktemp)
-# A service that a package brings must not start: the cluster runs its own.
+# Prevent packages from starting their services, because the cluster runs its own.
 policy=/usr/sbin/policy-rc.d
 if [ ! -e "$policy" ]; then
   printf '#!/bin/sh\nexit 101\n' >"$policy" && chmod +x "$policy"

@@ -1,4 +1,4 @@
-/** Who may run in which workspace, decided by a real API server with RBAC, for people who are impersonated. */
+/** Tests workspace permissions on a real API server with RBAC and impersonated users. */
 
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -25,7 +25,7 @@ const controller = () => clientAs({ user: usernameOf("controller"), groups: ["sy
 const inWorkspace = (namespace: string, name: string, workspace: string, runtime = "bash") =>
   bashRun(namespace, name, "true", { workspace: { name: workspace }, runtime });
 
-/** What the API server answers: 201, or the code and the text of its refusal. */
+/** Returns the API server's response: 201, or the code and message of the rejection. */
 async function answer(client: Client, run: New<Run>): Promise<{ code: number; text: string }> {
   try {
     await client.of(runs).create(run);
@@ -36,7 +36,7 @@ async function answer(client: Client, run: New<Run>): Promise<{ code: number; te
   }
 }
 
-/** Rights take a moment until every part of the API server has them. */
+/** Permissions take a moment to propagate through the API server. */
 const allowed = (client: Client, run: (attempt: number) => New<Run>) => {
   let attempts = 0;
   return expect
@@ -44,7 +44,7 @@ const allowed = (client: Client, run: (attempt: number) => New<Run>) => {
     .toBe(201);
 };
 
-test("the roles of the example: by name, by group, and nothing for everybody else", async () => {
+test("the example's roles grant access by name and by group, and deny everyone else", async () => {
   await using namespace = await testNamespace("use");
   const { name: n } = namespace;
   await apply(await example(), n);
@@ -55,14 +55,14 @@ test("the roles of the example: by name, by group, and nothing for everybody els
       `runs.kruntimes.io "ann-releases" is forbidden: user "ann" may not use PersistentWorkspace releases in namespace ${n}; this requires the verb "use" on persistentworkspaces/use`,
     ),
   });
-  // As the guide has it.
+  // The command from the guide.
   const asks = ["auth", "can-i", "use", "persistentworkspaces.kruntimes.io/reports", "--subresource=use", "-n", n];
   expect((await attempt("kubectl", [...asks, "--as=ann"])).stdout).toBe("yes\n");
   expect((await attempt("kubectl", [...asks, "--as=bob"])).stdout).toBe("no\n");
-  // The right to create Runs alone is not enough, and is enough for Runs without a workspace.
+  // Permission to create Runs is enough only for Runs without a workspace.
   expect(await answer(bob(), inWorkspace(n, "bob", "reports"))).toMatchObject({ code: 403 });
   expect(await answer(bob(), bashRun(n, "bob-without", "true"))).toMatchObject({ code: 201 });
-  // The review is asked with the groups of the requester.
+  // The access review includes the requester's groups.
   await kubectl(["create", "rolebinding", "release-run", "-n", n, "--role=run-author", "--group=release"]);
   const releaser = clientAs({ user: "carl", groups: ["release"] });
   for (const workspace of ["reports", "releases"]) {
@@ -70,7 +70,7 @@ test("the roles of the example: by name, by group, and nothing for everybody els
   }
 });
 
-test("a right in one namespace is none in another one, and a reference never leaves its namespace", async () => {
+test("a permission applies only in its namespace, and references never cross namespaces", async () => {
   await using here = await testNamespace("use-here");
   await using there = await testNamespace("use-there");
   await apply(await example(), here.name);
@@ -81,7 +81,7 @@ test("a right in one namespace is none in another one, and a reference never lea
   await kubectl(["delete", "persistentworkspace", "reports", "-n", here.name, "--wait=false"]);
 });
 
-test("a missing workspace and one of another Runtime are refused with the path of the field, whoever asks", async () => {
+test("a missing workspace or another Runtime's workspace is rejected with the field path, for any user", async () => {
   await using namespace = await testNamespace("use-missing");
   await apply(await example(), namespace.name);
   for (const client of [adminClient(), controller()]) {
@@ -92,7 +92,7 @@ test("a missing workspace and one of another Runtime are refused with the path o
   }
 });
 
-test("who has the role edit of a namespace may use its workspaces; ServiceAccounts get the right like people", async () => {
+test("the edit role allows using a namespace's workspaces, and ServiceAccounts are treated like users", async () => {
   await using namespace = await testNamespace("use-edit");
   const { name: n } = namespace;
   await apply(await example(), n);
@@ -107,7 +107,7 @@ test("who has the role edit of a namespace may use its workspaces; ServiceAccoun
   await allowed(builder, (attempt) => inWorkspace(n, `builder-reports-${attempt}`, "reports"));
 });
 
-test("there is no way around: apply, server-side apply, generated names and rehearsals are reviewed", async () => {
+test("apply, server-side apply, generated names and dry runs cannot bypass the review", async () => {
   await using namespace = await testNamespace("use-ways");
   const { name: n } = namespace;
   await apply(await example(), n);
@@ -128,7 +128,7 @@ test("there is no way around: apply, server-side apply, generated names and rehe
     expect(refused.code, args.join(" ")).toBe(1);
     expect(refused.stderr, args.join(" ")).toContain('user "bob" may not use PersistentWorkspace reports');
   }
-  // Nor afterwards: the CRD itself refuses it, also for an administrator.
+  // The workspace cannot be set later either. The CRD rejects that even for an administrator.
   const patch = { spec: { workspace: { name: "reports" } } };
   const later = await attempt("kubectl", [
     "patch",
@@ -147,7 +147,10 @@ interface Job {
   readonly workspace: PersistentWorkspace;
 }
 
-/** A WorkflowRun with two jobs that wait for a Runtime that never comes; the controller has made their workspaces. */
+/**
+ * Creates a WorkflowRun with two jobs that wait for a nonexistent Runtime, and waits for the controller to create their
+ * workspaces.
+ */
 async function twoJobs(admin: Client, namespace: string): Promise<Readonly<Record<"build" | "deploy", Job>>> {
   const job = { "runs-on": "nobody", steps: [{ name: "a", run: "true" }] };
   const created = await admin.of(workflowRuns).create({
@@ -183,7 +186,7 @@ const childOf = ({ workspace }: Job, name: string, change: Partial<Run["metadata
   };
 };
 
-test("the controller needs no right: it proves that a workspace is that of the job, and can do nothing else", async () => {
+test("the controller needs no permission for a workspace that it proves is the job's, and can use no other", async () => {
   const admin = adminClient();
   await using namespace = await testNamespace("use-controller");
   const { name: n } = namespace;
@@ -220,7 +223,7 @@ test("the controller needs no right: it proves that a workspace is that of the j
   }
 });
 
-test("copied labels and owner references give nobody else the controller's way", async () => {
+test("copying labels and owner references does not grant the controller's exemption", async () => {
   const admin = adminClient();
   await using namespace = await testNamespace("use-copied");
   const { name: n } = namespace;
@@ -236,12 +239,12 @@ test("copied labels and owner references give nobody else the controller's way",
     code: 403,
     text: expect.stringContaining(`user "ann" may not use PersistentWorkspace ${build.workspace.metadata.name}`),
   });
-  // With the right it is an ordinary use.
+  // With the permission, this is an ordinary use.
   await kubectl(["create", "rolebinding", "ann-all", "-n", n, "--role=use-all-workspaces", "--user=ann"]);
   await allowed(ann(), (attempt) => copied(`copied-${attempt}`));
 });
 
-test("end to end: two people share files by a workspace that a third one cannot reach, and a workflow needs no right", async () => {
+test("end to end: two users share a workspace that a third cannot access, and a workflow needs no permission", async () => {
   const admin = adminClient();
   await using namespace = await testNamespace("use-share");
   const { name: n } = namespace;

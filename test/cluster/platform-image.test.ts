@@ -1,4 +1,4 @@
-/** The image of the platform holds what its components need, and works for any user. */
+/** The platform image contains what its components need, and works for any user. */
 import { execFile } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { createServer } from "node:https";
@@ -23,12 +23,12 @@ const env = { PATH: "/usr/bin", HOME: "/tmp" };
 
 const shell = (script: string, user = 65532) => runInRoot(root, ["/bin/sh", "-c", script], { env, user });
 
-test.each([65532, 1000, 1_000_700_000])("user %i can call ssh: it has a name", async (user) => {
+test.each([65532, 1000, 1_000_700_000])("user %i has a name, so it can run ssh", async (user) => {
   const { output } = await shell("ssh -F /dev/null -o BatchMode=yes -p 1 127.0.0.1", user);
   expect(output).toContain("Connection refused");
 });
 
-test("git fetches over https from an authority that it is told, and from no other", async () => {
+test("git fetches over https only from a server with the configured CA", async () => {
   await using repository = await serveRepository(await roots.writable("git"));
   const told = await runInRoot(root, ["/usr/bin/git", "ls-remote", repository.url, "HEAD"], {
     env: { ...env, GIT_SSL_CAINFO: "/authority/ca.crt" },
@@ -40,12 +40,12 @@ test("git fetches over https from an authority that it is told, and from no othe
   expect(untold.output).toMatch(/certificate/);
 });
 
-test("the authorities of the public web are there", async () => {
+test("the image includes the public CAs", async () => {
   const { output } = await shell("cat /etc/ssl/certs/ca-certificates.crt");
   expect(output.match(/BEGIN CERTIFICATE/g)?.length).toBeGreaterThan(100);
 });
 
-test("scanners find the packages of Debian that its files are of", async () => {
+test("scanners can identify the Debian packages that the image's files come from", async () => {
   const { output } = await shell("cat /etc/os-release /var/lib/dpkg/status.d/*");
   expect(output).toMatch(/^VERSION_ID="12"$/m);
   expect(output.match(/^Package: .*$/gm)).toEqual(
@@ -55,7 +55,7 @@ test("scanners find the packages of Debian that its files are of", async () => {
   );
 });
 
-test("an unknown component is told with those that there are", async () => {
+test("an unknown component is reported with the list of valid components", async () => {
   const entry = ["/usr/lib/kruntimes/node", "/usr/lib/kruntimes/app/kruntimes.mjs"];
   const { code, output } = await runInRoot(root, [...entry, "x"]);
   expect(output).toMatch(/unknown component "x"; one of .*agent, executor, inject/);

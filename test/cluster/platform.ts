@@ -1,4 +1,4 @@
-/** The platform in the cluster of the tests, installed by its chart; and what tests do with it. */
+/** Installs the platform in the test cluster with its chart, and provides helpers for using it. */
 
 import { createHash } from "node:crypto";
 import { readdir, readFile } from "node:fs/promises";
@@ -17,7 +17,7 @@ import { silentLogger } from "#kube/silent-logger.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
 import { apply, attempt, image, kubectl, until } from "./support.ts";
 
-/** Release and namespace; `cluster:down` knows them. */
+/** The release name and namespace, which `cluster:down` also uses. */
 export const release = "kruntimes-test";
 export const platformNamespace = "kruntimes-test";
 
@@ -26,7 +26,7 @@ export const usernameOf = (component: "scheduler" | "controller" | "webhook" | "
 
 export const small = { requests: { cpu: "10m", memory: "64Mi" }, limits: { memory: "512Mi" } };
 
-/** Changes when the files of a folder do. */
+/** Returns a hash of a folder's files. */
 async function hashOf(folder: string, ...more: readonly string[]): Promise<string> {
   const hash = createHash("sha256");
   for (const text of more) hash.update(text);
@@ -38,10 +38,10 @@ async function hashOf(folder: string, ...more: readonly string[]): Promise<strin
 
 const root = join(import.meta.dirname, "../..");
 
-/** The tag of the image is always the same, so the Pods have to be told that its program is another one. */
+/** The image tag never changes, so this hash signals a changed program to the Pods. */
 const programVersion = () => hashOf(join(root, "dist/app"));
 
-/** The values of the tests. */
+/** Returns the Helm values for the tests. */
 export async function platformValues(): Promise<object> {
   const [repository, tag] = image("kruntimes").split(/:(?=[^/:]*$)/);
   const component = { resources: small, podAnnotations: { "kruntimes.io/program": await programVersion() } };
@@ -55,7 +55,7 @@ export async function platformValues(): Promise<object> {
   };
 }
 
-/** Installs the platform, or brings it up to date; resolves when all of it works. Nothing to do when it is as it should be. */
+/** Installs or upgrades the platform, and waits until it works. Does nothing if it is up to date. */
 export async function installPlatform(
   change: object = {},
   { timeout = "3m", chart = "charts/kruntimes" } = {},
@@ -72,14 +72,14 @@ export async function installPlatform(
     if (status === "deployed" && description === wanted) return logsAvailable();
     const done = await attempt("helm", [...args, ...options], { input: values });
     if (done.code === 0) return logsAvailable();
-    // Another file of the tests is at it.
+    // Another test file is installing it.
     if (!/another operation .* is in progress|release: already exists/.test(done.stderr)) throw new Error(done.stderr);
     await new Promise((resolve) => setTimeout(resolve, 1000));
   }
   throw new Error("another operation on the release is in progress, and does not end: helm history, helm rollback");
 }
 
-/** Helm does not wait for what the API server thinks of an APIService. */
+/** Waits for the APIService to become available, which Helm does not do. */
 async function logsAvailable(): Promise<void> {
   await kubectl([
     "wait",
@@ -97,12 +97,12 @@ export interface Identity {
   readonly extra?: Readonly<Record<string, string>>;
 }
 
-/** A client that acts as somebody else: by impersonation, which only an administrator may. */
+/** Returns a client that impersonates another user, which requires administrator permissions. */
 export function clientAs({ user, groups = [], extra = {} }: Identity): Client {
   const access = loadClusterAccess({ file: inject("kubeconfig") });
   const headers: Record<string, string> = { "impersonate-user": user };
   for (const [key, value] of Object.entries(extra)) headers[`impersonate-extra-${encodeURIComponent(key)}`] = value;
-  // One header only has room for one group here, and more than one was never needed.
+  // A single header holds only one group here, and no test needs more.
   if (groups[0] !== undefined) headers["impersonate-group"] = groups[0];
   return createClient(
     httpTransport({
@@ -118,7 +118,7 @@ export function clientAs({ user, groups = [], extra = {} }: Identity): Client {
   );
 }
 
-/** The agent of a Pod of the Runtime `bash`, as the API server sees a token that is bound to it. */
+/** The identity of an agent in a Pod of the `bash` Runtime, as the API server derives it from a Pod-bound token. */
 export const agentOf = (namespace: string, pod: { readonly name: string; readonly uid: string }) =>
   clientAs({
     user: `system:serviceaccount:${namespace}:runtime-bash`,
@@ -126,7 +126,7 @@ export const agentOf = (namespace: string, pod: { readonly name: string; readonl
     extra: { "authentication.kubernetes.io/pod-name": pod.name, "authentication.kubernetes.io/pod-uid": pod.uid },
   });
 
-/** A client with a bearer token and nothing else: what somebody has who took it from a Pod. */
+/** Returns a client with only a bearer token, like someone who took the token from a Pod. */
 export function clientWithToken(token: string): Client {
   const access = loadClusterAccess({ file: inject("kubeconfig") });
   return createClient(
@@ -143,10 +143,10 @@ export function clientWithToken(token: string): Client {
   );
 }
 
-/** The schema leaves Pod specs open; their type names only what our rules read. */
+/** The schema leaves Pod specs open, and their type has only the fields that the rules read. */
 export const podSpec = (spec: object) => spec as Runtime["spec"]["template"]["spec"];
 
-/** A Runtime with our bash image. */
+/** Builds a Runtime with the built-in bash image. */
 export function bashRuntime(namespace: string, change: Partial<Runtime["spec"]> = {}, name = "bash"): New<Runtime> {
   return {
     apiVersion: "kruntimes.io/v1alpha1",
@@ -182,7 +182,7 @@ export async function readyRuntime(client: Client, runtime: New<Runtime>): Promi
   return readyPods(client, runtime.metadata.namespace ?? "", runtime.metadata.name, runtime.spec.replicas ?? 1);
 }
 
-/** The Pods of a Runtime once so many are ready. */
+/** Waits until the given number of a Runtime's Pods are ready, and returns them. */
 export async function readyPods(client: Client, namespace: string, name: string, replicas: number) {
   await until(client, runtimes, { namespace, name }, ({ status }) => status?.readyReplicas === replicas);
   return podsOf(client, namespace, name);
@@ -194,18 +194,18 @@ export async function podsOf(client: Client, namespace: string, runtime: string)
   return items.filter((pod) => pod.metadata.deletionTimestamp === undefined);
 }
 
-/** Of the whole file: among concurrent tests there is no current one. */
+/** Shared by the whole file, because concurrent tests have no single current test. */
 const unsuccessful: Promise<string>[] = [];
 
 afterEach(async ({ task }) => {
   if (task.result?.state === "fail") process.stderr.write((await Promise.all(unsuccessful.splice(0))).join(""));
 });
 
-/** Resolves with the Run when it has ended, however it did. A test that fails shows status and output of those without success. */
+/** Waits for a Run to finish in any phase. If a test fails, it shows the status and output of unsuccessful Runs. */
 export async function finished(client: Client, { metadata }: New<Run>, ms?: number): Promise<Run> {
   const run = await until(client, runs, metadata, ({ status }) => status?.completionTime !== undefined, ms);
   if (run.status?.phase === "Succeeded") return run;
-  // Now: the namespace is gone when the test is over.
+  // Read the log now, because the namespace is deleted when the test ends.
   const path = `/apis/logs.kruntimes.io/v1alpha1/namespaces/${metadata.namespace}/runs/${metadata.name}/log`;
   const output = client.transport.request({ method: "GET", path, timeoutMs: 5000 }).catch(String);
   unsuccessful.push(

@@ -1,4 +1,4 @@
-/** The admission policies in a real API server: the fence around each Pod, and the way around it for emergencies. */
+/** Tests the admission policies on a real API server, including each Pod's isolation and the emergency override. */
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { beforeAll, expect, inject, test } from "vitest";
@@ -21,12 +21,12 @@ import { ownCluster } from "./volumes.ts";
 
 beforeAll(() => installPlatform());
 
-test("a token taken from a Pod is worth its own Runs, and nothing of another Pod", async () => {
+test("a token taken from a Pod gives access only to that Pod's Runs", async () => {
   const admin = adminClient();
   await using namespace = await testNamespace("stolen");
   const [first, second] = await readyRuntime(admin, bashRuntime(namespace.name, { replicas: 2 }));
   const inFirst = first?.metadata.name ?? "";
-  // From the agent's container: the program's container has none.
+  // Read it from the agent's container, because the runtime container has no token.
   const token = await kubectl([
     "exec",
     "-n",
@@ -56,12 +56,12 @@ test("a token taken from a Pod is worth its own Runs, and nothing of another Pod
   const refused = await end(ofSecond).catch((error: unknown) => error);
   expect(isForbidden(refused), String(refused)).toBe(true);
   expect(String(refused)).toContain("an agent may only write the status of Runs that are assigned to its own Pod");
-  // Its own Run it may end: that is what the token is for.
+  // The token may end its own Pod's Run, which is its purpose.
   expect((await end(ofFirst)).status?.phase).toBe("Succeeded");
   await expect(thief.of(runs).create(bashRun(namespace.name, "c", "true"))).rejects.toMatchObject({ code: 403 });
 });
 
-test("who can edit a namespace cannot write a status; who has the verb override can", async () => {
+test("a namespace editor cannot write a status, but a user with the override verb can", async () => {
   const admin = adminClient();
   await using namespace = await testNamespace("override");
   const user = "somebody@example.com";
@@ -99,7 +99,7 @@ test("who can edit a namespace cannot write a status; who has the verb override 
   const verbs = "--verb=override,get,update,patch";
   await kubectl(["create", "role", "override", "-n", namespace.name, verbs, "--resource=runs.kruntimes.io/status"]);
   await kubectl(["create", "rolebinding", "override", "-n", namespace.name, "--role=override", `--user=${user}`]);
-  // Rights are cached for a moment.
+  // Permissions are cached briefly.
   await expect.poll(async () => (await cancel()).code, { timeout: 10_000, interval: 200 }).toBe(0);
   expect(run.status?.phase).toBe("Pending");
   if (ownCluster) {
@@ -111,7 +111,7 @@ test("who can edit a namespace cannot write a status; who has the verb override 
   }
 });
 
-test("nobody but the controller puts a Run in the place of a workflow's next step", async () => {
+test("only the controller can create the Run for a workflow's next step", async () => {
   const admin = adminClient();
   await using namespace = await testNamespace("planted");
   const { name: n } = namespace;
@@ -127,7 +127,7 @@ test("nobody but the controller puts a Run in the place of a workflow's next ste
     const reference = { ...controllerReference(workflowRuns, owner), blockOwnerDeletion: false, controller };
     return mallory.of(runs).create({ ...run, metadata: { ...run.metadata, ownerReferences: [reference] } });
   };
-  // Rights take a moment until every part of the API server has them.
+  // Permissions take a moment to propagate through the API server.
   let attempts = 0;
   await expect
     .poll(() => plant(`free-${attempts++}`, false).then(() => "created", String), { timeout: 10_000, interval: 200 })
@@ -137,7 +137,7 @@ test("nobody but the controller puts a Run in the place of a workflow's next ste
   expect(String(refused)).toContain(`${user} may not set a WorkflowRun as the controller`);
 });
 
-test("the controller can write nothing of other Pods, ReplicaSets and bindings than those of Runtimes", async () => {
+test("the controller can write only the Pods, ReplicaSets and bindings of Runtimes", async () => {
   const admin = adminClient();
   await using namespace = await testNamespace("controller-held");
   const { name: n } = namespace;
@@ -173,7 +173,7 @@ test("the controller can write nothing of other Pods, ReplicaSets and bindings t
   }
 });
 
-/** What the audit log of our own cluster says of writes in that namespace that went against the rules: one was admitted. */
+/** Checks that the test cluster's audit log records one admitted override of the rules in the namespace. */
 async function overrideNoted(namespace: string): Promise<object> {
   const path = join(dirname(inject("kubeconfig")), "log/audit.log");
   const key = `${release}-runs-status/against-the-rules`;

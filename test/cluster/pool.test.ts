@@ -1,4 +1,4 @@
-/** Pools of a real cluster: what is wrong is told and recovers, Pods are replaced without losing work. */
+/** Tests pools on a real cluster. Problems are reported and recover, and Pods are replaced without losing work. */
 
 import { beforeAll, expect, test } from "vitest";
 import { findCondition } from "#api/conditions.ts";
@@ -28,11 +28,11 @@ const available = ({ status }: Runtime) =>
 
 interface Mistake {
   readonly change: Partial<Runtime["spec"]>;
-  /** Applied to the namespace before. */
+  /** Labels to apply to the namespace first. */
   readonly labels?: Readonly<Record<string, string>>;
   readonly message: RegExp;
   readonly reason: string;
-  /** What puts it right. */
+  /** Fixes the problem. */
   readonly repair: (namespace: string) => Promise<unknown>;
 }
 
@@ -88,7 +88,7 @@ const mistakes: Record<string, Mistake> = {
 };
 
 test.each(Object.entries(mistakes))(
-  "%s is told in status and Events, and recovers when it is corrected",
+  "%s is reported in status and Events, and recovers when it is corrected",
   async (what, mistake) => {
     const client = adminClient();
     await using namespace = await testNamespace("mistake");
@@ -117,11 +117,11 @@ test.each(Object.entries(mistakes))(
   },
 );
 
-test("a role binding that somebody deletes comes back by itself", async () => {
+test("a deleted role binding is restored automatically", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("right");
   await readyRuntime(client, bashRuntime(namespace.name));
-  // Somebody takes the role of the agents away; the next look at the pool binds them again.
+  // Remove the agents' role binding. The next reconcile of the pool restores it.
   await client.of(roleBindings).delete({ name: "runtime-bash", namespace: namespace.name });
   await until(
     client,
@@ -132,7 +132,7 @@ test("a role binding that somebody deletes comes back by itself", async () => {
   );
 });
 
-test("a new template replaces Pods one after the other, and neither what runs nor its workspace is disturbed", async () => {
+test("a new template replaces Pods one at a time without disturbing Runs or their workspaces", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("rollout");
   const [old] = await readyRuntime(client, bashRuntime(namespace.name));
@@ -140,12 +140,12 @@ test("a new template replaces Pods one after the other, and neither what runs no
   const inWorkspace = { workspace: { name: "files" } };
   const create = (name: string, script: string, change = {}) =>
     client.of(runs).create(bashRun(namespace.name, name, script, change));
-  // It keeps the old Pod until the other Run has been there, however long the new Pod takes.
+  // This Run keeps the old Pod alive until the other Run has used it, however long the new Pod takes.
   const run = await create("long", "echo here >file; until [ -e seen ]; do sleep 0.1; done", inWorkspace);
   await until(client, runs, run.metadata, ({ status }) => status?.phase === "Running");
   await patchRuntime(namespace.name, container({ env: [{ name: "NEW", value: "yes" }] }));
 
-  // As long as the new Pod is not ready the old one serves; from then on it takes nothing new, but stays until its Run has ended.
+  // The old Pod serves until the new Pod is ready. It then accepts no new work, but stays until its Run ends.
   const isMarked = ({ metadata }: Pod) => metadata.annotations?.[annotations.draining] !== undefined;
   await until(client, pods, old?.metadata ?? { name: "" }, isMarked);
   const [second, inside] = await Promise.all([
@@ -155,7 +155,7 @@ test("a new template replaces Pods one after the other, and neither what runs no
   const { status: onNew } = await finished(client, second);
   expect(onNew).toMatchObject({ phase: "Succeeded" });
   expect(onNew?.assignedPod).not.toBe(old?.metadata.name);
-  // The files are on the old Pod, and so is whoever needs them.
+  // The files are on the old Pod, so Runs that need them are scheduled there.
   expect((await finished(client, inside)).status).toMatchObject({
     phase: "Succeeded",
     assignedPod: old?.metadata.name,
@@ -178,7 +178,7 @@ test("a new template replaces Pods one after the other, and neither what runs no
   expect(lost?.boundPod).toBe(old?.metadata.name);
 });
 
-test("a Pod that is deleted by kubectl brings its Runs to an end before it goes", async () => {
+test("a Pod that is deleted with kubectl finishes its Runs first", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("drain");
   const [pod] = await readyRuntime(client, bashRuntime(namespace.name));
@@ -188,12 +188,12 @@ test("a Pod that is deleted by kubectl brings its Runs to an end before it goes"
   await letGo({ namespace: namespace.name, name: pod?.metadata.name ?? "" });
   const { status } = await finished(client, run);
   expect(status).toMatchObject({ phase: "Succeeded", attempt: 1, assignedPod: pod?.metadata.name });
-  // Nothing is left to wait for: it does not sit out its grace period of minutes.
+  // With no work left, the Pod does not wait out its grace period of several minutes.
   await untilGone(client, pods, pod?.metadata ?? { name: "" }, 20_000);
 });
 
 test.each(["background", "foreground"])(
-  "a Runtime that is deleted in the %s lets its Runs end as they do, and leaves nothing behind",
+  "a Runtime that is deleted in the %s lets its Runs finish and leaves nothing behind",
   async (cascade) => {
     const client = adminClient();
     await using namespace = await testNamespace("deleted");
@@ -204,7 +204,7 @@ test.each(["background", "foreground"])(
     await until(client, runs, run.metadata, ({ status }) => status?.phase === "Running");
     await kubectl(["delete", "runtime/bash", "-n", namespace.name, `--cascade=${cascade}`, "--wait=false"]);
     await until(client, pods, own, ({ metadata }) => metadata.deletionTimestamp !== undefined);
-    // The garbage collector has been there.
+    // The garbage collector has run.
     await until(client, serviceAccounts, identity, ({ metadata }) => metadata.ownerReferences?.length === 1);
     await letGo(own);
     expect((await finished(client, run)).status).toMatchObject({ phase: "Succeeded", attempt: 1 });
@@ -215,7 +215,7 @@ test.each(["background", "foreground"])(
   },
 );
 
-test("kubectl scale grows and shrinks a pool; a Pod with a Run in its workspace is the last to go", async () => {
+test("kubectl scale resizes a pool, and a Pod with a Run in its workspace is removed last", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("scale");
   await readyRuntime(client, bashRuntime(namespace.name));
@@ -232,10 +232,10 @@ test("kubectl scale grows and shrinks a pool; a Pod with a Run in its workspace 
   expect(left.map(({ metadata }) => metadata.name)).toEqual([status?.assignedPod]);
 });
 
-test("the deletion of a namespace waits for nothing: Runs, workspaces with finalizers, a workflow on its way", async () => {
+test("Runs, workspaces with finalizers and a running workflow do not block namespace deletion", async () => {
   const client = adminClient();
   const namespace = await testNamespace("gone");
-  // Kubernetes looks at a namespace again after half the grace period of its Pods, however early they have ended.
+  // Kubernetes rechecks a namespace after half its Pods' grace period, even if they exited earlier.
   await readyRuntime(client, bashRuntime(namespace.name, { drain: { timeout: "20s" } }));
   await apply([workspaceOf(namespace.name, "files"), workspaceOf(namespace.name, "unused")]);
   const workspace = { workspace: { name: "files" } };

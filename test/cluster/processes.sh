@@ -1,15 +1,16 @@
-# Processes of the cluster (sourced). $state/pid/NAME holds "PID START-TIME": a PID that was given to another process is not ours.
+# Manages the cluster's processes (sourced). $state/pid/NAME holds "PID START-TIME", so that a reused PID is not mistaken for the
+# original process.
 
 start_time() { sed 's/.*) //' "/proc/$1/stat" 2>/dev/null | cut -d' ' -f20; }
 
-# pid_of NAME: prints the PID while that very process lives.
+# pid_of NAME: prints the PID if the original process is still alive.
 pid_of() {
   local pid started
   read -r pid started 2>/dev/null <"$state/pid/$1" || return 1
   [ -n "$started" ] && [ "$(start_time "$pid")" = "$started" ] && echo "$pid"
 }
 
-# forget_dead: drops the notes of processes that have ended; any_alive: whether a note is left then.
+# forget_dead: removes the PID files of exited processes. any_alive: succeeds if a PID file remains afterwards.
 forget_dead() {
   local file
   for file in "$state"/pid/*; do
@@ -18,8 +19,8 @@ forget_dead() {
 }
 any_alive() { ls "$state"/pid/* >/dev/null 2>&1; }
 
-# Sockets, bridges and addresses are there once on a machine, wherever the state is: what belongs to a living cluster with
-# another state must not be taken for leftovers.
+# Sockets, bridges and addresses are machine-wide. Those of a live cluster with another state directory must not be mistaken for
+# leftovers.
 demand_no_other_cluster() {
   local other
   other=$(cat "$run/state" 2>/dev/null || true)
@@ -27,7 +28,8 @@ demand_no_other_cluster() {
   die "A cluster with its state in $other runs on this machine: stop that one first (cluster:down with its XDG_STATE_HOME)."
 }
 
-# start NAME COMMAND...: unless it runs already. Its log is $logs/NAME.log; the earlier one is kept beside it.
+# start NAME COMMAND...: starts the process unless it is already running. It logs to $logs/NAME.log, and the previous log is
+# kept.
 start() {
   local name=$1
   shift

@@ -1,13 +1,13 @@
-/** What each identity of the platform may do, asked of the API server: the table that the documentation shows, and no more. */
+/** Asks the API server what each platform identity may do, and checks that it matches the documented table exactly. */
 import { beforeAll, expect, test } from "vitest";
 import { bashRuntime, installPlatform, platformNamespace, readyRuntime, release } from "./platform.ts";
 import { adminClient, kubectl, testNamespace } from "./support.ts";
 
 beforeAll(() => installPlatform());
 
-/** Lines of `kubectl auth can-i --list` without what every authenticated user may do. */
+/** Returns the lines of `kubectl auth can-i --list`, excluding permissions that every authenticated user has. */
 async function rightsOf(user: string, namespace: string): Promise<string[]> {
-  // As the service account: with its groups, whose rights everybody has.
+  // Include the service account's groups, whose permissions everyone has.
   const groups = ["system:serviceaccounts", "system:authenticated"].map((group) => `--as-group=${group}`);
   const list = (as: readonly string[]) =>
     kubectl(["auth", "can-i", "--list", "--no-headers", "-n", namespace, ...as]).then(linesOf);
@@ -15,7 +15,7 @@ async function rightsOf(user: string, namespace: string): Promise<string[]> {
   return (await list([`--as=${user}`, ...groups])).filter((line) => !everybodys.has(line)).sort();
 }
 
-/** `RESOURCES [NAMES] [VERBS]`; a right of a path has no resource. */
+/** Lines have the form `RESOURCES [NAMES] [VERBS]`. A permission on a path has no resource. */
 const linesOf = (text: string) =>
   text
     .trimEnd()
@@ -33,15 +33,15 @@ const lease = (component: string) => [
 
 interface Rights {
   readonly everywhere: readonly string[];
-  /** In the namespace of the platform, beyond that. */
+  /** Additional permissions in the platform's namespace. */
   readonly atHome?: readonly string[];
-  /** In kube-system, beyond the first. */
+  /** Additional permissions in kube-system. */
   readonly inKubeSystem?: readonly string[];
 }
 
 const written = ["actions", "persistentworkspaces", "runs", "runtimes", "workflowactions", "workflowruns", "workflows"];
 
-/** By component: all that its ServiceAccount may do. None sees a Secret, none can enter a Pod. */
+/** All permissions of each component's ServiceAccount. None can read a Secret or exec into a Pod. */
 const table: Record<string, Rights> = {
   scheduler: {
     everywhere: [
@@ -86,13 +86,13 @@ const table: Record<string, Rights> = {
       "controllerrevisions.apps [get]",
       "subjectaccessreviews.authorization.k8s.io [create]",
     ],
-    // It warns of the end of its certificate.
+    // It warns when its certificate is about to expire.
     atHome: ["events.events.k8s.io [create patch]"],
   },
   "run-extension-api": {
     everywhere: [`runs.kruntimes.io ${read}`, "pods [get list]", "pods/log [get]", "leases.coordination.k8s.io [get]"],
     atHome: [`configmaps [${release}-run-extension-api-keys] [get patch]`, "events.events.k8s.io [create patch]"],
-    // The role is Kubernetes' own: how the API server proves itself to APIs behind it.
+    // This built-in Kubernetes role lets an extension API authenticate the API server.
     inKubeSystem: [`configmaps [extension-apiserver-authentication] ${read}`],
   },
 };
@@ -103,7 +103,7 @@ test("every identity of the platform has a row in the table", async () => {
   expect(own.sort()).toEqual(Object.keys(table).sort());
 });
 
-test.each(Object.entries(table))("the %s may do what is in the table, and nothing else", async (name, rights) => {
+test.each(Object.entries(table))("the %s has exactly the permissions in the table", async (name, rights) => {
   const user = `system:serviceaccount:${platformNamespace}:${release}-${name}`;
   const { everywhere, atHome = [], inKubeSystem = [] } = rights;
   expect(await rightsOf(user, "default")).toEqual([...everywhere].sort());
@@ -111,7 +111,7 @@ test.each(Object.entries(table))("the %s may do what is in the table, and nothin
   expect(await rightsOf(user, "kube-system")).toEqual([...everywhere, ...inKubeSystem].sort());
 });
 
-test("an agent has rights in its namespace only, and none on Secrets, ConfigMaps and new Runs", async () => {
+test("an agent has permissions only in its namespace, and cannot access Secrets or ConfigMaps or create Runs", async () => {
   await using namespace = await testNamespace("rbac");
   await readyRuntime(adminClient(), bashRuntime(namespace.name));
   const user = `system:serviceaccount:${namespace.name}:runtime-bash`;

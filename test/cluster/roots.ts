@@ -1,4 +1,4 @@
-/** Root file systems of images, and programs in them, as a container would have them but without a cluster. */
+/** Runs programs in the root file systems of images, as a container would, but without a cluster. */
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { once } from "node:events";
 import { chown, mkdir, mkdtemp, rm } from "node:fs/promises";
@@ -8,14 +8,14 @@ import type { Readable } from "node:stream";
 import { fileURLToPath } from "node:url";
 import { script } from "./setup.ts";
 
-/** User and group of what runs in roots; that of our Pods. */
+/** The user and group ID of programs in roots, which is the same as in kruntimes Pods. */
 const user = 65532;
 
 export interface InRoot {
   readonly env?: Readonly<Record<string, string>>;
-  /** Directories of this machine by their path in the root. */
+  /** Host directories by their path in the root. */
   readonly mounts?: Readonly<Record<string, string>>;
-  /** Default: the user of our Pods. */
+  /** Defaults to the user of kruntimes Pods. */
   readonly user?: number;
 }
 
@@ -24,7 +24,7 @@ export interface Finished {
   readonly output: string;
 }
 
-/** A temporary directory with roots of images in it. */
+/** A temporary directory that holds image roots. */
 export class Roots implements AsyncDisposable {
   readonly directory: string;
 
@@ -36,7 +36,7 @@ export class Roots implements AsyncDisposable {
     return new Roots(await mkdtemp(join(tmpdir(), "krt-roots-")));
   }
 
-  /** A directory that the user of our Pods may write to. */
+  /** Creates a directory that the Pod user can write to. */
   async writable(name: string): Promise<string> {
     const path = join(this.directory, name);
     await mkdir(path, { recursive: true });
@@ -44,7 +44,7 @@ export class Roots implements AsyncDisposable {
     return path;
   }
 
-  /** The root of an image of ours or of `roots/NAME.Dockerfile`. */
+  /** Exports the root of a kruntimes image or of `roots/NAME.Dockerfile`. */
   async export(name: string): Promise<string> {
     const path = join(this.directory, "roots", name);
     await mkdir(path, { recursive: true });
@@ -57,7 +57,7 @@ export class Roots implements AsyncDisposable {
   }
 }
 
-/** Starts a command in a root; it and all that it starts end with the returned process. */
+/** Starts a command in a root. The command and its descendants end with the returned process. */
 export function startInRoot(
   root: string,
   command: readonly string[],
@@ -70,7 +70,7 @@ export function startInRoot(
   return spawn(path, [...args, ...command], { stdio: ["ignore", "pipe", "pipe"] });
 }
 
-/** Runs a command in a root to its end. */
+/** Runs a command in a root to completion. */
 export async function runInRoot(root: string, command: readonly string[], options?: InRoot): Promise<Finished> {
   const child = startInRoot(root, command, options);
   let output = "";

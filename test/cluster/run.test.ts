@@ -17,7 +17,7 @@ test("a Run is executed on a warm Pod, in a namespace that enforces `restricted`
   expect(status?.assignedPod).toBe(pod?.metadata.name);
   const log = await kubectl(["logs", "-n", namespace.name, pod?.metadata.name ?? "", "-c", "runtimed"]);
   expect(log).toContain(`"hello from ${pod?.metadata.name}"`);
-  // Nobody looks at an event of a Run that went well.
+  // A successful Run needs no Event.
   const events = await kubectl(["get", "events", "-n", namespace.name, "-o", "jsonpath={.items[*].regarding.kind}"]);
   expect(events).not.toContain("Run ");
 });
@@ -30,7 +30,7 @@ test("a program of a Run finds no token and cannot speak to the API server", asy
     'test ! -e /var/run/secrets/kubernetes.io/serviceaccount/token || { echo "there is a token"; exit 1; }',
     'curl -sk "https://$KUBERNETES_SERVICE_HOST/apis/kruntimes.io/v1alpha1/runs" -o /tmp/answer -w "%{http_code}"',
     "grep -q system:anonymous /tmp/answer",
-    // Its neighbour's memory and files are not its own either: another process namespace, another root.
+    // It cannot read the agent's memory or files either, because it has a separate process namespace and root.
     "! grep -ls [r]untimed /proc/*/cmdline",
   ].join("\n");
   const run = await client.of(runs).create(bashRun(namespace.name, "curious", script));
@@ -38,7 +38,7 @@ test("a program of a Run finds no token and cannot speak to the API server", asy
   expect(status?.phase, status?.message).toBe("Succeeded");
 });
 
-test("what is wrong with a Run is told by kubectl field by field, before it is stored", async () => {
+test("kubectl reports each invalid field of a Run before it is stored", async () => {
   await using namespace = await testNamespace("refused");
   const wrong = bashRun(namespace.name, "wrong", "true", {
     env: [{ name: "KRUNTIME_OUTPUTS", value: "x" }],
@@ -54,7 +54,7 @@ test("what is wrong with a Run is told by kubectl field by field, before it is s
   expect(refused.stderr).toContain("there is no PersistentWorkspace nowhere");
 });
 
-test("a Run has no managedFields, unless it is applied at the server, at its creation or later", async () => {
+test("a Run has no managedFields unless server-side apply is used, at creation or later", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("trimmed");
   await readyRuntime(client, bashRuntime(namespace.name));

@@ -1,4 +1,4 @@
-/** A bucket as the store, on a server of this machine: Pods of another cluster need not reach that. */
+/** Uses a bucket on this machine as the store. Pods of an external cluster may not be able to reach it. */
 import { readFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
@@ -49,7 +49,7 @@ test.runIf(ownCluster)(
       jobs: { build: { artifacts: { "dist.tgz": { driver: "S3" } } } },
     });
 
-    // In brackets, so that the script does not find itself.
+    // The brackets keep the script from matching itself.
     const search = `grep -rlsa '${keys.AWS_SECRET_ACCESS_KEY.replace(/^./, "[$&]")}' /proc/*/environ /proc/*/cmdline /run /workspace /artifacts /tmp`;
     const script = `${search}; echo searched | tee $KRUNTIME_ARTIFACTS_DIR/a`;
     const { status } = await finished(client, await client.of(runs).create(bashRun(namespace, "look", script)));

@@ -1,4 +1,4 @@
-/** Secrets and ConfigMaps on a real cluster: as the kubelet mounts them, and in images of ours. */
+/** Tests Secrets and ConfigMaps on a real cluster, with kubelet mounts and the kruntimes images. */
 import { beforeAll, expect, test } from "vitest";
 import { findCondition } from "#api/conditions.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
@@ -18,7 +18,7 @@ const fromSecret = (variable: string, name: string, key: string) => ({
   valueFrom: { secretKeyRef: { name, key } },
 });
 
-test("values reach the program and nobody else; what is absent is told, and what changes is seen without a restart", async () => {
+test("values reach only the program, missing values are reported, and changes apply without a restart", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("secrets");
   const at = (name: string) => ({ name, namespace: namespace.name });
@@ -46,7 +46,7 @@ test("values reach the program and nobody else; what is absent is told, and what
   const told = await client.of(events).list({ namespace: namespace.name });
   expect(`${log}${JSON.stringify([run, told.items])}`).not.toContain(password);
 
-  // Nothing that a program could reach has it: neither a mount of its container nor a right of the agent.
+  // A program cannot get the value through its container's mounts or the agent's permissions.
   const exec = (container: string, ...command: string[]) =>
     attempt("kubectl", ["exec", "-n", namespace.name, podName, "-c", container, "--", ...command]);
   expect((await exec("runtimed", "cat", "/references/secrets/db/password")).stdout).toBe(password);
@@ -76,7 +76,7 @@ test("values reach the program and nobody else; what is absent is told, and what
 
 const degraded = ({ status }: Runtime) => findCondition(status?.conditions as Condition[] | undefined, "Degraded");
 
-test("a workspace on a claim that does not exist is told, and recovers when it is made", async () => {
+test("a workspace on a missing claim is reported, and recovers when the claim is created", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("claim");
   const ref = { name: "bash", namespace: namespace.name };
@@ -97,7 +97,7 @@ test("a workspace on a claim that does not exist is told, and recovers when it i
   expect((await finished(client, await client.of(runs).create(run))).status).toMatchObject({ phase: "Succeeded" });
 });
 
-test("a workspace in memory has the size that it may have", async () => {
+test("an in-memory workspace has the configured size", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("memory");
   const workspace = { emptyDir: { medium: "Memory", sizeLimit: "16Mi" } };
@@ -107,56 +107,53 @@ test("a workspace in memory has the size that it may have", async () => {
   expect((await finished(client, run)).status).toMatchObject({ phase: "Succeeded" });
 });
 
-// The servers are on this machine, which Pods of another cluster need not reach.
-test.runIf(ownCluster)(
-  "private repositories are fetched over https and ssh, by commit, with the programs of our image",
-  async () => {
-    const client = adminClient();
-    await using namespace = await testNamespace("git");
-    const host = await nodeAddress();
-    const login = { username: "ada", password: "correct horse battery" };
-    await using git = await startGitServer({
-      login,
-      commits: [{ script: "echo one; env" }, { script: "exit 5" }],
-      host,
-    });
-    await using ssh = await startSshServer(host);
-    const made = {
-      https: { ...login, "ca.crt": git.ca },
-      ssh: { "ssh-privatekey": ssh.key, known_hosts: ssh.knownHosts },
-      stale: { ...login, password: "wr0ng-p4ss", "ca.crt": git.ca },
-      stranger: { "ssh-privatekey": ssh.key, known_hosts: ssh.knownHosts.replace(/^\S+/, "example.com") },
-    };
-    for (const [name, stringData] of Object.entries(made)) {
-      await client.of(secrets).create({ metadata: { name, namespace: namespace.name }, stringData });
-    }
-    await readyRuntime(client, bashRuntime(namespace.name, { secrets: Object.keys(made) }));
-    const fetched = async (secret: keyof typeof made) => {
-      const repoURL = "known_hosts" in made[secret] ? `${ssh.address}${git.repository}` : git.url;
-      const source = { repoURL, commitSHA: git.commits[0] ?? "", credentialsSecretName: secret };
-      const run = { ...bashRun(namespace.name, secret, ""), spec: { runtime: "bash", source } };
-      return (await finished(client, await client.of(runs).create(run))).status;
-    };
-    expect(await fetched("https")).toMatchObject({ phase: "Succeeded" });
-    expect(await fetched("ssh")).toMatchObject({ phase: "Succeeded" });
-    const stale = await fetched("stale");
-    expect(stale).toMatchObject({ phase: "Failed", reason: "SourceFailed" });
-    expect(stale?.message).toMatch(/Authentication failed/);
-    expect(JSON.stringify(stale)).not.toContain("wr0ng");
-    const stranger = await fetched("stranger");
-    expect(stranger).toMatchObject({ phase: "Failed", reason: "SourceFailed" });
-    expect(stranger?.message).toMatch(/Host key verification failed/);
-    const log = await kubectl([
-      "logs",
-      "-n",
-      namespace.name,
-      "-l",
-      "kruntimes.io/runtime=bash",
-      "-c",
-      "runtimed",
-      "--tail=-1",
-    ]);
-    expect(log).toContain("one");
-    expect(log).not.toMatch(/horse|wr0ng|PRIVATE KEY/);
-  },
-);
+// The servers run on this machine, which Pods of an external cluster may not be able to reach.
+test.runIf(ownCluster)("the image's programs fetch private repositories by commit over https and ssh", async () => {
+  const client = adminClient();
+  await using namespace = await testNamespace("git");
+  const host = await nodeAddress();
+  const login = { username: "ada", password: "correct horse battery" };
+  await using git = await startGitServer({
+    login,
+    commits: [{ script: "echo one; env" }, { script: "exit 5" }],
+    host,
+  });
+  await using ssh = await startSshServer(host);
+  const made = {
+    https: { ...login, "ca.crt": git.ca },
+    ssh: { "ssh-privatekey": ssh.key, known_hosts: ssh.knownHosts },
+    stale: { ...login, password: "wr0ng-p4ss", "ca.crt": git.ca },
+    stranger: { "ssh-privatekey": ssh.key, known_hosts: ssh.knownHosts.replace(/^\S+/, "example.com") },
+  };
+  for (const [name, stringData] of Object.entries(made)) {
+    await client.of(secrets).create({ metadata: { name, namespace: namespace.name }, stringData });
+  }
+  await readyRuntime(client, bashRuntime(namespace.name, { secrets: Object.keys(made) }));
+  const fetched = async (secret: keyof typeof made) => {
+    const repoURL = "known_hosts" in made[secret] ? `${ssh.address}${git.repository}` : git.url;
+    const source = { repoURL, commitSHA: git.commits[0] ?? "", credentialsSecretName: secret };
+    const run = { ...bashRun(namespace.name, secret, ""), spec: { runtime: "bash", source } };
+    return (await finished(client, await client.of(runs).create(run))).status;
+  };
+  expect(await fetched("https")).toMatchObject({ phase: "Succeeded" });
+  expect(await fetched("ssh")).toMatchObject({ phase: "Succeeded" });
+  const stale = await fetched("stale");
+  expect(stale).toMatchObject({ phase: "Failed", reason: "SourceFailed" });
+  expect(stale?.message).toMatch(/Authentication failed/);
+  expect(JSON.stringify(stale)).not.toContain("wr0ng");
+  const stranger = await fetched("stranger");
+  expect(stranger).toMatchObject({ phase: "Failed", reason: "SourceFailed" });
+  expect(stranger?.message).toMatch(/Host key verification failed/);
+  const log = await kubectl([
+    "logs",
+    "-n",
+    namespace.name,
+    "-l",
+    "kruntimes.io/runtime=bash",
+    "-c",
+    "runtimed",
+    "--tail=-1",
+  ]);
+  expect(log).toContain("one");
+  expect(log).not.toMatch(/horse|wr0ng|PRIVATE KEY/);
+});

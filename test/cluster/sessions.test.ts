@@ -1,4 +1,4 @@
-/** Sessions on a real cluster: in the image of the platform, and by the rights of who uses them. */
+/** Tests sessions on a real cluster, with the platform image and the caller's permissions. */
 
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
@@ -46,7 +46,7 @@ test("commands, files and terminals of a session work in a Pod", async () => {
   expect((await session.run.wait()).status?.phase).toBe("Succeeded");
 });
 
-test("get on runs/session of one name and get on runs is what it takes; without either krt is denied", async () => {
+test("krt needs both get on the named runs/session and get on runs", async () => {
   await using mine = await openSession({ runtime: "bash", name: "mine" }, place());
   await using other = await openSession({ runtime: "bash", name: "other" }, place());
   const one = { ...inSessions, resourceNames: [mine.run.name] };
@@ -72,7 +72,7 @@ test("by default a role with get on everything can connect, and krt doctor names
   expect(out).not.toMatch(/ClusterRole (system:|cluster-admin|edit|view)/);
 });
 
-test("a program of the Pod does not get in at the session port, which its NetworkPolicy opens to the platform alone", async () => {
+test("a program in the Pod cannot use the session port, which the NetworkPolicy opens only to the platform", async () => {
   await using session = await openSession({ runtime: "bash" }, place());
   const { metadata, status } = await session.run.get();
   const asked = await session.exec([
@@ -82,7 +82,7 @@ test("a program of the Pod does not get in at the session port, which its Networ
     "%{http_code}",
     `${status?.endpoint?.url}/runs/${metadata.uid}/session`,
   ]);
-  // 7 would be a port that is closed.
+  // Exit code 7 would mean that the port is closed.
   expect([asked.stdout, asked.exitCode === 7]).toEqual(["000", false]);
   const { spec } = await adminClient().of(networkPolicies).get({ namespace: namespace.name, name: "runtime-bash" });
   const from = ["run-extension-api", "gateway"].map((component) => ({
@@ -92,7 +92,7 @@ test("a program of the Pod does not get in at the session port, which its Networ
   expect(spec).toMatchObject({ ingress: [{ ports: [{ port: 10845 }], from }] });
 });
 
-test("an isolated session has a warm Pod that has a successor while it runs, and is thrown away after it", async () => {
+test("an isolated session gets a warm Pod, which is replaced while it runs and deleted afterwards", async () => {
   const client = adminClient();
   await client.of(runtimes).create(bashRuntime(namespace.name, { replicas: 0, isolatedPods: { warm: 1 } }, "apart"));
   const first = await openSession({ runtime: "apart", isolation: "Pod" }, place());

@@ -1,8 +1,8 @@
-# What the scripts of this folder agree on (sourced).
+# Settings that the scripts in this folder share (sourced).
 
 platform="$(uname -s | tr '[:upper:]' '[:lower:]')-$(uname -m)"
 
-# Versions of what the cluster is made of. etcd is the one that Kubernetes 1.34 pins, so that both share compiled packages.
+# Versions of the cluster's components. etcd is the version that Kubernetes 1.34 pins, so that both share compiled packages.
 kubernetes_version=1.34.4
 staging_version=0.34.4 # of the k8s.io/* modules that Kubernetes is made of
 etcd_version=3.6.4
@@ -11,12 +11,12 @@ helm_version=3.22.0
 cert_manager_version=1.11.5 # the last one whose Go module holds its programs
 versitygw_version=1.8.0 # the S3 server of tests
 
-# Programs and images: once for the machine, shared by all checkouts.
+# Programs and images, shared by all checkouts on the machine.
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/kruntimes"
 programs="$cache/kubernetes-$kubernetes_version-$platform"
 bin="$programs/bin"
 
-# Certificates, etcd, containers and logs of the one cluster of this machine.
+# Certificates, etcd data, containers and logs of this machine's single cluster.
 state="${XDG_STATE_HOME:-$HOME/.local/state}/kruntimes/cluster"
 logs="$state/log"
 kubeconfig="$state/admin.kubeconfig"
@@ -35,7 +35,7 @@ dns_service_ip=10.96.0.10
 etcd_client=http://127.0.0.1:23790 # not etcd's usual ports: another one may run here
 etcd_peer=http://127.0.0.1:23800
 
-# What tests may put into a cluster of somebody else.
+# The objects that tests may create in an external cluster.
 test_release=kruntimes-test
 test_namespace=kruntimes-test
 test_label=kruntimes.io/test=true # on each namespace of a test
@@ -50,11 +50,11 @@ say() { printf '%4d s  %s\n' "$SECONDS" "$*" >&2; }
 kube() { "$bin/kubectl" --kubeconfig="$kubeconfig" "$@"; }
 ctr_() { ctr -a "$containerd_socket" -n k8s.io "$@"; }
 
-# Whether KUBECONFIG names a cluster of somebody else: then that one is used, and never changed beyond our own objects.
+# Succeeds if KUBECONFIG names an external cluster. The tests then use that cluster and change only their own objects.
 foreign_cluster() { [ -n "${KUBECONFIG:-}" ] && [ "$KUBECONFIG" != "$kubeconfig" ]; }
 
-# hold_cluster: until the script ends, no other checkout tests on this machine's cluster, changes its images or stops it.
-# Descendants of a holder have it already.
+# hold_cluster: locks this machine's cluster until the script exits, so that no other checkout tests on it, changes its images or
+# stops it. Child processes inherit the lock.
 hold_cluster() {
   [ -z "${KRUNTIMES_CLUSTER_IS_HELD:-}" ] || return 0
   mkdir -p "$(dirname "$state")"

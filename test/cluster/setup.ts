@@ -9,12 +9,14 @@ declare module "vitest" {
     kubeconfig: string;
     /** Folder with kubectl and helm. */
     programs: string;
-    /** What stands before the names of images, without the last slash. */
+    /** The prefix of image names, without a trailing slash. */
     imagePrefix: string;
   }
 }
 
-/** Brings up the cluster and the images unless they are there. Both stay for the next time; `npm run cluster:down` ends the cluster. */
+/**
+ * Starts the cluster and builds the images if needed. Both are kept for the next run. `npm run cluster:down` stops the cluster.
+ */
 export default async function setup(project: TestProject): Promise<() => void> {
   const release = await claimCluster();
   try {
@@ -29,7 +31,10 @@ export default async function setup(project: TestProject): Promise<() => void> {
   return release;
 }
 
-/** Waits until no other checkout tests on the cluster of this machine, or changes its images. Answers what gives it back. */
+/**
+ * Waits until no other checkout is testing on this machine's cluster or changing its images. Returns a function that releases
+ * the lock.
+ */
 async function claimCluster(): Promise<() => void> {
   const holder = spawn(fileURLToPath(new URL("hold.sh", import.meta.url)), { stdio: ["pipe", "pipe", "inherit"] });
   const ended = once(holder, "exit").then(() => {
@@ -40,7 +45,7 @@ async function claimCluster(): Promise<() => void> {
   return () => holder.stdin.end();
 }
 
-/** Runs a script of this folder; progress and errors go to the terminal, the answer is its output. */
+/** Runs a script in this folder and returns its output. Progress and errors go to the terminal. */
 export function script(name: string, ...args: string[]): string {
   const path = fileURLToPath(new URL(name, import.meta.url));
   const env = { ...process.env, KRUNTIMES_CLUSTER_IS_HELD: "yes" };

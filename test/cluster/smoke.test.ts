@@ -7,7 +7,7 @@ import { adminClient, apply, image, kubectl, testNamespace, until } from "./supp
 
 const secure = { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } };
 
-/** An executor in an image of a user, brought there by the injector as in the Pods of a pool. */
+/** Builds a Pod in which the injector adds an executor to a user image, as in a pool. */
 function executorPod(namespace: string, runtimeImage: string, interpreter: string): New<Pod> {
   const socketFile = "/run/kruntimes/executor.sock";
   const executor = { name: "kruntimes", mountPath: "/kruntimes" };
@@ -62,7 +62,7 @@ const ready = (pod: Pod) => pod.status?.conditions?.some(({ type, status }) => t
 test.each([
   ["kruntimes-bash", "bash", ["bash", "-c", "git --version && jq --version && id -u"]],
   ["kruntimes-python", "python", ["python3", "-c", "import os, ssl, venv; print(os.getuid())"]],
-] as const)("%s runs an injected executor as a user without rights", async (name, interpreter, tool) => {
+] as const)("%s runs an injected executor as an unprivileged user", async (name, interpreter, tool) => {
   const client = adminClient();
   await using namespace = await testNamespace("smoke");
   await apply([executorPod(namespace.name, image(name), interpreter)]);
@@ -72,7 +72,7 @@ test.each([
   expect(await kubectl(["logs", "-n", namespace.name, "executor"])).toContain('"message":"serving"');
   expect((await inPod(...tool)).trim().split("\n").at(-1)).toBe("65532");
 
-  // The executor ends with an error, the kubelet starts its container again, and what was injected is still good.
+  // The executor exits with an error, the kubelet restarts its container, and the injected files still work.
   await inPod("sh", "-c", "kill -9 $(cat /proc/1/task/1/children)");
   await until(
     client,
@@ -82,7 +82,7 @@ test.each([
   );
 });
 
-test("an injector without a target says what is missing, where kubectl shows it", async () => {
+test("an injector without a target reports the problem where kubectl shows it", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("smoke");
   const pod = executorPod(namespace.name, image("kruntimes-bash"), "bash");

@@ -10,14 +10,14 @@ import { script } from "./setup.ts";
 const run = promisify(execFile);
 
 export interface SshServer extends AsyncDisposable {
-  /** `ssh://USER@HOST:PORT`; a path of this machine follows. */
+  /** `ssh://USER@HOST:PORT`. Append a path on this machine. */
   readonly address: string;
-  /** What opens it, and by what it is known. */
+  /** The client's private key, and the host key that identifies the server. */
   readonly key: string;
   readonly knownHosts: string;
 }
 
-/** @param host address that it listens on and is reached by */
+/** @param host the address that the server listens on and clients connect to */
 export async function startSshServer(host: string): Promise<SshServer> {
   script("packages.sh", "openssh-server");
   const base = await mkdtemp(join(tmpdir(), "sshd-"));
@@ -25,7 +25,7 @@ export async function startSshServer(host: string): Promise<SshServer> {
   for (const name of ["host", "user"]) {
     await run("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "test", "-f", path(name)]);
   }
-  // Where sshd, as root, gives up its rights.
+  // sshd needs this directory to drop privileges when it runs as root.
   if (process.getuid?.() === 0) await mkdir("/run/sshd", { recursive: true });
   const port = await freePort(host);
   const settings = {

@@ -1,4 +1,4 @@
-/** What the tests of this folder share: the cluster with its clients and programs, namespaces of their own, waiting. */
+/** Shared helpers for the tests in this folder: cluster clients and programs, dedicated namespaces, and waiting. */
 
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -13,7 +13,7 @@ import { silentLogger } from "#kube/silent-logger.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
 import { isNotFound } from "#kube/transport.ts";
 
-/** A client with the rights of the kubeconfig: an administrator. */
+/** Returns a client with the kubeconfig's administrator permissions. */
 export function adminClient(): Client {
   const { server, credentials } = loadClusterAccess({ file: inject("kubeconfig") });
   return createClient(
@@ -21,7 +21,10 @@ export function adminClient(): Client {
   );
 }
 
-/** An image that `npm run cluster:images` builds; with `imagePullPolicy: IfNotPresent` it is never pulled on our own cluster. */
+/**
+ * Returns an image that `npm run cluster:images` builds. With `imagePullPolicy: IfNotPresent`, this machine's cluster never
+ * pulls it.
+ */
 export function image(name: "kruntimes" | "kruntimes-bash" | "kruntimes-python"): string {
   return `${inject("imagePrefix")}/${name}:test`;
 }
@@ -37,7 +40,7 @@ export interface ProgramOptions {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** Runs kubectl or helm against the cluster and tells how it went. */
+/** Runs kubectl or helm against the cluster and returns the result. */
 export async function attempt(
   program: "kubectl" | "helm",
   args: readonly string[],
@@ -47,7 +50,7 @@ export async function attempt(
     env: { ...process.env, ...options.env, KUBECONFIG: inject("kubeconfig") },
     stdio: ["pipe", "pipe", "pipe"],
   });
-  child.stdin.on("error", () => {}); // it may end without reading
+  child.stdin.on("error", () => {}); // the process may exit without reading its input
   child.stdin.end(options.input ?? "");
   const exit = new Promise<number>((resolve, reject) => {
     child.once("error", reject);
@@ -57,10 +60,16 @@ export async function attempt(
   return { code, stdout, stderr };
 }
 
-/** Runs kubectl; answers its output. @throws Error with what it said when it fails */
+/**
+ * Runs kubectl and returns its output.
+ * @throws Error with kubectl's message if it fails
+ */
 export const kubectl = (args: readonly string[], options?: ProgramOptions) => succeed("kubectl", args, options);
 
-/** Runs helm; answers its output. @throws Error with what it said when it fails */
+/**
+ * Runs helm and returns its output.
+ * @throws Error with helm's message if it fails
+ */
 export const helm = (args: readonly string[], options?: ProgramOptions) => succeed("helm", args, options);
 
 async function succeed(program: "kubectl" | "helm", args: readonly string[], options?: ProgramOptions) {
@@ -79,10 +88,12 @@ export interface TestNamespace extends AsyncDisposable {
   readonly name: string;
 }
 
-/** What `cluster:down` removes from a cluster that is not ours. */
+/** Marks the objects that `cluster:down` removes from an external cluster. */
 const testLabel = { "kruntimes.io/test": "true" };
 
-/** A namespace of its own for a test; it is deleted in the background when the test is over. Pod Security is `restricted` unless told. */
+/**
+ * Creates a dedicated namespace for a test, and deletes it in the background afterwards. Pod Security defaults to `restricted`.
+ */
 export async function testNamespace(purpose: string, labels: Readonly<Record<string, string>> = {}) {
   const name = `kruntimes-test-${purpose}-${randomBytes(3).toString("hex")}`;
   await apply([
@@ -114,7 +125,7 @@ export async function until<T extends KubeObject>(
 ): Promise<T> {
   const signal = AbortSignal.timeout(ms);
   let last: T | undefined;
-  // A watch may end at any time, for example when the API server closes it; then another one begins.
+  // The API server may close a watch at any time, so start a new one when it ends.
   while (!signal.aborted) {
     try {
       const fieldSelector = `metadata.name=${ref.name}`;
@@ -132,7 +143,7 @@ export async function until<T extends KubeObject>(
   );
 }
 
-/** Resolves once the object is gone. */
+/** Waits until the object is deleted. */
 export async function untilGone<T extends KubeObject>(
   client: Client,
   resource: ResourceType<T>,
@@ -155,6 +166,6 @@ export async function untilGone<T extends KubeObject>(
   }
 }
 
-/** Address at which Pods reach this machine, where it is the node. */
+/** The address at which Pods reach this machine when it is the node. */
 export const nodeAddress = () =>
   kubectl(["get", "nodes", "-o", 'jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}']);

@@ -1,4 +1,7 @@
-/** While two releases are at work: what the last one admitted is admitted, in the rules and policies of a real API server. */
+/**
+ * While two releases run side by side, the rules and policies on a real API server must admit everything that the previous
+ * release admitted.
+ */
 import { randomBytes } from "node:crypto";
 import { beforeAll, expect, test } from "vitest";
 import { lifecycle } from "#machines/index.ts";
@@ -15,7 +18,7 @@ beforeAll(() => installPlatform());
 
 const parse = async (...args: string[]) => JSON.parse(await kubectl(["get", ...args, "-o", "json"]));
 
-test("the rules in force are those that are generated from the charts and from what the last release admitted", async () => {
+test("the active rules are generated from the statecharts and from what the previous release admitted", async () => {
   for (const [kind, { rule }] of Object.entries(statusRules())) {
     const { items } = await parse("crd", "-l", "app.kubernetes.io/part-of=kruntimes");
     const crd = items.find(({ spec }: { spec: { names: { kind: string } } }) => spec.names.kind === kind);
@@ -34,10 +37,10 @@ test("the rules in force are those that are generated from the charts and from w
   }
 });
 
-/** A move that only the chart of the last release has: an agent that found its Pod ready before it claimed. */
+/** A transition that only the previous release's statechart has, in which an agent found its Pod ready before claiming. */
 const before = { Scheduled: ["Prepared"], Prepared: ["Running"] };
 
-test("an old agent brings to an end what it began, although the chart of today has no such phase", async () => {
+test("an old agent finishes its work even though the current statechart lacks its phase", async () => {
   await using namespace = await testNamespace("union");
   const chart = describe(lifecycle("run").machine);
   const name = `union-${randomBytes(3).toString("hex")}`;
@@ -115,10 +118,10 @@ test("an old agent brings to an end what it began, although the chart of today h
     const kind = `Union${name.slice(6)}`;
     const made = ["a", "b"].map((each) => ({ apiVersion: `${group}/v1`, kind, metadata: { name: each } }));
     await apply(made, namespace.name);
-    // The scheduler's part, before the policy is in force.
+    // Make the scheduler's write before the policy takes effect.
     expect((await move("a", "Scheduled")).code).toBe(0);
     await apply([binding] as never);
-    // A binding is in force a moment after it was made.
+    // A binding takes effect shortly after it is created.
     await expect
       .poll(async () => (await move("b", "Scheduled", "--dry-run=server")).stderr, { timeout: 20_000, interval: 500 })
       .toContain("denied request");

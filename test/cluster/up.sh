@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Starts a Kubernetes of one node, or nothing when it runs already or KUBECONFIG names another one; waits until a Pod ran
-# in it; prints the path of its kubeconfig. Needs root on a Debian; everything else is installed or built.
+# Starts a single-node Kubernetes cluster, unless it is already running or KUBECONFIG names another cluster. Waits until a Pod
+# has run, and prints the kubeconfig's path. Requires root on Debian, and installs or builds everything else.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/settings.sh"
@@ -47,7 +47,7 @@ until_ok 120 "the API server is ready" kube get --raw /readyz
 start_controllers
 start_kubelet
 start_proxy
-# An earlier life of this cluster may have left a node that claims to be ready in etcd: its heartbeat tells.
+# A previous run may have left a node that is marked ready in etcd, so check its heartbeat.
 node_ready() {
   local condition='{range .status.conditions[?(@.type=="Ready")]}'
   [ "$(kube get node "$node" -o jsonpath="$condition{.status}{end}")" = True ] &&

@@ -1,4 +1,4 @@
-/** Users with exactly the rights that a test gives them. */
+/** Users with exactly the permissions that a test grants them. */
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -10,7 +10,10 @@ export const onRuns = (...verbs: string[]) => ({ apiGroups: ["kruntimes.io"], re
 export const inSessions = { apiGroups: ["sessions.kruntimes.io"], resources: ["runs/session"], verbs: ["get"] };
 export const readAll = { apiGroups: ["*"], resources: ["*"], verbs: ["get", "list", "watch"] };
 
-/** Gives the rules to a ServiceAccount and a user of that name. @returns a token of the first */
+/**
+ * Grants the rules to a ServiceAccount and a user with this name.
+ * @returns a token for the ServiceAccount
+ */
 export async function tokenWith(namespace: string, name: string, rules: readonly object[]): Promise<string> {
   const apiGroup = "rbac.authorization.k8s.io";
   const metadata = { namespace, name };
@@ -33,7 +36,10 @@ export async function tokenWith(namespace: string, name: string, rules: readonly
   return (await kubectl(["create", "token", name, "-n", namespace])).trim();
 }
 
-/** A client certificate of the cluster for a user: of our own cluster's authority, elsewhere by the way that Kubernetes has for it. */
+/**
+ * Issues a client certificate for a user. It uses the CA of this machine's cluster, or the Kubernetes certificates API on an
+ * external cluster.
+ */
 export async function certificate(directory: string, user: string): Promise<{ cert: string; key: string }> {
   const openssl = (...args: string[]) => execFileSync("openssl", args, { stdio: ["ignore", "pipe", "ignore"] });
   const key = join(directory, "user.key");

@@ -5,15 +5,15 @@ const common = {
   setupFiles: ["test/setup/fast-check.ts"],
   testTimeout: 120_000,
   hookTimeout: 180_000,
-  // The summary of `.ci/run` has the message of a failure, and not its diff.
+  // The summary of `.ci/run` shows a failure's message but not its diff.
   chaiConfig: { truncateThreshold: 450 },
 };
 
 /**
- * `npm run test:cluster`: what only a real Kubernetes and real images show. Most tests share one installation, each in a
- * namespace of its own, and wait more than they compute: some files run at the same time. Those of `alone/` change or stop
- * what is installed, so each has the cluster to itself; `first/` installs it, `last/` batters it. (Vitest puts a group of
- * number 0 with one worker last.)
+ * `npm run test:cluster` runs the tests that need real Kubernetes and real images. Most tests share one installation, each in a
+ * dedicated namespace. They mostly wait, so several files run concurrently. Files in `alone/` change or stop the installation,
+ * so they run one at a time. `first/` installs it, and `last/` injects faults. (Vitest runs a group with number 0 and one worker
+ * last.)
  */
 export default defineConfig({
   root: fileURLToPath(new URL("../..", import.meta.url)),

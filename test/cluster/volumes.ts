@@ -1,4 +1,4 @@
-/** Volumes on this machine, which is the node of our own cluster; elsewhere the cluster has a storage class. */
+/** Creates volumes on this machine when it is the cluster's node. An external cluster uses its storage class. */
 import { execFileSync } from "node:child_process";
 import { chmod, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -8,17 +8,17 @@ import { apply, kubectl } from "./support.ts";
 export const ownCluster = process.env.KRUNTIMES_TEST_IMAGES === undefined;
 
 export interface TestVolume extends AsyncDisposable {
-  /** What the claim has to ask for. */
+  /** The storage class that the claim must request. */
   readonly storageClassName?: string;
   /** Its directory on this machine. */
   readonly path?: string;
 }
 
 /**
- * A volume that several Pods can write to, for a claim of that name; `storageClassName` is what the claim asks for.
+ * Creates a volume that several Pods can write to, for the named claim. The claim must request `storageClassName`.
  *
- * @param size of a file system of its own, which can be filled
- * @param mode of its directory, which belongs to root
+ * @param size the size of a dedicated file system, which a test can fill
+ * @param mode the mode of its directory, which root owns
  */
 export async function volumeFor(
   namespace: string,
@@ -28,7 +28,7 @@ export async function volumeFor(
   if (!ownCluster) return { async [Symbol.asyncDispose]() {} } satisfies TestVolume;
   const path = await mkdtemp(join(tmpdir(), "krt-volume-"));
   if (size !== "") execFileSync("mount", ["-t", "tmpfs", "-o", `size=${size}`, "tmpfs", path]);
-  // A hostPath volume belongs to root: fsGroup does not apply to it.
+  // Root owns a hostPath volume, and fsGroup does not apply to it.
   await chmod(path, mode);
   const name = `${namespace}-${claim}`;
   await apply([

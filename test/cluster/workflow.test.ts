@@ -1,4 +1,4 @@
-/** The workflow of the demo, on Runtimes that the second chart makes. */
+/** Runs the demo workflow on Runtimes that the second chart creates. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
@@ -11,7 +11,7 @@ beforeAll(() => installPlatform());
 
 const volumes = {
   "a volume that everybody may write to": { mode: 0o777, chown: false, level: "restricted" },
-  // As most file servers make them; only root can give it away.
+  // Most file servers create root-owned volumes, and only root can change the owner.
   "a volume of root, which the chart gives to the Pods": { mode: 0o755, chown: true, level: "baseline" },
 };
 
@@ -54,7 +54,7 @@ test.each(Object.entries(volumes))(
     expect(status?.phase, JSON.stringify(status?.jobs)).toBe("Succeeded");
     expect(Object.keys(status?.jobs?.build?.artifacts ?? {})).toEqual(["dist.tgz"]);
 
-    // What Runs have made stays when the Runtimes are uninstalled.
+    // Data from Runs remains after the Runtimes are uninstalled.
     await helm(["uninstall", "runtimes", "-n", namespace.name, "--wait"]);
     expect(await kubectl(["get", "pvc", "-n", namespace.name, "-o", "name"])).toBe("persistentvolumeclaim/artifacts\n");
   },

@@ -1,4 +1,4 @@
-/** The life of a workspace on a real cluster: where it is bound, when it goes, and what becomes of it when its Pod does. */
+/** Tests a workspace's lifecycle on a real cluster: binding, deletion, and the loss of its Pod. */
 
 import { beforeAll, expect, test } from "vitest";
 import { fnv1a32 } from "#api/hash.ts";
@@ -48,7 +48,7 @@ const isDeleted = ({ metadata }: { metadata: { deletionTimestamp?: string | unde
 const podReady = ({ status }: PersistentWorkspace) => conditionOf(status?.conditions, "PodReady")?.status;
 const directory = (name: string) => `/workspace/persistent/${name}`;
 
-test.concurrent("a workspace waits for a Pod, and is bound by the hash of its UID to one of those that are ready, for good", async () => {
+test.concurrent("a workspace waits for a Pod, and is permanently bound to a ready Pod by the hash of its UID", async () => {
   await using namespace = await testNamespace("bound");
   const here = inNamespace(namespace.name);
   await here.create("early");
@@ -68,7 +68,7 @@ test.concurrent("a workspace waits for a Pod, and is bound by the hash of its UI
     });
     expect(metadata.finalizers).toEqual([workspaceFinalizer]);
   }
-  // Bound is not made: that is for the first Run.
+  // Binding does not create the directory. The first Run does.
   const { status } = await here.bound("early");
   await inPod(here.pod(status?.boundPod ?? ""), "test ! -e /workspace/persistent");
   await here.does("first", "early", `test "$PWD" = ${directory("early")}`);
@@ -77,7 +77,7 @@ test.concurrent("a workspace waits for a Pod, and is bound by the hash of its UI
   expect((await attempt("kubectl", [...patch, `-p=${other}`])).stderr).toContain("boundPodUID cannot be changed");
 });
 
-test.concurrent("a TTL counts from the last use, or from the binding; Retain and no TTL keep files until somebody deletes them", async () => {
+test.concurrent("a TTL counts from the last use or the binding, and Retain or no TTL keeps files until deletion", async () => {
   await using namespace = await testNamespace("ttl");
   const here = inNamespace(namespace.name);
   const [pod] = await readyRuntime(client, bashRuntime(namespace.name));
@@ -86,7 +86,7 @@ test.concurrent("a TTL counts from the last use, or from the binding; Retain and
   await here.create("kept", { ttlSecondsAfterUnused: 0, cleanupPolicy: "Retain" });
   await here.create("endless");
   for (const name of ["kept", "endless"]) await here.does(`of-${name}`, name, "echo data >file");
-  // Longer than the TTL: a use is no unused time.
+  // The use lasts longer than the TTL, and does not count as unused time.
   await here.create("used", { ttlSecondsAfterUnused: 4 });
   const ended = await here.does("long", "used", "echo data >file; sleep 5");
   const released = await here.until("used", ({ status }) => status?.phase === "Released");
@@ -109,7 +109,7 @@ test.concurrent("a TTL counts from the last use, or from the binding; Retain and
   }
 });
 
-test.concurrent("deleted while it is used: its Runs finish with their files, no other begins, and then it goes", async () => {
+test.concurrent("a workspace in use is deleted after its Runs finish with their files, and no new Run starts", async () => {
   await using namespace = await testNamespace("used");
   const here = inNamespace(namespace.name);
   const [pod] = await readyRuntime(client, bashRuntime(namespace.name));
@@ -128,7 +128,7 @@ test.concurrent("deleted while it is used: its Runs finish with their files, no 
   await here.until("ws", ({ status }) => status?.phase === "Released" && status.reason === "DeletionRequested");
   await here.run("late", "ws", "test ! -e file");
   await here.waits("late", "WorkspaceReleased");
-  // One that is deleted afterwards and that nobody uses is gone; this one is held by its Run.
+  // An unused workspace that is deleted later disappears, while this one is held by its Run.
   await here.create("unused");
   await here.bound("unused");
   await here.delete("unused");
@@ -139,7 +139,7 @@ test.concurrent("deleted while it is used: its Runs finish with their files, no 
   expect(status?.phase, status?.message).toBe("Succeeded");
   await here.gone("ws");
   await inPod(on, `test ! -e ${directory("ws")}; test "$(cat ${directory("beside")}/file)" = mine`);
-  // The next one of that name is another one, and the Run that waited runs there.
+  // A new workspace with the same name is a different workspace, and the waiting Run runs there.
   await here.create("ws");
   const late = await until(client, runs, here.ref("late"), ({ status: one }) => one?.completionTime !== undefined);
   expect(late.status?.phase, late.status?.message).toBe("Succeeded");
@@ -161,7 +161,7 @@ async function onEach(here: ReturnType<typeof inNamespace>, ready: readonly Pod[
   return ready.map(({ metadata }) => found.get(metadata.name) ?? "");
 }
 
-test.concurrent("while its Pod does not answer a workspace stays bound, and its deletion waits; it goes when the Pod answers, or is gone", async () => {
+test.concurrent("while its Pod is unresponsive, a workspace stays bound and its deletion waits until the Pod responds or is gone", async () => {
   await using namespace = await testNamespace("unready");
   const here = inNamespace(namespace.name);
   const ready = await readyRuntime(client, bashRuntime(namespace.name, { replicas: 2 }));
@@ -187,7 +187,7 @@ test.concurrent("while its Pod does not answer a workspace stays bound, and its 
   await inPod(silent, `test ! -e ${directory(own)}`);
   expect((await client.of(pods).get(silent)).metadata.uid).toBe(ready[0]?.metadata.uid);
 
-  // The same again, and this time the Pod never comes back.
+  // Repeat, but this time the Pod never recovers.
   const [last = ""] = await onEach(here, await readyPods(client, namespace.name, "bash", 2));
   await signalAgent(silent, "SIGSTOP");
   await here.delete(last);
@@ -198,7 +198,7 @@ test.concurrent("while its Pod does not answer a workspace stays bound, and its 
 
 interface Loss {
   readonly change?: Parameters<typeof bashRuntime>[1];
-  /** What its Run does. */
+  /** The script of its Run. */
   readonly script: string;
   readonly lose: (namespace: string, pod: Pod) => Promise<unknown>;
   readonly reason: RegExp;
@@ -240,7 +240,7 @@ const losses: Record<string, Loss> = {
   },
 };
 
-/** As a namespace that is `restricted` wants it. */
+/** Adds the settings that a `restricted` namespace requires. */
 const secured = <T extends { containers: object[] }>(spec: T) => ({
   ...spec,
   securityContext: { runAsNonRoot: true, runAsUser: 65532, seccompProfile: { type: "RuntimeDefault" } },
@@ -269,7 +269,7 @@ test.concurrent.each(Object.entries(losses))(
     const ended = await finished(client, run);
     expect(ended.status?.phase, ended.status?.message).toBe(loss.run);
 
-    // A new Pod is there, and takes new workspaces; the lost one stays what it is, its Runs wait, and nothing holds it.
+    // A new Pod accepts new workspaces. The lost workspace stays lost, its Runs wait, and nothing blocks its deletion.
     await until(client, runtimes, here.ref("bash"), ({ status }) => status?.readyReplicas === 1);
     await here.create("next");
     const next = await here.bound("next");
@@ -286,7 +286,7 @@ test.concurrent.each(Object.entries(losses))(
   },
 );
 
-test.concurrent("files in memory outlive the containers of their Pod; lost with a restart of the node, they are told to be lost", async () => {
+test.concurrent("in-memory files survive container restarts, and are reported as lost after a node restart", async () => {
   await using namespace = await testNamespace("memory");
   const here = inNamespace(namespace.name);
   const workspace = { emptyDir: { medium: "Memory", sizeLimit: "32Mi" } };
@@ -303,14 +303,14 @@ test.concurrent("files in memory outlive the containers of their Pod; lost with 
     await until(client, pods, on, restarted(container));
   }
   await here.does("reader", "ws", 'test "$(cat file)" = data');
-  // What a node leaves of a Pod that it starts again: the same Pod, and a volume in memory that is empty.
+  // After a node restart, the same Pod has an empty in-memory volume.
   await inPod(on, "rm -rf /workspace/persistent");
   await crash(on, "runtimed");
   const { status } = await finished(client, await here.run("next", "ws", "true"));
   expect(status, status?.message).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });
 
-test.concurrent("an agent that crashes while it removes a workspace finishes that when it is back, and removes nothing else", async () => {
+test.concurrent("an agent that crashes while removing a workspace finishes after its restart, and removes nothing else", async () => {
   await using namespace = await testNamespace("removal");
   const here = inNamespace(namespace.name);
   const [pod] = await readyRuntime(client, bashRuntime(namespace.name));
@@ -325,7 +325,7 @@ test.concurrent("an agent that crashes while it removes a workspace finishes tha
   ].join("\n");
   await here.does("fill", "doomed", fill);
   const all = (await inPod(on, "find /workspace -path '*/doomed' -prune -o -printf '%p %y %m %s\\n' | sort")).trim();
-  // Or it may be done before anybody looks.
+  // Otherwise, the removal may finish before the test observes it.
   await signalAgent(on, "SIGSTOP");
   await here.delete("doomed");
   const left = await crashWhileRemoving(on, `${directory("doomed")}/many`);

@@ -1,4 +1,4 @@
-/** What kubectl is asked to do for the recordings, in this order on one server. */
+/** The kubectl commands for the recordings, which run in this order on one server. */
 export interface Command {
   readonly args: readonly string[];
   readonly input?: string;

@@ -1,6 +1,6 @@
 /**
- * Records anew what kubectl and our components ask of an API server: `npm run record`. kubectl talks to a server on which
- * nothing else works, so that its recordings follow from the commands alone; the components work on Runs and a workflow.
+ * `npm run record` re-records the API requests of kubectl and the kruntimes components. kubectl uses an otherwise idle server,
+ * so that its recordings depend only on the commands. The components process Runs and a workflow.
  */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";

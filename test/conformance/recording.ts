@@ -6,17 +6,17 @@ import { Symbols } from "./symbols.ts";
 
 /** Requests of one scenario in the order in which they were answered. */
 export interface Recording {
-  /** What was done, e.g. `kubectl apply -f runtime.yaml`. */
+  /** The recorded scenario, such as `kubectl apply -f runtime.yaml`. */
   readonly scenario: string;
   readonly exchanges: readonly Exchange[];
 }
 
 export const folder = join(import.meta.dirname, "recordings");
 
-/** Documents that describe the server: large, and compared by tests of their own. */
+/** Documents that describe the server. They are large, and separate tests compare them. */
 const descriptions = /^\/(openapi\/.*|version|apis?(\/v1|\/[^/]+(\/[^/]+)?)?)$/;
 
-/** Collects exchanges and makes a recording of them. */
+/** Collects exchanges into a recording. */
 export class Recorder {
   readonly #symbols = new Symbols();
   readonly #exchanges: Exchange[] = [];
@@ -26,7 +26,7 @@ export class Recorder {
     this.#exchanges.push(this.#clean(exchange));
   };
 
-  /** What was collected since the last call. */
+  /** Returns the exchanges collected since the last call. */
   recording(scenario: string): Recording {
     return { scenario, exchanges: this.#exchanges.splice(0) };
   }
@@ -53,7 +53,7 @@ export class Recorder {
   }
 }
 
-/** What of a body is recorded and compared: values of Secrets stay on the machine, words about columns do not matter. */
+/** Reduces a body to the parts that are recorded and compared. Secret values and column descriptions are omitted. */
 export function comparable(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(comparable);
   if (!isObject(value)) return value;
@@ -69,7 +69,7 @@ export function comparable(value: unknown): unknown {
   return result;
 }
 
-/** One exchange a line, so that a changed one is a changed line. */
+/** Writes one exchange per line, to keep diffs readable. */
 export function writeRecording(file: string, recordings: readonly Recording[]): void {
   const lines = recordings.flatMap(({ scenario, exchanges }) =>
     exchanges.map((exchange) => JSON.stringify({ scenario, ...exchange })),

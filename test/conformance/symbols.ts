@@ -1,9 +1,9 @@
 import { isObject } from "#kube/json.ts";
 
 /**
- * Recordings hold no value that another server, or another day, would answer differently: UIDs, versions, generated names
- * and tokens are symbols (`{uid-1}`), times and ages are `{time}` and `{age}`. The same symbol always stands for the same
- * value, so a replay can tell that an answer of one request is used in another.
+ * Recordings contain no values that vary between servers or days. UIDs, versions, generated names and tokens become symbols
+ * (`{uid-1}`), and times and ages become `{time}` and `{age}`. A symbol always represents the same value, so a replay can track
+ * a value from one response to a later request.
  */
 
 const uid = /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g;
@@ -11,15 +11,15 @@ const time = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z$/;
 const age = /^(\d+[smhdy]){1,2}$/;
 const symbol = /\{(?:uid|version|name|continue)-\d+\}/g;
 
-/** What stands for any time in a replayed request. */
+/** The value that replaces any time in a replayed request. */
 const someTime = "2026-01-01T00:00:00.000000Z";
 
-/** Turns what was recorded into symbols; remembers which is which. */
+/** Replaces recorded values with symbols, and remembers the mapping. */
 export class Symbols {
   readonly #known = new Map<string, string>();
   readonly #counts = new Map<string, number>();
 
-  /** A name that the server made up; it is a symbol from now on, wherever it stands. */
+  /** Registers a server-generated name, which is replaced with a symbol everywhere from now on. */
   addName(name: string): void {
     this.#symbolOf("name", name);
   }
@@ -59,7 +59,7 @@ export function symbolsIn(value: unknown): readonly string[] {
   return JSON.stringify(value ?? null).match(symbol) ?? [];
 }
 
-/** What symbols stand for in one replay. */
+/** The values of symbols in one replay. */
 export class Bindings {
   readonly #values = new Map<string, string>();
   readonly #reserved: ReadonlySet<string>;
@@ -69,7 +69,7 @@ export class Bindings {
     this.#reserved = reserved;
   }
 
-  /** A recorded value with its symbols replaced; a symbol that is not bound yet stays. */
+  /** Replaces the symbols in a recorded value. Unbound symbols are left unchanged. */
   fill(value: unknown): unknown {
     if (typeof value === "string") {
       if (value === "{time}") return someTime;
@@ -80,7 +80,7 @@ export class Bindings {
     return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, this.fill(member)]));
   }
 
-  /** Binds the symbols of an answer that are not reserved; how it differs does not count. */
+  /** Binds the unreserved symbols in a response, and ignores any differences. */
   bind(recorded: unknown, actual: unknown): void {
     const before = new Map(this.#values);
     this.differences(recorded, actual);
@@ -92,7 +92,7 @@ export class Bindings {
   }
 
   /**
-   * Compares an answer with the recorded one, and binds symbols that it sees for the first time.
+   * Compares a response with the recorded response, and binds new symbols.
    *
    * @returns a line for each difference
    */

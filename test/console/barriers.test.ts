@@ -1,4 +1,4 @@
-/** What keeps people out who do not see, or use no mouse, as far as a program can find it: WCAG 2.2 AA. */
+/** Automated accessibility checks (WCAG 2.2 AA) for users who cannot see or do not use a mouse. */
 import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import type { AxeResults } from "axe-core";
@@ -33,8 +33,8 @@ const views = {
   "a Runtime": "/ns/default/runtimes/bash?show=commands",
 };
 
-test.each(Object.entries(views))("%s has no barriers", async (_, path) => {
-  // The policy of the page would keep the examiner out.
+test.each(Object.entries(views))("%s has no accessibility violations", async (_, path) => {
+  // The page's Content Security Policy would block the checker.
   const page = await world.open(path, { bypassCSP: true });
   await page.locator("main h1").waitFor();
   await page.waitForLoadState("networkidle");

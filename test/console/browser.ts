@@ -2,7 +2,7 @@ import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
 import { type Browser, chromium } from "playwright-core";
 
-/** It talks to nobody but the console. */
+/** Flags that keep the browser from contacting anything but the console. */
 const quiet = [
   "--headless",
   "--disable-gpu",
@@ -24,7 +24,7 @@ function programOf(name: string): string {
       accessSync(join(directory, name), constants.X_OK);
       return join(directory, name);
     } catch {
-      // In another directory, perhaps.
+      // It may be in another directory.
     }
   }
   throw new Error(`there is no program ${name}; Debian has it as a package: apt-get install ${name}`);

@@ -1,4 +1,4 @@
-/** The gateway's CORS headers, judged by a real browser. */
+/** Tests the gateway's CORS headers in a real browser. */
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";

@@ -18,7 +18,7 @@ const { privateKey } = await generateKeyPair("RS256");
 
 type Response = URL | readonly [code: number, body: object];
 
-/** An identity provider on this machine, where everybody is logged in already. Tests change its public fields. */
+/** A local identity provider at which every user is already logged in. Tests change its public fields. */
 export class Issuer {
   groups: readonly string[] = [];
   readonly tokenMs = 3_600_000;
@@ -49,7 +49,7 @@ export class Issuer {
     });
   }
 
-  /** @param onToken told of each ID token, which the cluster has to know */
+  /** @param onToken called with each ID token, which the cluster must know */
   static async start(onToken: (token: string) => void, clock: Clock): Promise<Issuer> {
     const issuer = new Issuer(onToken, clock);
     await once(issuer.#server.listen(0, "127.0.0.1"), "listening");
@@ -67,7 +67,10 @@ export class Issuer {
     });
   }
 
-  /** What the provider does when a browser arrives. @returns the address of the callback */
+  /**
+   * Handles a browser's authorization request.
+   * @returns the callback URL
+   */
   authorize({ searchParams }: URL): URL {
     const back = new URL(searchParams.get("redirect_uri") ?? "");
     const code = randomUUID();

@@ -38,7 +38,7 @@ afterAll(async () => {
   await world.stop();
 });
 
-/** A page of somebody who is not logged in. */
+/** Opens a page without logging in. */
 async function open(path: string): Promise<Page> {
   const context = await world.browser.newContext({ ignoreHTTPSErrors: true });
   const page = await context.newPage();
@@ -51,7 +51,7 @@ async function logIn(page: Page, token: string): Promise<void> {
   await page.getByRole("button", { name: "Log in" }).click();
 }
 
-test("nobody sees anything without a token; with one the page that was asked for comes up, until the logout", async () => {
+test("nothing is visible without a token, and with one the requested page is shown until logout", async () => {
   tokens.set("of-ann", ["default"]);
   const page = await open("/ns/default/workflowruns/shared");
   await page.getByText("kubectl create token").waitFor();
@@ -68,7 +68,7 @@ test("nobody sees anything without a token; with one the page that was asked for
   await page.context().close();
 });
 
-test("single sign-on leads back to the page that was asked for", async () => {
+test("single sign-on returns to the requested page", async () => {
   const page = await open("/ns/default/workflowruns/shared?show=yaml");
   await page.getByRole("link", { name: "Log in with single sign-on" }).click();
   await page.getByText("kind: WorkflowRun").waitFor();
@@ -77,7 +77,7 @@ test("single sign-on leads back to the page that was asked for", async () => {
   await page.context().close();
 });
 
-test("a login that was not begun here, or leads elsewhere, is none", async () => {
+test("a login that started elsewhere or redirects elsewhere is rejected", async () => {
   const page = await open("/login/callback?code=code&state=x");
   await page.getByText("was started in another browser").waitFor();
   await page.goto(`https://localhost:${running.port}/login?to=//elsewhere.test/`);
@@ -86,7 +86,7 @@ test("a login that was not begun here, or leads elsewhere, is none", async () =>
   await page.context().close();
 });
 
-test("a namespace that the token may not look into is told as such", async () => {
+test("a namespace that the token cannot access is reported as forbidden", async () => {
   tokens.set("of-bob", ["elsewhere"]);
   const page = await open("/ns/default/workflowruns");
   await logIn(page, "of-bob");
@@ -98,7 +98,7 @@ test("a namespace that the token may not look into is told as such", async () =>
   await page.context().close();
 });
 
-test("when a token has expired, the login comes back where one was", async () => {
+test("after a token expires, logging in returns to the same page", async () => {
   tokens.set("of-eve", ["default"]);
   const page = await open("/ns/default/workflowruns/shared");
   await logIn(page, "of-eve");
@@ -160,7 +160,7 @@ test("a token that is too large is reported on the login page", async () => {
   await page.context().close();
 });
 
-test("the component serves over TLS, with the rights of whoever logs in", async () => {
+test("the component serves over TLS, with the logged-in user's permissions", async () => {
   const { cluster } = world;
   const at = (name: string) => join(cluster.directory, name);
   const { cert, key } = makeCertificate("console");

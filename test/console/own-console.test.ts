@@ -12,10 +12,10 @@ afterEach(() => expect(world.complaints.splice(0)).toEqual([]));
 
 const job = (name: string, run: string) => ({ "runs-on": "bash", steps: [{ name, run }] });
 
-/** A step that goes on when a file is there. */
+/** A step that waits until a file exists. */
 const untilThere = (file: string) => `echo begun; until [ -e ${file} ]; do sleep 0.1; done; echo ended`;
 
-test("a run appears in the list, and its page changes as it goes on", async () => {
+test("a run appears in the list, and its page updates as it progresses", async () => {
   const page = await world.open();
   const flag = `${world.cluster.directory}/go-on`;
   const jobs = { one: job("wait", untilThere(flag)), two: { ...job("say", "echo second"), needs: ["one"] } };
@@ -33,7 +33,7 @@ test("a run appears in the list, and its page changes as it goes on", async () =
   await page.context().close();
 });
 
-test("a gate is answered with its values", async () => {
+test("a gate is resumed with its values", async () => {
   const outputs = { where: { default: "staging", options: ["staging", "production"] }, note: {} };
   const steps = [
     { name: "ask", suspend: { message: "Where to?", outputs } },
@@ -49,7 +49,7 @@ test("a gate is answered with its values", async () => {
   await page.context().close();
 });
 
-test("an action tells what it will do before, and what became of it", async () => {
+test("an action shows its effect beforehand and its result afterwards", async () => {
   await world.cluster.create(workflowRuns, workflowRun("stopped", { one: job("sleep", "sleep 600") }));
   const page = await world.open("/ns/default/workflowruns/stopped");
   await page.getByRole("button", { name: "Stop" }).click();
@@ -84,7 +84,7 @@ test("a Workflow is started from a form of its inputs", async () => {
   await page.context().close();
 });
 
-test("a log of 100,000 lines is searched, has colors and links to its lines, and stays text", async () => {
+test("a log of 100,000 lines has search, colors and line links, and is rendered as text", async () => {
   const script = `seq 1 99998; printf '\\033[31mred\\033[0m\\n'; echo '<img src=x onerror=alert(1)>'`;
   await world.cluster.create(runs, bashRun("long", script));
   const page = await world.open("/ns/default/runs/long");
@@ -96,7 +96,7 @@ test("a log of 100,000 lines is searched, has colors and links to its lines, and
   await page.getByText("1 of 20").waitFor();
   await log.getByRole("button", { name: "4242", exact: true }).click();
   expect(page.url()).toMatch(/\?line=4242$/);
-  // What is drawn is what can be seen.
+  // Only visible lines are rendered.
   expect(await log.locator(".line").count()).toBeLessThan(200);
   await page.reload();
   await log.getByRole("button", { name: "4242", exact: true }).waitFor();

@@ -1,6 +1,6 @@
 import { defineConfig } from "vitest/config";
 
-/** The console in a real browser: `npm run test:console`. Apart from `npm test`, because it needs the program `chromium`. */
+/** `npm run test:console` tests the console in a real browser. It is separate from `npm test`, because it needs `chromium`. */
 export default defineConfig({
   test: {
     name: "console",

@@ -12,7 +12,7 @@ export class ConsoleWorld {
   readonly cluster: TestCluster;
   readonly browser: Browser;
   console: OwnConsole;
-  /** What pages complained about: errors of scripts, and what the policy of the page forbids. */
+  /** Script errors and Content Security Policy violations that pages reported. */
   readonly complaints: string[] = [];
 
   private constructor(cluster: TestCluster, browser: Browser, running: OwnConsole) {
@@ -29,7 +29,7 @@ export class ConsoleWorld {
     return new ConsoleWorld(cluster, await startChromium(), await serve(cluster, 0));
   }
 
-  /** A new page that is logged in by the link that `krt console` prints. */
+  /** Opens a new page and logs in with the link that `krt console` prints. */
   async open(path = "/", options: Parameters<Browser["newContext"]>[0] = {}): Promise<Page> {
     const context = await this.browser.newContext({ viewport: { width: 1280, height: 900 }, ...options });
     const page = await context.newPage();
@@ -46,7 +46,7 @@ export class ConsoleWorld {
     return page;
   }
 
-  /** Ends the console and starts it anew on the same port, as after a crash: with another key. */
+  /** Restarts the console on the same port with a new key, as after a crash. */
   async restartConsole(): Promise<void> {
     const { port } = this.console;
     await this.console.close();

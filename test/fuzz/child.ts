@@ -1,4 +1,4 @@
-/** Runs batches of one target in a process of its own, which its parent can end and outlives. */
+/** Runs batches of one target in a separate process, which its parent can kill. */
 import { openSync, writeSync } from "node:fs";
 import { batchSeed, type Failure, type Target } from "./target.ts";
 
@@ -7,10 +7,10 @@ export interface Task {
   readonly module: string;
   readonly target: string;
   readonly seed: number;
-  /** Milliseconds after which no other batch begins; without it there is one batch with that very seed. */
+  /** No new batch starts after this many milliseconds. If omitted, one batch runs with exactly the given seed. */
   readonly forMs?: number | undefined;
   readonly path?: string | undefined;
-  /** File that holds what is tried, as a {@link beat}: it is there even when this process is not. */
+  /** A file that records the current input as a {@link beat}, so that it survives this process. */
   readonly beat: string;
 }
 
@@ -21,11 +21,11 @@ export interface Report {
   readonly failure?: Failure;
 }
 
-/** How many inputs were tried, the seed of the batch, and the place in it. */
+/** Encodes the number of inputs tried, the batch's seed, and the position in the batch. */
 export const beatOf = (executions: number, seed: number, run: number): Int32Array =>
   Int32Array.of(executions, seed, run);
 
-/** Executions of one batch: few enough that time is looked at often, many enough that starting one costs nothing. */
+/** Executions per batch. Small enough to check the time often, and large enough to make the startup cost negligible. */
 const batchRuns = 200;
 
 async function run(task: Task): Promise<Report> {

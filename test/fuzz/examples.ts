@@ -5,7 +5,7 @@ import type { KubeObject } from "#api/meta.ts";
 
 const root = fileURLToPath(new URL("../../examples/", import.meta.url));
 
-/** The texts of all manifests of examples/. */
+/** The contents of all manifests in examples/. */
 export const exampleTexts: readonly string[] = globSync("**/*.yaml", { cwd: root })
   .sort()
   .map((name) => readFileSync(`${root}${name}`, "utf8"));

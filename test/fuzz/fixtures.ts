@@ -11,7 +11,7 @@ const fixture = (name: string, check: (input: number) => string, patienceMs?: nu
     ...(patienceMs !== undefined && { patienceMs }),
   });
 
-/** What can happen to an input, for the tests of the harness itself. */
+/** Targets with each possible outcome, for testing the harness itself. */
 export const targets: readonly Target[] = [
   fixture("sound", () => "done"),
   fixture("wrong", (input) => {

@@ -24,13 +24,13 @@ const fuzz = (name: string, more: { seed?: number; path?: string } = {}, hangMs 
     { hangMs, memoryMb: 64 },
   );
 
-test("what holds is counted by what became of the inputs", async () => {
+test("passing inputs are counted by outcome", async () => {
   const { executions, outcomes, failure } = await fuzz("sound");
   expect({ outcomes, failure }).toEqual({ outcomes: { done: executions }, failure: undefined });
   expect(executions).toBeGreaterThan(0);
 });
 
-test("a failure comes with the smallest input, and seed and path try that one again", async () => {
+test("a failure reports the smallest input, and its seed and path replay it", async () => {
   const { failure } = await fuzz("wrong");
   expect(failure).toMatchObject({ input: "101", error: expect.stringContaining("too many") });
   const again = await fuzz("wrong", { seed: failure?.seed ?? 0, path: failure?.path ?? "" });
@@ -40,7 +40,7 @@ test("a failure comes with the smallest input, and seed and path try that one ag
 test.each([
   ["endless", /did not end within/, 1000],
   ["hungry", /ended the process with SIGABRT: .*memory/, 20_000],
-])("an input that is %s is found, and its path tries it again", async (name, says, hangMs) => {
+])("an input that is %s is found, and its path replays it", async (name, says, hangMs) => {
   const { failure } = await fuzz(name, {}, hangMs);
   expect(Number(failure?.input)).toBeGreaterThan(500);
   expect(failure?.error).toMatch(says);

@@ -7,10 +7,10 @@ interface JsonSlot {
 }
 type Edit = (root: Json) => void;
 
-/** A text that {@link jsonText} writes as lists in lists, deeper than a value could be written. */
+/** A marker that {@link jsonText} writes as nested lists, deeper than a real value could be serialized. */
 const deepMarker = "(very deep)";
 
-/** Values that code which expects another one trips over. */
+/** Values that tend to break code that expects something else. */
 const oddTexts = [
   "",
   "__proto__",
@@ -34,16 +34,16 @@ export const oddValue: fc.Arbitrary<Json> = fc.oneof(
   fc.jsonValue({ maxDepth: 2 }),
 );
 
-/** Deeper than anybody writes; from some 4,000 levels on `JSON.stringify` gives up. */
+/** Deeper than any real input. `JSON.stringify` fails at about 4,000 levels. */
 const depths = fc.constantFrom(3, 60, 300, 1_200);
 
 const veryDeep = 8_000;
 
-/** The JSON text of a mutated value; once is deep enough. */
+/** Serializes a mutated value as JSON, with deep nesting inserted only once. */
 export const jsonText = (value: Json): string =>
   JSON.stringify(value).replace(`"${deepMarker}"`, "[".repeat(veryDeep) + "]".repeat(veryDeep));
 
-/** Members and items beyond which nothing is changed any more: a list of lists of lists would fill the memory. */
+/** Values with more members and items are not mutated further, because nested lists would exhaust memory. */
 const maxPlaces = 2_000;
 
 /** JSON values of real examples with a few members and items changed. */
@@ -114,7 +114,7 @@ function find(root: Json, at: number): JsonSlot | undefined {
   return places[at % Math.max(1, places.length)];
 }
 
-/** Every member and item, the outermost first. Not a recursion: values may be deep. */
+/** Returns every member and item, outermost first. It is iterative, because values may be deeply nested. */
 function placesOf(root: Json): JsonSlot[] {
   const places: JsonSlot[] = [];
   const queue: Json[] = [root];
@@ -152,12 +152,12 @@ const rename =
     define(place.parent, name, value);
   };
 
-/** Not an assignment: a member may be named `__proto__`. */
+/** Avoids assignment, because a member may be named `__proto__`. */
 function define(parent: JsonSlot["parent"], key: string, value: Json): void {
   Object.defineProperty(parent, key, { value, enumerable: true, configurable: true, writable: true });
 }
 
-/** What is large already is repeated less. */
+/** Repeats a value, fewer times if it is already large. */
 function repeated(value: Json, times: number): Json {
   return Array<Json>(Math.min(times, Math.ceil((10 * maxPlaces) / (placesOf(value).length + 1)))).fill(value);
 }

@@ -1,20 +1,18 @@
 /**
- * Inputs that are almost right: real examples with a few things changed. Noise is refused by the first check that looks at it;
- * these get further. Fewer changes are tried first when a failure is made smaller, so what is left shows what matters.
+ * Generates nearly valid inputs by making a few changes to real examples. Random noise fails the first check, but these inputs
+ * get further. Shrinking tries fewer changes first, so the remaining changes show what matters.
  */
 import fc from "fast-check";
 
 type Edit = (bytes: Buffer) => Buffer;
 
-/** Positions are parts of 65536 of the whole, so that an edit fits whatever is left by those before it. */
+/** Positions are fractions of 65536, so that an edit applies to whatever the earlier edits left. */
 const place = fc.nat({ max: 0xffff });
 const at = (bytes: Uint8Array, part: number): number => Math.floor((part / 0x10000) * (bytes.length + 1));
 const replace = (bytes: Uint8Array, from: number, to: number, by: Uint8Array): Buffer =>
   Buffer.concat([bytes.subarray(0, from), by, bytes.subarray(to)]);
 
-/**
- * @param tokens what means something in these bytes; it is put in here and there
- */
+/** @param tokens meaningful byte sequences to insert at random positions */
 export function mutatedBytes(
   examples: readonly Uint8Array[],
   tokens: readonly Uint8Array[] = [],
@@ -77,7 +75,7 @@ function edits(examples: readonly Uint8Array[], tokens: readonly Uint8Array[]): 
   return fc.oneof(...all, { weight: 4, arbitrary: token });
 }
 
-/** The same for texts; a character that a change divides becomes a replacement character. */
+/** Mutates strings in the same way. A character that an edit splits becomes a replacement character. */
 export function mutatedText(examples: readonly string[], tokens: readonly string[] = []): fc.Arbitrary<string> {
   const bytes = (texts: readonly string[]) => texts.map((text) => Buffer.from(text));
   return mutatedBytes(bytes(examples), bytes(tokens)).map((text) => text.toString("utf8"));

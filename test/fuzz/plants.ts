@@ -1,4 +1,4 @@
-/** For each target, code with a fault in it: a target that does not find it would find nothing in ours either. */
+/** A deliberately buggy implementation for each target. A target that misses this bug would not find real bugs either. */
 
 import { parseDuration } from "#api/duration.ts";
 import { recordsIn } from "#api/log-lines.ts";
@@ -51,7 +51,7 @@ const language = { compileTemplate, compileCondition, evaluateTemplate, evaluate
 const api = server();
 const run = lifecycle("run");
 
-/** Each by the fault that it has. */
+/** Keyed by a description of the bug. */
 export const plants: Readonly<Record<string, Target>> = {
   "a message that is cut off is another error": wire({
     ...codec,

@@ -4,7 +4,7 @@ import { type Kind, kinds } from "#api/crd/kinds.ts";
 const ajv = new Ajv({ strict: false, validateFormats: false });
 const compiled = new Map<Kind, ValidateFunction>();
 
-/** Whether the schema of a kind allows a spec: the API server lets nothing else through. */
+/** Reports whether a spec passes its kind's schema, which the API server enforces. */
 export function isValid(kind: Kind, spec: unknown): boolean {
   const validate = compiled.get(kind) ?? ajv.compile(kinds[kind].spec);
   compiled.set(kind, validate);

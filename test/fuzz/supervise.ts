@@ -7,19 +7,19 @@ import type { Report, Task } from "./child.ts";
 import type { Target } from "./target.ts";
 
 export interface Limits {
-  /** Milliseconds after which an input that is still tried counts as one that never ends. */
+  /** An input that is still running after this many milliseconds counts as a hang. */
   readonly hangMs: number;
-  /** Mebibytes that one target may hold. */
+  /** The memory limit of one target, in mebibytes. */
   readonly memoryMb: number;
 }
 
-/** A second is far beyond what any input may take, and a machine may be busy; 512 MiB are what a Pod of ours may use at most. */
+/** No input should take even a second, but the machine may be busy. 512 MiB is the memory limit of a kruntimes Pod. */
 export const defaultLimits: Limits = { hangMs: 30_000, memoryMb: 512 };
 
-/** Last lines of what a process says before it ends; stacks of the virtual machine follow. */
+/** How much of a process's final output to show. Stack traces of the virtual machine follow it. */
 const shownEnd = 600;
 
-/** Fuzzes a target in a process of its own: an input that never ends, or ends the process, is a failure as well. */
+/** Fuzzes a target in a separate process. An input that hangs or crashes the process also counts as a failure. */
 export async function supervise(
   { target, ...rest }: Omit<Task, "target" | "beat"> & { readonly target: Target },
   limits: Limits = defaultLimits,
@@ -53,7 +53,7 @@ export async function supervise(
     if (typeof report !== "string") return report;
     const [executions = 0, seed = 0, run = 0] = readBeat(task.beat);
     if (executions === 0) throw new Error(`target ${target.name}: ${report}`);
-    // What is tried again is the only one of its batch.
+    // A replayed input is the only input in its batch.
     const path = rest.path ?? String(run);
     const input = await target.inputAt(seed, Number.parseInt(path, 10));
     const failure = { seed, path, input, error: report, shrinks: 0 };
@@ -65,7 +65,7 @@ export async function supervise(
   }
 }
 
-/** Nothing before the first input. */
+/** Reads the beat file, which is empty before the first input. */
 function readBeat(file: string): Int32Array {
   try {
     const { buffer, byteOffset, byteLength } = readFileSync(file);

@@ -1,33 +1,33 @@
 import fc from "fast-check";
 
-/** What a target consists of; {@link defineTarget} makes it runnable. */
+/** The definition of a target. {@link defineTarget} makes it runnable. */
 export interface Definition<Input> {
   readonly name: string;
-  /** The property: a sentence about every input. */
+  /** The property that holds for every input, as a sentence. */
   readonly holds: string;
   readonly inputs: fc.Arbitrary<Input>;
   /**
-   * Throws when the property does not hold for the input. Returns what became of the input, e.g. `read` or `refused`: a target whose
-   * inputs all end the same way tests nothing.
+   * Throws if the property does not hold for the input. Returns the outcome, such as `read` or `refused`, because a target whose
+   * inputs all have the same outcome tests nothing.
    */
   check(input: Input): string | Promise<string>;
-  /** All that an input can become. */
+  /** All possible outcomes. */
   readonly outcomes: readonly string[];
-  /** The input for people; default as JavaScript. */
+  /** Formats an input for display. Defaults to JavaScript notation. */
   readonly show?: (input: Input) => string;
-  /** How many executions each change is checked with; default 400, less where one takes long. */
+  /** The number of executions to run on each code change. Defaults to 400. Slow targets use fewer. */
   readonly sliceRuns?: number;
-  /** Milliseconds of processor time that one execution may take; default 1000. */
+  /** The CPU time limit of one execution, in milliseconds. Defaults to 1000. */
   readonly patienceMs?: number;
 }
 
-/** Which inputs are tried: the same batch always tries the same ones. */
+/** Selects the inputs to try. The same batch always produces the same inputs. */
 export interface Batch {
   readonly seed: number;
   readonly runs: number;
-  /** Of a failure that was found before: only that input is tried. */
+  /** The path of an earlier failure. If set, only that input is tried. */
   readonly path?: string | undefined;
-  /** Told before each input which one it is, counted from 0; while a failure is made smaller, the one that failed. */
+  /** Called before each input with its zero-based index. During shrinking, it receives the index of the failed input. */
   readonly onRun?: (run: number) => void;
 }
 
@@ -37,13 +37,13 @@ export interface Failure {
   /** The smallest input that still fails. */
   readonly input: string;
   readonly error: string;
-  /** How many times the input was made smaller. */
+  /** The number of times the input was shrunk. */
   readonly shrinks: number;
 }
 
 export interface Result {
   readonly executions: number;
-  /** How many inputs became what. */
+  /** The number of inputs with each outcome. */
   readonly outcomes: Readonly<Record<string, number>>;
   readonly failure?: Failure;
 }
@@ -54,14 +54,14 @@ export interface Target {
   readonly outcomes: readonly string[];
   readonly sliceRuns: number;
   run(batch: Batch): Promise<Result>;
-  /** The input that a batch tries at a place, when trying it never ends. */
+  /** Returns the input at a position in a batch, for reporting an input that hangs. */
   inputAt(seed: number, run: number): Promise<string>;
 }
 
-/** Longest part of an input that a report shows, in characters: what was made smaller fits many times. */
+/** The maximum input length in a report, in characters. Shrunk inputs are far shorter. */
 const shownInput = 20_000;
 const shownError = 2000;
-/** Making a slow input smaller takes its time again for each try, so that ends some time. */
+/** Limits the shrinking time, because each try of a slow input is slow again. */
 const shrinkingMs = 60_000;
 
 export function defineTarget<Input>(definition: Definition<Input>): Target {
@@ -85,7 +85,7 @@ export function defineTarget<Input>(definition: Definition<Input>): Target {
 
   async function execute(input: Input): Promise<string> {
     let fastest = Number.POSITIVE_INFINITY;
-    // Garbage that others left counts as well, but not each time.
+    // Collecting other inputs' garbage counts towards the time, but does not happen on every attempt.
     for (let attempt = 1; attempt <= 3; attempt++) {
       const before = process.threadCpuUsage();
       const outcome = await check(input);
@@ -144,7 +144,7 @@ export function defineTarget<Input>(definition: Definition<Input>): Target {
   };
 }
 
-/** The error with the places in our own code that it came through. */
+/** Formats an error with its stack frames from this repository. */
 function describe(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const message = `${error.name}: ${error.message}`.slice(0, shownError);
@@ -154,5 +154,5 @@ function describe(error: unknown): string {
   return [message, ...places].join("\n");
 }
 
-/** The seed of one of the batches that a seed stands for. Neighbours are far apart, so that their inputs have nothing in common. */
+/** Derives a batch's seed from the main seed. Consecutive batches get distant seeds, so that their inputs are unrelated. */
 export const batchSeed = (seed: number, batch: number): number => Math.imul(seed + batch, 0x9e3779b1);

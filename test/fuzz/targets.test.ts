@@ -8,12 +8,12 @@ test.each(targets.map((target) => [`${target.name}: ${target.holds}`, target] as
   expect(Object.keys(outcomes).sort()).toEqual([...target.outcomes].sort());
 });
 
-test.each(Object.entries(plants))("a fault is found: %s", async (_, target) => {
+test.each(Object.entries(plants))("finds the planted bug: %s", async (_, target) => {
   const { failure } = await target.run({ seed: 1, runs: 3000 });
   expect(failure).toMatchObject({ input: expect.stringMatching(/./), error: expect.stringMatching(/./) });
 });
 
-test("a fault is planted for every target", () => {
+test("every target has a planted bug", () => {
   const planted = new Set(Object.values(plants).map(({ name }) => name));
   expect([...planted].sort()).toEqual(targets.map(({ name }) => name).sort());
 });

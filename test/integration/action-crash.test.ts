@@ -1,4 +1,7 @@
-/** The controller dies at every point of what it does with actions; another one goes on. Each action has one effect and one answer. */
+/**
+ * Kills the controller at every point of processing actions, and lets another controller continue. Each action must have one
+ * effect and one result.
+ */
 import { expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
@@ -17,7 +20,7 @@ interface ObservedStatus {
   readonly shutdown: string | undefined;
 }
 
-/** A run at work, and everything that is ever seen of it and of the actions. */
+/** Sets up a running WorkflowRun, and records every observed state of the run and its actions. */
 async function world(
   jobs: Record<string, JobSpec> = { a: { "runs-on": "bash", steps: [{ name: "one", run: "true" }] } },
 ) {
@@ -66,7 +69,7 @@ async function world(
   return { plane, story, answers, ask, stop };
 }
 
-/** Dies at each write from the first one on, until a life gets to the end of its work. */
+/** Kills the controller at each successive write, until it finishes its work without being killed. */
 async function everyDeath(work: (at: number) => Promise<boolean>, least: number): Promise<void> {
   for (let writes = 0; ; writes++) {
     if (writes > 40) throw new Error("it never gets to the end");
@@ -77,7 +80,7 @@ async function everyDeath(work: (at: number) => Promise<boolean>, least: number)
   }
 }
 
-test("Suspend and Resume in one pass: the Suspend is not done again after the Resume, whenever the controller dies", async () => {
+test("Suspend and Resume in one pass: the Suspend is not repeated after the Resume, whenever the controller dies", async () => {
   await everyDeath(async (writes) => {
     const { plane, story, answers, ask, stop } = await world();
     await ask("a-suspend", "Suspend");
@@ -106,7 +109,7 @@ test("Suspend and Resume in one pass: the Suspend is not done again after the Re
   }, 4);
 });
 
-test("Terminate that ends the run: answered as applied, not as too late, whenever the controller dies", async () => {
+test("a Terminate that ends the run is reported as applied, not as too late, whenever the controller dies", async () => {
   await everyDeath(async (writes) => {
     const { plane, story, answers, ask, stop } = await world();
     await ask("end", "Terminate");
@@ -130,7 +133,7 @@ test("Terminate that ends the run: answered as applied, not as too late, wheneve
   }, 3);
 });
 
-test("Retry: one attempt of the run more and one Run more, whenever the controller dies", async () => {
+test("a Retry adds exactly one attempt and one Run, whenever the controller dies", async () => {
   await everyDeath(async (writes) => {
     const { plane, answers, ask, stop } = await world();
     const before = new Life(plane);
@@ -163,7 +166,7 @@ test("Retry: one attempt of the run more and one Run more, whenever the controll
   }, 5);
 });
 
-test("what was answered long ago is collected, also when the controller dies while it does that", async () => {
+test("old completed actions are collected, even if the controller dies while collecting them", async () => {
   await everyDeath(async (writes) => {
     const { plane, answers, ask, stop } = await world();
     const before = new Life(plane, undefined, 10);
@@ -187,7 +190,7 @@ test("what was answered long ago is collected, also when the controller dies whi
   }, 2);
 });
 
-test("what is below a suspended run begins nothing, whenever the controller dies, and goes on after a Resume", async () => {
+test("children of a suspended run start nothing until a Resume, whenever the controller dies", async () => {
   await everyDeath(async (writes) => {
     const { plane, answers, ask, stop } = await world({ call: { uses: "inner" } });
     const children = async () => (await plane.client.of(runs).list({ namespace })).items;

@@ -1,4 +1,6 @@
-/** Controllers that die, start anew, or are two at a time: each action has one effect, one answer, and nothing waits for ever. */
+/**
+ * Tests controllers that die, restart or run concurrently. Each action has one effect and one result, and nothing waits forever.
+ */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
@@ -28,7 +30,7 @@ const ask = (name: string, action: string) =>
 const phaseOf = async (name: string) => (await plane.find(workflowActions, name))?.status?.phase;
 const count = async () => (await plane.client.of(workflowActions).list({ namespace })).items.length;
 
-test("the end that was asked for is asked of what runs again, whenever the controller dies on the way", async () => {
+test("a requested termination reaches the running work, whenever the controller dies", async () => {
   for (let writes = 0; writes < 8; writes++) {
     plane = new ControlPlane();
     await plane.create(runtimes, {
@@ -52,7 +54,7 @@ test("the end that was asked for is asked of what runs again, whenever the contr
   }
 });
 
-test("Events are emitted by the controller that did it, never again by the one that only repeats the answer", async () => {
+test("Events come from the controller that applied the action, not from one that repeats the result", async () => {
   for (let writes = 0; writes < 6; writes++) {
     plane = new ControlPlane();
     await plane.create(runtimes, {
@@ -79,7 +81,7 @@ test("Events are emitted by the controller that did it, never again by the one t
   }
 });
 
-test("two controllers at work at once do nothing twice: whoever writes on an old copy begins again", async () => {
+test("two concurrent controllers do nothing twice, because a stale write is retried", async () => {
   const old = new Life(plane);
   await begin();
   const next = new Life(plane);
@@ -119,7 +121,7 @@ test("no action waits for more than a few seconds after a restart", async () => 
   after.end();
 });
 
-test("another TTL is that of the actions that are there, too; a thousand that are due go within a minute of a restart", async () => {
+test("a new TTL applies to existing actions, and 1,000 expired actions are deleted within a minute of a restart", async () => {
   const before = new Life(plane);
   await begin();
   for (let index = 0; index < 1000; index++) await ask(`n${index}`, "Skip");

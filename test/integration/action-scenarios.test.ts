@@ -1,4 +1,4 @@
-/** Actions on programs that run, asked for with krt: what becomes of the programs, and of whoever waits for the answer. */
+/** Tests how actions that krt submits affect running programs and the waiting client. */
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
@@ -27,7 +27,7 @@ const krt = (args: readonly string[], change?: Partial<Environment>) =>
 
 const oneStep = (script: string): JobSpec => ({ "runs-on": "bash", steps: [{ name: "one", run: script }] });
 
-/** A run whose program has said that it is ready. */
+/** Starts a run and waits until its program reports that it is ready. */
 async function begin(name: string, script: string): Promise<string> {
   await cluster.create(workflowRuns, workflowRun(name, { a: oneStep(script) }));
   const run = await cluster.until(
@@ -40,7 +40,7 @@ async function begin(name: string, script: string): Promise<string> {
   return runName;
 }
 
-/** As long as this lasts, nobody answers an action. */
+/** While this is in effect, no controller processes actions. */
 function nobodyAnswers(): void {
   cluster.cluster.api.faults.onRequest = ({ resource, verb, subresource }) =>
     resource.startsWith("workflowactions.") && verb === "update" && subresource === "status"
@@ -57,7 +57,7 @@ test.each([
     "did not exit after SIGTERM and was killed with SIGKILL",
   ],
 ])(
-  "a stopped program that %s: its end is within the grace, and the message of the step says how it came",
+  "a stopped program that %s ends within the grace period, and the step's message explains how",
   async (what, script, how) => {
     const name = `end-${what.replaceAll(" ", "-")}`;
     const path = (file: string) => `${cluster.directory}/${name}-${file}`;
@@ -67,7 +67,7 @@ test.each([
     const watching = new AbortController();
     const events = await cluster.client.of(workflowActions).watch({ namespace, signal: watching.signal });
     expect((await krt(["stop", name, "--message", "enough"])).code).toBe(0);
-    // The grace is 2 s, and what ends without it ends after 300 s: the deadline between them leaves room for a busy machine.
+    // The grace period is 2 s, and the program would otherwise run for 300 s. A deadline in between allows for a busy machine.
     const run = await cluster.workflowFinished(name);
     expect(run.status).toMatchObject({ phase: "Failed", reason: "Stopped" });
     const child = await cluster.get(runs, runName);
@@ -80,12 +80,12 @@ test.each([
       if (object.status?.phase === "Succeeded") break;
     }
     watching.abort();
-    // Whoever watches actions sees each of them come and be answered.
+    // A watcher sees each action being created and completed.
     expect(told).toEqual(["Pending", "Succeeded"]);
   },
 );
 
-test("a run that is suspended starts nothing in the Workflow that a job of it uses, and says so there", async () => {
+test("a suspended run starts nothing in a Workflow that its job uses, and the child run reports that", async () => {
   const path = (file: string) => `${cluster.directory}/held-${file}`;
   const steps = [
     { name: "one", run: `until test -e ${path("go")}; do sleep 0.02; done` },
@@ -146,7 +146,7 @@ test.each(flags)("krt workflow %s: every flag reaches the server", async (line, 
   const [, name = ""] = /\(WorkflowAction (\S+)\)/.exec(out) ?? [];
   const action = await cluster.get(workflowActions, name);
   expect(action.spec).toEqual({ workflowRef: { name: "flags", uid: run.metadata.uid }, ...spec });
-  // Who asked, as the cluster knows them.
+  // The requester, as the cluster identifies them.
   expect(action.metadata.labels).toEqual({
     "workflows.kruntimes.io/workflow-run": "flags",
     "workflows.kruntimes.io/creator": "krt-local",
@@ -155,7 +155,7 @@ test.each(flags)("krt workflow %s: every flag reaches the server", async (line, 
   expect(action.metadata.ownerReferences).toBeUndefined();
 });
 
-test("krt workflow retry with a selector, or --all, means the runs that have failed", async () => {
+test("krt workflow retry with a selector or --all selects failed runs", async () => {
   const group = { labels: { group: "again" } };
   for (const [name, script] of Object.entries({ good: "true", bad: "false" })) {
     const run = workflowRun(name, { a: oneStep(script) });
@@ -184,7 +184,7 @@ test("an action that is deleted while krt waits ends the command with 5 and its 
   expect(ended.err).toContain(`Stop of deleted: WorkflowAction ${metadata?.name} was deleted before it was processed`);
 });
 
-test("Ctrl-C while krt waits is no time-out: the action stays, and is named", async () => {
+test("Ctrl-C while krt waits is not a timeout, and the action remains and is named", async () => {
   await begin("left", "sleep 300");
   nobodyAnswers();
   const interrupted = new AbortController();
@@ -201,7 +201,7 @@ test("Ctrl-C while krt waits is no time-out: the action stays, and is named", as
   expect(ended.err).not.toContain("not processed within");
 });
 
-test("a selector or --all that means nobody is an error, not a silent success", async () => {
+test("a selector or --all that matches nothing is an error", async () => {
   const cases = [
     ["suspend", "-l", "no=such"],
     ["resume", "-l", "no=such"],
@@ -219,7 +219,7 @@ test("a selector or --all that means nobody is an error, not a silent success", 
   }
 });
 
-test("krt workflow watch of a run that is not there, or goes, does not wait for ever", async () => {
+test("krt workflow watch does not hang on a missing or deleted run", async () => {
   expect((await krt(["watch", "nobody"])).code).not.toBe(0);
   await begin("going", "sleep 300");
   const watching = krt(["watch", "going"]);
@@ -227,7 +227,7 @@ test("krt workflow watch of a run that is not there, or goes, does not wait for 
   expect((await watching).code).not.toBe(0);
 });
 
-test("the log of a workflow whose jobs come and go at once has every line, in the order of each job", async () => {
+test("the log of a workflow with very short jobs has every line, in order for each job", async () => {
   const ids = Array.from({ length: 20 }, (_, index) => `j${index}`);
   const jobs = Object.fromEntries(ids.map((id) => [id, oneStep(`echo ${id} begins; sleep 0.1; echo ${id} ends`)]));
   await cluster.create(workflowRuns, workflowRun("many", jobs));

@@ -24,7 +24,7 @@ const sleeping: JobSpec = {
   steps: [{ name: "sleep", run: "trap 'echo was asked; exit 0' TERM; echo ready; sleep 300 & wait" }],
 };
 
-/** A run whose first step is at work. */
+/** Starts a run and waits until its first step is running. */
 async function begin(name: string, jobs: Record<string, JobSpec> = { a: sleeping }): Promise<void> {
   await cluster.create(workflowRuns, workflowRun(name, jobs));
   const runNameOf = (run: WorkflowRun) => run.status?.jobs?.a?.steps?.[0]?.runName;
@@ -44,7 +44,7 @@ test("resume with nothing suspended fails at once, and says why", async () => {
   expect(ended.out).toBe("");
 });
 
-test("stop ends what runs, and watch ends with the result of the run", async () => {
+test("stop ends running steps, and watch exits with the run's result", async () => {
   await begin("stopped");
   const watching = krt("watch", "stopped");
   const ended = await krt("stop", "stopped", "--message", "wrong branch");
@@ -61,7 +61,7 @@ test("stop ends what runs, and watch ends with the result of the run", async () 
   expect((await watching).code).toBe(1);
 });
 
-test("what a stopped job has to put right it puts right, with its files; the program at work is ended first", async () => {
+test("a stopped job ends its running program, and then runs its cleanup with its files", async () => {
   const steps = [
     { name: "lock", run: "echo held > lock" },
     { name: "work", run: "sleep 60" },
@@ -87,7 +87,7 @@ test("what a stopped job has to put right it puts right, with its files; the pro
   });
 });
 
-test("terminate ends a run; what has ended cannot be changed any more", async () => {
+test("terminate ends a run, and a finished run cannot be changed", async () => {
   await begin("terminated");
   expect((await krt("terminate", "terminated")).code).toBe(0);
   const run = await cluster.workflowFinished("terminated");
@@ -129,7 +129,7 @@ test("suspend, resume and a gate with an output, by hand", async () => {
   expect(run.status?.jobs?.a?.steps?.[1]?.outputs).toEqual({ by: "alice" });
 });
 
-test("of several names all are tried and each is reported; the exit code tells what kind of trouble there was", async () => {
+test("each of several names is tried and reported, and the exit code shows the kind of error", async () => {
   await begin("several");
   const ended = await krt("suspend", "several", "absent", "terminated");
   expect(ended.code).toBe(5);
@@ -140,7 +140,7 @@ test("of several names all are tried and each is reported; the exit code tells w
   expect((await krt("suspend", "several", "--all")).err).toContain("cannot be combined");
 });
 
-test("--selector and --all mean runs that have not ended", async () => {
+test("--selector and --all select unfinished runs", async () => {
   await cluster.client
     .of(workflowRuns)
     .patch({ name: "several", namespace }, { metadata: { labels: { branch: "old" } } });
@@ -153,7 +153,7 @@ test("--selector and --all mean runs that have not ended", async () => {
   expect(await krt("terminate", "--all")).toMatchObject({ code: 2, err: expect.stringContaining("no WorkflowRun") });
 });
 
-test("what is not answered in time was accepted, and the message names the action", async () => {
+test("an action that times out was still accepted, and the message names it", async () => {
   await begin("slow");
   const { faults } = cluster.cluster.api;
   faults.onRequest = ({ resource, verb }) =>
@@ -171,10 +171,10 @@ test("what is not answered in time was accepted, and the message names the actio
   await cluster.until(workflowActions, name, ({ status }) => status?.phase === "Succeeded");
 });
 
-test("the example of actions: every wish is fulfilled, and the run is what was asked for", async () => {
+test("every action in the actions example succeeds and has its effect on the run", async () => {
   const file = join(cluster.directory, "actions.yaml");
   const example = await patientExample();
-  // The Runtime is there.
+  // The Runtime already exists.
   await writeFile(file, example.slice(example.indexOf("---\n")));
   await cluster.apply(file);
   await playWishes({

@@ -40,14 +40,14 @@ test("an attempt goes through all stages", async () => {
   const status = await made.untilOver("run");
   expect(status).toMatchObject({ phase: "Succeeded", attempt: 1, outputs: { key: "value" } });
   expect(status.artifactRefs?.map(({ name }) => name)).toEqual(["result"]);
-  // What the next test kills the agent at.
+  // The points at which the next test kills the agent.
   expect(points).toContain("executor.execute");
   expect(points).toContain("store.put");
   expect(points).toContain("store.open");
   expect(points.filter((point) => point === "api.request PUT")).toHaveLength(2);
 });
 
-/** The calls of an undisturbed attempt, in order; the agent is killed at each of them, before and after it. */
+/** Counts the calls of an undisturbed attempt. The agent is killed before and after each of them. */
 async function pointsOfOneAttempt(): Promise<number> {
   const made = await arrange();
   let points = 0;
@@ -62,7 +62,7 @@ async function pointsOfOneAttempt(): Promise<number> {
   return points;
 }
 
-test("an agent killed at any stage is followed by one that brings the attempt to its end, and nothing starts twice", async () => {
+test("after an agent is killed at any stage, the next agent finishes the attempt and starts nothing twice", async () => {
   const points = await pointsOfOneAttempt();
   expect(points).toBeGreaterThan(30);
   const outcomes = new Map<string, number>();
@@ -109,7 +109,7 @@ test("an executor that dies with the program fails the attempt with AttemptLost,
   expect(await made.untilOver("long")).toMatchObject({ phase: "Succeeded", attempt: 2 });
 });
 
-test("agent and executor that die together lose the attempt: nobody knows what became of the program", async () => {
+test("the attempt is lost if agent and executor die together, because the program's outcome is unknown", async () => {
   const made = await arrange();
   made.programs.set("run", () => ({ durationMs: 60_000 }));
   made.start();
@@ -124,7 +124,7 @@ test("agent and executor that die together lose the attempt: nobody knows what b
   expect([...made.executor.starts.values()]).toEqual([1]);
 });
 
-test("artifacts that brought the agent down are not stored again: the attempt fails and keeps its outputs", async () => {
+test("artifacts that crashed the agent are not stored again, and the attempt fails but keeps its outputs", async () => {
   const made = await arrange();
   const stored: string[] = [];
   made.watcher = (point) => stored.push(point);

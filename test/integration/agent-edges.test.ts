@@ -26,12 +26,12 @@ function start(): AgentWorld {
 
 const namespace = "default";
 
-/** Writes more of a workspace's status, as its controller would. */
+/** Updates a workspace's status, as its controller would. */
 async function note(name: string, change: Partial<PersistentWorkspaceStatus>): Promise<void> {
   await world.client.of(persistentWorkspaces).patch({ name, namespace }, { status: change }, { subresource: "status" });
 }
 
-test("a workspace whose only Run ended before it began is new for the next one, although it has a lastUsedTime", async () => {
+test("a workspace whose only Run never started is new to the next Run, despite its lastUsedTime", async () => {
   start();
   await world.createWorkspace("ws");
   await world.createRun("early", { workspace: { name: "ws" } });
@@ -42,7 +42,7 @@ test("a workspace whose only Run ended before it began is new for the next one, 
   expect(await world.untilOver("next")).toMatchObject({ phase: "Succeeded" });
 });
 
-test("a workspace whose only Run was claimed and ended before it had a directory is new for the next one", async () => {
+test("a workspace whose only Run was claimed but got no directory is new to the next Run", async () => {
   start();
   await world.createWorkspace("ws");
   const env = [{ name: "A", valueFrom: { secretKeyRef: { name: "none", key: "a" } } }];
@@ -56,7 +56,7 @@ test("a workspace whose only Run was claimed and ended before it had a directory
   expect(await world.untilOver("next")).toMatchObject({ phase: "Succeeded" });
 });
 
-test("a used workspace whose directory is gone is lost, also for an agent that did not see its use", async () => {
+test("a used workspace with a missing directory is lost, even for an agent that never saw it used", async () => {
   start();
   await world.createWorkspace("ws");
   for (const name of ["a", "b"]) await world.createRun(name, { workspace: { name: "ws" } });
@@ -91,7 +91,7 @@ test("an agent lists and watches the Runs and the workspaces of its own Pod, and
   ]);
 });
 
-test("a Run that comes to a workspace that is being deleted is handed back without an attempt", async () => {
+test("a Run assigned to a workspace that is being deleted is handed back without an attempt", async () => {
   start();
   await world.createWorkspace("ws");
   world.programs.set("a", () => ({ durationMs: 60_000 }));
@@ -109,7 +109,7 @@ test("a Run that comes to a workspace that is being deleted is handed back witho
   expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded" });
 });
 
-test("what a Run left is gone before its next attempt begins on the same Pod", async () => {
+test("a Run's leftovers are removed before its next attempt starts on the same Pod", async () => {
   start();
   const remove = world.files.remove.bind(world.files);
   world.files.remove = async (path) => {
@@ -130,7 +130,7 @@ test("what a Run left is gone before its next attempt begins on the same Pod", a
   expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 2, outputs: { kept: "yes" } });
 });
 
-test("an agent that starts removes what ended Runs left, and nothing of a Run that another Pod on the same volume has", async () => {
+test("a starting agent removes leftovers of finished Runs, but not files of another Pod's Run on the same volume", async () => {
   make();
   const mine = await world.createRun("mine");
   await world.move("mine", { type: "CANCEL", message: "over", now: 0 });
@@ -148,13 +148,13 @@ test("an agent that starts removes what ended Runs left, and nothing of a Run th
   expect(await world.untilOver("next")).toMatchObject({ phase: "Succeeded" });
   expect(await world.files.stat(`/workspace/runs/${other.metadata.uid}`)).toBeDefined();
   expect(await world.files.stat(`/workspace/.kruntimes/runs/${other.metadata.uid}/1`)).toBeDefined();
-  // Nobody else would remove them, had they been left by an earlier attempt in this Pod.
+  // If an earlier attempt in this Pod had left these files, nothing else would remove them.
   await world.move("other", { type: "SUCCEED", exitCode: 0, now: world.clock.now() });
   await world.until(async () => (await world.files.stat(`/workspace/runs/${other.metadata.uid}`)) === undefined);
   expect(await world.files.stat(`/workspace/.kruntimes/runs/${other.metadata.uid}`)).toBeUndefined();
 });
 
-test("files that cannot be removed at the start do not keep the agent from its work, and go as soon as they can", async () => {
+test("files that cannot be removed at startup do not block the agent, and are removed when possible", async () => {
   make();
   const old = await world.createRun("old");
   await world.move("old", { type: "CANCEL", message: "over", now: 0 });
@@ -171,7 +171,7 @@ test("files that cannot be removed at the start do not keep the agent from its w
   await world.until(async () => (await world.files.stat(`/workspace/runs/${old.metadata.uid}`)) === undefined);
 });
 
-test("a claim that is stored after its agent died is found by the next one, however late", async () => {
+test("the next agent finds a claim that is stored after its agent died, however late", async () => {
   make();
   const old = await world.createRun("old");
   await world.move("old", { type: "CANCEL", message: "over", now: 0 });
@@ -189,7 +189,7 @@ test("a claim that is stored after its agent died is found by the next one, howe
   await world.client.of(runs).patch({ name: "a", namespace }, { status: placed }, { subresource: "status" });
   await world.until(() => isDelayed);
   world.crash();
-  // The next one is busy with what is left of old Runs when the claim arrives.
+  // The next agent is cleaning up old Runs when the claim arrives.
   await world.files.makeDirectory(`/workspace/runs/${old.metadata.uid}`);
   const remove = world.files.remove.bind(world.files);
   world.files.remove = async (path) => {
@@ -200,13 +200,13 @@ test("a claim that is stored after its agent died is found by the next one, howe
   expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
 });
 
-test("the directory of a workspace is removed only while that very workspace still is to be removed", async () => {
+test("a workspace's directory is removed only while that same workspace is still being deleted", async () => {
   start();
   await world.createWorkspace("ws");
   await world.createRun("a", { workspace: { name: "ws" } });
   await world.assign("a");
   await world.untilOver("a");
-  // Its deletion is withdrawn by force, and another one of that name has come, on a Pod with the same volume.
+  // The deletion is forcibly withdrawn, and a new workspace with the same name appears on a Pod with the same volume.
   let held = false;
   world.api.faults.onWatchEvent = ({ resource, fieldSelector }, { type }) => {
     if (resource !== "persistentworkspaces.kruntimes.io" || !fieldSelector?.includes(pod.name)) return undefined;
@@ -224,7 +224,7 @@ test("the directory of a workspace is removed only while that very workspace sti
   expect(await world.files.stat("/workspace/persistent/ws")).toBeDefined();
 });
 
-test("all that an agent writes of a workspace is that its finalizer goes", async () => {
+test("an agent's only write to a workspace removes its finalizer", async () => {
   start();
   await world.createWorkspace("ws");
   await world.createRun("a", { workspace: { name: "ws" } });
@@ -246,7 +246,7 @@ test("all that an agent writes of a workspace is that its finalizer goes", async
 });
 
 test.each(["Released", "Lost"] as const)(
-  "a Run whose workspace is %s after it was assigned is handed back without an attempt; one at work goes on",
+  "a Run whose workspace is %s after assignment is handed back without an attempt, but a running Run continues",
   async (phase) => {
     start();
     await world.createWorkspace("ws");
@@ -265,7 +265,7 @@ test.each(["Released", "Lost"] as const)(
   },
 );
 
-test("a result that the API server will not have ends the Run with its answer", async () => {
+test("a result that the API server rejects ends the Run with the server's message", async () => {
   start();
   const handle = world.api.handle.bind(world.api);
   world.api.handle = (request) => {
@@ -288,7 +288,7 @@ test("a result that the API server will not have ends the Run with its answer", 
   expect(status.message).toContain("status.outputs: Invalid value");
 });
 
-test("outputs of a program that failed, and that the API server will not have, are no reason of their own", async () => {
+test("rejected outputs of a failed program do not change the failure reason", async () => {
   start();
   const handle = world.api.handle.bind(world.api);
   world.api.handle = (request) => {
@@ -308,7 +308,7 @@ test("outputs of a program that failed, and that the API server will not have, a
   expect(status.message).toMatch(/^exit code 3; its outputs were not recorded: .*status.outputs: Invalid value$/);
 });
 
-test("an agent that restarts while it reads what a failed program wrote tells it all the same", async () => {
+test("an agent that restarts while reading a failed program's outputs still reports them", async () => {
   start();
   world.programs.set("a", () => ({
     durationMs: 5,
@@ -333,7 +333,7 @@ test("an agent that restarts while it reads what a failed program wrote tells it
   });
 });
 
-test("an agent that may not write waits until it may", async () => {
+test("an agent without write permission waits until it has it", async () => {
   start();
   const handle = world.api.handle.bind(world.api);
   let refused = 0;
@@ -351,7 +351,7 @@ test("an agent that may not write waits until it may", async () => {
   expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded" });
 });
 
-test("a Run that has ended leaves the watch of its agent", async () => {
+test("a finished Run leaves its agent's watch", async () => {
   start();
   await world.createRun("a");
   await world.assign("a");
@@ -369,7 +369,7 @@ test("a Run that has ended leaves the watch of its agent", async () => {
   expect(told).toBe(3); // assigned, claimed, ended
 });
 
-test("a program that ended in time while no agent was there has ended in time", async () => {
+test("a program that finished in time while the agent was down does not time out", async () => {
   start();
   world.programs.set("a", () => ({ durationMs: 5000 }));
   await world.createRun("a", { timeout: "10s" });
@@ -381,7 +381,7 @@ test("a program that ended in time while no agent was there has ended in time", 
   expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded" });
 });
 
-test("a program that ran over its time while no agent was there is a Timeout, whether it has ended meanwhile or not", async () => {
+test("a program that overran while the agent was down is a Timeout, even if it has since exited", async () => {
   for (const durationMs of [20_000, 600_000]) {
     start();
     world.programs.set("a", () => ({ durationMs }));
@@ -398,7 +398,7 @@ test("a program that ran over its time while no agent was there is a Timeout, wh
   }
 });
 
-test("an executor that does not answer when it is to forget an attempt is asked again", async () => {
+test("a request to forget an attempt is retried if the executor does not respond", async () => {
   start();
   const forget = world.executor.forget.bind(world.executor);
   let lost = 0;
@@ -410,7 +410,7 @@ test("an executor that does not answer when it is to forget an attempt is asked 
   expect(lost).toBe(4);
 });
 
-/** The executor is told to end and says that of the program, when `stop` is called. */
+/** Calling `stop` shuts down the executor, which reports the shutdown as the program's end. */
 function stoppableExecutor(): { stop: () => void } {
   const { watch } = world.executor;
   const stopped = Promise.withResolvers<void>();
@@ -424,7 +424,7 @@ function stoppableExecutor(): { stop: () => void } {
   return { stop: () => stopped.resolve() };
 }
 
-test("what ends with its Pod is left to whoever sees why the Pod ended, and holds up nobody", async () => {
+test("a Run that ends with its Pod is left to the component that knows why, and blocks nothing", async () => {
   start();
   const { stop } = stoppableExecutor();
   world.programs.set("a", () => ({ durationMs: 1_000_000 }));
@@ -438,7 +438,7 @@ test("what ends with its Pod is left to whoever sees why the Pod ended, and hold
   });
   await world.until(() => over);
   expect(world.agent?.activeRuns).toBe(1);
-  // The drain is over: the kubelet ends the executor, then the agent, which waits for what is left to write down.
+  // The drain is over. The kubelet stops the executor and then the agent, which waits for its remaining writes.
   let ended = false;
   void world.agent?.drain(20_000).then(() => {
     ended = true;
@@ -450,7 +450,7 @@ test("what ends with its Pod is left to whoever sees why the Pod ended, and hold
   expect(await world.status("a")).toMatchObject({ phase: "Running", attempt: 1 });
 });
 
-test("an executor that is stopped because the kubelet evicts its Pod loses no attempt: the agent is told to end last", async () => {
+test("stopping the executor during a kubelet eviction loses no attempt, because the agent stops last", async () => {
   start();
   const { stop } = stoppableExecutor();
   world.programs.set("a", () => ({ durationMs: 1_000_000 }));
@@ -468,7 +468,7 @@ test("an executor that is stopped because the kubelet evicts its Pod loses no at
 test.each([
   ["and comes back: the attempt is lost as soon as it answers", true, 1000],
   ["and does not come back: the attempt is lost all the same", false, 11_000],
-])("an executor is stopped in a Pod that stays, %s", async (_, comesBack, withinMs) => {
+])("an executor is stopped in a Pod that remains, %s", async (_, comesBack, withinMs) => {
   start();
   const { stop } = stoppableExecutor();
   world.programs.set("a", () => ({ durationMs: 1_000_000 }));
@@ -485,7 +485,7 @@ test.each([
   expect(world.clock.now() - stoppedAt).toBeLessThan(withinMs);
 });
 
-test("a workspace goes only after the program of a Run that was deleted while no agent was there", async () => {
+test("a workspace is removed only after the program of a Run that was deleted while the agent was down", async () => {
   start();
   const workspaces = world.client.of(persistentWorkspaces);
   const workspace = await world.createWorkspace("ws");
@@ -502,7 +502,7 @@ test("a workspace goes only after the program of a Run that was deleted while no
   expect(world.executor.running).toEqual([]);
 });
 
-test("so do the files of that Run itself", async () => {
+test("the files of that Run are also removed only after its program", async () => {
   start();
   world.programs.set("a", () => ({ durationMs: 600_000 }));
   const run = await world.createRun("a");
@@ -516,7 +516,7 @@ test("so do the files of that Run itself", async () => {
   expect(world.executor.running).toEqual([]);
 });
 
-test("a workspace goes only after what its Runs left in the background, and without an executor at once", async () => {
+test("a workspace is removed after its Runs' background processes, or immediately without an executor", async () => {
   start();
   const workspaces = world.client.of(persistentWorkspaces);
   const isGone = async () => (await workspaces.list({ namespace })).items.length === 0;
@@ -545,7 +545,7 @@ test("an agent reads nothing from the API server for a Run, and writes twice", a
   expect(asked).toEqual(["api.request PUT", "api.request PUT"]);
 });
 
-test("a claim that comes too late does not take that of another Pod for its own", async () => {
+test("a late claim does not mistake another Pod's claim for its own", async () => {
   await start().until(() => world.agent?.ready === true);
   const slow = Promise.withResolvers<void>();
   const asked: string[] = [];
@@ -565,7 +565,7 @@ test("a claim that comes too late does not take that of another Pod for its own"
   expect([asked.includes("executor.execute"), world.agent?.activeRuns]).toEqual([false, 0]);
 });
 
-test("the program of a Run that was deleted while no agent was there holds its room until it has ended", async () => {
+test("the program of a Run that was deleted while the agent was down holds its slot until it exits", async () => {
   start();
   world.programs.set("a", () => ({ durationMs: 600_000 }));
   const all = await world.createRun("a", { resources: { requests: { runs: 4 } } });

@@ -9,7 +9,7 @@ beforeEach(async () => {
   return () => world.api.close();
 });
 
-/** The log of a step that prints so, under an agent of its own. */
+/** Returns the log of a step that prints these strings, under a dedicated agent. */
 async function logOf(name: string, ...printed: string[]): Promise<string[]> {
   world.programs.set(name, () => ({
     durationMs: 100,
@@ -26,7 +26,7 @@ async function logOf(name: string, ...printed: string[]): Promise<string[]> {
   return world.sink.records.filter(({ run, last }) => run === metadata.uid && !last).map(({ message }) => message);
 }
 
-test("what a step names, line by line, and the Secret of the job are masked in it and in the next one", async () => {
+test("a step's masks, line by line, and the job's Secret are masked in that step and the next", async () => {
   const all = "first-line second-line from-the-secret plain";
   const command = "::add-mask::first-line%0D%0Asecond-line";
   expect((await logOf("one", command, command, all)).at(-1)).toBe("*** *** *** plain");
@@ -36,7 +36,7 @@ test("what a step names, line by line, and the Secret of the job are masked in i
 test.each([
   ["many", Array.from({ length: 1025 }, (_, n) => `::add-mask::value-${n}`).join("\n")],
   ["large", [..."abcdef"].map((letter) => `::add-mask::${letter.repeat(50_000)}`).join("\n")],
-])("after masks that are too %s nothing more is shown", async (_, commands) => {
+])("no more output is shown after masks that are too %s", async (_, commands) => {
   expect((await logOf("one", commands, "later")).at(-1)).toContain("the limit for ::add-mask:: values was exceeded");
 });
 

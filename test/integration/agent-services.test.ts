@@ -1,4 +1,4 @@
-/** Sessions and functions come to an end, also under an agent that has not begun them. */
+/** Sessions and functions end correctly, even under an agent that did not start them. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
@@ -14,7 +14,7 @@ afterEach(() => {
   world.api.close();
 });
 
-/** An agent starts, and finds a Run that the one before it has served. */
+/** Starts an agent that finds a Run from the previous agent. */
 async function inherit(spec: Partial<RunSpec>): Promise<void> {
   await world.createRun("a", spec);
   await world.assign("a");
@@ -38,7 +38,7 @@ test("a function whose handler cannot be loaded again fails and says why", async
   expect(await end()).toMatchObject({ reason: "StartFailed", message: expect.stringContaining("no file gone") });
 });
 
-test("a session whose Secret has gone meanwhile fails and names it", async () => {
+test("a session whose Secret was deleted fails and names it", async () => {
   await inherit({ ...session, env: [{ name: "A", valueFrom: { secretKeyRef: { name: "tokens", key: "a" } } }] });
   expect(await end()).toMatchObject({ reason: "AttemptLost", message: expect.stringContaining("tokens") });
 });
@@ -49,7 +49,7 @@ test("a session succeeds when it is drained", async () => {
   expect(await end()).toMatchObject({ phase: "Succeeded" });
 });
 
-test("a session expires when nothing is asked of it", async () => {
+test("an idle session expires", async () => {
   await inherit(session);
   expect(await end()).toMatchObject({ phase: "Timeout", message: "no requests were received for 10s" });
 });

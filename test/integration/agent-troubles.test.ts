@@ -26,7 +26,7 @@ test("a program that cannot be followed fails its Run, and the log names that Ru
   expect(errors()[0]).toMatchObject({ run: "default/a", runUid: metadata.uid, attempt: 1 });
 });
 
-test("an agent that is stopped while it reports an end does not blame the API server", async () => {
+test("an agent that is stopped while reporting a result does not blame the API server", async () => {
   world.watcher = (point) => {
     if (point.startsWith("api.request P") && world.executor.starts.size === 1) world.crash();
   };
@@ -37,7 +37,7 @@ test("an agent that is stopped while it reports an end does not blame the API se
   expect(errors()).toEqual([]);
 });
 
-test("an agent that is stopped while it waits for its executor asks no more", async () => {
+test("an agent that is stopped while waiting for its executor stops polling", async () => {
   const asked: string[] = [];
   world.executor.crash();
   world.start();
@@ -48,7 +48,7 @@ test("an agent that is stopped while it waits for its executor asks no more", as
   expect(asked).toEqual([]);
 });
 
-test("a Run that is cancelled before its program began says why, and nothing of a program", async () => {
+test("a Run that is cancelled before its program starts reports why, without mentioning a program", async () => {
   const { metadata } = await assigned("a");
   await world.client.of(runs).patch(metadata, { spec: { termination: { mode: "Immediate", message: "not needed" } } });
   world.start();
@@ -58,7 +58,7 @@ test("a Run that is cancelled before its program began says why, and nothing of 
   });
 });
 
-test("what a Run with `shared` writes for later ones reaches those with `shared`, below their own, and no others", async () => {
+test("values from a Run with `shared` reach only later Runs with `shared`, whose own values win", async () => {
   const started: unknown[] = [];
   world.hold = (point, [request]) => void (point === "executor.execute" && started.push(request));
   const writing = (content: string) => () => ({
@@ -85,7 +85,7 @@ test("what a Run with `shared` writes for later ones reaches those with `shared`
   expect((await world.status("last")).message).toContain("KRUNTIME_RUN_UID is set by kruntimes");
 });
 
-test("an agent that is stopped in the middle of a question does not blame its executor", async () => {
+test("an agent that is stopped during a request does not blame its executor", async () => {
   world.watcher = (point) => point === "executor.health" && world.crash();
   world.start();
   await world.clock.elapse(1000);
@@ -95,7 +95,7 @@ test("an agent that is stopped in the middle of a question does not blame its ex
   ]);
 });
 
-test("a claim that a change of its Run has got ahead of is made again, and only then the program starts", async () => {
+test("a claim that conflicts with a change to its Run is retried before the program starts", async () => {
   const asked: string[] = [];
   const relabel = async () => {
     const { metadata } = await world.run("a");
@@ -112,17 +112,20 @@ test("a claim that a change of its Run has got ahead of is made again, and only 
   expect(asked).toEqual(["api.request PUT", "api.request PUT", "executor.execute", "api.request PUT"]);
 });
 
-test.each(["executor.watch", "executor.cancel"])("an agent that is stopped at %s blames nobody", async (point) => {
-  world.programs.set("a", () => ({ durationMs: 1e9 }));
-  world.watcher = (reached) => reached === point && world.crash();
-  world.start();
-  await assigned("a", { timeout: "1s" });
-  await world.until(() => world.agent === undefined);
-  await world.clock.elapse(1000);
-  expect([errors(), (await world.status("a")).phase]).toEqual([[], "Running"]);
-});
+test.each(["executor.watch", "executor.cancel"])(
+  "an agent that is stopped at %s blames no other component",
+  async (point) => {
+    world.programs.set("a", () => ({ durationMs: 1e9 }));
+    world.watcher = (reached) => reached === point && world.crash();
+    world.start();
+    await assigned("a", { timeout: "1s" });
+    await world.until(() => world.agent === undefined);
+    await world.clock.elapse(1000);
+    expect([errors(), (await world.status("a")).phase]).toEqual([[], "Running"]);
+  },
+);
 
-test("a program that cannot be ended is in the log, and its Run does not pass for over", async () => {
+test("a program that cannot be killed is logged, and its Run is not reported as finished", async () => {
   world.programs.set("a", () => ({ durationMs: 1e9 }));
   world.hold = (point) => (point === "executor.cancel" ? Promise.reject(new Error("unheard of")) : undefined);
   world.start();
@@ -132,7 +135,7 @@ test("a program that cannot be ended is in the log, and its Run does not pass fo
   expect((await world.status("a")).phase).toBe("Running");
 });
 
-test("a Run that is cancelled while its directories are made gets no script, and never starts", async () => {
+test("a Run that is cancelled while its directories are created gets no script and never starts", async () => {
   const made = Promise.withResolvers<void>();
   const asked: string[] = [];
   world.hold = (point) => {
@@ -149,7 +152,7 @@ test("a Run that is cancelled while its directories are made gets no script, and
   expect(asked.filter((point) => ["files.writeFile", "executor.execute"].includes(point))).toEqual([]);
 });
 
-test("a workspace that somebody else lets go while its directory is removed is no failure", async () => {
+test("it is not an error if another writer releases a workspace while its directory is removed", async () => {
   const client = world.client.of(persistentWorkspaces);
   const { metadata } = await world.createWorkspace("ws");
   let isGone = false;

@@ -19,7 +19,7 @@ function start(): AgentWorld {
 
 const namespace = "default";
 
-test("a Run takes two writes of the agent: the claim and the end", async () => {
+test("the agent writes a Run twice, for the claim and the result", async () => {
   const { api } = start();
   await world.createRun("a");
   await world.assign("a");
@@ -28,7 +28,7 @@ test("a Run takes two writes of the agent: the claim and the end", async () => {
   expect(api.counters.writes("runs.kruntimes.io")).toBe(2);
 });
 
-test("a program that fails gives its exit code and the end of its stderr", async () => {
+test("a failed program reports its exit code and the end of its stderr", async () => {
   start();
   world.programs.set("a", () => ({
     durationMs: 5,
@@ -54,7 +54,7 @@ test("a program that runs longer than its timeout is killed, and the Run ends as
   expect(world.executor.running).toEqual([]);
 });
 
-test("what a program wrote before it failed or was cancelled is told, of its last attempt only", async () => {
+test("outputs written before a failure or cancellation are reported, for the last attempt only", async () => {
   start();
   const writing = (attempt: number) => [{ path: "$KRUNTIME_OUTPUTS", content: `made-${attempt}=1\n` }];
   world.programs.set("a", (attempt) => ({ durationMs: 5, exitCode: 1, writesFiles: writing(attempt) }));
@@ -77,7 +77,7 @@ test("what a program wrote before it failed or was cancelled is told, of its las
   expect(await world.untilOver("b")).toMatchObject({ phase: "Cancelled", outputs: { "made-1": "1" } });
 });
 
-test("a retry after a timeout has its own clock", async () => {
+test("a retry after a timeout gets a fresh timeout", async () => {
   start();
   world.programs.set("a", (attempt) => ({ durationMs: attempt === 1 ? 60_000 : 500 }));
   await world.createRun("a", { timeout: "1s", retryPolicy: { maxAttempts: 2 } });
@@ -108,7 +108,7 @@ test.each<[string, SimulatedProgram["onSigterm"], string]>([
   },
 );
 
-test("cancelling at any moment of an attempt ends it once, without anything left at work", async () => {
+test("cancelling at any point of an attempt ends it once and leaves nothing running", async () => {
   for (let target = 0; ; target++) {
     start();
     world.programs.set("a", () => ({
@@ -127,7 +127,7 @@ test("cancelling at any moment of an attempt ends it once, without anything left
     await world.assign("a");
     const { phase, artifactRefs } = await world.untilOver("a");
     expect(["Cancelled", "Succeeded"]).toContain(phase);
-    // Nobody can take half an artifact for a whole one.
+    // A partial artifact is never reported as complete.
     expect(artifactRefs?.length ?? 0).toBe(phase === "Succeeded" ? 1 : 0);
     expect(world.executor.running).toEqual([]);
     expect([...world.executor.starts.values()].every((count) => count === 1)).toBe(true);
@@ -137,7 +137,7 @@ test("cancelling at any moment of an attempt ends it once, without anything left
   }
 });
 
-test("a Run that was taken away is killed and never reported", async () => {
+test("a Run that was unassigned is killed and never reported", async () => {
   start();
   world.programs.set("a", () => ({ durationMs: 60_000 }));
   await world.createRun("a", { retryPolicy: { maxAttempts: 3 } });
@@ -159,7 +159,7 @@ test("a Run that is deleted while it runs is killed", async () => {
   await world.until(() => world.executor.running.length === 0);
 });
 
-test("a Run for which the Pod has no room is handed back without an attempt", async () => {
+test("a Run that exceeds the Pod's capacity is handed back without an attempt", async () => {
   start();
   for (const name of ["a", "b"]) world.programs.set(name, () => ({ durationMs: 60_000 }));
   await world.createRun("a", { resources: { requests: { runs: 3 } } });
@@ -173,7 +173,7 @@ test("a Run for which the Pod has no room is handed back without an attempt", as
   expect(status.message).toContain("runs: 2 requested, 3 of 4 in use");
 });
 
-test("a Run that was handed back can come to the same Pod again", async () => {
+test("a Run that was handed back can be assigned to the same Pod again", async () => {
   start();
   world.programs.set("a", () => ({ durationMs: 100 }));
   await world.createRun("a", { resources: { requests: { runs: 4 } } });
@@ -187,7 +187,7 @@ test("a Run that was handed back can come to the same Pod again", async () => {
   expect(await world.untilOver("b")).toMatchObject({ phase: "Succeeded", attempt: 1, assignmentEpoch: 2 });
 });
 
-test("a draining agent hands back what is not claimed and waits for what is", async () => {
+test("a draining agent hands back unclaimed Runs and waits for claimed Runs", async () => {
   start();
   world.programs.set("a", () => ({ durationMs: 5000 }));
   await world.createRun("a");
@@ -240,7 +240,7 @@ test.each(Object.entries(endings))(
   },
 );
 
-test("a store that is down is asked again, and gives up as ArtifactStoreUnavailable at the timeout", async () => {
+test("an unavailable store is retried until the timeout, then reported as ArtifactStoreUnavailable", async () => {
   start();
   world.store.put = () => Promise.reject(Object.assign(new Error("no space"), { name: "StoreUnavailableError" }));
   const { StoreUnavailableError } = await import("#stores/port.ts");
@@ -259,7 +259,7 @@ test("a store that is down is asked again, and gives up as ArtifactStoreUnavaila
   expect(asked).toBeGreaterThan(3);
 });
 
-test("artifacts that are not stored soon after the time limit are given up, before the agent is taken for lost", async () => {
+test("storing artifacts is abandoned soon after the time limit, before the agent is considered lost", async () => {
   world = new AgentWorld();
   world.hold = (point) => (point === "store.put" ? sleep(world.clock, 40_000) : undefined);
   world.start();
@@ -273,7 +273,7 @@ test("artifacts that are not stored soon after the time limit are given up, befo
   const status = await world.untilOver("a");
   expect(status).toMatchObject({ phase: "Failed", reason: "ArtifactStoreUnavailable", outputs: { made: "1" } });
   expect(status.message).toMatch(/was still unfinished 50s after the Run's timeout; increase spec.timeout/);
-  // The controller takes a Run away 60 s after its time limit.
+  // The controller reclaims a Run 60 s after its time limit.
   expect(parseDuration(status.duration)).toBeLessThan(62_000);
   expect(parseDuration(status.duration)).toBeGreaterThan(59_000);
 
@@ -305,7 +305,7 @@ test("a workspace that is deleted is removed from the Pod only when no Run refer
   );
 });
 
-test("a Run in a workspace that was used and whose directory is gone fails with WorkspaceLost", async () => {
+test("a Run in a used workspace whose directory is missing fails with WorkspaceLost", async () => {
   start();
   await world.createWorkspace("ws");
   for (const name of ["a", "b"]) await world.createRun(name, { workspace: { name: "ws" } });
@@ -316,7 +316,7 @@ test("a Run in a workspace that was used and whose directory is gone fails with 
   expect(await world.untilOver("b")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });
 
-test("an execution whose Run is gone is ended when the agent starts, and its files removed", async () => {
+test("a starting agent ends the execution of a deleted Run and removes its files", async () => {
   start();
   world.programs.set("a", () => ({ durationMs: 60_000 }));
   const run = await world.createRun("a");
@@ -331,7 +331,7 @@ test("an execution whose Run is gone is ended when the agent starts, and its fil
   await world.until(async () => (await world.files.stat(`/workspace/runs/${run.metadata.uid}`)) === undefined);
 });
 
-test("a lost answer to the claim is settled by a live read: the attempt begins once", async () => {
+test("a lost response to the claim is resolved by a live read, and the attempt starts once", async () => {
   start();
   let lost = false;
   world.api.faults.onRequest = ({ verb, subresource }) => {
@@ -352,7 +352,7 @@ test("a lost answer to the claim is settled by a live read: the attempt begins o
   expect(world.executor.starts.get(`${run.metadata.uid}#1`)).toBe(1);
 });
 
-test("the output of a program is in the log, in order, under its Run and attempt, and a mark behind it", async () => {
+test("a program's output is logged in order under its Run and attempt, followed by a marker", async () => {
   start();
   world.programs.set("a", () => ({
     durationMs: 20,
@@ -371,7 +371,7 @@ test("the output of a program is in the log, in order, under its Run and attempt
   expect(world.sink.records.map(({ last }) => last)).toEqual([undefined, undefined, true]);
 });
 
-test("nothing of a Run without a workspace is left in the Pod", async () => {
+test("a Run without a workspace leaves nothing in the Pod", async () => {
   start();
   const run = await world.createRun("a");
   await world.assign("a");
@@ -386,7 +386,7 @@ test("nothing of a Run without a workspace is left in the Pod", async () => {
 const fromDb = [{ name: "PASSWORD", valueFrom: { secretKeyRef: { name: "db", key: "password" } } }];
 const messages = () => world.sink.records.map(({ message }) => message);
 
-test("an agent that restarts while the program runs goes on masking", async () => {
+test("an agent that restarts while the program runs continues masking", async () => {
   start();
   world.references.put("Secret", "db", { password: "s3cret-value" });
   world.programs.set("a", () => ({
@@ -402,7 +402,7 @@ test("an agent that restarts while the program runs goes on masking", async () =
   expect(messages()).toContain("it is ***");
 });
 
-test("an agent that restarts and does not find the Secret any more says that it masks no longer", async () => {
+test("a restarted agent that cannot find the Secret reports that it no longer masks it", async () => {
   start();
   world.references.put("Secret", "db", { password: "s3cret-value" });
   world.programs.set("a", () => ({ durationMs: 10_000 }));
@@ -418,13 +418,13 @@ test("an agent that restarts and does not find the Secret any more says that it 
   );
 });
 
-test("a Run that refers to what the Pod has not is told at its first assignment", async () => {
+test("a Run that refers to something its Pod lacks gets an error at its first assignment", async () => {
   start();
   await world.createRun("a", { env: fromDb });
   await world.assign("a");
   expect(await world.untilOver("a")).toMatchObject({ phase: "Failed", reason: "SecretNotAvailable", attempt: 1 });
 });
-test("a Run in a workspace is told that a new workspace comes to a Pod that has what was added", async () => {
+test("a Run in a workspace is advised that a new workspace gets a Pod with the added reference", async () => {
   start();
   await world.createWorkspace("ws");
   await world.createRun("a", { env: fromDb, workspace: { name: "ws" } });

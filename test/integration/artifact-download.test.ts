@@ -58,7 +58,7 @@ test("a file and a directory of a Run are listed and downloaded as they were sto
   expect((await readdir(directory)).filter((name) => name.endsWith(".part"))).toEqual([]);
 });
 
-test("the artifacts of a workflow are downloaded also when their Runs are gone", async () => {
+test("a workflow's artifacts can be downloaded after their Runs are deleted", async () => {
   const steps = [{ name: "make", run: "echo made > $KRUNTIME_ARTIFACTS_DIR/made.txt" }];
   await cluster.create(workflowRuns, workflowRun("flow", { build: { "runs-on": "bash", steps } }));
   const done = await cluster.workflowFinished("flow");
@@ -83,7 +83,7 @@ test("an agent that is killed serves again after its restart", async () => {
   expect(await readFile(join(directory, "again.txt"), "utf8")).toBe("again\n");
 });
 
-test("who may forward to a Pod still reads only what a Run or WorkflowRun records", async () => {
+test("a user who can port-forward to a Pod can read only what a Run or WorkflowRun records", async () => {
   await cluster.create(runs, bashRun("owner", "echo x > $KRUNTIME_ARTIFACTS_DIR/x.txt"));
   await cluster.create(runs, bashRun("stranger", "true"));
   const owner = await cluster.finished("owner");
@@ -104,7 +104,7 @@ test("who may forward to a Pod still reads only what a Run or WorkflowRun record
   expect(await ask("")).toBe(400);
 });
 
-test("other ports of a Pod, and Pods that do not run, are refused with a word", async () => {
+test("other Pod ports, and Pods that are not running, are rejected with a message", async () => {
   const [pod] = await cluster.pods("bash");
   const name = pod?.metadata.name ?? "";
   await expect(forwardPort(cluster.transport, { namespace, name }, 8080)).rejects.toMatchObject({

@@ -1,4 +1,4 @@
-/** Artifact inputs of Runs that belong to no workflow, with real agents, programs and files. */
+/** Tests artifact inputs of standalone Runs, with real agents, programs and files. */
 import { createHash } from "node:crypto";
 import { cp, mkdir, rm, writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -46,7 +46,7 @@ const ref = (name: string): ArtifactRef => {
   return found;
 };
 
-/** Where the bytes are on this machine. */
+/** Returns the artifact's path on this machine. */
 const stored = ({ location }: ArtifactRef) =>
   `${cluster.directory}/claims/${namespace}/artifacts/${location.filesystem?.path}`;
 
@@ -60,7 +60,7 @@ async function outcome(name: string, script: string, spec: Partial<Run["spec"]>)
   return (await cluster.finished(name)).status;
 }
 
-test("files and directories are in place before the program begins, executables among them", async () => {
+test("files, directories and executables are in place before the program starts", async () => {
   const script = `test "$(cat in/one.txt)" = one && test "$(cat src/deep/leaf)" = two && test -x src/tool && test ! -x in/one.txt`;
   const status = await outcome("consumer", script, {
     artifactInputs: [input("file", "in/one.txt"), input("tree", "src")],
@@ -107,7 +107,7 @@ const refused: Record<string, { inputs: () => Promise<Run["spec"]["artifactInput
   },
 };
 
-test.each(Object.entries(refused))("%s fails the Run before its program begins, for good", async (what, one) => {
+test.each(Object.entries(refused))("%s permanently fails the Run before its program starts", async (what, one) => {
   const name = `no-${what.replaceAll(" ", "-")}`.slice(0, 60);
   const artifactInputs = (await one.inputs()) ?? [];
   const status = await outcome(name, "true", { artifactInputs, retryPolicy: { maxAttempts: 3 } });
@@ -116,13 +116,13 @@ test.each(Object.entries(refused))("%s fails the Run before its program begins, 
   expect(status?.message).toMatch(one.says);
 });
 
-test("coordinates that lead out of the store are refused at creation", async () => {
+test("a location outside the store is rejected at creation", async () => {
   const location = { filesystem: { path: "runs/../../../token", volumeClaimName: "artifacts" } };
   const creating = cluster.create(runs, bashRun("out", "true", { artifactInputs: [input("file", "x", { location })] }));
   await expect(creating).rejects.toThrow("spec.artifactInputs[0].ref.location.filesystem.path: Invalid value");
 });
 
-test("what is at the destination stays, unless it is the same or an earlier attempt of the step put it there", async () => {
+test("an existing destination is kept, unless it is identical or from an earlier attempt of the step", async () => {
   await cluster.create(persistentWorkspaces, { metadata: { name: "shared", namespace }, spec: { runtime: "bash" } });
   const workspace = { name: "shared" };
   const first = await outcome("writes", "echo mine > taken; echo one > same; mkdir dir; echo two > dir/x", {
@@ -139,7 +139,7 @@ test("what is at the destination stays, unless it is the same or an earlier atte
     artifactInputs: [input("file", "same")],
   });
   expect(same).toMatchObject({ phase: "Succeeded" });
-  // The first attempt changes what was staged for it; the second one gets it anew.
+  // The first attempt modifies its staged input, and the second attempt gets a fresh copy.
   const script = 'test $(cat staged) = one || exit 1; echo changed > staged; test "$KRUNTIME_ATTEMPT" = 2';
   const retried = await outcome("retried", script, {
     workspace,
@@ -149,7 +149,7 @@ test("what is at the destination stays, unless it is the same or an earlier atte
   expect(retried).toMatchObject({ phase: "Succeeded", attempt: 2 });
 });
 
-test("a store that the Runtime does not have is found before the Run is created", async () => {
+test("a store that the Runtime lacks is detected before the Run is created", async () => {
   const of = (runtime: string) =>
     cluster.create(runs, bashRun(`on-${runtime}`, "true", { runtime, artifactInputs: [input("file", "x")] }));
   await expect(of("elsewhere")).rejects.toThrow(
@@ -158,7 +158,7 @@ test("a store that the Runtime does not have is found before the Run is created"
   await expect(of("storeless")).rejects.toThrow('Runtime "storeless" has no artifactStore');
 });
 
-test("an artifact of another namespace is refused, also when both have their stores on one volume", async () => {
+test("an artifact from another namespace is rejected, even if both stores are on one volume", async () => {
   const theirs = "theirs";
   await cluster.create(namespaces, { metadata: { name: theirs } });
   const inTheirs = <T extends { metadata: object }>(object: T): T => ({
@@ -166,7 +166,7 @@ test("an artifact of another namespace is refused, also when both have their sto
     metadata: { ...object.metadata, namespace: theirs },
   });
   await cluster.create(persistentVolumeClaims, inTheirs(claim));
-  // The same volume under their claim: the bytes of this namespace are there, with the marker of their owner.
+  // Their claim uses the same volume, so it contains this namespace's data with its owner marker.
   const { location } = ref("file");
   const path = location.filesystem?.path ?? "";
   const [, uid] = path.split("/");

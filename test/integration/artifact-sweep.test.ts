@@ -41,7 +41,7 @@ async function* bytes(text: string) {
   yield Buffer.from(text);
 }
 
-/** Something in the store that the Run of that UID has left. */
+/** Puts data in the store for the Run with this UID. */
 async function stored(runUid: string): Promise<void> {
   await world.store.put({ runUid, name: "a" }, bytes("x"), { maxBytes: 10 });
 }
@@ -66,7 +66,7 @@ async function workflowRun(name: string, refs: readonly ArtifactRef[]): Promise<
 
 const lease = () => world.client.of(leases).get({ namespace, name: sweepLease("bash") });
 
-/** Lets the agent's next turn come and go: until the Lease is as new as the time of the call. */
+/** Waits for the agent's next sweep, until the Lease is at least as new as this call. */
 async function nextSweep(): Promise<void> {
   const before = world.clock.now();
   await world.until(async () => {
@@ -77,7 +77,7 @@ async function nextSweep(): Promise<void> {
   await world.until(() => world.clock.now() > begun + 60_000, hour);
 }
 
-test("what nobody refers to any more is removed; everything that somebody may still read stays", async () => {
+test("unreferenced data is removed, and data that may still be read is kept", async () => {
   world = await newWorld();
   const living = await world.createRun("living");
   const consumer = await world.createRun("consumer", { artifactInputs: [{ ref: refOf("input"), path: "in" }] });
@@ -97,7 +97,7 @@ test("what nobody refers to any more is removed; everything that somebody may st
   await world.until(async () => (await left()).length === 0, 2 * hour);
 });
 
-test("one agent of a Runtime sweeps in an hour, and the Lease goes with the Runtime", async () => {
+test("one agent per Runtime sweeps each hour, and the Lease is deleted with the Runtime", async () => {
   world = await newWorld();
   let writes = 0;
   world.watcher = (point, when) => {
@@ -125,7 +125,7 @@ test("one agent of a Runtime sweeps in an hour, and the Lease goes with the Runt
 test.each([
   ["of an earlier Runtime of the name", false, 0],
   ["of a clock that was far ahead", true, 100 * hour],
-] as const)("a Lease %s holds nobody up", async (_, isOwned, aheadMs) => {
+] as const)("a Lease %s does not block sweeps", async (_, isOwned, aheadMs) => {
   world = await newWorld();
   const owner = { apiVersion: "kruntimes.io/v1alpha1", kind: "Runtime", name: "bash", uid: world.runtimeUid };
   await world.client.of(leases).create({
@@ -136,7 +136,7 @@ test.each([
   await world.until(async () => (await lease()).spec?.holderIdentity === "runtime-bash-1", hour / 2);
 });
 
-test("what belongs to another namespace or cluster in the same volume is never touched", async () => {
+test("data of another namespace or cluster on the same volume is never touched", async () => {
   world = await newWorld();
   const { clock, random, volume } = world;
   const others = [
@@ -157,7 +157,7 @@ test("what belongs to another namespace or cluster in the same volume is never t
 });
 
 test.each(["runs", "workflowruns"])(
-  "when %s cannot be listed nothing is removed, and the next turn tries again",
+  "if %s cannot be listed, nothing is removed and the next sweep tries again",
   async (what) => {
     world = await newWorld();
     await stored("orphan");
@@ -194,33 +194,30 @@ const moves: Record<string, { readonly when: "before" | "after"; readonly move: 
   },
 };
 
-test.each(Object.entries(moves))(
-  "a reference that moves while a sweep looks is kept: %s",
-  async (_, { when, move }) => {
-    world = await newWorld();
-    await stored("moved");
-    await stored("orphan");
-    if (when === "after") await workflowRun("flow", [refOf("moved")]);
-    world.clock.advance(2 * hour);
-    // The sweep lists WorkflowRuns, Runs, and WorkflowRuns again; the reference moves around its list of Runs.
-    const transport = memoryTransport(world.api, world.clock);
-    const client = createClient({
-      ...transport,
-      async request<T>(request: ApiRequest): Promise<T> {
-        const isList = request.method === "GET" && request.path.endsWith("/runs");
-        if (isList && when === "before") await move();
-        const answer = await transport.request<T>(request);
-        if (isList && when === "after") await move();
-        return answer;
-      },
-    });
-    const { clock, store } = world;
-    await sweepArtifacts({ client, clock, store, namespace, logger: silentLogger }, hour, new AbortController().signal);
-    expect(await left()).toEqual(["moved"]);
-  },
-);
+test.each(Object.entries(moves))("a reference that moves during a sweep is kept: %s", async (_, { when, move }) => {
+  world = await newWorld();
+  await stored("moved");
+  await stored("orphan");
+  if (when === "after") await workflowRun("flow", [refOf("moved")]);
+  world.clock.advance(2 * hour);
+  // The sweep lists WorkflowRuns, Runs, and WorkflowRuns again; the reference moves around its list of Runs.
+  const transport = memoryTransport(world.api, world.clock);
+  const client = createClient({
+    ...transport,
+    async request<T>(request: ApiRequest): Promise<T> {
+      const isList = request.method === "GET" && request.path.endsWith("/runs");
+      if (isList && when === "before") await move();
+      const answer = await transport.request<T>(request);
+      if (isList && when === "after") await move();
+      return answer;
+    },
+  });
+  const { clock, store } = world;
+  await sweepArtifacts({ client, clock, store, namespace, logger: silentLogger }, hour, new AbortController().signal);
+  expect(await left()).toEqual(["moved"]);
+});
 
-test("the log tells of a sweep that has removed something, and of no other", async () => {
+test("only sweeps that removed something are logged", async () => {
   world = await newWorld();
   await stored("gone");
   world.start();

@@ -37,7 +37,7 @@ afterAll(async () => {
 
 const keyOf = ({ link }: OwnConsole) => /#key=(.+)$/.exec(link)?.[1] ?? "";
 
-test("every view of the page is served to everybody, and what is in the cluster to nobody without the key", async () => {
+test("every view of the page is public, but cluster data requires the key", async () => {
   const stranger = new ConsolePage(running.port);
   const view = await stranger.send("GET", "/ns/default/workflowruns");
   expect(view.code).toBe(200);
@@ -58,13 +58,13 @@ test("every view of the page is served to everybody, and what is in the cluster 
   await expect(stranger.live()).rejects.toThrow("401");
 });
 
-test("other sites can neither change anything nor listen", async () => {
+test("other sites can neither make changes nor listen", async () => {
   const origin = "http://other.test";
   expect((await page.send("POST", "/api/session", { token: "x" }, { origin })).code).toBe(403);
   await expect(page.live({ origin })).rejects.toThrow("403");
 });
 
-test("whoever is in is known by name, and hears where the page is", async () => {
+test("a logged-in user is identified by name and receives the page's context", async () => {
   const { body } = await page.send("GET", "/api/session");
   expect(body).toEqual({
     server: cluster.cluster.url,
@@ -105,7 +105,7 @@ test("a run is followed from its start to its end, with its plan and its logs", 
   live.close();
 });
 
-test("a gate is opened, and what cannot be done is told with its reason", async () => {
+test("a gate can be resumed, and an impossible action is reported with its reason", async () => {
   const gate = { name: "ask", suspend: { message: "Go on?" } };
   await cluster.create(workflowRuns, workflowRun("gated", { one: { "runs-on": "bash", steps: [gate] } }));
   const live = await page.live();
@@ -120,7 +120,7 @@ test("a gate is opened, and what cannot be done is told with its reason", async 
   live.close();
 });
 
-test("a Workflow is started with inputs as they are typed, and told what does not fit", async () => {
+test("a Workflow is started with the inputs as typed, and invalid inputs are reported", async () => {
   const jobs = { one: { "runs-on": "bash", steps: [{ name: "say", run: "true" }] } };
   const inputs = { count: { type: "number" as const }, dry: { type: "boolean" as const, default: true } };
   await cluster.create(workflows, { metadata: { name: "asks", namespace }, spec: { inputs, jobs } });
@@ -182,7 +182,7 @@ test("a followed log and a download end when the permission is revoked", async (
   live.close();
 });
 
-test("krt console prints a link that leads in, and ends with Ctrl-C", async () => {
+test("krt console prints a login link and exits on Ctrl-C", async () => {
   const interrupt = new AbortController();
   const printed = Promise.withResolvers<string>();
   const out = Object.assign(new Capture(), { write: (text: string | Uint8Array) => printed.resolve(String(text)) });
@@ -198,7 +198,7 @@ test("krt console prints a link that leads in, and ends with Ctrl-C", async () =
   expect(await ended).toMatchObject({ code: 0, err: "" });
 });
 
-test("a page that asks for what there is not is told, or put out", async () => {
+test("a page that requests something nonexistent gets an error or is disconnected", async () => {
   const live = await page.live();
   const missing = live.follow({ log: { namespace, name: "nobody" } });
   const [answer] = await live.until(missing, (told) => told.length > 0);

@@ -1,6 +1,6 @@
 /**
- * What the CRDs alone accept and refuse, one sentence a case. The same cases hold for every API server that loads them, so nothing here
- * relies on admission.
+ * Cases that the CRDs alone accept or reject, each named with a sentence. They apply to every API server that loads the CRDs, so
+ * none relies on admission.
  */
 import type { Kind } from "#api/crd/kinds.ts";
 
@@ -8,9 +8,9 @@ export interface RuleCase {
   readonly kind: Kind;
   readonly spec: object;
   readonly status?: object;
-  /** The object before, for an update; a create otherwise. */
+  /** The previous object, for an update. If absent, the case is a create. */
   readonly old?: { readonly spec: object; readonly status?: object };
-  /** Part of the message that refuses it, with the path of the field; absent means accepted. */
+  /** Part of the rejection message, and the field path. If absent, the object is accepted. */
   readonly refused?: { readonly path: string; readonly message: RegExp };
   readonly name?: string;
 }
@@ -328,7 +328,7 @@ const status = (kind: Kind, from: object | undefined, to: object, refused?: Rule
 const illegal = by("status.phase", /not allowed by the [a-z-]+ statechart/);
 const assigned = { phase: "Scheduled", assignedPod: "p", assignedPodUID: "u", assignmentEpoch: 1 };
 
-/** A few moves of each chart; that rule and chart agree on all of them is shown where the charts are tested. */
+/** A few transitions of each statechart. The statechart tests check that the rule matches on all transitions. */
 const statusCases: Record<string, RuleCase> = {
   "a placement": status("Run", undefined, assigned),
   "a claim": status("Run", assigned, { ...assigned, phase: "Running", attempt: 1 }),

@@ -1,4 +1,4 @@
-/** The generated CRDs, loaded as they are into an API server, accept and refuse what their rules say. */
+/** The generated CRDs, loaded unchanged into an API server, accept and reject what their rules specify. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -34,7 +34,7 @@ async function attempt({ kind, spec, status, old, name }: RuleCase): Promise<unk
   return old === undefined ? stored : api.update(wire({ ...stored, spec }));
 }
 
-/** As it would come over the wire: without members that are undefined. */
+/** Drops undefined members, as serialization would. */
 function wire(object: object): KubeObject {
   return JSON.parse(JSON.stringify(object)) as KubeObject;
 }
@@ -49,12 +49,12 @@ test.each(Object.entries(ruleCases))("%s", async (_, rule) => {
   expect(status.code).toBe(422);
   const causes = (status.details?.causes ?? [])
     .map(({ field = "", message = "" }) => ({ path: plain(field), message }))
-    // A server that stops before the CEL rules says so in a cause without a field.
+    // A server that skips the CEL rules reports that in a cause without a field.
     .filter(({ path }) => path !== "<nil>");
   expect(causes).toEqual([{ path: plain(refused.path), message: expect.stringMatching(refused.message) }]);
 });
 
-test("defaults are filled in, and what no schema knows is dropped", async () => {
+test("defaults are filled in and unknown fields are dropped", async () => {
   const run = await client.of(runs).create(
     wire({
       metadata: { name: "defaults", namespace },

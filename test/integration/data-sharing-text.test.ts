@@ -1,4 +1,4 @@
-/** The examples of the data-sharing specification, applied as they stand there, and what it says of their objects. */
+/** Applies the examples of the data-sharing specification verbatim, and checks its claims about their objects. */
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -100,7 +100,7 @@ spec:
 
 let cluster: TestCluster;
 
-/** What a text describes, in the namespace of the tests. */
+/** Parses an object from the specification, and puts it in the test namespace. */
 function inNamespace<T extends { metadata: object }>(text: string): T {
   const object = parse(text) as T;
   return { ...object, metadata: { ...object.metadata, namespace } };
@@ -111,7 +111,7 @@ beforeAll(async () => {
   await cluster.create(persistentVolumeClaims, claim);
   await cluster.create(persistentVolumeClaims, { ...claim, metadata: { name: "bash-workspace", namespace } });
   const runtime = inNamespace<Runtime>(runtimeText);
-  // The text leaves out what every Runtime needs.
+  // The specification omits fields that every Runtime needs.
   await cluster.create(runtimes, { ...runtime, spec: { ...bashRuntime({ replicas: 2 }).spec, ...runtime.spec } });
   await cluster.ready("bash", 2);
 });
@@ -119,7 +119,7 @@ afterAll(() => cluster?.stop());
 
 const directory = () => `${cluster.directory}/claims/${namespace}/bash-workspace/persistent/ci-build-workspace`;
 
-test("the PersistentWorkspace is bound as the text shows its status, and its directory is made by the first Run", async () => {
+test("the PersistentWorkspace is bound with the specified status, and the first Run creates its directory", async () => {
   await cluster.create(persistentWorkspaces, inNamespace<PersistentWorkspace>(workspaceText));
   const { status } = await cluster.until(
     persistentWorkspaces,
@@ -138,7 +138,7 @@ test("the PersistentWorkspace is bound as the text shows its status, and its dir
   expect(existsSync(directory())).toBe(false);
 });
 
-test("the Run of the text works in the workspace; a reference without kind and apiGroup means the same", async () => {
+test("the specification's Run uses the workspace, with or without kind and apiGroup in the reference", async () => {
   const made = await cluster.create(
     runs,
     bashRun("checkout", "mkdir src && echo x > src/app.py", { workspace: { name: "ci-build-workspace" } }),
@@ -159,7 +159,7 @@ test("the Run of the text works in the workspace; a reference without kind and a
   expect(workspace.status?.boundPod).toBe(packaged.status?.assignedPod);
 });
 
-test("the affinity of the text keeps a Run on the Pod of the Runs that it names", async () => {
+test("the specification's affinity keeps a Run on the Pod of the Runs that it names", async () => {
   const { affinity } = parse(affinityText).spec as Pick<Run["spec"], "affinity">;
   const [terms] = affinity?.runAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
   const labels = { ...terms?.labelSelector.matchLabels };
@@ -181,7 +181,7 @@ test("the affinity of the text keeps a Run on the Pod of the Runs that it names"
   expect((await cluster.finished("anchor")).status?.phase).toBe("Succeeded");
 });
 
-test("the Workflow of the text is the example, runs, and its status is as the text shows it", async () => {
+test("the specification's Workflow matches the example, runs, and has the specified status", async () => {
   const [example] = parseAllDocuments(await readFile("examples/data-sharing/workflow.yaml", "utf8"));
   expect(example?.toJS()).toEqual(parse(workflowText));
   await cluster.create(workflows, inNamespace(workflowText));

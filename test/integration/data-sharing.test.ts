@@ -49,7 +49,7 @@ test("the workflow of the specification runs to its end: shared files, an output
   expect(artifact?.digest).toBe(`sha256:${createHash("sha256").update(stored).digest("hex")}`);
 });
 
-test("later edits of the Workflow do not reach a run that has begun: it has a frozen copy", async () => {
+test("a started run uses a frozen copy, so later edits to the Workflow do not affect it", async () => {
   const demo = await cluster.get(workflowRuns, "demo");
   expect(demo.status?.snapshotRef?.name).toMatch(/^demo-snapshot-[0-9a-f]{8}$/);
 });
@@ -84,7 +84,7 @@ test("three steps of one job share files and run on one Pod", async () => {
   expect(new Set(placed).size).toBe(1);
 });
 
-test("a job of many parallel ones gets the artifact of another on any Pod", async () => {
+test("each of many parallel jobs gets another job's artifact on any Pod", async () => {
   const consumers = Object.fromEntries(
     Array.from({ length: 6 }, (_, n) => [
       `take${n}`,
@@ -100,7 +100,7 @@ test("a job of many parallel ones gets the artifact of another on any Pod", asyn
     ]),
   );
   const pods = new Set<string | undefined>();
-  // The Pod of a job goes by the hash of a UID: once in 32 times all six get the same one.
+  // A job's Pod is chosen by the hash of a UID, so all six jobs get the same Pod once in 32 times.
   for (let round = 0; round < 8 && pods.size < 2; round++) {
     pods.clear();
     await cluster.create(
@@ -126,7 +126,7 @@ test("a job of many parallel ones gets the artifact of another on any Pod", asyn
   expect(pods.size).toBe(2);
 });
 
-test("a missing artifact fails the job at once and lists what there is", async () => {
+test("a missing artifact fails the job immediately and lists the available artifacts", async () => {
   await cluster.create(
     workflowRuns,
     workflowRun("missing", {
@@ -144,7 +144,7 @@ test("a missing artifact fails the job at once and lists what there is", async (
   expect(ended.status?.jobs?.take?.steps ?? []).toEqual([]);
 });
 
-test("artifacts of a job that is no direct need are refused at creation, with the path of the field", async () => {
+test("artifacts of a job that is not a direct need are rejected at creation, with the field path", async () => {
   const message = await refusal(
     cluster.create(
       workflowRuns,
@@ -163,7 +163,7 @@ test("artifacts of a job that is no direct need are refused at creation, with th
   expect(message).toContain("needs");
 });
 
-test("outputs go from step to step and from job to job", async () => {
+test("outputs pass between steps and between jobs", async () => {
   await cluster.create(
     workflowRuns,
     workflowRun("outputs", {
@@ -208,20 +208,20 @@ test("a step ends at the first command that fails", async () => {
   expect((await cluster.workflowFinished("strict")).status?.phase).toBe("Failed");
 });
 
-test("a Run that names no workspace that exists is refused at creation", async () => {
+test("a Run that names a nonexistent workspace is rejected at creation", async () => {
   const message = await refusal(cluster.create(runs, bashRun("homeless", "true", { workspace: { name: "nowhere" } })));
   expect(message).toContain("spec.workspace.name");
   expect(message).toContain("Create it before the Run");
 });
 
-test("a Run of another Runtime than its workspace's is refused at creation", async () => {
+test("a Run whose Runtime differs from its workspace's is rejected at creation", async () => {
   await cluster.create(persistentWorkspaces, { metadata: { name: "of-bash", namespace }, spec: { runtime: "bash" } });
   const run = bashRun("stranger", "true", { workspace: { name: "of-bash" } });
   const message = await refusal(cluster.create(runs, { ...run, spec: { ...run.spec, runtime: "python" } }));
   expect(message).toContain("belongs to Runtime bash");
 });
 
-test("Runs that share a workspace see each other's files, and nothing else: what the platform needs lies beside", async () => {
+test("Runs that share a workspace see each other's files, but not the platform's files", async () => {
   await cluster.create(persistentWorkspaces, { metadata: { name: "ws", namespace }, spec: { runtime: "bash" } });
   const run = (name: string, script: string) => bashRun(name, script, { workspace: { name: "ws" } });
   await cluster.create(runs, run("writer", 'echo mine > shared.txt; echo out=1 >> "$KRUNTIME_OUTPUTS"'));
@@ -249,7 +249,7 @@ test("deleting a workspace removes exactly its directory and then the object", a
   await expect(readFile(`${directory}/ws/shared.txt`)).rejects.toThrow("ENOENT");
 });
 
-test("artifacts on a Runtime without a store are a clear failure, not a loss", async () => {
+test("artifacts on a Runtime without a store cause a clear failure instead of being lost", async () => {
   const { artifactStore: _, ...spec } = bashRuntime().spec;
   await cluster.create(runtimes, { metadata: { name: "bare", namespace }, spec });
   await cluster.ready("bare", 1);

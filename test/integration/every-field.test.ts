@@ -11,7 +11,7 @@ import { kindCharts } from "#machines/index.ts";
 const dump = parseAllDocuments(readFileSync(new URL("every-field.yaml", import.meta.url), "utf8"));
 
 test.each(dump.map((document): { kind: Kind; status: object } => document.toJS()))(
-  "a $kind of the first release opens whole",
+  "a $kind from the first release can be read with all of its fields",
   (object) => {
     const crd = parse(readFileSync(`crds/kruntimes.io_${kinds[object.kind].resource.plural}.yaml`, "utf8"));
     const schema = compileSchema(crd.spec.versions[0].schema.openAPIV3Schema);

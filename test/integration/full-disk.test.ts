@@ -19,7 +19,10 @@ afterEach(() => {
   rmdirSync(directory);
 });
 
-/** Takes all room that is left on the disk. @returns what gives it back */
+/**
+ * Fills the remaining disk space.
+ * @returns a function that frees it
+ */
 function fill(): () => void {
   const path = join(directory, "taken");
   const file = openSync(path, "w");
@@ -38,7 +41,7 @@ function fill(): () => void {
 }
 
 test.skipIf(!canMount)(
-  "a local cluster on a full disk refuses changes, shows what is there, and goes on when there is room",
+  "a local cluster on a full disk rejects writes, serves reads, and recovers when space is freed",
   async () => {
     const server = await ServerProcess.start(directory);
     try {
@@ -51,7 +54,7 @@ test.skipIf(!canMount)(
       await ended("before");
       const free = fill();
       const big = bashRun("big", `: ${"x".repeat(100_000)}`);
-      // The first ones may still find a page that is free.
+      // The first writes may still find a free page.
       const create = () => client.of(runs).create({ ...big, metadata: { namespace, generateName: "big-" } as never });
       await expect.poll(() => create().then(() => "", String), { timeout: 60_000 }).toContain("disk is full");
       expect((await client.of(runs).get({ name: "before", namespace })).status?.phase).toBe("Succeeded");

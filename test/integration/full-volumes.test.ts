@@ -1,4 +1,4 @@
-/** Volumes that are full: real ones of a few pages where tests may mount, else such ones in memory. */
+/** Tests full volumes. Uses tiny real volumes if tests may mount, and in-memory volumes otherwise. */
 import { mkdtemp, rmdir } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -33,7 +33,7 @@ async function volumeOf(capacityBytes: number): Promise<Files> {
   return openSystemFiles(root);
 }
 
-/** Takes all room that is left; answers what gives it back. */
+/** Fills the remaining space, and returns a function that frees it. */
 async function fill(files: Files): Promise<() => Promise<void>> {
   const path = `${files.root}/taken`;
   const writer = await files.createFile(path, 0o600);
@@ -68,7 +68,7 @@ async function ended(name: string, spec: Parameters<AgentWorld["createRun"]>[1] 
   return world.untilOver(name);
 }
 
-test("on a full workspace volume Runs fail before they begin and say so; files are kept, a workspace can go, and then there is room", async () => {
+test("on a full workspace volume, Runs fail before starting, files are kept, and deleting a workspace frees space", async () => {
   const files = await volumeOf(256 * kib);
   world = new AgentWorld({ files });
   for (const name of ["ws", "other"]) await world.createWorkspace(name);
@@ -90,7 +90,7 @@ test("on a full workspace volume Runs fail before they begin and say so; files a
   }
   expect(Buffer.from(await files.readFile(`${files.root}/persistent/ws/kept`, 10)).toString()).toBe("data");
   expect(await filesBelow(files, `${files.root}/runs`)).toEqual([]);
-  // To remove takes no room.
+  // Removing files needs no free space.
   const api = world.client.of(persistentWorkspaces);
   await api.delete({ name: "other", namespace });
   await world.until(async () => (await orNothing(api.get({ name: "other", namespace }))) === undefined);
@@ -101,7 +101,7 @@ test("on a full workspace volume Runs fail before they begin and say so; files a
   expect(await ended("later-alone")).toMatchObject({ phase: "Succeeded" });
 });
 
-test("an input that does not fit into the workspace fails the Run, and leaves no half of it", async () => {
+test("an input that does not fit in the workspace fails the Run and leaves no partial file", async () => {
   const files = await volumeOf(128 * kib);
   world = new AgentWorld({ files });
   await world.createWorkspace("ws");
@@ -131,7 +131,7 @@ const leaves = (content: string) => () => ({
   writesFiles: [{ path: "$KRUNTIME_ARTIFACTS_DIR/big", content }],
 });
 
-test("a full store is waited for: what it has stays whole, nothing half is left, and the Run succeeds when there is room", async () => {
+test("a Run waits for a full store without damaging it or leaving partial files, and succeeds once there is space", async () => {
   const volume = await volumeOf(128 * kib);
   world = new AgentWorld({ volume });
   world.programs.set("first", leaves("1".repeat(20 * kib)));
@@ -164,6 +164,6 @@ test("a store that stays full ends the Run at its timeout, and the message says 
   const { phase, reason, message } = await ended("big", { timeout: "5m" });
   expect([phase, reason]).toEqual(["Failed", "ArtifactStoreUnavailable"]);
   expect(message).toContain("no space left on the volume");
-  // It took nobody else's room.
+  // The Run did not use up space that other Runs need.
   expect(await ended("small")).toMatchObject({ phase: "Succeeded" });
 });

@@ -52,7 +52,7 @@ test.each([
   ],
   ["sh", "echo loaded\nhandle() { echo called >&2; printf '[%s,%s]' \"$(cat)\" $$; }"],
 ])(
-  "a function in a .%s file is called again and again in one process, logs, and ends well when it is drained",
+  "a function in a .%s file serves many calls in one process, logs, and succeeds when drained",
   async (ending, source) => {
     const name = `warm-${ending}`;
     const run = await deploy(functionRun(name, `greet.${ending}`, source));
@@ -93,7 +93,7 @@ test.each([
   },
 );
 
-test("a function goes on when its agent was killed, and fails when its Pod is lost", async () => {
+test("a function survives its agent being killed, and fails when its Pod is lost", async () => {
   const run = await deploy(functionRun("survivor", "answer.py", answers));
   expect(await call(run, "1")).toEqual({ code: 200, text: "1" });
   expect(await systemMachine("krt").crash(run.status?.assignedPodUID ?? "", "agent")).toBe(1);

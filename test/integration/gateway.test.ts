@@ -78,7 +78,7 @@ async function ask(path: string, options: Partial<Dispatcher.RequestOptions> = {
   return { code, headers, text, json: () => JSON.parse(text) };
 }
 
-test("who has the token calls a function; who has none is told what to send", async () => {
+test("a caller with the token can call a function, and a caller without it learns what to send", async () => {
   expect(await ask(`${root}/echo/call`, { body: '{"a":1}' })).toMatchObject({ code: 200, text: '{"a":1}' });
   const stranger = await ask(`${root}/echo/call`, { headers: { authorization: "Bearer wrong" } });
   expect(stranger).toMatchObject({ code: 401 });
@@ -91,7 +91,7 @@ test("functions that are ready are listed", async () => {
   expect(items[0]).toMatchObject({ runtime: "bash", handler: "all.echo", readySince: expect.any(String) });
 });
 
-test("what a handler yields comes as lines of JSON, or as server-sent events for who asks for them", async () => {
+test("yielded items arrive as JSON lines, or as server-sent events on request", async () => {
   const lines = await ask(`${root}/items/call`, { body: "2" });
   expect(lines).toMatchObject({ text: '{"n":0}\n{"n":1}\n' });
   expect(lines.headers["content-type"]).toBe("application/x-ndjson");
@@ -127,7 +127,7 @@ test.each([
   expect(answer.headers["kruntimes-failure"]).toBe(reason);
 });
 
-test("a call that hangs ends by its timeout; meanwhile others are told to come again, and afterwards it takes calls", async () => {
+test("a hanging call times out, other callers are asked to retry meanwhile, and later calls succeed", async () => {
   const hanging = ask(`${root}/slow/call`);
   let other = await ask(`${root}/slow/call`);
   while (other.code === 504) other = await ask(`${root}/slow/call`);
@@ -135,7 +135,7 @@ test("a call that hangs ends by its timeout; meanwhile others are told to come a
   expect((await hanging).json()).toMatchObject({ code: 504, reason: "CallTimeout" });
 });
 
-test("a function that has ended says so", async () => {
+test("calling a finished function reports that it has ended", async () => {
   await deploy("over");
   await cluster.client.of(runs).patch({ name: "over", namespace }, { spec: { termination: { mode: "Immediate" } } });
   await cluster.finished("over");
@@ -176,7 +176,7 @@ test("a task is submitted, waited for and read: outputs, exit code, artifacts", 
   expect(failed).toMatchObject({ phase: "Failed", exitCode: 3 });
 });
 
-test("what is submitted again under its idempotency key runs once", async () => {
+test("a task that is resubmitted with its idempotency key runs once", async () => {
   const headers = { "idempotency-key": "order-7" };
   const body = JSON.stringify({ ...hello, ...variables("0") });
   const answers = await Promise.all([1, 2, 3].map(() => ask(tasks, { headers, body })));
@@ -186,7 +186,7 @@ test("what is submitted again under its idempotency key runs once", async () => 
   expect(other.json()).toMatchObject({ code: 409, message: expect.stringContaining("Idempotency-Key") });
 });
 
-test("changes of a task come as events until it has ended; a task that is cancelled says so", async () => {
+test("a task's changes arrive as events until it ends, including a cancellation", async () => {
   const { name } = (
     await ask(tasks, { body: JSON.stringify({ runtime: "bash", source: { inline: "sleep 60" } }) })
   ).json();
@@ -205,11 +205,11 @@ test.each([
   ["a function", '{"runtime":"bash","mode":{"function":{}}}', 400, /only tasks/],
   ["an unknown field", '{"runtime":"bash","nothing":1}', 400, /nothing/],
   ["a Runtime that is not there", '{"runtime":"none"}', 404, /none/],
-])("a task that is %s is refused", async (_, body, code, message) => {
+])("a task that is %s is rejected", async (_, body, code, message) => {
   expect((await ask(tasks, { body })).json()).toMatchObject({ code, message: expect.stringMatching(message) });
 });
 
-test("the library needs no more than address and token for tasks, artifacts, functions and sessions", async () => {
+test("the library needs only an address and a token for tasks, artifacts, functions and sessions", async () => {
   await using remote = connectGateway({ ...address, token });
   const task = await remote.runTask({ runtime: "bash", source: { inline: "echo made > $KRUNTIME_ARTIFACTS_DIR/a" } });
   await remote.download(task, "a", `${cluster.directory}/a`);
@@ -240,7 +240,7 @@ test("a session that finds no Pod reports why through the gateway, and its signa
   expect((await remote.wait(name)).phase).toBe("Cancelled");
 });
 
-test("a browser connects to a session with its token as a subprotocol, and nobody does without one", async () => {
+test("a browser connects to a session with its token as a subprotocol, and cannot connect without one", async () => {
   await using remote = connectGateway({ ...address, token });
   await using session = await remote.openSession({ runtime: "bash" });
   const path = `/v1/namespaces/${namespace}/sessions/${session.name}/connect`;
@@ -263,13 +263,13 @@ test("a browser connects to a session with its token as a subprotocol, and nobod
   socket.terminate();
 });
 
-test("a function may be called http, and a request in the name of somebody else is refused", async () => {
+test("a function may be named http, and impersonated requests are rejected", async () => {
   await deploy("http", { handler: "all.web" });
   expect((await ask(`${root}/http/http/a/http/b?c=d`)).json()).toMatchObject({ path: "/a/http/b" });
   expect((await ask(`${root}/echo/call`, { headers: { "impersonate-user": "ann" } })).code).toBe(400);
 });
 
-test("a spec may begin with a byte order mark; who waits for a task that is deleted hears that it is gone", async () => {
+test("a spec may start with a byte order mark, and waiting for a deleted task reports the deletion", async () => {
   const body = `\uFEFF${JSON.stringify({ runtime: "bash", source: { inline: "sleep 61" } })}`;
   const waiting = ask(`/v1/namespaces/${namespace}/tasks?wait=30s`, { body });
   const find = async () =>
@@ -281,7 +281,7 @@ test("a spec may begin with a byte order mark; who waits for a task that is dele
   expect((await waiting).json()).toMatchObject({ code: 404, reason: "NotFound" });
 });
 
-test("a program that did not find the gateway once looks for it again", async () => {
+test("a client that failed to find the gateway looks for it again", async () => {
   await using user = await connect({ kubeconfig: `${cluster.directory}/kubeconfig` });
   const tell = (url: string | null) => cluster.client.of(configMaps).patch(gatewayAddress, { data: { url } });
   await tell(null);

@@ -1,4 +1,4 @@
-/** What the guides say: that it fits together, and to what the commands and examples have. */
+/** Checks that the guides are consistent with each other and with the commands and examples. */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -13,7 +13,7 @@ function exitCodesOf(markdown: string) {
   ]);
 }
 
-test("the guides tell the exit codes as the command does", async () => {
+test("the exit codes in the guides match the command", async () => {
   const all = exitCodeMeanings.map((row) => [...row]);
   expect(exitCodesOf(await readFile(join(root, "docs/krt.md"), "utf8"))).toEqual(all);
   const first = exitCodesOf(await readFile(join(root, "docs/quick-start.md"), "utf8"));
@@ -21,7 +21,7 @@ test("the guides tell the exit codes as the command does", async () => {
   expect(all).toEqual(expect.arrayContaining(first));
 });
 
-test("whoever reads of shared workspaces is warned: in the guides, by kubectl explain, and when the chart is installed", async () => {
+test("the guides, kubectl explain and the chart's notes warn about shared workspaces", async () => {
   const places = [
     "docs/workspaces.md",
     "docs/concepts.md",
@@ -37,7 +37,7 @@ test("whoever reads of shared workspaces is warned: in the guides, by kubectl ex
   }
 });
 
-test("every manifest in the guide to workspaces stands in an example, which is tested", async () => {
+test("every manifest in the workspaces guide appears in a tested example", async () => {
   const files = await readdir(join(root, "examples"), { recursive: true });
   const manifests = files.filter((file) => file.endsWith(".yaml"));
   const texts = await Promise.all(manifests.map((file) => readFile(join(root, "examples", file), "utf8")));

@@ -25,7 +25,7 @@ afterEach(() => {
 
 const isWrite = ({ verb }: { verb: string }) => !["get", "list", "watch"].includes(verb);
 
-/** A pool with a ready Pod, as ReplicaSet controller and kubelet make it. */
+/** Creates a pool with a ready Pod, as the ReplicaSet controller and the kubelet would. */
 async function readyPod() {
   const [set] = (await plane.client.of(replicaSets).list({ namespace })).items;
   if (set === undefined) throw new Error("the pool has made no ReplicaSet");
@@ -44,7 +44,7 @@ async function readyPod() {
   );
 }
 
-test("when nothing happens nothing is written, whatever is there: ended, bound, waiting, at work, suspended, asked for", async () => {
+test("an idle cluster makes no writes, with finished, bound, waiting, running, suspended and requested objects", async () => {
   plane = new ControlPlane();
   await plane.start((deps, informers) => [
     createRuntimePool(deps, informers, { image: "x", clusterUid: "c" }),

@@ -13,7 +13,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-test("each attempt of an isolated Run has a fresh Pod that nobody gets after it; its agent refuses a second Run by itself", async () => {
+test("each attempt of an isolated Run gets a fresh single-use Pod, whose agent rejects a second Run", async () => {
   const retryPolicy = { maxAttempts: 2, backoff: "1ms" };
   await cluster.create(
     runs,
@@ -31,7 +31,7 @@ test("each attempt of an isolated Run has a fresh Pod that nobody gets after it;
   expect(used.metadata.labels?.[labels.isolation]).toBe("Pod");
   expect((await cluster.logOf("alone")).map(({ message }) => message)).toEqual(["try", "try"]);
 
-  // As a scheduler would that knows nothing of it; the real one leaves Runs of a Runtime that is not there alone.
+  // Act as a scheduler that is unaware of isolation. The real scheduler ignores Runs whose Runtime does not exist.
   for (const [name, on, why] of [
     ["second", alone, "is single-use"],
     ["shared", among, "is shared"],
@@ -60,7 +60,7 @@ test("each attempt of an isolated Run has a fresh Pod that nobody gets after it;
   }
 });
 
-test("the one Run of a Pod is known to its next agent, and none is taken that cannot be noted", () => {
+test("a Pod's next agent knows its single Run, and no Run is claimed unless it can be recorded", () => {
   const file = `${cluster.directory}/one-run`;
   expect(["a/1", "a/1", "a/2", "b/1"].map((assignment) => oneRun(file).take(assignment))).toEqual([
     true,

@@ -1,4 +1,7 @@
-/** The workspaces and artifacts of jobs, with real programs: whose they are, how long they stay, and which artifact of a name counts. */
+/**
+ * Tests the workspaces and artifacts of jobs with real programs: ownership, lifetime, and which artifact wins when names
+ * collide.
+ */
 import { existsSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -44,7 +47,7 @@ async function workspacesOf({ metadata }: WorkflowRun): Promise<PersistentWorksp
   return (await cluster.client.of(persistentWorkspaces).list({ namespace, labelSelector })).items;
 }
 
-/** Resolves when a job that has ended only now has lost its files: whatever waits since before has waited longer than the TTL. */
+/** Waits until a job that has just finished loses its files. Anything that was already waiting has then outlasted the TTL. */
 async function outlastTtl(name: string): Promise<void> {
   await cluster.create(workflowRuns, workflowRun(name, { brief: job(step("one", "touch file")) }));
   const ended = await cluster.workflowFinished(name);
@@ -54,7 +57,7 @@ async function outlastTtl(name: string): Promise<void> {
 const act = (name: string, target: string, action: WorkflowActionSpec["action"]) =>
   cluster.create(workflowActions, { metadata: { name, namespace }, spec: { workflowRef: { name: target }, action } });
 
-test("the files of a job that a gate holds longer than the TTL are there when it goes on", async () => {
+test("a job keeps its files while a gate holds it longer than the TTL", async () => {
   const steps = [
     step("write", "echo kept > file"),
     { name: "gate", suspend: {} },
@@ -71,7 +74,7 @@ test("the files of a job that a gate holds longer than the TTL are there when it
   await expect.poll(async () => (await workspacesOf(made)).length).toBe(0);
 });
 
-test("the files of a job that is suspended longer than the TTL are there when it goes on", async () => {
+test("a job keeps its files while it is suspended longer than the TTL", async () => {
   const waits = `echo kept > file; touch ${outside}/begun; until test -e ${outside}/end; do sleep 0.05; done`;
   await cluster.create(
     workflowRuns,
@@ -88,7 +91,7 @@ test("the files of a job that is suspended longer than the TTL are there when it
   expect((await cluster.workflowFinished("stopped")).status?.phase).toBe("Succeeded");
 });
 
-test("a job that is a Workflow has no workspace: its WorkflowRun owns those of its jobs", async () => {
+test("a job that uses a Workflow has no workspace, and its WorkflowRun owns its jobs' workspaces", async () => {
   const looked = `until test -e ${outside}/looked; do sleep 0.05; done`;
   await cluster.create(workflows, {
     metadata: { name: "inner", namespace },
@@ -123,7 +126,7 @@ test("a job that is a Workflow has no workspace: its WorkflowRun owns those of i
   expect((await cluster.workflowFinished("outer")).status).toMatchObject({ phase: "Succeeded", progress: "2/2" });
 });
 
-test("each instance of a matrix and each attempt of a job has a workspace of its own", async () => {
+test("each matrix instance and each attempt of a job has a separate workspace", async () => {
   const alone = 'test ! -e file && echo "${{ strategy.job-index }}" > file';
   const once = `test ! -e file; touch file; test -e ${outside}/second || { touch ${outside}/second; exit 1; }`;
   const made = await cluster.create(
@@ -145,7 +148,7 @@ test("each instance of a matrix and each attempt of a job has a workspace of its
   expect(names.size).toBe(5);
 });
 
-test("the steps of an Action, also without `with`, work in the workspace of the job that uses it", async () => {
+test("the steps of an Action run in the calling job's workspace, even without `with`", async () => {
   await cluster.create(actions, {
     metadata: { name: "add", namespace },
     spec: {
@@ -172,7 +175,7 @@ test("the steps of an Action, also without `with`, work in the workspace of the 
   expect(new Set(items.map(({ spec }) => spec.workspace?.name)).size).toBe(1);
 });
 
-test("of several artifacts of a name the consumer gets that of the last step that succeeded, whichever step made the others", async () => {
+test("if several artifacts share a name, the consumer gets the one from the last successful step", async () => {
   const leave = (text: string, file = "x") => `echo ${text} > "$KRUNTIME_ARTIFACTS_DIR/${file}"`;
   await cluster.create(
     workflowRuns,
@@ -199,7 +202,7 @@ test("of several artifacts of a name the consumer gets that of the last step tha
   expect(status?.jobs?.make?.artifacts?.x?.location.filesystem?.path).toBe(`runs/${second.metadata.uid}/artifacts/x`);
 });
 
-test("jobs whose Runtimes have no store in common: the consumer fails before its first Run exists, and says so", async () => {
+test("if the jobs' Runtimes share no store, the consumer fails with a reason before its first Run is created", async () => {
   await cluster.create(persistentVolumeClaims, { ...claim, metadata: { name: "other", namespace } });
   const other = { artifactStore: { driver: "Filesystem" as const, filesystem: { volumeClaimName: "other" } } };
   await cluster.create(runtimes, bashRuntime({ ...other, replicas: 0 }, "elsewhere"));

@@ -1,4 +1,4 @@
-/** What the store of a Runtime keeps when its Pods go: logs and artifacts, here in a bucket. */
+/** Tests the logs and artifacts that a Runtime's store, here a bucket, keeps after its Pods are deleted. */
 
 import { readFile, stat, truncate } from "node:fs/promises";
 import { gunzipSync } from "node:zlib";
@@ -40,7 +40,7 @@ const said = (items: readonly LogItem[]) =>
 const read = async (name: string, options?: RunLogOptions) =>
   said(await Array.fromAsync(await request(name, options).stream()));
 
-test("after its Pod is gone a log reads as before, by tail, cursor, time and attempt; without one it is a 409", async () => {
+test("after its Pod is deleted, a log can be read by tail, cursor, time and attempt, or is a 409 if not stored", async () => {
   const env = [{ name: "PW", valueFrom: { secretKeyRef: { name: "pw", key: "pw" } } }];
   const script = 'echo "$PW" >&2; seq 5; sleep 0.05; seq 6 9; [ $KRUNTIME_ATTEMPT = 2 ]';
   const { metadata, status } = await ran("twice", script, { env, retryPolicy: { maxAttempts: 2, backoff: "1ms" } });
@@ -84,14 +84,14 @@ test("after its Pod is gone a log reads as before, by tail, cursor, time and att
     expect(await read("twice", { cursor })).toEqual(said(all.slice(n + 1)));
 });
 
-test("what the node has rotated away comes from the store", async () => {
+test("output that the node has rotated away is read from the store", async () => {
   const { status } = await ran("rotated", "echo early");
   await cluster.logOf("rotated");
   await truncate(nodeLayout(cluster.directory).containerLog(status?.assignedPodUID ?? "", "runtimed"));
   expect(await read("rotated")).toEqual(["1 stdout early"]);
 });
 
-test("a Run is not Succeeded before its artifacts are stored, and says at once what the bucket refuses", async () => {
+test("a Run succeeds only after its artifacts are stored, and reports bucket errors immediately", async () => {
   const script = "echo x > $KRUNTIME_ARTIFACTS_DIR/a";
   s3.fail("PutObject", refusal(500, "InternalError"), 4);
   const { status } = await ran("patient", script);
@@ -127,7 +127,7 @@ test("a file keeps its executable bit and its time, in the next Run and in a dow
   const { mode, mtimeMs } = await stat(path);
   expect([await readFile(path, "utf8"), mode & 0o100, mtimeMs]).toEqual(["echo made\n", 0o100, 1.5e12]);
 
-  // The Pod that reads takes no Runs, and goes when its time is over.
+  // The reader Pod accepts no Runs, and is deleted when it expires.
   await expect.poll(() => read("use")).toContain("1 stdout made");
   expect((await cluster.get(runs, "waits")).status?.assignmentEpoch).toBeUndefined();
   await change({ metadata: { annotations: { [annotations.readUntil]: new Date(Date.now() + 100).toISOString() } } });

@@ -62,7 +62,7 @@ test("run passes every flag on to the server", async () => {
   });
 });
 
-test("bytes that are no text arrive as they are", async () => {
+test("binary output arrives unchanged", async () => {
   const parts: Uint8Array[] = [];
   const out = { write: (part: string | Uint8Array) => parts.push(Buffer.from(part)) };
   const change = {
@@ -73,7 +73,7 @@ test("bytes that are no text arrive as they are", async () => {
   expect(Buffer.concat(parts)).toEqual(Buffer.from([0x61, 0xff, 0, 0x62, 0x0a]));
 });
 
-test("a Run over its time ends the command with 124, a program that cannot start with 125", async () => {
+test("the command exits with 124 if the Run times out, and with 125 if the program cannot start", async () => {
   const late = await krt("run", "--name", "late", "--timeout", "300ms", "--", "sleep", "30");
   expect(late.code).toBe(124);
   expect(late.err).toMatch(/krt: Run late ended as Timeout: .*\n {5}Increase the timeout/);
@@ -143,7 +143,7 @@ test.each(Object.entries(endings))("%s", async (_, { answer, phase, says }) => {
   const { items } = await cluster.client.of(workflowActions).list({ namespace });
   const actions = items.filter(({ spec }) => spec.workflowRef.name === name);
   expect(actions.map(({ spec }) => spec.action)).toEqual(phase === "Running" ? [] : ["Stop"]);
-  // As every action of krt: it says who has asked, and cannot hit a later run of the same name.
+  // Like every krt action, it records the requester and cannot affect a later run with the same name.
   const { uid } = (await cluster.get(workflowRuns, name)).metadata;
   for (const { metadata, spec } of actions) {
     expect([metadata.labels?.[labels.creator], spec.workflowRef.uid]).toEqual([expect.any(String), uid]);
@@ -151,7 +151,7 @@ test.each(Object.entries(endings))("%s", async (_, { answer, phase, says }) => {
   await cluster.client.of(workflowRuns).delete({ name, namespace });
 });
 
-test("a second Ctrl-C, while the question stands, is a yes", async () => {
+test("a second Ctrl-C at the prompt means yes", async () => {
   const interrupt = new AbortController();
   let second = () => {};
   const asked = Promise.withResolvers<void>();
@@ -196,7 +196,7 @@ test("list filters on the server by phase, Runtime and label, and shows the colu
   expect((await krt("list", "-l", "a=b", "-o", path)).out).toBe("listed=Succeeded");
 });
 
-test("get shows data that can be applied again, and tells of every name that is not there", async () => {
+test("get prints data that can be applied again, and reports every missing name", async () => {
   const { code, out, err } = await krt("get", "listed", "lisetd", "-o", "yaml");
   expect({ code, err }).toEqual({
     code: 5,
@@ -206,7 +206,7 @@ test("get shows data that can be applied again, and tells of every name that is 
   expect(list).toMatchObject({ kind: "List", items: [{ apiVersion: "kruntimes.io/v1alpha1", kind: "Run" }] });
 });
 
-test("a name of another kind is told with the commands for that", async () => {
+test("a name of another kind is reported with the commands for that kind", async () => {
   const spec = { jobs: { a: { "runs-on": "bash", steps: [{ name: "s", run: "true" }] } } };
   await cluster.create(workflows, { metadata: { name: "taken", namespace }, spec });
   await cluster.create(workflowRuns, { metadata: { name: "taken-1", namespace }, spec });
@@ -225,7 +225,7 @@ test("a name of another kind is told with the commands for that", async () => {
   await cluster.client.of(workflows).delete({ name: "taken", namespace });
 });
 
-test("a name may have its kind before it, and a word that is a kind is told as one", async () => {
+test("a name may be prefixed with its kind, and a bare kind is reported as a kind", async () => {
   await krt("run", "--name", "called", "--", "echo", "said");
   const [row] = (await krt("list", "-o", "name")).out.split("\n").filter((line) => line.endsWith("/called"));
   expect(row).toBe("run.kruntimes.io/called");
@@ -238,14 +238,14 @@ test("a name may have its kind before it, and a word that is a kind is told as o
   expect((await krt("delete", "run/called")).out).toBe("Run called deleted\n");
 });
 
-test("what is there already is told as that", async () => {
+test("an existing object is reported as already existing", async () => {
   const err =
     'krt: Run "seven" already exists in namespace default\n' +
     "     Choose another name, or omit the name to have one generated. To reuse the name of a finished Run, run `krt delete run/seven`.\n";
   expect(await krt("run", "--name", "seven", "--", "true")).toEqual({ code: 5, out: "", err });
 });
 
-test("an action on a WorkflowRun that is not there tells which are", async () => {
+test("an action on a missing WorkflowRun lists the existing ones", async () => {
   expect(await krt("workflow", "stop", "taken-2")).toEqual({
     code: 5,
     out: "",
@@ -253,7 +253,7 @@ test("an action on a WorkflowRun that is not there tells which are", async () =>
   });
 });
 
-test("describe tells why a Run waits, and what to do", async () => {
+test("describe explains why a Run is waiting and what to do", async () => {
   await cluster.create(runs, bashRun("waiting", "true", { runtime: "nowhere" }));
   await cluster.until(runs, "waiting", ({ status }) => status?.reason === "RuntimeNotFound");
   const { out } = await krt("describe", "waiting");
@@ -263,7 +263,7 @@ test("describe tells why a Run waits, and what to do", async () => {
   expect((await krt("describe", "late")).out).toMatch(/^Phase: +Timeout$/m);
 });
 
-test("wait fails for what fails, is late, is deleted or was never there", async () => {
+test("wait fails for an object that fails, times out, is deleted or does not exist", async () => {
   expect(await krt("wait", "listed", "seven")).toEqual({
     code: 1,
     out: "Run listed ended as Succeeded\n",
@@ -278,7 +278,7 @@ test("wait fails for what fails, is late, is deleted or was never there", async 
   expect((await krt("wait", "never")).code).toBe(5);
 });
 
-test("logs: all, the newest lines, and what comes until the end", async () => {
+test("logs shows all lines, shows the newest lines, or follows to the end", async () => {
   const script = "for n in 1 2 3; do echo line $n; done; echo oops >&2";
   await cluster.create(runs, bashRun("talks", script));
   expect(await krt("logs", "talks", "-f")).toEqual({ code: 0, out: "line 1\nline 2\nline 3\n", err: "oops\n" });
@@ -287,7 +287,7 @@ test("logs: all, the newest lines, and what comes until the end", async () => {
   expect((await krt("logs", "talks", "--attempt", "2")).out).toBe("");
 });
 
-test("logs --since and --since-time leave out what is older", async () => {
+test("logs --since and --since-time omit older lines", async () => {
   expect((await krt("logs", "run/talks", "--since", "1h")).out).toBe("line 1\nline 2\nline 3\n");
   expect((await krt("logs", "talks", "--since-time", "2099-01-01T00:00:00Z")).out).toBe("");
   expect((await krt("logs", "talks", "--since", "1h", "--since-time", "2099-01-01T00:00:00Z")).code).toBe(2);
@@ -297,7 +297,7 @@ test("logs --since and --since-time leave out what is older", async () => {
   });
 });
 
-test("logs of a whole workflow: each line with its job and step, in their order or as they come", async () => {
+test("workflow logs prefix each line with its job and step, in step order or live", async () => {
   const step = (name: string, run: string) => ({ name, run });
   const jobs = {
     second: { "runs-on": "bash", needs: ["first"], steps: [step("only", "echo c; echo d >&2")] },
@@ -314,7 +314,7 @@ test("logs of a whole workflow: each line with its job and step, in their order 
   const { out } = await krt("logs", "wfr/chatty", "--timestamps", "--tail", "1");
   expect(out).toMatch(/^first\/one \| \d{4}-\d\d-\d\dT[\d:.]+Z a\n/);
   expect((await krt("logs", "wfr/nobody")).code).toBe(5);
-  // On a terminal each step has another color.
+  // On a terminal, each step has a different color.
   const terminal = new Capture({ isTerminal: true, color: true });
   await krtHere(cluster.cluster.kubeconfig, ["logs", "wfr/chatty"], { out: terminal });
   expect(lines(terminal.text)).toEqual([
@@ -324,7 +324,7 @@ test("logs of a whole workflow: each line with its job and step, in their order 
   ]);
 });
 
-test("logs of a whole workflow show every attempt of its jobs, also while it is followed", async () => {
+test("workflow logs show every attempt of each job, including when followed", async () => {
   const jobs: Record<string, JobSpec> = {
     flaky: {
       "runs-on": "bash",
@@ -345,7 +345,7 @@ test("logs of a whole workflow show every attempt of its jobs, also while it is 
   };
   await cluster.create(workflowRuns, workflowRun("again", jobs));
   await cluster.until(workflowRuns, "again", ({ status }) => status?.jobs?.wait?.steps?.[0]?.phase === "Suspended");
-  // The first attempt ended before anybody watched.
+  // The first attempt finished before the watch started.
   const followed = krt("logs", "-f", "workflowrun/again");
   await krt("workflow", "resume", "again");
   const flaky = "flaky (attempt 1)/try | try 1\nflaky (attempt 2)/try | try 2\nflaky (attempt 2)/then | then\n";
@@ -378,7 +378,7 @@ test("workflow run --follow shows what every attempt printed, however short it w
   });
 });
 
-test("logs of a Run that failed before its program started say that, and why, followed or not", async () => {
+test("logs of a Run that failed before its program started explain why, followed or not", async () => {
   const spec = { runtime: "bash", mode: { task: { args: ["no-such-program"] } } };
   await cluster.create(runs, { metadata: { name: "unstarted", namespace }, spec });
   const told = /^krt: Run unstarted failed before its program started: it ended as Failed: StartFailed: .+\n$/;
@@ -386,7 +386,7 @@ test("logs of a Run that failed before its program started say that, and why, fo
   expect(await krt("logs", "unstarted")).toEqual({ code: 0, out: "", err: expect.stringMatching(told) });
 });
 
-test("logs of a Run that has not begun tell why they are empty", async () => {
+test("logs of a Run that has not started explain why they are empty", async () => {
   await cluster.create(runs, bashRun("mute", "true", { runtime: "nowhere" }));
   await cluster.until(runs, "mute", ({ status }) => status?.reason === "RuntimeNotFound");
   const { code, out, err } = await krt("logs", "mute");
@@ -428,7 +428,7 @@ test("a workflow is run from files, followed with its output, shown, and its art
   expect((await krt("wf", "watch", "second", "--output")).code).toBe(0);
 });
 
-test("what happens in Workflows that jobs use, and in Actions, is followed, drawn and read like the rest", async () => {
+test("nested Workflows and Actions are followed, rendered and read like other jobs and steps", async () => {
   const step = (name: string, run: string) => ({ name, run });
   await cluster.create(actions, { metadata: { name: "greet", namespace }, spec: { steps: [step("say", "echo hi")] } });
   const deep = { deep: { "runs-on": "bash", steps: [step("dig", "echo deep")] } };
@@ -472,7 +472,7 @@ test("what happens in Workflows that jobs use, and in Actions, is followed, draw
   );
 });
 
-test("workflow run refuses what would wait for a Runtime that is not there, with the jobs and the Runtimes that are", async () => {
+test("workflow run rejects jobs whose Runtime is missing, and lists those jobs and the existing Runtimes", async () => {
   const steps = [{ name: "s", run: "echo ran" }];
   const spec = { jobs: { build: { "runs-on": "bsh", steps }, other: { "runs-on": "bash", steps } } };
   await cluster.create(workflows, { metadata: { name: "waits", namespace }, spec });
@@ -491,7 +491,7 @@ test("workflow run refuses what would wait for a Runtime that is not there, with
       "     Did you mean bash?\n",
   });
   expect((await krt("workflow", "list", "-o", "name")).out).not.toContain("waits");
-  // What the files bring is there, and what a condition may skip is not asked for.
+  // A Runtime from the files counts as existing, and jobs that a condition may skip are not checked.
   const brought = stringify({ ...bashRuntime({ replicas: 0 }, "brought"), ...typeOf(runtimes) });
   const fine = { a: { "runs-on": "brought", if: "${{ 1 == 2 }}", steps }, b: { "runs-on": "brought", steps } };
   expect(
@@ -499,7 +499,7 @@ test("workflow run refuses what would wait for a Runtime that is not there, with
   ).toBe(0);
 });
 
-test("the list of WorkflowRuns tells at which gate they wait, and what they lack", async () => {
+test("the WorkflowRun list shows which gate each run waits at, and what it lacks", async () => {
   const jobs = (on: string): WorkflowJobs => ({
     a: {
       "runs-on": on,
@@ -526,7 +526,7 @@ test("the list of WorkflowRuns tells at which gate they wait, and what they lack
   expect((await krt("workflow", "list")).out).toMatch(/^lacking +Failed +Stopped +1\/1 /m);
 });
 
-test("a workflow that fails is a command that fails, with the output of its steps", async () => {
+test("a failed workflow fails the command and shows its steps' output", async () => {
   const file = `apiVersion: kruntimes.io/v1alpha1
 kind: WorkflowRun
 metadata: {name: broken}
@@ -604,12 +604,12 @@ test.each(Object.entries(mistakes))("%s: one clear line, and the next step", asy
   expect(ended).toEqual({ code, out: "", err: expect.stringMatching(want) });
 });
 
-test("what comes through standard input is not lost without a word", async () => {
+test("standard input is not silently discarded", async () => {
   const { code, err } = await krtHere(cluster.cluster.kubeconfig, ["run", "--", "cat"], withInput("hello\n"));
   expect([code, err]).toEqual([0, expect.stringContaining("standard input is ignored")]);
 });
 
-test("where there is no Runtime at all, the advice is how a local cluster gets one", async () => {
+test("if no Runtime exists, the advice explains how to add one to a local cluster", async () => {
   const { code, err } = await krt("run", "-n", "kube-system", "--", "true");
   expect([code, err]).toEqual([5, expect.stringContaining("`krt local up --runtimes bash`")]);
 });

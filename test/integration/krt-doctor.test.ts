@@ -1,4 +1,4 @@
-/** A Runtime whose claim is missing, as `krt explain` and `krt doctor` tell it. */
+/** Tests how `krt explain` and `krt doctor` report a Runtime whose claim is missing. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
@@ -12,7 +12,7 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, args);
 
-test("what is stuck is followed to its cause, and all is well when that is mended", async () => {
+test("a stuck object is traced to its cause, and is healthy once the cause is fixed", async () => {
   await cluster.create(runtimes, bashRuntime());
   await cluster.create(runs, bashRun("stuck", "true"));
   await cluster.create(
@@ -39,6 +39,6 @@ test("what is stuck is followed to its cause, and all is well when that is mende
   expect(await krt("doctor")).toMatchObject({ code: 0, out: expect.stringMatching(/^(ok .*\n){4}$/) });
 });
 
-test("a kind without a life, and an object that is not there, are refused", async () => {
+test("a kind without a lifecycle and a missing object are rejected", async () => {
   expect([(await krt("explain", "pod", "a")).code, (await krt("explain", "run", "none")).code]).toEqual([2, 5]);
 });

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { processesBelow } from "./support/krt.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 
-/** Short, as sockets below it need. */
+/** Kept short, because socket paths under it have a length limit. */
 let parent: string;
 let directory: string;
 let kubeconfig: string;
@@ -29,7 +29,7 @@ async function podName(): Promise<string> {
   return /runtime-bash-\S+/.exec(out)?.[0] ?? "";
 }
 
-test("what is not there is told", async () => {
+test("a missing cluster is reported", async () => {
   expect(await local("status")).toEqual({
     code: 1,
     out: "",
@@ -39,7 +39,7 @@ test("what is not there is told", async () => {
   expect((await local("reset", "--yes")).out).toBe(`Nothing to remove: ${directory} does not exist\n`);
 });
 
-test("up in the background prints the kubeconfig when the cluster can be used, also when it runs already", async () => {
+test("up in the background prints the kubeconfig once the cluster is usable, even if it is already running", async () => {
   expect(await local("up", "--detach", "--runtimes", "bash")).toEqual({ code: 0, out: `${kubeconfig}\n`, err: "" });
   expect(await here("run", "--", "echo", "hello")).toEqual({ code: 0, out: "hello\n", err: "" });
   const again = await local("up", "--detach");
@@ -55,7 +55,7 @@ test("up in the background prints the kubeconfig when the cluster can be used, a
   );
 });
 
-test("status tells where it is and what runs", async () => {
+test("status shows the cluster's location and what is running", async () => {
   const { code, out } = await local("status");
   expect(code).toBe(0);
   expect(out).toMatch(/^Address: +https:\/\/127\.0\.0\.1:\d+$/m);
@@ -64,7 +64,7 @@ test("status tells where it is and what runs", async () => {
   expect(out).toMatch(/^Runs: +1: 1 Succeeded$/m);
 });
 
-test("a container is killed and comes back; a Pod is killed and replaced", async () => {
+test("a killed container restarts, and a killed Pod is replaced", async () => {
   const pod = await podName();
   expect((await local("pod", "kill", pod, "--container", "runtime")).out).toBe(
     `Container runtime of Pod ${pod} was killed\n`,
@@ -81,7 +81,7 @@ test("a container is killed and comes back; a Pod is killed and replaced", async
   expect((await local("pod", "kill", "x", "-c", "agent")).err).toContain("Valid containers: runtime, runtimed.");
 });
 
-test("down leaves nothing running; the next up knows what was", async () => {
+test("down stops everything, and the next up restores the state", async () => {
   expect(await local("down")).toEqual({ code: 0, out: `Stopped the cluster in ${directory}\n`, err: "" });
   expect(await processesBelow(directory)).toEqual([]);
   const before = await readFile(kubeconfig, "utf8");
@@ -90,7 +90,7 @@ test("down leaves nothing running; the next up knows what was", async () => {
   expect((await here("list", "--phase", "Succeeded", "-o", "name")).out.trim().split("\n")).toHaveLength(2);
 });
 
-test("reset asks, and forgets everything; it leaves foreign directories alone", async () => {
+test("reset asks for confirmation, deletes all state, and leaves unrelated directories alone", async () => {
   expect((await local("reset")).err).toBe("krt: nothing was removed\n     Answer y, or pass --yes.\n");
   expect(await local("reset", "--yes")).toEqual({ code: 0, out: `Removed ${directory}\n`, err: "" });
   expect(existsSync(directory)).toBe(false);

@@ -10,7 +10,7 @@ import { statusOf } from "#extension-api/logs/errors.ts";
 import { PodGoneError } from "#extension-api/logs/ports.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 
-/** What the server answers to everything, per test: a Status, or the text of who is between. */
+/** The server's response to every request in a test: a Status, or plain text from a proxy. */
 let answer: { code: number; status: object | string; warning?: string } = { code: 500, status: {} };
 let server: Server;
 let url: string;
@@ -210,7 +210,7 @@ test.each(Object.entries(cases))(
   },
 );
 
-test("a cluster that is not there", async () => {
+test("an unreachable cluster", async () => {
   const { code, out, err } = await krtHere(await kubeconfig("http://127.0.0.1:1"), ["list"]);
   expect({ code, out }).toEqual({ code: 4, out: "" });
   expect(err).toBe(
@@ -219,7 +219,7 @@ test("a cluster that is not there", async () => {
   );
 });
 
-test("what the cluster warns of is told, once, and does not steer the terminal", async () => {
+test("cluster warnings are shown once and cannot control the terminal", async () => {
   const status = {
     reason: "NotFound",
     message: "not found",

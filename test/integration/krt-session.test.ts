@@ -28,7 +28,7 @@ afterAll(async () => {
 const krt = (args: readonly string[], change: Partial<Environment> = {}) =>
   krtHere(join(cluster.directory, "kubeconfig"), ["session", ...args], { copies: systemCopies, ...change });
 
-/** Keys that are pressed once the terminal shows what they wait for. */
+/** Types each line once the terminal shows the expected text. */
 function typist(screen: Capture, lines: readonly (readonly [when: RegExp, keys: string])[]): Environment["input"] {
   return {
     isTerminal: true,
@@ -70,7 +70,7 @@ test("a session takes commands and files, and is listed until it is closed", asy
   expect(await krt(["exec", "lab", "true"])).toMatchObject({ code: 5, err: expect.stringContaining("is Succeeded") });
 });
 
-test("a shell has a terminal of the size of that in front of the person, and Ctrl-C is for what runs in it", async () => {
+test("a shell gets a terminal of the user's size, and Ctrl-C goes to the program in it", async () => {
   const screen = new Capture();
   const out = Object.assign(screen, { isTerminal: true });
   const input = typist(screen, [
@@ -92,7 +92,7 @@ async function open(name: string): Promise<void> {
   onTestFinished(async () => void (await krt(["close", name])));
 }
 
-test("flags may stand between the name and the dashes, as for kubectl exec", async () => {
+test("flags may appear between the name and the dashes, as in kubectl exec", async () => {
   await open("flags");
   expect(await krt(["exec", "flags", "--env", "A=1", "--", "sh", "-c", "echo $A $@", "sh", "--", "-i"])).toMatchObject({
     code: 0,
@@ -108,7 +108,7 @@ test("flags may stand between the name and the dashes, as for kubectl exec", asy
   expect(await krt(["exec", "flags", "--"])).toMatchObject({ code: 2 });
 });
 
-test("a copy keeps the mode of a single file, names what it leaves out, and what this machine refuses", async () => {
+test("a copy keeps a single file's mode, and reports skipped entries and local errors", async () => {
   await open("copies");
   await krt(["exec", "copies", "mkdir d; echo > d/tool; chmod 755 d/tool; ln -s tool d/link"]);
   expect(await krt(["cp", "copies:d/tool", `${directory}/new/`])).toMatchObject({ code: 0 });

@@ -32,7 +32,7 @@ const deploy = (name: string, inline: string, callTimeout = "30s") =>
     mode: { function: { handler: "source.handle", callTimeout } },
   });
 
-test("the example of the manual does what it says", async () => {
+test("the manual's example works as described", async () => {
   const [, program = ""] =
     /```js\nimport \{ connect \} from "kruntimes";\n(.*?)```/s.exec(await readFile("docs/functions.md", "utf8")) ?? [];
   const printed: unknown[] = [];
@@ -44,7 +44,7 @@ test("the example of the manual does what it says", async () => {
   expect(printed).toEqual([{ hello: "Ada" }]);
 });
 
-test("a function takes and gives values, bytes and streams", async () => {
+test("a function accepts and returns values, bytes and streams", async () => {
   await deploy("echo", "def handle(event): return event");
   expect(await cluster.callFunction("echo")).toBe(null);
   expect(await cluster.callFunction("echo", [1, "ä"])).toEqual([1, "ä"]);
@@ -60,7 +60,7 @@ test("a function takes and gives values, bytes and streams", async () => {
   expect(seen).toEqual([0, 1]);
 });
 
-test("what goes wrong has a name", async () => {
+test("each failure has a named error", async () => {
   await expect(deploy("broken", "import nothing_of_that_name")).rejects.toThrow(FunctionNotReadyError);
   await deploy("throws", "def handle(event): raise ValueError('no')");
   await expect(cluster.callFunction("throws")).rejects.toMatchObject({
@@ -71,7 +71,7 @@ test("what goes wrong has a name", async () => {
   await expect(cluster.callFunction("refuses")).rejects.toThrow(FunctionAnswerError);
 });
 
-test("a function that is deployed again answers anew", async () => {
+test("a redeployed function responds with its new code", async () => {
   await deploy("version", "def handle(event): return 1");
   expect(await cluster.callFunction("version")).toBe(1);
   await deploy("version", "def handle(event): return 2");

@@ -10,7 +10,7 @@ import {
 import { after, now } from "../browser/clock.ts";
 import { checkSession, session } from "./session.ts";
 
-/** Pauses before the connection is made again, in milliseconds: doubled from the first to the longest. */
+/** The delay before reconnecting, in milliseconds. It doubles from the first value up to the maximum. */
 const firstPauseMs = 250;
 const longestPauseMs = 10_000;
 
@@ -18,10 +18,10 @@ const longestPauseMs = 10_000;
 const retryMs = 5000;
 
 interface Topic {
-  /** What is asked for now; a log goes on where it broke. */
+  /** Returns the current request. A log resumes where it was interrupted. */
   ask(): { readonly watch: Selection } | { readonly log: LogTopic };
   onMessage(serverMessage: ServerMessage): void;
-  /** The connection broke and is there again: everything is told anew. */
+  /** Called after a reconnect, when the server sends everything again. */
   again(): void;
 }
 
@@ -49,7 +49,7 @@ let socket: WebSocket | undefined;
 let lastId = 0;
 let failures = 0;
 
-/** Follows something over the one connection of this page. @returns ends it */
+/** Follows a topic over the page's single connection. @returns a function that stops following */
 export function follow(topic: Topic): () => void {
   const id = ++lastId;
   topics.set(id, topic);
@@ -60,7 +60,7 @@ export function follow(topic: Topic): () => void {
   };
 }
 
-// The connection is that of whoever was logged in when it was made.
+// A connection belongs to the user who was logged in when it was opened.
 session.subscribe((who) => {
   if (who !== null) return;
   const last = socket;
@@ -130,7 +130,7 @@ function connect(): void {
     if (topics.size === 0) return;
     failures++;
     reportOutage("console");
-    // A server that turns the connection away may not know us any more.
+    // If the server rejects the connection, the login may no longer be valid.
     if (!wasOpen) void checkSession();
     const pauseMs = Math.min(longestPauseMs, firstPauseMs * 2 ** (failures - 1));
     after(pauseMs, () => socket === undefined && topics.size > 0 && connect());

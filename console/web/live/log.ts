@@ -13,12 +13,12 @@ export interface Log {
   readonly error?: ApiStatus;
 }
 
-/** Lines that come within this time are shown together, in milliseconds. */
+/** Lines that arrive within this many milliseconds are shown together. */
 const gatherMs = 100;
 
 const nothing: Log = { content: new LogDocument(), version: 0, ended: false };
 
-/** The log of a Run from its first line on, as it is printed. */
+/** Follows a Run's log from its first line. */
 export function useLog(topic: LogTopic | undefined): Log {
   const key = JSON.stringify(topic);
   const [state, setState] = useState<{ readonly key: string | undefined; readonly log: Log }>({ key, log: nothing });
@@ -49,7 +49,7 @@ export function useLog(topic: LogTopic | undefined): Log {
         if (serverMessage.end) content.finish();
         cursor = log.at(-1)?.cursor ?? cursor;
         last = serverMessage;
-        // The first lines are shown at once; then nobody reads as fast as a program prints.
+        // Show the first lines immediately. Later lines are batched, because nobody reads as fast as a program prints.
         if (version === 0) publish();
         else cancel ??= after(gatherMs, publish);
       },

@@ -80,7 +80,7 @@ function endSession(why: string | undefined): void {
   session.value = null;
 }
 
-/** @throws RefusedError when the token is none */
+/** @throws RefusedError if the token is invalid */
 export async function logIn(token: string): Promise<void> {
   await withLoginLock(async () => {
     const overflow = await send<OverflowCookies | "">("POST", "/api/session", { token });
@@ -96,7 +96,7 @@ export async function logOut(): Promise<void> {
   endSession(undefined);
 }
 
-/** Why a login at the identity provider came to nothing. */
+/** The reasons why a login at the identity provider can fail. */
 const ssoTroubles: Readonly<Record<string, string>> = {
   unavailable: "The identity provider cannot be reached. Try again, or log in with a token.",
   late: "The login took too long or was started in another browser. Try again.",

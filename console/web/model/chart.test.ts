@@ -38,7 +38,7 @@ test("a clock that is behind does not cause a negative duration", () => {
   expect(stepsOf([created, { from: "Pending", to: "Scheduled", time: at(0) }])[0]).toEqual([[], 0]);
 });
 
-test("whoever can send the next event is named", () => {
+test("the senders of the next events are named", () => {
   const next = nextMoves(run, "Pending");
   expect(next.map(({ to }) => to)).toContain("Scheduled");
   expect(next.every(({ writers, moves }) => moves && writers.length > 0)).toBe(true);

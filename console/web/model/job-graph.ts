@@ -6,9 +6,9 @@ import type { PlannedJob, PlannedStep } from "#console/protocol.ts";
 export interface GraphJob {
   readonly id: string;
   readonly status: JobStatus | undefined;
-  /** Of a job with a matrix: its instances, by the ids that they have in the status. */
+  /** The instances of a matrix job, by their IDs in the status. */
   readonly instances: readonly (readonly [id: string, job: JobStatus])[];
-  /** Steps that are planned; those of the status come first. */
+  /** The planned steps. The steps in the status take precedence. */
   readonly steps: readonly PlannedStep[];
 }
 
@@ -23,13 +23,13 @@ export interface PlacedGraph {
   readonly width: number;
   readonly height: number;
   readonly jobs: readonly PlacedJob[];
-  /** Paths of SVG, with the job that is waited for. */
+  /** SVG paths, each with the job that is waited for. */
   readonly edges: readonly { readonly from: string; readonly to: string; readonly path: string }[];
 }
 
 const width = 216;
 const height = 56;
-/** Squares of the instances of a matrix in one row, and the height of a row. */
+/** The number of matrix instance squares per row, and the height of a row. */
 export const instancesInRow = 16;
 const rowHeight = 13;
 
@@ -89,7 +89,7 @@ export interface Edge {
   readonly points: readonly { readonly x: number; readonly y: number }[];
 }
 
-/** Through all points, leaving and reaching each without a corner. */
+/** Returns a smooth curve through all points. */
 export function curve(points: Edge["points"]): string {
   const [first, ...others] = points;
   if (first === undefined) return "";

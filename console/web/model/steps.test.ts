@@ -10,14 +10,14 @@ const planned = {
   ],
 };
 
-test("before a job has begun its steps are those that are planned", () => {
+test("a job that has not started shows its planned steps", () => {
   expect(shownSteps(undefined, planned).map(({ path, phase }) => `${path} ${phase}`)).toEqual([
     "ask Waiting",
     "make Waiting",
   ]);
 });
 
-test("steps of an Action stand below the step that uses it, and the one that failed is looked at first", () => {
+test("an Action's steps appear below the step that uses it, and the failed step is selected", () => {
   const inner = [
     { name: "compile", phase: "Succeeded" as const, runName: "a" },
     { name: "link", phase: "Failed" as const, runName: "b" },
@@ -44,7 +44,7 @@ test("steps of an Action stand below the step that uses it, and the one that fai
   expect(chosenStep(steps, "gone")?.path).toBe("make/link");
 });
 
-test("a gate that waits is looked at, though it has no log", () => {
+test("a waiting gate is selected even though it has no log", () => {
   const steps = shownSteps({ phase: "Suspended", steps: [{ name: "ask", phase: "Suspended" }] }, planned);
   expect(chosenStep(steps, undefined)?.path).toBe("ask");
 });

@@ -5,14 +5,14 @@ import type { PlannedJob, PlannedStep } from "#console/protocol.ts";
 
 /** A step as the page lists it. The list includes the steps of Actions. */
 export interface ShownStep extends Omit<StepStatus, "steps"> {
-  /** Tells it apart in its job: `build`, or `build/compile` in the Action that `build` uses. */
+  /** Identifies the step within its job, e.g. `build`, or `build/compile` for a step of the Action that `build` uses. */
   readonly path: string;
   readonly title: string;
   readonly chart: PlannedStep["chart"];
   readonly answers?: PlannedStep["answers"];
 }
 
-/** The steps of a job as they are; before it has begun, as they are planned. */
+/** Returns a job's current steps, or its planned steps if it has not started. */
 export function shownSteps(job: JobStatus | undefined, planned: PlannedJob | undefined): readonly ShownStep[] {
   const plans = new Map(planned?.steps.map((step) => [step.name, step]));
   const steps: readonly StepStatus[] =

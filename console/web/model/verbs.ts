@@ -10,9 +10,9 @@ export interface Verb {
   readonly label: string;
   readonly action: WorkflowActionVerb;
   readonly parameters?: Pick<WorkflowActionSpec, "stop" | "retry">;
-  /** What it will do. */
+  /** A description of the action's effect. */
   readonly meaning: string;
-  /** Whether it ends work. */
+  /** Whether the action stops running work. */
   readonly ends?: true;
 }
 
@@ -54,7 +54,7 @@ export const parentOf = ({ metadata }: WorkflowRun): string | undefined =>
 const canRetry = (run: WorkflowRun) =>
   hasEnded(run.status?.phase) && run.status?.jobs !== undefined && parentOf(run) === undefined;
 
-/** What can be done with a run now; the most likely first. */
+/** Returns the actions that currently apply to a run, most likely first. */
 export function verbsFor(run: WorkflowRun): readonly Verb[] {
   const { phase = "Pending", suspended = false } = run.status ?? {};
   if (canRetry(run)) return phase === "Failed" ? [retry, rerunAll] : [rerunAll];

@@ -11,11 +11,11 @@ interface Props {
   readonly resource: Watchable;
   readonly namespace: string;
   readonly name: string;
-  /** Rises when the object changes. */
+  /** Increases when the object changes. */
   readonly version: string | undefined;
-  /** Statecharts by what they are of, e.g. `Run`. */
+  /** The statecharts, keyed by subject, e.g. `Run`. */
   readonly charts: readonly (readonly [of: string, chart: ChartProps])[];
-  /** Commands that do the same, for terminals. */
+  /** The equivalent terminal commands. */
   readonly commands: readonly string[];
 }
 
@@ -63,7 +63,7 @@ function Yaml({ path, version }: { readonly path: string; readonly version: stri
   return <CopyableText text={text} />;
 }
 
-/** A text with a button that copies it. */
+/** Shows text with a copy button. */
 export function CopyableText({ text }: { readonly text: string }) {
   const [done, setDone] = useState(false);
   return (

@@ -11,11 +11,11 @@ import { Duration } from "./time.tsx";
 interface Props {
   readonly graph: PlacedGraph;
   readonly selected: string | undefined;
-  /** Address of a job. */
+  /** Returns the URL of a job. */
   readonly href: (job: string) => string;
 }
 
-/** The jobs of a WorkflowRun, what waits for what, and how far each is. */
+/** Shows the jobs of a WorkflowRun with their dependencies and progress. */
 export function JobGraph({ graph, selected, href }: Props) {
   const phases = new Map(graph.jobs.map(({ id, status }) => [id, status?.phase ?? "Waiting"]));
   return (
@@ -64,7 +64,7 @@ function JobBox({ job, selected, href }: { readonly job: PlacedJob } & Omit<Prop
   );
 }
 
-/** How far the job is, in a few words. */
+/** Summarizes a job's progress in a few words. */
 function detailOf({ status, instances, steps }: GraphJob): string {
   if (instances.length > 0) {
     const ended = instances.filter(([, { phase }]) => hasEnded(phase)).length;

@@ -42,7 +42,7 @@ const shapes = {
   ),
 } as const;
 
-/** The sign of a phase; its name for those who hear the page, and on hover. */
+/** The icon of a phase. Its name is available to screen readers and on hover. */
 export function PhaseSign({ phase, silent = false }: { readonly phase: string; readonly silent?: boolean }) {
   const look = lookOf(phase);
   return (

@@ -9,7 +9,7 @@ interface MomentProps {
 const inBothZones = (time: string) =>
   `${new Date(time).toLocaleString()}\n${new Date(time).toISOString().replace("T", " ").slice(0, 19)} UTC`;
 
-/** A moment: how long ago, on hover in the local zone and in UTC. */
+/** Shows how long ago a time was. Hovering shows it in the local time zone and in UTC. */
 export function Ago({ time }: MomentProps) {
   if (time === undefined) return null;
   return (
@@ -19,7 +19,7 @@ export function Ago({ time }: MomentProps) {
   );
 }
 
-/** A moment in the local zone. */
+/** Shows a time in the local time zone. */
 export function At({ time }: MomentProps) {
   if (time === undefined) return null;
   return (
@@ -37,9 +37,9 @@ interface Times {
   readonly completionTime?: string;
 }
 
-/** How long something took, or has been going on. */
+/** Shows how long something took, or has been running. */
 export function Duration({ of }: { readonly of: Times | undefined }) {
   if (of?.startTime === undefined) return null;
-  // What has ended does not change any more, and is not drawn again each second.
+  // A finished duration no longer changes, so it is not re-rendered every second.
   return <span class="time">{lasted(of, of.completionTime === undefined ? lastKnownTime() : 0)}</span>;
 }

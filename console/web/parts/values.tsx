@@ -27,11 +27,11 @@ interface ArtifactsProps {
   readonly resource: "runs" | "workflowruns";
   readonly namespace: string;
   readonly name: string;
-  /** By the names that downloads have: `job/artifact`, or `artifact` of a Run. */
+  /** Keyed by download path, which is `job/artifact`, or `artifact` for a Run. */
   readonly artifacts: readonly (readonly [path: string, ref: ArtifactRef])[];
 }
 
-/** Stored artifacts, to download. */
+/** Lists stored artifacts for download. */
 export function Artifacts({ resource, namespace, name, artifacts }: ArtifactsProps) {
   if (artifacts.length === 0) return null;
   return (

@@ -6,7 +6,7 @@ interface Props {
 
 const isReason = (text: string): text is Reason => Object.hasOwn(reasons, text);
 
-/** Why an object is where it is, and what to do about it. What went well needs no explanation. */
+/** Explains an object's phase and what to do about it. A success needs no explanation. */
 export function Why({ of: { phase, reason, message } = {} }: Props) {
   if (phase === "Succeeded" || phase === "Bound" || (!reason && !message)) return null;
   const isBad = phase === "Failed" || phase === "Timeout" || phase === "Lost";

@@ -16,9 +16,9 @@ export interface Drained {
   readonly snapshot: WorkflowRunSnapshot;
   /** The phase changes of the run that the actions caused, in order. */
   readonly taken: readonly TakenTransition[];
-  /** What was made of each action, in their order. */
+  /** The result of each action, in order. */
   readonly answers: readonly AppliedAction[];
-  /** Those of them that changed the run. */
+  /** The actions that changed the run. */
   readonly applied: readonly AppliedAction[];
 }
 
@@ -33,8 +33,8 @@ const verbs: Readonly<Partial<Record<WorkflowActionVerb, Verb>>> = {
 };
 
 /**
- * Applies actions to a run in memory, one after the other, each wholly or not at all. Nothing of it counts before the status is
- * stored together with the answers.
+ * Applies actions to a run in memory, sequentially and each atomically. Nothing takes effect until the status is stored together
+ * with the results.
  */
 export function drain(
   snapshot: WorkflowRunSnapshot,
@@ -46,9 +46,9 @@ export function drain(
   const taken: TakenTransition[] = [];
   let current = snapshot;
   for (const action of actions) {
-    // Nothing overtakes: those behind it wait, too.
+    // Actions stay in order, so the later actions wait too.
     if (context.isGraphUnavailable && needsGraph(action, current)) break;
-    // An end is stored, and told, before another attempt takes it back.
+    // An end must be stored and reported before another attempt reverses it.
     if (action.spec.action === "Retry" && current.hasTag("terminal") && !hasEnded(context.run.status?.phase)) break;
     const verdict = apply(action, { ...context, snapshot: current });
     const answer: AppliedAction = {
@@ -67,7 +67,7 @@ export function drain(
     taken.push(...verdict.taken);
     const isReopened = current.hasTag("terminal");
     current = verdict.snapshot;
-    // A write may reopen or move on, not both: what comes behind a Retry waits for the next pass.
+    // A write may reopen the run or advance it, but not both. Actions after a Retry wait for the next pass.
     if (isReopened) break;
   }
   return { snapshot: current, taken, answers, applied };
@@ -89,14 +89,14 @@ function apply(action: WorkflowAction, context: ApplyContext): Verdict {
   return effect(action, context);
 }
 
-/** What becomes of gates, and of a Retry, cannot be told without the graph. */
+/** Actions on gates and Retry actions cannot be evaluated without the graph. */
 function needsGraph({ spec }: WorkflowAction, { context }: WorkflowRunSnapshot): boolean {
   if (spec.action === "Retry") return true;
   const hasGates = Object.values(context.status.jobs ?? {}).some(({ phase }) => phase === "Suspended");
   return hasGates && (spec.action === "Resume" || (spec.stop?.nodeFieldSelector ?? "") !== "");
 }
 
-/** Order in which actions are applied: by age, and of one second by name. */
+/** Sorts actions in the order in which they are applied: by age, and by name within the same second. */
 export function inOrder(actions: readonly WorkflowAction[]): WorkflowAction[] {
   const key = ({ metadata }: WorkflowAction) => [metadata.creationTimestamp ?? "", metadata.name] as const;
   return [...actions].sort((a, b) => {

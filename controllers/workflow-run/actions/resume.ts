@@ -42,10 +42,13 @@ function describeResume({ value }: WorkflowRunSnapshot, heldBy: string | undefin
   return heldBy === undefined ? "was resumed" : `will continue when WorkflowRun ${heldBy} is also resumed`;
 }
 
-/** How many runs a message names. */
+/** The maximum number of runs that a message names. */
 const namesAtMost = 5;
 
-/** Where there is something to resume, if not here. A Resume is for one run: what somebody suspended below is not its business. */
+/**
+ * Adds a hint about other runs that can be resumed. A Resume applies to one run, and does not affect child runs that were
+ * suspended separately.
+ */
 function withHint(verdict: Verdict, { heldBy, waitingBelow, snapshot }: ApplyContext): Verdict {
   if (verdict.outcome !== "Failed" || verdict.reason !== "NothingToResume") return verdict;
   const withAdvice = (hint: string): Verdict => ({ ...verdict, message: `${verdict.message}; ${hint}` });
@@ -62,7 +65,7 @@ function withHint(verdict: Verdict, { heldBy, waitingBelow, snapshot }: ApplyCon
   );
 }
 
-/** Opens gates, all or none; undefined when there are none. */
+/** Opens either all of the gates or none of them. Returns undefined if there are no gates. */
 function open(
   gates: readonly ActiveGate[],
   supplied: Readonly<Record<string, string>> | undefined,

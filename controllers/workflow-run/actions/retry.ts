@@ -54,7 +54,7 @@ export function retry(action: WorkflowAction, context: ApplyContext): Verdict {
   });
   if (!chosen.ok) return refuse("InvalidInputs", chosen.message);
   const { set } = chosen;
-  // Outputs of the run that use the new value are worth another end of it, though no job runs.
+  // Run outputs that use the new value justify another attempt, even though no job runs.
   const isNothing = set.size === 0 && !(isOther && outputsUseInputs(plan, override.changed));
   if (isNothing) return refuse("NothingToRetry", whyNothing(name, nodeFieldSelector, restartSuccessful));
   const missing = missingArtifact(plan, jobs, set, runUids);
@@ -88,7 +88,7 @@ function whyNothing(name: string, selector: string, restartSuccessful: boolean):
   return `the selector ${selector} matches no job of WorkflowRun ${name} that failed, was cancelled or never ran; ${hint}`;
 }
 
-/** What expressions of the new attempt see. */
+/** Returns the values that expressions see in the new attempt. */
 function nextValues(run: WorkflowRun, { values }: Override & { ok: true }) {
   const status = { phase: "Running" as const, ...run.status, attempt: (run.status?.attempt ?? 1) + 1 };
   return runValues({ ...run, status }, values);

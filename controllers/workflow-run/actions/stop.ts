@@ -24,7 +24,7 @@ export function stop(action: WorkflowAction, context: ApplyContext): Verdict {
   return { outcome: "Succeeded", snapshot, taken, message: `WorkflowRun ${name} was already ${words[shutdown]}` };
 }
 
-/** The gates that a selector matches fail; the run goes on by the rules for failures. */
+/** Fails the gates that a selector matches. The run continues under the usual failure rules. */
 function stopGates(text: string, message: string | undefined, action: string, context: ApplyContext): Verdict {
   const { plan, snapshot, now } = context;
   const chosen = choose(plan === undefined ? [] : activeGates(snapshot, plan), text, "NothingToStop");

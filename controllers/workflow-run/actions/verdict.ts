@@ -5,30 +5,30 @@ import type { ActionFailureReason } from "#machines/workflow-action.ts";
 import type { WorkflowRunEvent, WorkflowRunSnapshot } from "#machines/workflow-run.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
 
-/** What an action is applied to. */
+/** The context in which an action is applied. */
 export interface ApplyContext {
   readonly run: WorkflowRun;
-  /** The run as the actions before it have left it. */
+  /** The run's state after the preceding actions. */
   readonly snapshot: WorkflowRunSnapshot;
-  /** The graph; undefined where it is not known, or of no use any more. */
+  /** The graph, or undefined if it is unknown or no longer needed. */
   readonly plan?: WorkflowPlan;
-  /** The graph cannot be read at the moment, and may be soon. */
+  /** Whether the graph is temporarily unreadable. */
   readonly isGraphUnavailable: boolean;
-  /** Name of the run above that is suspended, if one is. */
+  /** The name of the suspended ancestor run, if there is one. */
   readonly heldBy?: string;
-  /** Names of the runs below that a Resume of their own would move. */
+  /** Returns the names of the descendant runs that are waiting for a separate Resume. */
   waitingBelow(): readonly string[];
   /** UIDs of the child Runs that exist. */
   readonly runUids: ReadonlySet<string>;
-  /** Gives an event by which the run may end the outputs that it has by now. */
+  /** Adds the run's current outputs to an event that may end the run. */
   withOutputs?(event: WorkflowRunEvent, status: Pick<WorkflowRunStatus, "jobs">): WorkflowRunEvent;
-  /** Takes so many bytes of the status, if they are there. */
+  /** Reserves bytes in the status, if they are available. */
   reserveBytes(bytes: number): boolean;
   /** Milliseconds since the epoch. */
   readonly now: number;
 }
 
-/** What was made of an action. The snapshot is the very one that it was applied to when nothing had to change. */
+/** The result of applying an action. If nothing had to change, the snapshot is the original object. */
 export type Verdict =
   | {
       readonly outcome: "Succeeded";

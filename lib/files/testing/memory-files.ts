@@ -17,7 +17,7 @@ export interface MemoryFilesOptions {
   readonly root: string;
   /** Milliseconds since the epoch, for modification times. */
   readonly now: () => number;
-  /** Bytes of content that fit; more is `NoSpace`. Default: no limit. */
+  /** The capacity in bytes. Exceeding it is a `NoSpace` error. Default: no limit. */
   readonly capacityBytes?: number;
 }
 
@@ -26,11 +26,11 @@ interface Node {
   mode: number;
   links: number;
   modifiedAt: number;
-  /** Of a file. */
+  /** The content of a file. */
   content: Uint8Array;
-  /** Of a symbolic link. */
+  /** The target of a symbolic link. */
   target?: string;
-  /** Of a directory, by the latin1 text of the raw name. */
+  /** The entries of a directory, keyed by the raw name as latin1. */
   readonly children: Map<string, Node>;
 }
 
@@ -56,7 +56,10 @@ export class MemoryFiles implements Files {
     return this.#used;
   }
 
-  /** Puts something there that no method of {@link Files} makes: a link, a device, or a name that is not UTF-8. */
+  /**
+   * Creates an entry that no method of {@link Files} can create, such as a device or a name that is not UTF-8. It can also
+   * create a link.
+   */
   plant(path: string, kind: "Symlink" | "Other"): void;
   plant(path: string, kind: "File", content: Uint8Array, rawName?: Uint8Array): void;
   plant(path: string, kind: EntryKind, content?: Uint8Array, rawName?: Uint8Array): void {

@@ -22,7 +22,7 @@ import { type Faults, faultyFiles } from "#stores/testing/faulty-files.ts";
 import { createMemoryStore, memoryVolume } from "#stores/testing/memory-store.ts";
 import { stream } from "#stores/testing/streams.ts";
 
-/** Beyond the contract: what lies on the volume. `files` reaches below the store to look and to break things. */
+/** Tests the volume's contents, beyond the store contract. `files` bypasses the store to inspect and corrupt them. */
 interface Subject {
   readonly files: Files;
   open(options?: { owner?: Partial<StoreOwner>; claim?: string; faults?: Faults }): Store;
@@ -134,7 +134,7 @@ describe.each([
   ["filesystem", filesystem],
   ["memory", memory],
 ] as const)("%s store", (_, make) => {
-  test("what is put can be opened, with its size and digest", async () => {
+  test("a stored artifact can be opened, with its size and digest", async () => {
     const store = (await make()).open();
     const stored = await store.put(target, stream("hello world", 4), { maxBytes });
     expect(stored).toEqual({
@@ -163,7 +163,7 @@ describe.each([
     ]);
   });
 
-  test("a byte over the limit is refused, and nothing is left of it", async () => {
+  test("rejects an artifact one byte over the limit, and leaves nothing behind", async () => {
     const { open, files } = await make();
     const store = open();
     await expect(store.put(target, stream("12345"), { maxBytes: 4 })).rejects.toThrow(ArtifactInvalidError);
@@ -171,7 +171,7 @@ describe.each([
     await store.put(target, stream("1234"), { maxBytes: 4 });
   });
 
-  test("an error of the source passes through, keeps the old artifact and leaves nothing new", async () => {
+  test("a source error passes through, keeps the old artifact and leaves nothing new", async () => {
     const { open, files } = await make();
     const store = open();
     const { location } = await store.put(target, stream("old"), { maxBytes });
@@ -202,7 +202,7 @@ describe.each([
     await expect(open().put(target, stream("x"), { maxBytes, signal: abort.signal })).rejects.toThrow("timed out");
   });
 
-  test("two puts of one artifact at once leave one of them whole", async () => {
+  test("two concurrent puts of an artifact leave one of them intact", async () => {
     const { open, files } = await make();
     const [a, b] = [open(), open()];
     const contents = ["a".repeat(50_000), "b".repeat(50_000)];
@@ -214,7 +214,7 @@ describe.each([
     expect(await filesBelow(files)).toHaveLength(2);
   });
 
-  test("what is not there is missing", async () => {
+  test("reports an artifact that does not exist as missing", async () => {
     const store = (await make()).open();
     const nothing = ref(`runs/${target.runUid}/artifacts/dist.tgz`, "claim");
     await expect(store.open(nothing)).rejects.toThrow(ArtifactMissingError);
@@ -240,7 +240,7 @@ describe.each([
     expect(await filesBelow(files)).toEqual([]);
   });
 
-  test.each(Object.entries(foreign))("a reference is refused: %s", async (_name, locator) => {
+  test.each(Object.entries(foreign))("rejects a reference: %s", async (_name, locator) => {
     const store = (await make()).open();
     await store.put(target, stream("x"), { maxBytes });
     await expect(store.open(locator)).rejects.toThrow(ArtifactInvalidError);
@@ -264,7 +264,7 @@ describe.each([
     },
   );
 
-  test("bytes without a marker belong to nobody", async () => {
+  test("data without a marker has no owner", async () => {
     const { open, files } = await make();
     await files.makeDirectory(`${files.root}/runs/${uid}/artifacts`);
     await files.writeFile(`${files.root}/runs/${uid}/artifacts/dist.tgz`, Buffer.from("x"));
@@ -275,7 +275,7 @@ describe.each([
     expect(await filesBelow(files)).toHaveLength(1);
   });
 
-  test("delete removes everything of one Run and nothing of another, and may be repeated", async () => {
+  test("delete removes all of one Run's data and nothing else, and is idempotent", async () => {
     const { open, files } = await make();
     const store = open();
     const { location } = await store.put(target, stream("x"), { maxBytes });
@@ -287,7 +287,7 @@ describe.each([
     expect(await filesBelow(files)).toEqual(["runs/run-2/artifacts/b", "runs/run-2/owner.json"]);
   });
 
-  test("a place where nothing is stored is nobody's: it is listed and removed; with anything in it it stays", async () => {
+  test("an unowned directory is listed and removed if it is empty, and kept otherwise", async () => {
     const { open, files } = await make();
     const runs = `${files.root}/runs`;
     for (const path of ["empty", "begun/artifacts", "full/artifacts"]) await files.makeDirectory(`${runs}/${path}`);
@@ -319,7 +319,7 @@ describe.each([
     ["sync", "Failed"],
     ["rename", "Failed"],
     ["syncDirectory", "Failed"],
-  ] as const)("%s failing with %s is the store's fault, and a later try succeeds", async (failing, code) => {
+  ] as const)("%s failing with %s is a store error, and a retry succeeds", async (failing, code) => {
     const { open, files } = await make();
     const faults: Faults = { fail: (call) => (call === failing ? code : undefined) };
     const store = open({ faults });
@@ -349,7 +349,7 @@ describe.each([
     expect(calls.filter((call) => wanted.includes(call))).toEqual(wanted);
   });
 
-  test("a volume that fails while reading is the store's fault", async () => {
+  test("a volume failure during a read is a store error", async () => {
     const { open } = await make();
     const faults: Faults = {};
     const store = open({ faults });
@@ -361,7 +361,7 @@ describe.each([
   });
 });
 
-test("a link planted in the volume is refused for good", async () => {
+test("a link planted in the volume is a permanent error", async () => {
   const files = memoryVolume({ now: () => 0 });
   const store = createMemoryStore({ owner, random: systemRandom, now: () => 0 }, files);
   const { location } = await store.put(target, stream("x"), { maxBytes });
@@ -370,7 +370,7 @@ test("a link planted in the volume is refused for good", async () => {
   await expect(store.open({ driver: "Filesystem", location })).rejects.toThrow(ArtifactInvalidError);
 });
 
-test("a full volume is the store's fault and keeps what was there", async () => {
+test("a full volume is a store error and keeps the existing data", async () => {
   const files = memoryVolume({ now: () => 0, capacityBytes: 1000 });
   const store = createMemoryStore({ owner, random: systemRandom, now: () => 0 }, files);
   const { location } = await store.put(target, stream("old"), { maxBytes });

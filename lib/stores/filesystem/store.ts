@@ -25,7 +25,7 @@ export interface FilesystemStoreOptions {
   readonly owner: StoreOwner;
   /** The PersistentVolumeClaim, recorded in references. Absent locally, where the store is a directory. */
   readonly volumeClaimName?: string;
-  /** Names temporary files apart: Pods of several Runtimes may write to one volume. */
+  /** Makes temporary file names unique, because Pods of several Runtimes may write to one volume. */
   readonly random: Random;
 }
 
@@ -64,7 +64,10 @@ class FilesystemStore implements Store {
     return this.#put(target.runUid, artifactPath(target), bytes, options);
   }
 
-  /** Temporary file, sync, rename, sync of the directory: after a crash the artifact is there whole, or not at all. */
+  /**
+   * Writes and syncs a temporary file, renames it, and syncs the directory. After a crash, the artifact is either complete or
+   * absent.
+   */
   async #put(
     runUid: string,
     path: string,
@@ -157,7 +160,7 @@ class FilesystemStore implements Store {
       const marker = await this.#marker(runUid);
       if (marker === undefined) return this.#removeEmpty(runUid);
       if (!isOwner(marker, this.#options.owner)) throw foreignError(runUid);
-      // The marker goes last, so that a crash half-way leaves something that the next sweep still finds to be ours.
+      // Remove the marker last, so that after a crash the next sweep still recognizes the owner.
       for (const { name } of await this.#entries(run)) {
         if (name !== ownerMarkerName) await this.#files.remove(`${run}/${name}`);
       }
@@ -165,7 +168,7 @@ class FilesystemStore implements Store {
     });
   }
 
-  /** Without a marker, and without anything else: left by an upload that ended before its first byte, or after a sweep. */
+  /** Checks whether a Run has no marker and no files, as happens after a sweep or an upload that ended before its first byte. */
   async #isEmpty(runUid: string): Promise<boolean> {
     const run = this.#path(runPath(runUid));
     const entries = await blameStore(() => this.#entries(run));
@@ -203,7 +206,7 @@ class FilesystemStore implements Store {
     }
   }
 
-  /** The path of a reference below the root, after it was found to be of this store, cluster and namespace. */
+  /** Checks that a reference belongs to this store, cluster and namespace, and returns its path below the root. */
   async #resolve({ driver, location }: ArtifactLocator): Promise<string> {
     const filesystem = location.filesystem;
     if (driver !== this.driver || filesystem === undefined) {
@@ -216,7 +219,7 @@ class FilesystemStore implements Store {
     return this.#owned(parseArtifactPath(filesystem.path).runUid, filesystem.path);
   }
 
-  /** The path, after its Run was found to be of this cluster and namespace. */
+  /** Checks that the Run belongs to this cluster and namespace, and returns the path. */
   async #owned(runUid: string, path: string): Promise<string> {
     const marker = await this.#reading(path, () => this.#marker(runUid));
     if (marker === undefined) throw missingError(path);

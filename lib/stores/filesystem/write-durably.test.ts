@@ -4,7 +4,7 @@ import { FilesError } from "#files/port.ts";
 import { StoreUnavailableError } from "#stores/port.ts";
 import { syncEveryBytes, writeDurably } from "./write-durably.ts";
 
-/** A sync makes durable what was written when it began. The call with the number `failing` fails, and those after it do not. */
+/** Simulates a disk. A sync persists the data written before it began. Only the call with the number `failing` fails. */
 function disk(failing?: number) {
   const state = { calls: 0, underWay: 0, written: 0, durable: 0 };
   async function call(effect: () => unknown) {
@@ -28,7 +28,7 @@ async function* five(end?: Error) {
   if (end) throw end;
 }
 
-test("all is durable at the end, by a sync for every so many bytes", async () => {
+test("syncs at regular byte intervals, and everything is durable at the end", async () => {
   const writer = disk();
   await writeDurably(writer, five());
   expect(writer.state).toEqual({ calls: 8, underWay: 0, written: 5, durable: 5 });
@@ -40,7 +40,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])("a failure of call %i is not lost", async (f
   expect(writer.state.underWay).toBe(0);
 });
 
-test("an error of the source comes unchanged, when nothing is written any more", async () => {
+test("rethrows a source error unchanged, after all writes have finished", async () => {
   const [writer, error] = [disk(), new Error("cut")];
   await expect(writeDurably(writer, five(error))).rejects.toBe(error);
   expect(writer.state.underWay).toBe(0);

@@ -1,12 +1,13 @@
 import type { FileWriter } from "#files/port.ts";
 import { blameStore } from "#stores/errors.ts";
 
-/** After so many bytes the disk is set to work. Left alone, the kernel would begin only with the sync at the end. */
+/** Start a sync after this many bytes. Otherwise, the kernel would only start writing at the final sync. */
 export const syncEveryBytes = 16 * 1024 * 1024;
 
 /**
- * Writes all bytes and makes them durable; source, page cache and disk work at the same time. Nothing is under way when it settles.
- * @throws an error of the source unchanged, one of the volume as {@link blameStore} does
+ * Writes all bytes and makes them durable. The source, the page cache and the disk work concurrently. No work is pending when
+ * the promise settles.
+ * @throws source errors unchanged, and volume errors as {@link blameStore} does
  */
 export async function writeDurably(
   writer: Pick<FileWriter, "write" | "sync">,
@@ -20,7 +21,7 @@ export async function writeDurably(
       await writing;
       if (unsynced >= syncEveryBytes) {
         unsynced = 0;
-        // Each one counts: the kernel tells of a lost write only once (fsync(2)).
+        // Check every sync, because the kernel reports a lost write only once (fsync(2)).
         await syncing;
         syncing = begin(() => writer.sync());
       }

@@ -25,7 +25,7 @@ export interface BucketObject {
   readonly etag: string | undefined;
 }
 
-/** An upload in parts that was neither completed nor aborted. */
+/** A multipart upload that was neither completed nor aborted. */
 export interface OpenUpload {
   readonly path: string;
   /** Milliseconds since the epoch. */
@@ -33,12 +33,12 @@ export interface OpenUpload {
   abort(): Promise<unknown>;
 }
 
-/** Keys that one DeleteObjects takes. */
+/** The maximum number of keys in one DeleteObjects request. */
 const batchSize = 1000;
 
-/** The objects below the prefix of a bucket, by their paths there. Every failure is a StoreUnavailableError. */
+/** Accesses the objects below a bucket prefix by their relative paths. Every failure is a StoreUnavailableError. */
 export class Bucket {
-  /** Empty, or with a slash at its end. */
+  /** Either empty or ending in a slash. */
   readonly prefix: string;
   readonly name: string;
   readonly #client: S3Client;
@@ -70,8 +70,9 @@ export class Bucket {
   }
 
   /**
-   * The bytes from `start` up to but without `end`, which may lie beyond the object; undefined when it is not there.
-   * @param options `etag`: of this version only; `signal`: lets go of the connection
+   * Returns the bytes from `start` to `end` (exclusive), which may be past the end of the object. Returns undefined if the
+   * object does not exist.
+   * @param options `etag` requires that version, and `signal` releases the connection
    */
   async get(
     path: string,
@@ -97,7 +98,7 @@ export class Bucket {
     }
   }
 
-  /** Everything below a directory, however much. */
+  /** Lists all objects below a directory, without a limit. */
   async *list(directory: string): AsyncGenerator<BucketObject> {
     try {
       for await (const { Contents = [] } of paginateListObjectsV2({ client: this.#client }, this.#below(directory))) {
@@ -124,7 +125,7 @@ export class Bucket {
           const path = Key.slice(this.prefix.length);
           const abort = () =>
             this.#orNothing(this.#client.send(new AbortMultipartUploadCommand({ ...this.#at(path), UploadId })));
-          // Without a time it may be at work: it goes with its Run.
+          // An upload without a start time may be in progress, so it is only removed with its Run.
           yield { path, begunAt: Initiated?.getTime() ?? Number.POSITIVE_INFINITY, abort };
         }
         from = { KeyMarker: page.NextKeyMarker, UploadIdMarker: page.NextUploadIdMarker };
@@ -135,7 +136,7 @@ export class Bucket {
     }
   }
 
-  /** What is not there is not an error. */
+  /** Deletes objects. A missing object is not an error. */
   async delete(paths: readonly string[]): Promise<void> {
     for (let at = 0; at < paths.length; at += batchSize) {
       const batch = paths.slice(at, at + batchSize);
@@ -151,7 +152,7 @@ export class Bucket {
   async #deleteAtOnce(paths: readonly string[]): Promise<void> {
     const objects = paths.map((path) => ({ Key: this.prefix + path }));
     const command = new DeleteObjectsCommand({ Bucket: this.name, Delete: { Objects: objects, Quiet: true } });
-    // The answer is a 200 also when some of them stay.
+    // The response is 200 even if some objects were not deleted.
     const failed = (await this.#client.send(command)).Errors?.find((one) => one.Code !== "NoSuchKey");
     if (failed !== undefined) throw storeError({ name: failed.Code }, this.#spec);
   }

@@ -8,13 +8,16 @@ import { explainCredentialErrors, podCredentials } from "./pod-credentials.ts";
 export interface ClientOptions {
   readonly spec: BucketSpec;
   readonly clock: Clock;
-  /** The values of the Secret with the credentials as they are now; absent: the identity of the Pod, by the SDK's default chain. */
+  /**
+   * Returns the current values of the credentials Secret. If this is absent, the SDK's default chain supplies the Pod's
+   * identity.
+   */
   readonly secret?: () => Promise<ReadonlyMap<string, Uint8Array>>;
-  /** A connection on which nothing moves for so long is given up, milliseconds. Default 30 s. */
+  /** A connection that stalls for this many milliseconds is aborted. Default: 30 seconds. */
   readonly stallMs?: number;
 }
 
-/** A client with the settings that AWS and its imitators all take (docs/artifact-stores.md). */
+/** Creates a client with settings that AWS and all S3-compatible servers accept (docs/artifact-stores.md). */
 export function createS3Client({ spec, clock, secret, stallMs = 30_000 }: ClientOptions): S3Client {
   const { endpoint, caBundle } = spec;
   const client = new S3Client({
@@ -22,17 +25,17 @@ export function createS3Client({ spec, clock, secret, stallMs = 30_000 }: Client
     followRegionRedirects: true,
     ...(endpoint !== undefined && { endpoint }),
     forcePathStyle: spec.forcePathStyle ?? endpoint !== undefined,
-    // Many servers refuse the SDK's CRC32 (aws-sdk-js-v3 #6810). Each request is signed with a hash of its body instead.
+    // Many servers reject the SDK's CRC32 (aws-sdk-js-v3 #6810). Each request is signed with a hash of its body instead.
     requestChecksumCalculation: "WHEN_REQUIRED",
     responseChecksumValidation: "WHEN_REQUIRED",
-    // With it each part takes a connection of its own, and one more round trip.
+    // With this header, each part needs a separate connection and an extra round trip.
     expectContinueHeader: false,
     requestHandler: {
       connectionTimeout: stallMs,
       socketTimeout: stallMs,
       ...(caBundle !== undefined && { httpsAgent: { ca: caBundle } }),
     },
-    // The SDK keeps credentials until they expire: these are read again for each request, so a rotation needs no restart.
+    // The SDK caches credentials until they expire. These are read again for each request, so a rotation needs no restart.
     ...(secret
       ? { credentials: async () => ({ ...credentialsIn(await secret(), spec), expiration: new Date(clock.now()) }) }
       : podCredentials(process.env)),
@@ -43,7 +46,7 @@ export function createS3Client({ spec, clock, secret, stallMs = 30_000 }: Client
       (args) => {
         if (commandName === "DeleteObjectsCommand") useContentMd5(args.request as Request);
         if (commandName === "UploadPartCommand") {
-          // The whole has its SHA-256 already; a second one for each part would cost a third of the speed.
+          // The whole object already has a SHA-256. Hashing each part as well would cost a third of the throughput.
           const request = args.request as Request;
           if (request.headers["x-amz-checksum-crc32"] === undefined) useContentMd5(request);
           request.headers["x-amz-content-sha256"] = "UNSIGNED-PAYLOAD";
@@ -60,14 +63,14 @@ interface Request {
   readonly body: string | Uint8Array;
 }
 
-/** MD5 is the checksum that all servers know, and its header is signed (aws-sdk-js-v3 #6920). */
+/** All servers support MD5, and its header is signed (aws-sdk-js-v3 #6920). */
 function useContentMd5({ headers, body }: Request): void {
   for (const name of Object.keys(headers)) if (/^x-amz-(sdk-)?checksum-/i.test(name)) delete headers[name];
   headers["content-md5"] = createHash("md5").update(body).digest("base64");
 }
 
 function credentialsIn(values: ReadonlyMap<string, Uint8Array>, { credentialsSecretName }: BucketSpec) {
-  // A value that came from a file has a line end, perhaps a byte order mark.
+  // A value from a file has a line ending, and possibly a byte order mark.
   const text = (key: string) => new TextDecoder().decode(values.get(key)).trim();
   const needed = (key: string) => {
     if (text(key) !== "") return text(key);

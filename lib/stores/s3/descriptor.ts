@@ -6,7 +6,7 @@ import type { StoreDescriptor } from "#stores/descriptor.ts";
 
 export type BucketSpec = NonNullable<ArtifactStoreSpec["s3"]>;
 
-/** The prefix without slashes at its ends; empty for none. */
+/** Returns the prefix without leading or trailing slashes, or an empty string if there is none. */
 export const prefixOf = (s3: BucketSpec | undefined): string => (s3?.prefix ?? "").replace(/^\/+|\/+$/g, "");
 
 /** A bucket. */
@@ -16,7 +16,7 @@ export const s3Descriptor: StoreDescriptor = {
   describe({ s3 }) {
     const prefix = prefixOf(s3);
     const endpoint = s3?.endpoint === undefined ? "" : ` at ${s3.endpoint.replace(/\/+$/, "")}`;
-    // Without an endpoint a bucket name is unique in the world, so the region tells nothing more.
+    // Without an endpoint, a bucket name is globally unique, so the region adds nothing.
     return `bucket ${s3?.bucket}${prefix === "" ? "" : ` below ${prefix}`}${endpoint}`;
   },
   holds: (store, { s3 }) =>
@@ -36,7 +36,7 @@ export const s3Descriptor: StoreDescriptor = {
     const name = podVolumes.storeCredentials;
     return {
       args: [bucket, `--artifact-credentials=${podPaths.artifactStore}`],
-      // Optional: without it Pods start, and only the Runs that need the store say what is missing.
+      // The Secret is optional, so Pods start without it, and only the Runs that need the store report that it is missing.
       volumes: [{ name, secret: { secretName, optional: true, defaultMode: 0o440 } }],
       mounts: [{ name, mountPath: podPaths.artifactStore, readOnly: true }],
     };

@@ -2,11 +2,11 @@ import { StoreRefusedError, StoreUnavailableError } from "#stores/port.ts";
 import type { BucketSpec } from "./descriptor.ts";
 
 interface Failure {
-  /** Error codes of S3 and its imitators, of the SDK and of Node. */
+  /** Error codes from S3, S3-compatible servers, the SDK and Node.js. */
   readonly codes: RegExp;
-  /** Waiting does not help. */
+  /** Retrying does not help. */
   readonly isFinal: boolean;
-  /** What follows "bucket NAME", given where the credentials are from. */
+  /** Returns the rest of the message after "bucket NAME", given the source of the credentials. */
   readonly says: (credentials: string) => string;
 }
 
@@ -94,7 +94,7 @@ function errorCodeOf(error: unknown): string | undefined {
   return code === "AccessDenied" && /\bkms:[A-Z]/.test(message) ? "KMS.AccessDenied" : code;
 }
 
-/** The object is not there, while its bucket is. */
+/** Returns whether the bucket exists but the object does not. */
 export const isMissing = (error: unknown): boolean =>
   error instanceof Error && httpCodeOf(error) === 404 && !/^(NoSuchBucket$|KMS\.)/.test(error.name);
 

@@ -2,10 +2,10 @@ import { httpCodeOf } from "./failures.ts";
 
 /** The status codes with which servers reject an unsupported request. */
 const unknown: ReadonlySet<number | undefined> = new Set([400, 403, 405, 501]);
-/** The same codes, from one that has understood it. */
+/** Errors with the same status codes from a server that did understand the request. */
 const understood = /Digest|Mismatch|Token|Time|^KMS\./;
 
-/** Whether the server does not know the request, or does not grant it. */
+/** Returns whether the server does not support the request or does not permit it. */
 export const isUnsupported = (error: unknown): boolean =>
   error instanceof Error && unknown.has(httpCodeOf(error)) && !understood.test(error.name);
 
@@ -13,7 +13,7 @@ export const isUnsupported = (error: unknown): boolean =>
 export class Optional {
   #isMissing = false;
 
-  /** The server has ignored it. */
+  /** Disables the feature because the server ignored it. */
   giveUp(): void {
     this.#isMissing = true;
   }

@@ -60,7 +60,7 @@ function openStore() {
 
 const failure = (isRetryable: boolean, message: RegExp) => ({ isRetryable, message: expect.stringMatching(message) });
 
-test("a Pod without an identity fails at once", async () => {
+test("a Pod without an identity fails immediately", async () => {
   expect(await openStore()()).toEqual(failure(false, /the Pod has none; set .*credentialsSecretName/));
 });
 
@@ -82,7 +82,7 @@ describe("EKS Pod Identity", () => {
   test.each<[typeof answer, boolean, RegExp]>([
     ["reset", true, /Pod Identity agent is unavailable/],
     [{ status: 404, body: token }, false, /agent denied the request; check the Pod Identity association.*404/],
-  ])("the answer %j is explained", async (given, isRetryable, message) => {
+  ])("explains the response %j", async (given, isRetryable, message) => {
     answer = given;
     expect(await openStore()()).toEqual(failure(isRetryable, message));
   });

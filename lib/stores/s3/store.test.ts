@@ -49,7 +49,7 @@ describe("faults", () => {
     ["503 SlowDown", refusal(503, "SlowDown")],
     ["500", refusal(500, "InternalError")],
     ["a reset", "reset"],
-  ])("a part is sent again after %s", async (_, fault) => {
+  ])("resends a part after %s", async (_, fault) => {
     s3.fail("UploadPart", fault, 1);
     await put(open(), twoParts);
     expect(s3.objects.get(key)?.equals(twoParts)).toBe(true);
@@ -72,7 +72,7 @@ describe("faults", () => {
     ["an expired token", refusal(400, "ExpiredToken"), true, /has expired; renew Secret s3/],
     ["a wrong digest", "damage", true, /received corrupted data/],
     ["resets", "reset", true, /did not respond as expected/],
-  ])("%s is told with what to do, and leaves no upload open", async (_, fault, heals, message) => {
+  ])("reports %s with advice, and leaves no upload open", async (_, fault, heals, message) => {
     s3.fail("UploadPart", fault);
     const error = await failureOf(put(open(), twoParts));
     expect(error).toBeInstanceOf(StoreUnavailableError);
@@ -81,18 +81,18 @@ describe("faults", () => {
     expect([isRetryable(error), s3.objects.has(key), s3.uploads.size]).toEqual([heals, false, 0]);
   });
 
-  test("a bucket that is missing is not taken for an artifact that is", async () => {
+  test("a missing bucket is not mistaken for a missing artifact", async () => {
     s3.script = () => refusal(404, "NoSuchBucket");
     await expect(open().stat(ref)).rejects.toThrow("does not exist");
   });
 
-  test("a completion that fails inside a 200 has stored nothing", async () => {
+  test("a completion that fails inside a 200 response stores nothing", async () => {
     s3.fail("CompleteMultipartUpload", refusal(200, "InternalError"));
     expect(isRetryable(await failureOf(put(open(), twoParts)))).toBe(true);
     expect(s3.uploads.size).toBe(0);
   });
 
-  test.each(["stall", "half"] as const)("an answer that stops is given up, to be tried again: %s", async (fault) => {
+  test.each(["stall", "half"] as const)("a stalled response is aborted and retryable: %s", async (fault) => {
     await put(open());
     s3.script = (request) => (request.operation === "GetObject" && request.key === key ? fault : undefined);
     const read = open({ stallMs: 100 })
@@ -101,7 +101,7 @@ describe("faults", () => {
     expect(isRetryable(await failureOf(read))).toBe(true);
   });
 
-  test("a wrong clock is set by the time of the server", async () => {
+  test("corrects clock skew using the server's time", async () => {
     const date = "Wed, 01 Jan 2020 12:00:00 GMT";
     s3.script = ({ headers }) => ({
       ...(String(headers["x-amz-date"]).startsWith("20200101")
@@ -121,7 +121,7 @@ describe("faults", () => {
     expect([(await failure).message, s3.uploads.size]).toEqual(["cancelled", 0]);
   });
 
-  test("an artifact that is replaced while it is open is not read as a mixture", async () => {
+  test("an artifact that is replaced while open is not read as a mix of versions", async () => {
     await put(open(), "first");
     const artifact = await open().open(ref);
     await put(open(), "other");
@@ -130,7 +130,7 @@ describe("faults", () => {
 });
 
 describe("providers", () => {
-  test("the digest is sent as a checksum, until a server has refused that", async () => {
+  test("sends the digest as a checksum until a server rejects it", async () => {
     const store = open();
     await put(store);
     const sent = () => s3.requests.flatMap(({ headers }) => headers["x-amz-checksum-sha256"] ?? []);
@@ -146,7 +146,7 @@ describe("providers", () => {
   test.each([
     ["confirms", { "x-amz-checksum-algorithm": "CRC32" }, "x-amz-checksum-crc32"],
     ["ignores", {}, "content-md5"],
-  ])("a server that %s CRC32 gets parts with the checksum that it knows", async (_, headers, checksum) => {
+  ])("a server that %s CRC32 gets parts with a checksum that it supports", async (_, headers, checksum) => {
     const body = "<InitiateMultipartUploadResult><UploadId>asked</UploadId></InitiateMultipartUploadResult>";
     s3.script = ({ key, headers: asked }) => {
       if (asked["x-amz-checksum-algorithm"] === undefined) return undefined;
@@ -172,7 +172,7 @@ describe("providers", () => {
     );
   });
 
-  test("a server without batches and lists of uploads has its objects deleted one by one", async () => {
+  test("deletes objects one by one if the server supports neither batches nor listing uploads", async () => {
     await put(open());
     s3.script = ({ operation }) =>
       /DeleteObjects|ListMultipart/.test(operation) ? refusal(501, "NotImplemented") : undefined;
@@ -182,7 +182,7 @@ describe("providers", () => {
 });
 
 describe("sweeping", () => {
-  test("more than 1,000 objects are listed with one look at a marker, and deleted in batches", async () => {
+  test("lists more than 1,000 objects with one marker read, and deletes them in batches", async () => {
     for (let n = 0; n < 1100; n++) {
       s3.objects.set(`runs/u${n}/owner.json`, Buffer.from(encodeOwner(owner)));
       s3.objects.set(`runs/u1/artifacts/${n}`, Buffer.from("x"));
@@ -193,7 +193,7 @@ describe("sweeping", () => {
     expect([s3.objects.size, s3.count("DeleteObjects")]).toEqual([1099, 3]);
   });
 
-  test("an object that a batch leaves keeps the marker, so that the next sweep finds it", async () => {
+  test("keeps the marker if a batch fails to delete an object, so that the next sweep finds it", async () => {
     await put(open());
     s3.fail(
       "DeleteObjects",
@@ -204,7 +204,7 @@ describe("sweeping", () => {
     expect(await Array.fromAsync(open().list())).toHaveLength(1);
   });
 
-  test("abandoned uploads go when they are old, or with their Run; those of others stay", async () => {
+  test("removes abandoned uploads when they are old or with their Run, but not those of other owners", async () => {
     await put(open());
     s3.objects.set("runs/u2/owner.json", Buffer.from(encodeOwner({ ...owner, namespace: "other" })));
     s3.uploads.set("ours", { key, parts: [] }).set("theirs", { key: "runs/u2/artifacts/a", parts: [] });
@@ -221,7 +221,7 @@ describe("sweeping", () => {
 describe("credentials", () => {
   const signer = () => /Credential=([^/]+)/.exec(s3.requests.at(-1)?.headers.authorization ?? "")?.[1];
 
-  test("a Secret is used as it is now, also as Windows saves its values", async () => {
+  test("uses the current values of a Secret, including values saved on Windows", async () => {
     const values: Record<string, string> = {};
     const store = open({ secret: secretOf(values) });
     await expect(put(store)).rejects.toThrow("Secret s3 is missing or has no AWS_ACCESS_KEY_ID");
@@ -233,7 +233,7 @@ describe("credentials", () => {
     expect([signer(), s3.requests.at(-1)?.headers["x-amz-security-token"]]).toEqual(["next", "token"]);
   });
 
-  test("a reference opens with the credentials of who reads it, and only below their own prefix", async () => {
+  test("a reference opens with the reader's credentials, and only below the reader's prefix", async () => {
     await put(open());
     expect(await open({ secret: secretOf({ ...keys, AWS_ACCESS_KEY_ID: "consumer" }) }).stat(ref)).toEqual({
       sizeBytes: 5,
@@ -244,7 +244,7 @@ describe("credentials", () => {
     );
   });
 
-  test("a server with an authority of its own is trusted by caBundle only", async () => {
+  test("a server with a private CA is only trusted through caBundle", async () => {
     const pair = loopbackCertificate(Date.now(), systemRandom);
     await using own = await ScriptedS3.start(pair);
     const spec = { bucket, endpoint: own.endpoint };

@@ -47,7 +47,8 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
     limits: PutOptions,
   ): Promise<StoredArtifact> {
     limits.signal?.throwIfAborted();
-    // No conditional put, which not all servers have: nobody else knows the UID of a Run that has stored nothing.
+    // Not all servers support conditional puts. None is needed, because nobody else knows the UID of a Run that has stored
+    // nothing.
     if (!(await has(runUid))) {
       const marker = Readable.from([Buffer.from(encodeOwner(owner))]);
       await bucket.put(
@@ -86,7 +87,7 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
     return open(parseArtifactPath(path).runUid, path);
   }
 
-  /** Our Runs, with the bytes of their logs. */
+  /** Yields this owner's Runs, with the size of their logs. */
   async function* runs() {
     const found = new Map<string, { modifiedAt: number; sizeBytes: number; marker?: BucketObject }>();
     for await (const object of bucket.list("runs")) {
@@ -98,7 +99,8 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
       if (object.path === markerPath(runUid)) run.marker = object;
       if (object.path.startsWith(`${logsPath(runUid)}/`)) run.sizeBytes += object.sizeBytes;
     }
-    // The markers of one owner are equal, and as a rule so are their ETags: one is read for all. A deletion reads its own.
+    // All markers of one owner are identical and usually share an ETag, so one read covers them all. A deletion reads its own
+    // marker.
     const known = new Map<string, boolean | undefined>();
     for (const [runUid, { marker, ...run }] of found) {
       if (marker === undefined) continue;
@@ -123,7 +125,7 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
     async delete(runUid) {
       if (!(await has(runUid))) return;
       for await (const upload of bucket.openUploads(runPath(runUid))) await upload.abort();
-      // The marker goes last, so that a crash half-way leaves something that the next sweep still finds to be ours.
+      // Remove the marker last, so that after a crash the next sweep still recognizes the owner.
       await bucket.delete((await pathsBelow(runPath(runUid))).filter((path) => path !== markerPath(runUid)));
       await bucket.delete([markerPath(runUid)]);
     },

@@ -14,7 +14,7 @@ import type { BucketSpec } from "./descriptor.ts";
 import { storeError } from "./failures.ts";
 import type { Optional } from "./optional.ts";
 
-/** The least that S3 takes. With its 10,000 parts that makes 48 GiB. */
+/** The minimum part size of S3. With its limit of 10,000 parts, this allows 48 GiB. */
 const defaultPartBytes = 5 * 1024 * 1024;
 /** One part is read while the other is sent; each is held in memory twice. */
 const defaultConcurrency = 2;
@@ -22,15 +22,15 @@ const defaultConcurrency = 2;
 export interface UploadDeps {
   readonly client: S3Client;
   readonly spec: BucketSpec;
-  /** Whether the server takes `x-amz-checksum-sha256`. */
+  /** Whether the server accepts `x-amz-checksum-sha256`. */
   readonly checksums: Optional;
-  /** Whether it may be asked for CRC32 of parts. */
+  /** Whether the server supports CRC32 checksums for parts. */
   readonly partChecksums: Optional;
 }
 
 /**
- * Stores bytes as one object, in parts where they are many. When it fails nothing of it is left.
- * @throws the error of the source or the reason of the signal as they are; StoreUnavailableError
+ * Stores bytes as one object, using a multipart upload for large data. A failed upload leaves nothing behind.
+ * @throws the source's error or the signal's reason unchanged, or StoreUnavailableError
  */
 export async function upload(
   deps: UploadDeps,
@@ -48,7 +48,7 @@ export async function upload(
       throw error;
     }
   }
-  // Ended by `return` alone, so that nothing but an error of the source is taken for one.
+  // The iterator is only ended with `return`, so that no other error is mistaken for a source error.
   const chunks = bytes();
   const body = Readable.from({ [Symbol.asyncIterator]: () => ({ next: () => chunks.next() }) }, { highWaterMark: 1 });
   try {
@@ -62,7 +62,7 @@ export async function upload(
     signal?.throwIfAborted();
     throw broken ?? storeError(error, spec);
   } finally {
-    chunks.return().catch(() => {}); // not awaited: a source that hangs would hang us too
+    chunks.return().catch(() => {}); // not awaited, because a hanging source would block this call too
   }
 }
 
@@ -77,12 +77,12 @@ function guarded(
 ): S3Client {
   const options = signal && { abortSignal: signal };
   let takesCrc = false;
-  /** CRC32 costs a fraction of MD5, and is used where the answer shows that the server has understood. */
+  /** CRC32 is much cheaper than MD5, so use it if the response shows that the server supports it. */
   const createWithCrc = async (plain: CreateMultipartUploadCommand) => {
     const created = await client.send(new CreateMultipartUploadCommand({ ...plain.input, ChecksumAlgorithm: "CRC32" }));
     takesCrc = created.ChecksumAlgorithm === "CRC32";
     if (takesCrc) return created;
-    // Nobody knows what it expects of the parts of that one.
+    // It is unknown which checksums the server expects for the parts of that upload.
     partChecksums.giveUp();
     await client.send(new AbortMultipartUploadCommand({ ...plain.input, UploadId: created.UploadId })).catch(() => {});
     return client.send(plain);
@@ -100,7 +100,7 @@ function guarded(
         () => client.send(command),
       );
     if (command instanceof UploadPartCommand && takesCrc) return sendWithCrc(command);
-    // The error that led here is the one to tell; what stays is swept.
+    // Report the original error. The sweep removes any leftovers.
     if (command instanceof AbortMultipartUploadCommand) return client.send(command).catch(() => {});
     if (!(command instanceof PutObjectCommand)) return client.send(command, options);
     const checksum = Buffer.from(source.result().digest.slice("sha256:".length), "hex").toString("base64");

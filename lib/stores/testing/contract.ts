@@ -50,7 +50,7 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       ["a text", Buffer.from("hello world")],
       ["nothing", Buffer.alloc(0)],
       ["900 kB", Buffer.alloc(900_000, "0123456789abcdef!")],
-    ])("what is put can be opened, with its size and digest: %s", async (_, content) => {
+    ])("a stored artifact can be opened, with its size and digest: %s", async (_, content) => {
       const store = await opened();
       const stored = await store.put(target, stream(content, 10_007), { maxBytes });
       expect(stored).toMatchObject({ sizeBytes: content.length, digest: digestOf(content) });
@@ -74,7 +74,7 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       expect(await contentOf(store, locatorOf(store, stored))).toBe("second");
     });
 
-    test("a put that does not end well leaves what was there, and nothing where nothing was", async () => {
+    test("a failed put keeps the existing artifact, and creates no new one", async () => {
       const store = await opened();
       const stored = await store.put(target, stream("old"), { maxBytes });
       const locator = locatorOf(store, stored);
@@ -107,7 +107,7 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       await expect(put).rejects.toThrow("timed out");
     });
 
-    test("two puts of one artifact at once leave one of them whole", async () => {
+    test("two concurrent puts of an artifact leave one of them intact", async () => {
       const subject = await make();
       const [a, b] = [subject.open(owner), subject.open(owner)];
       const contents = ["a".repeat(50_000), "b".repeat(50_000)] as const;
@@ -118,19 +118,22 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       expect(contents).toContain(await contentOf(a, locatorOf(a, stored)));
     });
 
-    test.each(["", ".", "..", "a/b", "a\0", "n".repeat(256)])("%j names neither artifact nor Run", async (bad) => {
-      const store = await opened();
-      await expect(store.put({ ...target, name: bad }, stream("x"), { maxBytes })).rejects.toThrow(
-        ArtifactInvalidError,
-      );
-      await expect(store.put({ ...target, runUid: bad }, stream("x"), { maxBytes })).rejects.toThrow(
-        ArtifactInvalidError,
-      );
-      await expect(store.delete(bad)).rejects.toThrow(ArtifactInvalidError);
-      expect(await listed(store)).toEqual([]);
-    });
+    test.each(["", ".", "..", "a/b", "a\0", "n".repeat(256)])(
+      "%j is not a valid artifact name or Run UID",
+      async (bad) => {
+        const store = await opened();
+        await expect(store.put({ ...target, name: bad }, stream("x"), { maxBytes })).rejects.toThrow(
+          ArtifactInvalidError,
+        );
+        await expect(store.put({ ...target, runUid: bad }, stream("x"), { maxBytes })).rejects.toThrow(
+          ArtifactInvalidError,
+        );
+        await expect(store.delete(bad)).rejects.toThrow(ArtifactInvalidError);
+        expect(await listed(store)).toEqual([]);
+      },
+    );
 
-    test("references that are none of this place are refused", async () => {
+    test("rejects references that do not belong to this store", async () => {
       const subject = await make();
       const store = subject.open(owner);
       await store.put(target, stream("x"), { maxBytes });
@@ -155,7 +158,7 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       },
     );
 
-    test("an artifact of many parts is whole, and one that breaks after some of them replaces nothing", async () => {
+    test("a multipart artifact is stored intact, and one that fails partway replaces nothing", async () => {
       const store = await opened();
       const content = randomBytes(11 * 1024 * 1024);
       const stored = await store.put(target, stream(content, 100_003), { maxBytes: content.length });
@@ -169,7 +172,7 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       await artifact.close();
     });
 
-    test.each(["with space+plus", "ü&<%41>?#.txt"])("%j is a name like any other", async (odd) => {
+    test.each(["with space+plus", "ü&<%41>?#.txt"])("%j is an ordinary name", async (odd) => {
       const store = await opened();
       const locator = locatorOf(store, await store.put({ ...target, name: odd }, stream("x"), { maxBytes }));
       expect(await contentOf(store, locator)).toBe("x");
@@ -178,7 +181,7 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       expect(await store.stat(locator)).toBeUndefined();
     });
 
-    test("logs lie beside the artifacts: for their owner only, gone alone or with the Run", async () => {
+    test("logs are stored with the artifacts, only for their owner, and deleted alone or with the Run", async () => {
       const subject = await make();
       const [store, theirs] = [subject.open(owner), subject.open({ ...owner, namespace: "other" })];
       const { runUid } = target;
@@ -203,7 +206,7 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       await expect(store.logs.open(first)).rejects.toThrow(ArtifactMissingError);
     });
 
-    test("the Runs that have anything are listed with a time; what is deleted is gone, and may be deleted again", async () => {
+    test("lists Runs that have data, with a time, and delete removes them idempotently", async () => {
       const store = await opened();
       const locator = locatorOf(store, await store.put(target, stream("x"), { maxBytes }));
       await store.put({ runUid: "run-2", name: "b" }, stream("y"), { maxBytes });

@@ -1,13 +1,13 @@
 import { type Files, FilesError, type FilesErrorCode, type OpenedFile } from "#files/port.ts";
 
 export interface Faults {
-  /** Asked before each call (`write` and `read` are calls on opened files); a code makes it fail. */
+  /** Called before each operation. Return a code to make it fail. `write` and `read` are operations on open files. */
   fail?: (call: string, path: string) => FilesErrorCode | undefined;
-  /** Changes what is read from files. */
+  /** Modifies the data that is read from files. */
   read?: (chunk: Uint8Array, path: string) => Uint8Array | undefined;
 }
 
-/** A {@link Files} that fails, or reads something else, on demand. */
+/** Wraps a {@link Files} so that it fails or returns different data on demand. */
 export function faultyFiles(files: Files, faults: Faults): Files {
   const check = (call: string, path: string) => {
     const code = faults.fail?.(call, path);

@@ -8,13 +8,13 @@ export interface MemoryStoreOptions {
   readonly random: Random;
   readonly now: () => number;
   readonly volumeClaimName?: string;
-  /** Bytes that fit, then the disk is full. Default: no limit. */
+  /** The capacity of the disk in bytes. Default: no limit. */
   readonly capacityBytes?: number;
 }
 
 /**
- * A store for the simulation: the filesystem driver on a volume in memory. Several stores (of several Pods or namespaces)
- * share a volume by giving the same `files`.
+ * Creates a store for the simulation, using the filesystem driver on an in-memory volume. To share a volume between Pods or
+ * namespaces, pass the same `files`.
  */
 export function createMemoryStore(options: MemoryStoreOptions, files = memoryVolume(options)): Store {
   const { owner, random, volumeClaimName } = options;

@@ -1,4 +1,4 @@
-/** Syntax of an expression, as written: names are not resolved and types not known. */
+/** The syntax tree of an expression, before name resolution and type checking. */
 export type Expr =
   | {
       readonly kind: "literal";
@@ -51,11 +51,11 @@ export type Expr =
       readonly offset: number;
     };
 
-/** Operators whose both sides are always evaluated. */
+/** Operators that always evaluate both operands. */
 export type BinaryOperator = "==" | "!=" | "<" | "<=" | ">" | ">=" | "+" | "-" | "*" | "/" | "%" | "in";
 
 /** Loops over a list or the keys of a map. */
 export type Macro = "all" | "exists" | "exists_one" | "filter" | "map";
 
-/** Names that are macros when they are called on something. */
+/** Names that are macros when they are called as methods. */
 export const macros: ReadonlySet<string> = new Set<Macro>(["all", "exists", "exists_one", "filter", "map"]);

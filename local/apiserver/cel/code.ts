@@ -1,7 +1,7 @@
 import { type CelCompileError, CelError } from "./errors.ts";
 import type { CelType } from "./types.ts";
 
-/** Values of variables by slot; macros write theirs before they run their body. */
+/** The values of variables, by slot. A macro sets its variable before it runs its body. */
 export type Frame = unknown[];
 
 /** A part of an expression, ready to run. */
@@ -9,28 +9,30 @@ export interface Code {
   readonly type: CelType;
   /** @throws CelError */
   readonly run: (frame: Frame) => unknown;
-  /** The same in every frame. */
+  /** Whether the value is the same in every frame. */
   readonly constant: boolean;
 }
 
-/** What is known of a name while compiling. */
+/** Compile-time information about a name. */
 export interface Variable {
   readonly slot: number;
   readonly type: CelType;
 }
 
-/** The place where parts of one expression are compiled. */
+/** The scope in which the parts of one expression are compiled. */
 export interface Scope {
   readonly variables: ReadonlyMap<string, Variable>;
-  /** Makes an error at an offset of the expression. */
+  /** Creates an error at an offset in the expression. */
   fail(offset: number, problem: string): CelCompileError;
-  /** Notes that a variable was read. */
+  /** Records that a variable was read. */
   use(name: string): void;
-  /** A slot that no other variable of the expression has. */
+  /** Allocates a slot that no other variable of the expression uses. */
   newSlot(): number;
 }
 
-/** A part made of other parts: folded to its value when those never change (a literal table is built once). */
+/**
+ * Combines compiled parts. If they are all constant, the result is folded to its value, so a literal table is built only once.
+ */
 export function codeOf(type: CelType, parts: readonly Code[], run: (frame: Frame) => unknown): Code {
   if (!parts.every((part) => part.constant)) return { type, run, constant: false };
   try {

@@ -183,7 +183,7 @@ test.each(Object.entries(results))("%s", (source, want) => {
   expect(run(source)).toEqual(want);
 });
 
-test("an optional that is there gives its value", () => {
+test("a present optional yields its value", () => {
   const old = { phase: "Pending", count: 1 };
   expect(run("oldSelf.hasValue() && oldSelf.value().phase == 'Pending'", old)).toBe(true);
   expect(run("oldSelf.value().count + 1 == self.count", old)).toBe(false);
@@ -267,12 +267,12 @@ const refused: Record<string, string> = {
   "self.phase ==\n  self.nope": "2:7: undefined field 'nope'",
 };
 
-test.each(Object.entries(refused))("%j is refused when it is loaded", (source, message) => {
+test.each(Object.entries(refused))("%j is rejected at load time", (source, message) => {
   expect(() => compileCel(source, variables)).toThrow(CelCompileError);
   expect(() => compileCel(source, variables)).toThrow(message);
 });
 
-test("which variables an expression reads is known", () => {
+test("reports the variables that an expression reads", () => {
   expect([...compileCel("self.on", variables).uses]).toEqual(["self"]);
   expect(compileCel("self.on || oldSelf.hasValue()", variables).uses.has("oldSelf")).toBe(true);
   expect(compileCel("[1].all(oldSelf, oldSelf == 1)", variables).uses.has("oldSelf")).toBe(true);
@@ -284,7 +284,7 @@ test("nesting is bounded", () => {
   expect(compileCel(`${"(".repeat(200)}1${")".repeat(200)}`, variables).run([value, undefined])).toBe(1);
 });
 
-test("any text is either an expression or refused with a CelCompileError", () => {
+test("any string either compiles or is rejected with a CelCompileError", () => {
   const words = fc.constantFrom(
     "self",
     "self.phase",
@@ -338,7 +338,7 @@ interface Sample {
   readonly value: boolean | undefined;
 }
 
-/** Conditions with their values by the truth tables of the language, errors included. */
+/** Generates conditions with their expected values from the CEL truth tables, including errors. */
 const condition: fc.Arbitrary<Sample> = fc.letrec<{ sample: Sample }>((tie) => ({
   sample: fc.oneof(
     { maxDepth: 5 },

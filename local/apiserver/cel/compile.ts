@@ -14,17 +14,17 @@ export interface Program {
   /** Names of the variables that the expression reads. */
   readonly uses: ReadonlySet<string>;
   /**
-   * @param values of the variables, in the order of their declaration.
+   * @param values the values of the variables, in declaration order.
    * @throws CelError
    */
   run(values: readonly unknown[]): unknown;
 }
 
 /**
- * Parses and checks an expression. Types are checked as the real server does, so that a rule that is accepted here is
- * accepted there.
+ * Parses and checks an expression. Type checking matches the real API server, so a rule that is accepted here is also accepted
+ * there.
  *
- * @param variables in the order in which their values will be given.
+ * @param variables the variables, in the order in which their values will be passed.
  * @throws CelCompileError
  */
 export function compileCel(source: string, variables: Readonly<Record<string, CelType>>): Program {
@@ -118,7 +118,7 @@ function select(scope: Scope, offset: number, operand: Code, name: string): Code
   const type = field?.type ?? (operand.type.kind === "map" ? operand.type.value : dyn);
   return codeOf(type, [operand], (frame) => {
     const value = operand.run(frame);
-    // The name of the expression, not of the member: that is what the author of the rule can look for.
+    // Report the name as the expression spells it, because the rule's author can search for that name.
     if (!hasKey(value, key)) throw new CelError(`no such key: ${name}`);
     return entryOf(value, key);
   });

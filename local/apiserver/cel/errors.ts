@@ -13,7 +13,7 @@ export class CelCompileError extends Error {
   }
 }
 
-/** Evaluation came to no value: a missing key, an index out of bounds, a division by zero. */
+/** Evaluation failed, for example because of a missing key, an index out of bounds or a division by zero. */
 export class CelError extends Error {
   override readonly name = "CelError";
 }

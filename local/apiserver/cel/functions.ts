@@ -9,7 +9,10 @@ import { Optional, sizeOf } from "./values.ts";
 
 type Build = (scope: Scope, offset: number, args: readonly Code[]) => Code | undefined;
 
-/** By name and number of arguments, the target counting as the first; undefined means "not for these types". */
+/**
+ * Keyed by name and argument count, where the target counts as the first argument. An undefined result means that the types are
+ * not supported.
+ */
 const globals: Readonly<Record<string, Build>> = {
   "size/1": (_scope, _offset, [value]) =>
     value !== undefined && isSized(value.type) ? codeOf(int, [value], (frame) => sizeOf(value.run(frame))) : undefined,
@@ -47,7 +50,7 @@ const methods: Readonly<Record<string, Build>> = {
   },
 };
 
-/** @throws CelCompileError when there is no such function, or none for these types. */
+/** @throws CelCompileError if the function does not exist, or has no overload for these types. */
 export function call(
   scope: Scope,
   offset: number,

@@ -5,7 +5,10 @@ import { attempt } from "./operators.ts";
 import { bool, type CelType, describeType, dyn, listOf } from "./types.ts";
 import { rangeOf } from "./values.ts";
 
-/** Type of the loop variable: items of a list, keys of a map. @throws CelCompileError */
+/**
+ * Returns the type of the loop variable, which is the item type of a list or the key type of a map.
+ * @throws CelCompileError
+ */
 export function loopType(scope: Scope, offset: number, macro: Macro, range: CelType): CelType {
   switch (range.kind) {
     case "list":
@@ -33,7 +36,7 @@ export interface Loop {
   readonly body: Code;
 }
 
-/** @throws CelCompileError when a condition is no boolean. */
+/** @throws CelCompileError if a condition is not a boolean. */
 export function loop(scope: Scope, { offset, macro, range, slot, item, filter, body }: Loop): Code {
   const condition = macro === "map" ? filter : body;
   if (condition !== undefined && condition.type.kind !== "bool" && condition.type.kind !== "dyn") {
@@ -82,7 +85,7 @@ export function loop(scope: Scope, { offset, macro, range, slot, item, filter, b
   }
 }
 
-/** One item that decides wins over any number that fail, as with `&&` and `||`. */
+/** One item that determines the result overrides any number of errors, as with `&&` and `||`. */
 function quantify(
   decisive: boolean,
   body: Code,

@@ -148,10 +148,10 @@ function divisor(value: number, problem: string): number {
   return value;
 }
 
-/** Integers end at 2^53 here, not at 2^63; beyond it a sum would silently be wrong. */
+/** Integers are limited to 2^53 here instead of 2^63, because a larger sum would be silently wrong. */
 function exact(value: number): number {
   if (Number.isInteger(value) && !Number.isSafeInteger(value)) throw new CelError("integer overflow");
-  return value === 0 ? 0 : value; // -0 is no integer
+  return value === 0 ? 0 : value; // -0 is not an integer
 }
 
 function asNumber(value: unknown): number {
@@ -159,7 +159,7 @@ function asNumber(value: unknown): number {
   return value;
 }
 
-/** `&&` and `||` take the side that decides, even when the other one fails. */
+/** `&&` and `||` return the operand that determines the result, even if the other operand fails. */
 export function logic(operator: "&&" | "||", left: Code, right: Code): Code {
   const decisive = operator === "||";
   return codeOf(bool, [left, right], (frame) => {
@@ -173,7 +173,7 @@ export function logic(operator: "&&" | "||", left: Code, right: Code): Code {
   });
 }
 
-/** The value of a condition, or its failure. */
+/** Returns the value of a condition, or its error. */
 export function attempt(code: Code, frame: Frame): boolean | CelError {
   try {
     const value = code.run(frame);

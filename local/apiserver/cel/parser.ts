@@ -2,7 +2,7 @@ import { type BinaryOperator, type Expr, type Macro, macros } from "./ast.ts";
 import { CelCompileError } from "./errors.ts";
 import { type Token, tokenize } from "./lexer.ts";
 
-/** Words that the language keeps for itself (cel-spec, "Syntax", RESERVED). */
+/** The reserved words of CEL (cel-spec, "Syntax", RESERVED). */
 export const reserved: ReadonlySet<string> = new Set([
   "as",
   "break",
@@ -23,14 +23,14 @@ export const reserved: ReadonlySet<string> = new Set([
   "while",
 ]);
 
-/** Operators by how tightly they bind, loosest first; all are left-associative. */
+/** Operators by precedence, lowest first. All are left-associative. */
 const levels: readonly (readonly BinaryOperator[])[] = [
   ["==", "!=", "<", "<=", ">", ">=", "in"],
   ["+", "-"],
   ["*", "/", "%"],
 ];
 
-/** Deeper nesting would endanger the stack; the real parser allows 250. */
+/** Deeper nesting could overflow the stack. The real parser allows 250. */
 const maxDepth = 250;
 
 /**

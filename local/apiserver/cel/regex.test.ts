@@ -18,9 +18,6 @@ test.each(matching)("%s on %j: %s", (pattern, text, want) => {
   expect(compileRegex(pattern).test(text)).toBe(want);
 });
 
-test.each(["a(?=b)", "a(?!b)", "(?<=a)b", "(?<!a)b", "(a)\\1", "(", "[a"])(
-  "%s is refused as RE2 refuses it",
-  (pattern) => {
-    expect(() => compileRegex(pattern)).toThrow("error parsing regexp");
-  },
-);
+test.each(["a(?=b)", "a(?!b)", "(?<=a)b", "(?<!a)b", "(a)\\1", "(", "[a"])("rejects %s, as RE2 does", (pattern) => {
+  expect(() => compileRegex(pattern)).toThrow("error parsing regexp");
+});

@@ -1,10 +1,10 @@
 /**
- * Regular expressions of schemas and rules are RE2 on the real server. What RE2 does not have must not work here
- * either; what is written differently is translated.
+ * The real API server uses RE2 for regular expressions in schemas and rules. This module rejects features that RE2 lacks, and
+ * translates syntax that differs.
  */
 import { errorMessage } from "#api/error-message.ts";
 
-/** Lookaround and backreferences, with the parts that may not be mistaken for them (escapes, classes). */
+/** Matches lookaround and backreferences. It also matches escapes and classes, so that they are not mistaken for those. */
 const unsupported = /\\[\s\S]|\[(?:\\[\s\S]|[^\]\\])*\]|(\(\?(?:=|!|<=|<!))/g;
 
 /** @throws Error with a message that names the problem. */
@@ -29,7 +29,10 @@ export function compileRegex(pattern: string): RegExp {
   }
 }
 
-/** With `u` where possible, so that a dot is a character; without it for escapes that only RE2 allows, such as `\_`. */
+/**
+ * Uses the `u` flag if possible, so that a dot matches a whole character. Omits it for escapes that only RE2 allows, such as
+ * `\_`.
+ */
 function compile(body: string, flags: string): RegExp {
   try {
     return new RegExp(body, `${flags}u`);

@@ -15,7 +15,7 @@ const simpleEscapes: Readonly<Record<string, string>> = {
   "?": "?",
 };
 
-/** Digits that follow an escape letter, and in which base. */
+/** The number of digits that follow each escape letter, and their base. */
 const numericEscapes: Readonly<Record<string, number>> = { x: 2, X: 2, u: 4, U: 8 };
 
 /**

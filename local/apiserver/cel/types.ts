@@ -1,4 +1,4 @@
-/** Static types of expressions, as far as rules over OpenAPI schemas have them. */
+/** The static types that expressions in OpenAPI schema rules can have. */
 export type CelType =
   | { readonly kind: "int" | "double" | "string" | "bool" | "null" | "bytes" | "timestamp" | "duration" | "dyn" }
   | { readonly kind: "list"; readonly item: CelType; readonly unordered: boolean }
@@ -11,7 +11,7 @@ export interface ObjectType {
   readonly kind: "object";
   /** For messages, e.g. `object`. */
   readonly name: string;
-  /** By the name that expressions use (escaped where it is no identifier). */
+  /** Keyed by the name that expressions use, which is escaped if it is not an identifier. */
   readonly fields: ReadonlyMap<string, ObjectField>;
 }
 
@@ -30,23 +30,23 @@ export const double: CelType = { kind: "double" };
 export const string: CelType = { kind: "string" };
 /** Conditions. */
 export const bool: CelType = { kind: "bool" };
-/** Known only when it runs. */
+/** A type that is only known at run time. */
 export const dyn: CelType = { kind: "dyn" };
-/** Texts of format `byte`: can be compared, nothing else. */
+/** Strings with the format `byte`. They only support comparison. */
 export const bytes: CelType = { kind: "bytes" };
-/** Texts of format `date-time` or `date`. */
+/** Strings with the format `date-time` or `date`. */
 export const timestampType: CelType = { kind: "timestamp" };
-/** Texts of format `duration`. */
+/** Strings with the format `duration`. */
 export const durationType: CelType = { kind: "duration" };
 
-/** A list; `unordered` for sets and list maps, whose order does not count when they are compared. */
+/** Returns a list type. `unordered` is for sets and list maps, whose order is ignored in comparisons. */
 export const listOf = (item: CelType, unordered = false): CelType => ({ kind: "list", item, unordered });
-/** A map of any keys. */
+/** Returns a map type with arbitrary keys. */
 export const mapOf = (key: CelType, value: CelType): CelType => ({ kind: "map", key, value });
 /** A value that may be absent. */
 export const optionalOf = (of: CelType): CelType => ({ kind: "optional", of });
 
-/** The type as messages call it. */
+/** Returns the name of a type for messages. */
 export function describeType(type: CelType): string {
   switch (type.kind) {
     case "list":
@@ -62,11 +62,11 @@ export function describeType(type: CelType): string {
   }
 }
 
-/** The type both have in common, or undefined when values of one can never be values of the other. */
+/** Returns the common type of two types, or undefined if they are incompatible. */
 export function join(a: CelType, b: CelType): CelType | undefined {
   if (a.kind === "dyn") return b;
   if (b.kind === "dyn") return a;
-  // Fields may be nullable, so null goes with everything.
+  // Fields may be nullable, so null is compatible with every type.
   if (a.kind === "null") return b;
   if (b.kind === "null") return a;
   if (a.kind === "list" && b.kind === "list") {

@@ -6,7 +6,7 @@ import { CelError } from "./errors.ts";
  * absent members stay absent. Map literals are `Map`s, because their keys need not be strings.
  */
 
-/** A value or nothing: what `oldSelf` is under `optionalOldSelf`. */
+/** A value that may be absent. This is the type of `oldSelf` under `optionalOldSelf`. */
 export class Optional {
   readonly present: boolean;
   readonly value: unknown;
@@ -17,7 +17,7 @@ export class Optional {
   }
 }
 
-/** Equality of values of one type: by content, whatever the order of members. */
+/** Compares two values of the same type by content, ignoring the order of members. */
 export function equalValues(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
@@ -33,7 +33,7 @@ export function equalValues(a: unknown, b: unknown): boolean {
   return keys.every((key) => hasKey(b, key) && equalValues(entryOf(a, key), entryOf(b, key)));
 }
 
-/** Equality of lists that are sets: the order does not count. */
+/** Compares two lists as sets, ignoring their order. */
 export function equalUnordered(a: unknown, b: unknown): boolean {
   if (!Array.isArray(a) || !Array.isArray(b)) return equalValues(a, b);
   return a.length === b.length && a.every((item) => b.some((other) => equalValues(item, other)));
@@ -59,13 +59,16 @@ export function entryOf(map: unknown, key: unknown): unknown {
   return map instanceof Map ? map.get(key) : (map as Record<string, unknown>)[key as string];
 }
 
-/** What `in` means: an item of a list, or a key of a map. */
+/** Implements `in`, which looks for a list item or a map key. */
 export function contains(container: unknown, value: unknown): boolean {
   if (Array.isArray(container)) return container.some((item) => equalValues(item, value));
   return hasKey(container, value);
 }
 
-/** What indexing means. @throws CelError */
+/**
+ * Implements indexing.
+ * @throws CelError
+ */
 export function at(container: unknown, index: unknown): unknown {
   if (!Array.isArray(container)) return entryOf(container, index);
   if (typeof index !== "number" || !Number.isInteger(index)) throw new CelError("no such overload");
@@ -73,7 +76,7 @@ export function at(container: unknown, index: unknown): unknown {
   return container[index];
 }
 
-/** Code points of a string, items of a list, entries of a map. */
+/** Counts the code points of a string, the items of a list, or the entries of a map. */
 export function sizeOf(value: unknown): number {
   if (typeof value === "string") {
     let count = 0;
@@ -83,15 +86,15 @@ export function sizeOf(value: unknown): number {
   return Array.isArray(value) ? value.length : keysOf(value).length;
 }
 
-/** What a macro walks over: items of a list, keys of a map. */
+/** Returns the list items or map keys that a macro iterates over. */
 export function rangeOf(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : keysOf(value);
 }
 
 /**
- * Ordering of two values of one type: numbers, strings (by code point), booleans (false first).
+ * Orders two values of the same type: numbers, strings (by code point) or booleans (false first).
  *
- * @throws CelError for anything else.
+ * @throws CelError for any other type.
  */
 export function compareValues(a: unknown, b: unknown): number {
   if (typeof a === "number" && typeof b === "number") return a - b;

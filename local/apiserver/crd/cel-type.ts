@@ -15,12 +15,12 @@ import {
 } from "../cel/types.ts";
 import type { SchemaSource } from "./types.ts";
 
-/** Reserved words of CEL get underscores around when they are field names. */
+/** Field names that are reserved words in CEL are wrapped in underscores. */
 const taken: ReadonlySet<string> = new Set([...reserved, "true", "false", "null", "in"]);
 
 /**
- * How an expression spells a member that is no identifier, or is reserved; undefined where it cannot be spelled
- * (k8s.io/apiserver cel.Escape).
+ * Escapes a member name that is reserved or is not an identifier. Returns undefined if it cannot be escaped (k8s.io/apiserver
+ * cel.Escape).
  */
 export function escapeName(name: string): string | undefined {
   if (taken.has(name)) return `__${name}__`;
@@ -32,7 +32,7 @@ export function escapeName(name: string): string | undefined {
     .replaceAll("/", "__slash__");
 }
 
-/** What every object has, at the root and in embedded resources; more of metadata is not visible to rules. */
+/** The metadata of root objects and embedded resources. Rules cannot see any other metadata. */
 const metadata: CelType = {
   kind: "object",
   name: "object",
@@ -44,7 +44,7 @@ const metadata: CelType = {
 
 const types = new WeakMap<SchemaSource, CelType>();
 
-/** The type that expressions see; the same object for the same node, so that types compare by identity. */
+/** Returns the type that expressions see. The same node always yields the same object, so types can be compared by identity. */
 export function celTypeOf(source: SchemaSource, root = false): CelType {
   let type = types.get(source);
   if (type === undefined) {

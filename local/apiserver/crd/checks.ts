@@ -8,7 +8,7 @@ import type { Check, SchemaNode } from "./schema-node.ts";
 import type { SchemaSource } from "./types.ts";
 import { validateNode } from "./validate.ts";
 
-/** Schemas that a value is compared with as a whole. */
+/** Schemas that are applied to a value as a whole. */
 export interface Junctors {
   readonly allOf: readonly SchemaNode[];
   readonly anyOf: readonly SchemaNode[];
@@ -27,7 +27,7 @@ export function compileChecks(source: SchemaSource, path: string, junctors: Junc
   ];
 }
 
-/** `spec.x in body should ...`: how the validator of the API server begins its sentences. */
+/** Formats `spec.x in body should ...`, which is how the API server's validator starts its messages. */
 const inBody = (path: string, what: string): string => `${path} in body ${what}`;
 
 function stringChecks(source: SchemaSource, path: string): Check[] {

@@ -3,9 +3,8 @@ import { isObject, type JsonObject } from "../json.ts";
 import type { SchemaNode } from "./schema-node.ts";
 
 /**
- * The value with the defaults of its schema filled in. Nulls in members that are not nullable count as absent, as on
- * the real server. Parts that need nothing are returned as they are; defaults are shared, so the result must be
- * treated as frozen.
+ * Returns the value with the schema's defaults applied. As on the real server, null counts as absent in members that are not
+ * nullable. Unchanged parts and defaults are shared, so treat the result as frozen.
  */
 export function applyDefaults(node: SchemaNode, value: unknown): unknown {
   if (Array.isArray(value)) {
@@ -36,7 +35,7 @@ function fillObject(node: SchemaNode, value: JsonObject): JsonObject {
       continue;
     }
     if (member === null && !child.nullable) {
-      changed = true; // dropped here; a default of a declared member follows below
+      changed = true; // dropped here, and a declared member gets its default below
       if (child === node.additional && child.source.default !== undefined) setOwn(result, key, child.source.default);
       continue;
     }

@@ -1,4 +1,4 @@
-/** Formats of strings that the API server checks; others are documentation only (k8s.io/kube-openapi strfmt). */
+/** The string formats that the API server checks. Other formats are only documentation (k8s.io/kube-openapi strfmt). */
 
 const dateTime =
   /^\d{4}-(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\d|3[01])[Tt\s](?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:\.\d{1,9})?(?:[Zz]|[+-]\d{2}:\d{2})$/;
@@ -6,7 +6,7 @@ const uuid = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$
 const hostname =
   /^(?=.{1,253}$)[a-zA-Z0-9](?:[a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?(?:\.[a-zA-Z0-9](?:[a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?)*$/;
 
-/** Checks by the name of the format. */
+/** The checks, keyed by format name. */
 export const formats: Readonly<Record<string, (text: string) => boolean>> = {
   date: (text) => /^\d{4}-\d{2}-\d{2}$/.test(text) && isDay(text),
   "date-time": (text) => dateTime.test(text) && isDay(text.slice(0, 10)),
@@ -23,7 +23,7 @@ export const formats: Readonly<Record<string, (text: string) => boolean>> = {
   uri: (text) => URL.canParse(text) || (text.startsWith("/") && !/\s/.test(text)),
 };
 
-/** Whether the day exists: 2026-02-30 has the right shape and is none. */
+/** Returns whether the date exists. For example, 2026-02-30 is well-formed but does not exist. */
 function isDay(text: string): boolean {
   const milliseconds = Date.parse(`${text}T00:00:00Z`);
   return !Number.isNaN(milliseconds) && new Date(milliseconds).toISOString().startsWith(text);
@@ -33,7 +33,7 @@ function isIpv4(text: string): boolean {
   return /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?!$)|$)){4}$/.test(text);
 }
 
-/** The URL parser of the platform knows the grammar. */
+/** The built-in URL parser implements the grammar. */
 function isIpv6(text: string): boolean {
   return /^[0-9a-fA-F:.]*$/.test(text) && text.includes(":") && URL.canParse(`http://[${text}]/`);
 }

@@ -12,7 +12,7 @@ import type { CustomResourceDefinitionSpec, CustomResourceVersion } from "./type
 import { childPath, validateNode } from "./validate.ts";
 
 /**
- * One served version of a CRD as a kind. Versions differ in name and schema only (conversion strategy None).
+ * Defines a kind for one served version of a CRD. Versions differ only in name and schema (conversion strategy None).
  *
  * @throws Error with the path inside the version.
  */
@@ -92,7 +92,7 @@ function validateWhole(schema: SchemaNode, draft: Draft, old: StoredObject | und
   return errors;
 }
 
-/** The real server hands its validator the status alone here, so the paths inside messages begin there. */
+/** The real server passes only the status to its validator, so the paths in messages are relative to the status. */
 function validateStatus(schema: SchemaNode, draft: Draft, old: StoredObject | undefined): FieldError[] {
   const node = schema.properties.get("status");
   if (node === undefined || draft.status === undefined) return [];
@@ -105,7 +105,7 @@ function placeInStatus(field: string): string {
   return field === "" || field === noField ? "status" : childPath("status", field);
 }
 
-/** A write to /status of a custom object changes status and nothing else, metadata included. */
+/** A write to /status of a custom object changes only the status, not even the metadata. */
 function keepAllButStatus(draft: Draft, old: StoredObject): void {
   const { status } = draft;
   for (const member of Object.keys(draft)) if (member !== "metadata") delete draft[member];
@@ -124,7 +124,7 @@ function scalePaths(scale: NonNullable<NonNullable<CustomResourceVersion["subres
   };
 }
 
-/** As many as the API server allows for each version. */
+/** The API server's limit per version. */
 const maxSelectableFields = 8;
 
 function selectableFields(version: CustomResourceVersion, schema: SchemaNode): Kind["selectable"] {

@@ -6,9 +6,7 @@ import { childPath, entryPath } from "./validate.ts";
 
 /** `x-kubernetes-list-type`: items of a set are unique, items of a map are unique by their keys. */
 
-/**
- * Reports items that are there twice, at or below a node; a part that is the very same object as before is not looked at.
- */
+/** Reports duplicate items at or below a node. Skips parts that are the same object as before. */
 export function validateListTypes(
   node: SchemaNode,
   value: unknown,
@@ -37,12 +35,12 @@ export function validateListTypes(
   }
 }
 
-/** Each value once, at its second appearance. */
+/** Reports each duplicate value once, at its second occurrence. */
 function reportDuplicates(node: SchemaNode, items: readonly unknown[], path: string, errors: FieldError[]): void {
   const seen = new Map<string, number>();
   items.forEach((item, index) => {
     const identity = node.listType === "map" ? keysOf(node, item) : item;
-    if (identity === undefined) return; // no object: the type check has said so
+    if (identity === undefined) return; // not an object, which the type check has already reported
     const text = canonical(identity);
     const times = seen.get(text) ?? 0;
     if (times === 1) errors.push(duplicate(`${path}[${index}]`, identity));
@@ -50,7 +48,7 @@ function reportDuplicates(node: SchemaNode, items: readonly unknown[], path: str
   });
 }
 
-/** Items of a list by their keys, for looking up many. */
+/** Indexes the items of a list by their keys, for repeated lookups. */
 export function indexByKeys(node: SchemaNode, items: readonly unknown[]): (item: unknown) => unknown {
   const index = new Map<string, unknown>();
   for (const item of items) {
@@ -75,7 +73,7 @@ function keysOf(node: SchemaNode, item: unknown): JsonObject | undefined {
   return keys;
 }
 
-/** JSON text that is the same for equal values, whatever the order of members. */
+/** Returns JSON that is identical for equal values, regardless of the order of members. */
 function canonical(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonical).join(",")}]`;
   if (!isObject(value)) return JSON.stringify(value) ?? "null";

@@ -4,7 +4,7 @@ import { defineCustomKind } from "./kind.ts";
 import type { CustomResourceDefinition } from "./types.ts";
 
 /**
- * Kinds from CustomResourceDefinitions.
+ * Loads kinds from CustomResourceDefinitions.
  *
  * @throws Error that names the CRD and the path inside it.
  */

@@ -3,9 +3,9 @@ import { isObject, type JsonObject } from "../json.ts";
 import type { SchemaNode } from "./schema-node.ts";
 
 /**
- * The value without members that its schema does not have. Parts that lose nothing are returned as they are.
+ * Removes the members that the schema does not declare. Unchanged parts are returned as they are.
  *
- * @param unknown gets the path of each member that was dropped.
+ * @param unknown receives the path of each dropped member.
  */
 export function prune(node: SchemaNode, value: unknown, path: string, unknown: string[]): unknown {
   if (Array.isArray(value)) {
@@ -33,7 +33,7 @@ function pruneObject(node: SchemaNode, value: JsonObject, path: string, unknown:
     const at = path === "" ? key : `${path}.${key}`;
     const child = node.properties.get(key) ?? node.additional;
     if (node.embedded && typeMembers.has(key)) {
-      setOwn(pruned, key, member); // read and checked apart
+      setOwn(pruned, key, member); // read and checked separately
     } else if (child !== undefined) {
       const result = prune(child, member, at, unknown);
       changed ||= result !== member;

@@ -8,7 +8,7 @@ import type { ValidationRule } from "./types.ts";
 /** One entry of `x-kubernetes-validations`, compiled. */
 export interface Rule {
   readonly usesOldSelf: boolean;
-  /** What the rule finds wrong; `oldSelf` is undefined where nothing was there before. */
+  /** Checks the rule and reports any violation. `oldSelf` is undefined if there was no previous value. */
   check(self: unknown, oldSelf: unknown, path: string): FieldError | undefined;
 }
 
@@ -75,7 +75,7 @@ function compileRule(rule: ValidationRule, scope: RuleScope): Rule {
         return invalid(node, scope.typeName, `${error.message} evaluating rule: ${ruleText(rule)}`);
       }
       const field = suffix === "" ? node : `${at}${suffix}`.replace(/^\./, "");
-      // The real server gives messages the bare old value, so an optional one cannot be used in them.
+      // The real server passes the unwrapped old value to messages, so they cannot use it as an optional.
       return failureOf(rule, field, scope.typeName, messageOf(rule, message, [self, oldSelf]));
     },
   };
@@ -118,7 +118,7 @@ function checkFieldPath(text: string, path: string, scope: RuleScope): string {
 
 const ruleText = (rule: ValidationRule): string => (rule.message ?? rule.rule).trim();
 
-/** The message expression where it gives a usable text, then the message, then the rule itself. */
+/** Returns the result of the message expression if it is usable. Falls back to the message, and then to the rule itself. */
 function messageOf(rule: ValidationRule, expression: Program | undefined, values: readonly unknown[]): string {
   try {
     const text = expression?.run(values);

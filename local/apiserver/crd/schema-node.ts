@@ -2,17 +2,17 @@ import type { FieldError } from "../field-errors.ts";
 import type { Rule } from "./rules.ts";
 import type { SchemaSource } from "./types.ts";
 
-/** One constraint of a node on a value whose type is right already. */
+/** Checks one constraint of a node on a value that already has the correct type. */
 export type Check = (value: unknown, path: string, errors: FieldError[]) => void;
 
-/** One node of a CRD's schema, with everything prepared that can be prepared once. */
+/** One precompiled node of a CRD's schema. */
 export interface SchemaNode {
   readonly source: SchemaSource;
-  /** Types that a value may have, in the order in which messages name them; empty for any. */
+  /** The allowed types, in the order in which messages list them. Empty allows any type. */
   readonly types: readonly string[];
   readonly nullable: boolean;
   readonly properties: ReadonlyMap<string, SchemaNode>;
-  /** Schema of members that are not declared; undefined when there may be none (or all, see below). */
+  /** The schema of undeclared members. Undefined if none are allowed, or if all are allowed (see below). */
   readonly additional: SchemaNode | undefined;
   /** Members that are not declared are kept as they are. */
   readonly open: boolean;

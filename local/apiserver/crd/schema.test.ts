@@ -113,7 +113,7 @@ const refused: Record<string, { crd: CustomResourceDefinition; problem: string }
   },
 };
 
-test.each(Object.entries(refused))("refuses to load %s", (_, { crd, problem }) => {
+test.each(Object.entries(refused))("fails to load %s", (_, { crd, problem }) => {
   expect(() => loadCustomKinds([crd])).toThrow(problem);
 });
 
@@ -141,11 +141,11 @@ const refusedVersions: Record<string, { crd: CustomResourceDefinition; problem: 
   "no storage version": { crd: withVersion({ storage: false }), problem: "exactly one version must have storage" },
 };
 
-test.each(Object.entries(refusedVersions))("refuses to load %s", (_, { crd, problem }) => {
+test.each(Object.entries(refusedVersions))("fails to load %s", (_, { crd, problem }) => {
   expect(() => loadCustomKinds([crd])).toThrow(problem);
 });
 
-test("names that are no identifiers are spelled with escapes in rules", () => {
+test("names that are not identifiers are escaped in rules", () => {
   const crd = withSpec({
     type: "object",
     properties: {

@@ -61,12 +61,12 @@ const known = new Set([
 const typeNames = new Set(["object", "array", "string", "integer", "number", "boolean"]);
 
 /**
- * Prepares the schema of a whole object.
+ * Compiles the schema of a whole object.
  *
- * @throws Error with the path inside the schema when it is not structural or uses what is not supported.
+ * @throws Error with the path inside the schema, if it is not structural or uses an unsupported feature.
  */
 export function compileSchema(source: SchemaSource): SchemaNode {
-  const frozen = deepFreeze(copyJson(source)) as SchemaSource; // defaults are handed out by reference
+  const frozen = deepFreeze(copyJson(source)) as SchemaSource; // defaults are shared by reference
   return compileNode(frozen, { path: "openAPIV3Schema", correlatable: true, logical: false, root: true });
 }
 

@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { refusal, setup, type Widget, widgetCrd, widgets } from "../testing/setup.ts";
 import type { SchemaSource } from "./types.ts";
 
-/** Rules about what may become of what: `oldSelf`, and the form in which phases of a machine are enforced. */
+/** Tests transition rules: `oldSelf`, and the kind of rule that enforces a statechart's phases. */
 
-/** The rule as generated from charts: moves within an attempt, and moves that open a new one. */
+/** The rule as generated from statecharts, with transitions within an attempt and transitions that start a new attempt. */
 const moves = "{'Pending': ['Pending', 'Running', 'Failed'], 'Running': ['Running', 'Failed'], 'Failed': ['Failed']}";
 const reopens = "{'Failed': ['Pending']}";
 const rule =
@@ -45,7 +45,7 @@ async function inPhase(...path: Widget["status"][]) {
 const refusedText = (phase: string): string =>
   `Widget.example.com "a" is invalid: status: Invalid value: "object": phase cannot become ${phase}`;
 
-test("a new object is Pending, whatever its creator says", async () => {
+test("a new object is Pending, regardless of the submitted status", async () => {
   const { client } = setup({ crds: [widgetCrd(schema)] });
   const created = await client.of(widgets).create({ metadata: { ...ref }, status: { phase: "Failed" } });
   expect(created.status).toEqual({ phase: "Pending" });
@@ -109,7 +109,7 @@ test("dropping the phase does not get around the rule", async () => {
   expect((await refusal(patch)).message).toContain("status.phase: Required value");
 });
 
-test("status: null is the default, which the rule judges like any other", async () => {
+test("status: null becomes the default, which the rule checks like any other value", async () => {
   const { api, object } = await inPhase(running);
   const put = api.update({ ...object, status: null as unknown as Widget["status"] & object }, "status");
   expect((await refusal(put)).message).toBe(refusedText("Pending"));
@@ -148,7 +148,7 @@ test("a message cannot use an optional old value and falls back", async () => {
   expect(error.message).toBe('Widget.example.com "a" is invalid: status: Invalid value: "object": phase is fixed');
 });
 
-test("a write to the object keeps the status, whatever it says", async () => {
+test("a write to the object keeps the stored status and ignores the submitted one", async () => {
   const { api, object } = await inPhase(running);
   const updated = await api.update({ ...object, spec: { n: 2 }, status: { phase: "Pending" } });
   expect(updated).toMatchObject({ spec: { n: 2 }, status: running });
@@ -241,7 +241,7 @@ test.each(Object.entries(correlations))("%s", async (_, { from, to, want }) => {
   else expect((await refusal(update)).message).toBe(`Widget.example.com "a" is invalid: ${want}`);
 });
 
-test("a transition rule is asked even where nothing changed", async () => {
+test("a transition rule is evaluated even if nothing changed", async () => {
   const strict: SchemaSource = {
     type: "object",
     properties: {

@@ -4,10 +4,10 @@ import { isObject, type JsonObject } from "../json.ts";
 import type { SchemaNode } from "./schema-node.ts";
 
 /**
- * Collects everything about a value that its schema forbids, with the paths and words of the API server.
+ * Collects all schema violations of a value, with the API server's paths and messages.
  *
- * @param old what stood here before; a part that is the very same object was found valid then and is not looked at
- * again (the real server's ratcheting).
+ * @param old the previous value. A part that is the same object as before was already valid and is skipped (the real server's
+ * ratcheting).
  */
 export function validateNode(node: SchemaNode, value: unknown, old: unknown, path: string, errors: FieldError[]): void {
   if (value === old && typeof value === "object" && value !== null) return;
@@ -29,7 +29,7 @@ export function childPath(path: string, name: string): string {
   return path === "" ? name : `${path}.${name}`;
 }
 
-/** Path of a map entry as rules and list types name it: in brackets, because its key may hold anything. */
+/** Returns the path of a map entry for rules and list types. The key is in brackets, because it can contain any character. */
 export function entryPath(path: string, key: string): string {
   return `${path}[${key}]`;
 }
@@ -57,7 +57,7 @@ function validateObject(node: SchemaNode, value: JsonObject, old: unknown, path:
     const property = node.properties.get(name);
     const child = property ?? node.additional;
     if (child === undefined) continue;
-    // Both declared and additional members are joined with a dot by the real validator.
+    // The real validator joins both declared and additional members with a dot.
     validateNode(child, getOwn(value, name), getOwn(before, name), childPath(path, name), errors);
   }
 }

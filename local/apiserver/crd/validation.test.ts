@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { refusal, setup, type Widget, widgetCrd, widgets } from "../testing/setup.ts";
 import type { SchemaSource } from "./types.ts";
 
-/** What the API server says about custom objects, word for word. */
+/** Tests the API server's exact validation messages for custom objects. */
 
 const create = (schema: SchemaSource, spec: unknown): Promise<Widget> => {
   const { client } = setup({ crds: [widgetCrd({ type: "object", properties: { spec: schema } })] });
@@ -479,7 +479,7 @@ test("rules at the root see the name", async () => {
   expect(error.message).toBe('Widget.example.com "abcd" is invalid: <nil>: Invalid value: "object": name is too long');
 });
 
-test("a rule at the root may blame a field", async () => {
+test("a rule at the root can report a specific field", async () => {
   const { client } = setup({
     crds: [
       widgetCrd({
@@ -495,7 +495,7 @@ test("a rule at the root may blame a field", async () => {
   expect(error.message).toBe('Widget.example.com "a" is invalid: spec.a: Invalid value: "object": too small');
 });
 
-test("in a write to /status messages begin at the status, and fields do not", async () => {
+test("in a write to /status, message paths are relative to the status, but field paths are not", async () => {
   const { client } = setup({
     crds: [
       widgetCrd({
@@ -525,7 +525,7 @@ test("in a write to /status messages begin at the status, and fields do not", as
   expect(type.message).toContain('status: Invalid value: "array"');
 });
 
-test("a schema may bound the name", async () => {
+test("a schema can restrict the name", async () => {
   const { client } = setup({
     crds: [
       widgetCrd({

@@ -26,9 +26,9 @@ export function apiResourceList(group: string, { version, resources }: GroupVers
 }
 
 /**
- * Everything in one document (apidiscovery.k8s.io APIGroupDiscoveryList), for `/api` and `/apis`.
+ * Builds the aggregated discovery document (apidiscovery.k8s.io APIGroupDiscoveryList) for `/api` and `/apis`.
  *
- * @param form `v2`, or `v2beta1` for older clients; they look the same
+ * @param form `v2`, or `v2beta1` for older clients. Both have the same shape.
  */
 export function aggregatedDiscovery(groups: readonly Group[], form: string): object {
   return {
@@ -73,7 +73,7 @@ function aggregated(group: string, version: string, whole: ApiResource, all: rea
   };
 }
 
-/** Paths at which something is served, for `GET /`. */
+/** Returns the served paths, for `GET /`. */
 export function rootPaths(groups: readonly Group[], others: readonly string[]): object {
   const paths = groups.flatMap(({ name, versions }) => {
     const root = name === "" ? "/api" : `/apis/${name}`;

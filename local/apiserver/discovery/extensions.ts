@@ -1,7 +1,7 @@
 import type { ApiHandler } from "#kube/in-process-transport.ts";
 import type { ApiResource, Group } from "./resources.ts";
 
-/** Groups that are served beside the API server, as their own discovery describes them. */
+/** Returns the groups that extensions serve, as described by their own discovery. */
 export async function extensionGroups(extensions: Readonly<Record<string, ApiHandler>>): Promise<readonly Group[]> {
   return Promise.all(
     Object.entries(extensions).map(async ([root, handler]) => {

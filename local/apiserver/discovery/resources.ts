@@ -1,13 +1,13 @@
 import type { Kind } from "#apiserver/index.ts";
 import { subresourcesOf, verbsOf } from "./verbs.ts";
 
-/** A resource or (`runs/status`) a subresource, as `GET /apis/GROUP/VERSION` lists it (metav1 APIResource). */
+/** A resource or a subresource (`runs/status`), as `GET /apis/GROUP/VERSION` lists it (metav1 APIResource). */
 export interface ApiResource {
   readonly name: string;
   readonly singularName: string;
   readonly namespaced: boolean;
   readonly kind: string;
-  /** Where the kind is not of the group and version that list it. */
+  /** Set if the kind belongs to a different group and version than the list. */
   readonly group?: string;
   readonly version?: string;
   readonly verbs: readonly string[];

@@ -1,7 +1,7 @@
 import type { Kind } from "#apiserver/index.ts";
 import { isReview } from "#apiserver/kinds/access-review.ts";
 
-/** What can be asked of a kind: the one source of discovery and of the operations in OpenAPI documents. */
+/** The verbs that each kind supports. This is the single source for discovery and for the operations in OpenAPI documents. */
 
 const everything = ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"] as const;
 
@@ -15,7 +15,7 @@ export function verbsOf(kind: Kind): readonly string[] {
 export interface Subresource {
   readonly name: string;
   readonly verbs: readonly string[];
-  /** The kind of its bodies where that is not the kind of the object. */
+  /** The kind of its bodies, if that differs from the kind of the object. */
   readonly body?: { readonly group: string; readonly version: string; readonly kind: string };
 }
 

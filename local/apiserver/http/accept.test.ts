@@ -26,7 +26,7 @@ test.each([
   ],
   ["an unknown form before JSON", "application/json;as=Graph;v=v1;g=meta.k8s.io,application/json", { format: "json" }],
   ["the more wanted of two", "application/json;q=0.5, application/yaml;q=0.9", { format: "yaml" }],
-])("a client that takes %s is served", (_sentence, header, expected) => {
+])("serves a client that accepts %s", (_sentence, header, expected) => {
   expect(wantedForm(header)).toEqual(expected);
 });
 
@@ -35,7 +35,7 @@ test.each([
   "text/html",
   "application/json;as=Graph;v=v1;g=meta.k8s.io",
   "application/json;q=0",
-])("a client that takes only %s is told what there is", (header) => {
+])("lists the supported types to a client that only accepts %s", (header) => {
   expect(() => wantedForm(header)).toThrow(
     expect.objectContaining({ code: 406, message: expect.stringContaining("application/json, application/yaml") }),
   );

@@ -1,13 +1,13 @@
 import { failure, StatusError } from "#kube/transport.ts";
 
-/** A media type that a client takes. */
+/** A media type that a client accepts. */
 export interface MediaRange {
   /** e.g. `application/json`, in lower case. */
   readonly type: string;
   readonly parameters: Readonly<Record<string, string>>;
 }
 
-/** The media types of an Accept header, those that are wanted most first. */
+/** Returns the media types of an Accept header, most preferred first. */
 export function parseAccept(header: string | undefined): readonly MediaRange[] {
   const text = header === undefined || header.trim() === "" ? "*/*" : header;
   return text
@@ -27,10 +27,10 @@ export function parseAccept(header: string | undefined): readonly MediaRange[] {
     .sort((a, b) => b.weight - a.weight);
 }
 
-/** The form in which an answer is wanted. */
+/** The response format that a client requested. */
 export interface Wanted {
   readonly format: "json" | "yaml";
-  /** What objects become; themselves where absent. */
+  /** The kind to convert objects to. If it is absent, they are not converted. */
   readonly as?: { readonly kind: "Table" | "PartialObjectMetadata"; readonly apiVersion: string };
 }
 
@@ -47,9 +47,9 @@ const formats: Readonly<Record<string, Wanted["format"]>> = {
 const metaVersions = new Set(["v1", "v1beta1"]);
 
 /**
- * Chooses the form of an answer with objects.
+ * Chooses the format of a response that contains objects.
  *
- * @throws StatusError 406 when the client takes nothing that there is
+ * @throws StatusError 406 if the client accepts no supported format
  */
 export function wantedForm(header: string | undefined): Wanted {
   for (const { type, parameters } of parseAccept(header)) {
@@ -60,7 +60,7 @@ export function wantedForm(header: string | undefined): Wanted {
     if (g !== "meta.k8s.io" || !metaVersions.has(v)) continue;
     const apiVersion = `meta.k8s.io/${v}`;
     if (as === "Table") return { format, as: { kind: "Table", apiVersion } };
-    // The list is asked for by its own name; which of the two comes depends on the answer.
+    // A list is requested under its own kind name, but the response determines which of the two kinds is sent.
     if (as === "PartialObjectMetadata" || as === "PartialObjectMetadataList") {
       return { format, as: { kind: "PartialObjectMetadata", apiVersion } };
     }
@@ -68,7 +68,7 @@ export function wantedForm(header: string | undefined): Wanted {
   throw notAcceptable(objectTypes);
 }
 
-/** Nothing that the client takes can be given. */
+/** Creates the error for a client that accepts no supported type. */
 export function notAcceptable(served: readonly string[]): StatusError {
   const message = `only the following media types are accepted: ${served.join(", ")}`;
   return new StatusError(failure(406, "NotAcceptable", message));

@@ -32,12 +32,12 @@ const refused: Record<string, { type: string; body: string; says: RegExp }> = {
   "no number of YAML": { type: "application/yaml", body: "a: {b: .NaN}", says: /not valid YAML: the number NaN/ },
 };
 
-test.each(Object.entries(refused))("%s is refused, and not stored as null", (_, { type, body, says }) => {
+test.each(Object.entries(refused))("rejects %s instead of storing it as null", (_, { type, body, says }) => {
   const error = expect.objectContaining({ code: 400, message: expect.stringMatching(says) });
   expect(() => readBody("POST", Buffer.from(body), type)).toThrow(error);
 });
 
-test("a text that only looks like such a number is one", () => {
+test("a string that only looks like such a number stays a string", () => {
   const value = { a: "1e999 .inf", b: null };
   expect(readBody("POST", Buffer.from(JSON.stringify(value)), "application/json").value).toEqual(value);
 });

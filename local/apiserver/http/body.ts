@@ -29,14 +29,14 @@ export const duplicateText = (path: string): string => `duplicate field ${JSON.s
 /**
  * Reads a request body.
  *
- * @param contentType media type without parameters
- * @throws StatusError 400 for text that cannot be read, 415 for another type
+ * @param contentType the media type without parameters
+ * @throws StatusError 400 if the body cannot be parsed, or 415 for an unsupported type
  */
 export function readBody(method: string, bytes: Buffer, contentType: string): Body {
   if (bytes.length === 0) return without(undefined);
   if (contentType === "application/vnd.kubernetes.protobuf" && method !== "PATCH") return without(readProtobuf(bytes));
   const text = bytes.toString("utf8");
-  // Patches are JSON whatever they are called; which of them are taken is the verb's business.
+  // Patches are parsed as JSON regardless of their media type. The verb decides which types it accepts.
   if (method === "PATCH") return contentType === "application/apply-patch+yaml" ? readYaml(text) : readJson(text);
   switch (contentType) {
     case "application/json":
@@ -104,7 +104,8 @@ function readYaml(text: string): Body {
 function parseYaml(text: string, lineCounter: LineCounter) {
   try {
     checkYamlNesting(text);
-    // A list as a key would become a text that doubles with each level. A pretty error copies its line, however many it has.
+    // A list used as a key would become a string that doubles with each level. Pretty errors each copy their line, however many
+    // errors there are.
     return parseDocument(text, { strict: true, uniqueKeys: true, stringKeys: true, prettyErrors: false, lineCounter });
   } catch (error) {
     throw noYaml(error);
@@ -113,7 +114,7 @@ function parseYaml(text: string, lineCounter: LineCounter) {
 
 const noYaml = (error: unknown): StatusError => badRequest(`the body is not valid YAML: ${whyOf(error)}`);
 
-/** How a number is written that is none here: beyond every double, or a word of YAML. */
+/** Matches numbers that may not be finite, either because they overflow a double or because they are a YAML keyword. */
 const maybeInfinite = /\d{300}|e\+?\d{3}|\.(?:inf|nan)\b/i;
 
 /**

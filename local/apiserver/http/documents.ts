@@ -16,7 +16,7 @@ import type { ApiHandler } from "#kube/in-process-transport.ts";
 import { notAcceptable, parseAccept } from "./accept.ts";
 import { type HttpAnswer, type HttpRequest, jsonAnswer, textAnswer } from "./message.ts";
 
-/** Version that the server claims: the one of Kubernetes whose behaviour it follows. */
+/** The version that the server reports, which is the Kubernetes version whose behaviour it follows. */
 const version = {
   major: "1",
   minor: "34",
@@ -38,9 +38,9 @@ const isHealth = (path: string): boolean => healthPaths.includes(`/${path.split(
 export const isPublic = (path: string): boolean => path === "/version" || isHealth(path);
 
 /**
- * Health, version, discovery and OpenAPI: everything that is no resource.
+ * Returns the routes for all non-resource paths: health, version, discovery and OpenAPI.
  *
- * @param extensions served beside the API server, by the path that they begin with
+ * @param extensions the APIs served alongside the API server, keyed by path prefix
  */
 export function documentRoutes(
   kinds: readonly Kind[],
@@ -70,7 +70,7 @@ export function documentRoutes(
 
 function openApiV2Answer(accept = ""): HttpAnswer {
   if (!accept.includes("+protobuf")) return jsonAnswer(200, openApiV2.json);
-  // Asked for with an @, which no media type can have; answered without, as by Kubernetes.
+  // Clients request this type with an @, which is invalid in a media type. Like Kubernetes, respond without it.
   const type = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
   return { code: 200, headers: { "content-type": type }, body: openApiV2.protobuf };
 }
@@ -79,7 +79,7 @@ function openApiAnswer(openApi: OpenApi, key: string): HttpAnswer {
   const document = openApi.document(key);
   if (document === undefined)
     throw noSuchResource(`OpenAPI document ${key} not found; /openapi/v3 lists the documents`);
-  // The address names the content, so nobody has to ask for it twice.
+  // The URL identifies the content, so clients never need to fetch it twice.
   const headers = {
     "content-type": "application/json",
     "cache-control": "public, immutable",
@@ -112,7 +112,7 @@ function discovery(request: HttpRequest, path: string, groups: readonly Group[])
 }
 
 /**
- * Version of the aggregated document that a client prefers, undefined where it wants the older form.
+ * Returns the version of the aggregated document that a client prefers, or undefined if it wants the older format.
  *
  * @throws StatusError 406
  */

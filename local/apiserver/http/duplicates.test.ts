@@ -19,7 +19,7 @@ test.each(Object.entries(cases))("%s", (_, { text, want }) => {
   expect(duplicateFields(memberOffsets(text)).sort()).toEqual(want);
 });
 
-test("what JSON.stringify writes has none, however it is indented", () => {
+test("finds no duplicates in JSON.stringify output, with any indentation", () => {
   fc.assert(
     fc.property(fc.jsonValue(), fc.nat(4), (value, indent) => {
       expect(duplicateFields(memberOffsets(JSON.stringify(value, undefined, indent)))).toEqual([]);

@@ -9,7 +9,10 @@ export function memberOffsets(text: string): ReadonlyMap<string, readonly number
   const found = new Map<string, number[]>();
   let at = 0;
 
-  /** @param isAgain whether the object that it is in has had it already; an object that is there twice itself is two */
+  /**
+   * @param isAgain whether the enclosing object already had this member. An object that is itself duplicated counts as two
+   * objects.
+   */
   const note = (path: string, isAgain: boolean) => {
     const offsets = found.get(path);
     if (offsets === undefined) found.set(path, [at]);
@@ -20,7 +23,7 @@ export function memberOffsets(text: string): ReadonlyMap<string, readonly number
     while (at < text.length && " \t\r\n".includes(text[at] ?? "")) at++;
   };
 
-  /** The string that begins here, as it is written. */
+  /** Reads the string at the current position, as written. */
   const string = (): string => {
     const from = at;
     for (at++; text[at] !== '"'; at++) if (text[at] === "\\") at++;

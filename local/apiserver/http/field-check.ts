@@ -35,9 +35,9 @@ export function checkFields(
   if (mode === "Ignore") return { body: known, warnings: [] };
   const duplicates = body.duplicates();
   if (mode === "Warn") return { body: known, warnings: inOrder(kind, method, body, duplicates, unknown) };
-  // Unknown fields alone are refused where they are found.
+  // If there are only unknown fields, they are rejected where they are detected.
   if (kind.custom && duplicates.length > 0 && isObject(value)) {
-    // A merge patch has the form of its object; what it takes away leaves no field.
+    // A merge patch has the same shape as its object. Members that it deletes do not count as fields.
     const { apiVersion, kind: name } = kind;
     const object = method === "PATCH" ? mergePatch({ apiVersion, kind: name }, value) : value;
     unknown.push(...decodeObject(kind, object).unknown);
@@ -79,7 +79,7 @@ function inOrder(
   return all.sort((a, b) => (found.get(a) ?? 0) - (found.get(b) ?? 0));
 }
 
-/** What Kubernetes calls the parameters of a method. */
+/** The Kubernetes name of each method's options type. */
 const optionsOf: Readonly<Record<string, string>> = { POST: "CreateOptions", PATCH: "PatchOptions" };
 
 function prune(models: Models, type: FieldType, value: unknown, path: string, unknown: string[]): unknown {

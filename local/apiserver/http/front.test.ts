@@ -12,7 +12,7 @@ import type { HttpAnswer, HttpRequest } from "./message.ts";
 const models = createModels(clientLibraryModels());
 const user = { username: "me", groups: ["all"] };
 
-/** A Widget with columns, as a definition of ours has them. */
+/** Returns a Widget CRD with printer columns, like the kruntimes CRDs. */
 function crd() {
   const plain = widgetCrd();
   const [version] = plain.spec.versions;
@@ -54,7 +54,7 @@ const widget = (name: string, spec: object = { size: 1 }) => ({
 const table = { accept: "application/json;as=Table;v=v1;g=meta.k8s.io,application/json" };
 const merge = { "content-type": "application/merge-patch+json" };
 
-test("requests without the token are refused, but for health and version", async () => {
+test("rejects requests without the token, except for health and version", async () => {
   const { send } = start();
   const nobody = { authorization: "Bearer x" };
   expect(json(await send("GET", widgets, undefined, nobody))).toMatchObject({ code: 401, reason: "Unauthorized" });
@@ -65,13 +65,13 @@ test("requests without the token are refused, but for health and version", async
   expect(json(await send("GET", "/version", undefined, nobody))).toMatchObject({ major: "1", minor: "34" });
 });
 
-test("acting as somebody else is refused", async () => {
+test("rejects impersonation", async () => {
   const { send } = start();
   const answer = await send("GET", widgets, undefined, { "impersonate-user": "bob" });
   expect(json(answer)).toMatchObject({ code: 403, message: expect.stringContaining("impersonation is not supported") });
 });
 
-test("verbs answer with the status codes of the real server", async () => {
+test("verbs return the same status codes as the real server", async () => {
   const { send } = start();
   const codes = [
     await send("POST", widgets, widget("a")),
@@ -92,7 +92,7 @@ test("verbs answer with the status codes of the real server", async () => {
   expect(codes).toEqual([201, 409, 200, 200, 404, 200, 405, 405, 400, 415, 415, 406, 404, 404]);
 });
 
-test("what a caller is told of a path that leads nowhere says where to look", async () => {
+test("the error for an unknown path suggests where to look", async () => {
   const { send } = start();
   expect(json(await send("GET", "/nothing"))).toMatchObject({
     kind: "Status",
@@ -106,7 +106,7 @@ test("what a caller is told of a path that leads nowhere says where to look", as
   });
 });
 
-test("YAML goes in and comes out", async () => {
+test("accepts and returns YAML", async () => {
   const { send } = start();
   const yaml = "apiVersion: example.com/v1\nkind: Widget\nmetadata: {name: a}\nspec: {size: 3}\n";
   const made = await send("POST", widgets, yaml, { "content-type": "application/yaml", accept: "application/yaml" });
@@ -151,7 +151,7 @@ test("objects and lists are shown as tables with the columns of their definition
 test.each([
   ["None", null],
   ["Object", { kind: "Widget", apiVersion: "example.com/v1", spec: { size: 1 } }],
-])("rows carry what includeObject=%s says", async (include, object) => {
+])("rows contain what includeObject=%s specifies", async (include, object) => {
   const { send } = start();
   await send("POST", widgets, widget("a"));
   const answer = json(await send("GET", `${widgets}?includeObject=${include}`, undefined, table)) as {
@@ -161,17 +161,17 @@ test.each([
   else expect(answer.rows[0]?.object).toMatchObject(object);
 });
 
-test("an unknown includeObject is refused", async () => {
+test("rejects an unknown includeObject", async () => {
   const { send } = start();
   expect((await send("GET", `${widgets}?includeObject=All`, undefined, table)).code).toBe(400);
 });
 
-test("failures stay Status objects for those who want tables", async () => {
+test("errors stay Status objects for clients that request tables", async () => {
   const { send } = start();
   expect(json(await send("GET", `${widgets}/a`, undefined, table))).toMatchObject({ kind: "Status", code: 404 });
 });
 
-test("metadata alone is given on request", async () => {
+test("returns only metadata on request", async () => {
   const { send } = start();
   await send("POST", widgets, widget("a"));
   const partial = (kind: string) => ({ accept: `application/json;as=${kind};v=v1;g=meta.k8s.io` });
@@ -185,7 +185,7 @@ test("metadata alone is given on request", async () => {
   });
 });
 
-test("a watch of tables tells the columns once", async () => {
+test("a watch of tables sends the columns once", async () => {
   const { send } = start();
   await send("POST", widgets, widget("a"));
   const answer = await send("GET", `${widgets}?watch=true`, undefined, table);
@@ -206,7 +206,7 @@ test("a watch of tables tells the columns once", async () => {
 const pods = "/api/v1/namespaces/default/pods";
 const pod = (spec: object) => ({ metadata: { name: "a" }, spec: { containers: [{ name: "c", image: "i" }], ...spec } });
 
-test("unknown fields of built-in kinds are refused, reported or dropped as asked", async () => {
+test("unknown fields of built-in kinds are rejected, reported or dropped as requested", async () => {
   const { send } = start();
   const typo = pod({ containrs: [], containers: [{ name: "c", image: "i", imagePolicy: "x" }] });
   const strict = await send("POST", `${pods}?fieldValidation=Strict`, typo);
@@ -243,7 +243,7 @@ test("a dry run of any write changes nothing", async () => {
   expect(json(await send("GET", widgets))).toEqual(before);
 });
 
-test("every way of discovery lists the same resources", async () => {
+test("every discovery endpoint lists the same resources", async () => {
   const { send } = start();
   const aggregated = {
     accept: "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json",
@@ -298,7 +298,7 @@ test("OpenAPI documents are found through their index", async () => {
   expect((await send("GET", "/openapi/v3/apis/none/v1")).code).toBe(404);
 });
 
-test("APIs beside the server are served and discovered", async () => {
+test("extension APIs are served and discovered", async () => {
   const root = "/apis/extra.example.com";
   const documents: Record<string, object> = {
     [root]: { name: "extra.example.com", versions: [{ version: "v1" }] },
@@ -326,7 +326,7 @@ test("APIs beside the server are served and discovered", async () => {
   });
 });
 
-test("the server knows who asks, and that everything is allowed", async () => {
+test("the server reports the caller's identity, and allows everything", async () => {
   const { send } = start();
   const self = await send("POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", {});
   expect(json(self)).toMatchObject({ status: { userInfo: user } });
@@ -337,7 +337,7 @@ test("the server knows who asks, and that everything is allowed", async () => {
   expect(json(rules)).toMatchObject({ status: { resourceRules: [{ verbs: ["*"] }], incomplete: false } });
 });
 
-test("a server that loses the connection is no answer, one that fails is status 500", async () => {
+test("a lost connection gives no response, and a server failure gives status 500", async () => {
   const { send, server } = start();
   server.faults.onRequest = () => {
     throw new Error("out of order");
@@ -350,13 +350,13 @@ test("a server that loses the connection is no answer, one that fails is status 
   await expect(send("GET", widgets)).rejects.toBeInstanceOf(TransportError);
 });
 
-test("a busy server says when to try again", async () => {
+test("a busy server specifies when to retry", async () => {
   const { send, server } = start();
   server.faults.onRequest = () => ({ kind: "tooManyRequests", retryAfterMs: 1500 });
   expect(await send("GET", widgets)).toMatchObject({ code: 429, headers: { "retry-after": "2" } });
 });
 
-test("what stands twice and what is unknown are told together, in the order of a real API server", async () => {
+test("reports duplicate and unknown fields together, in the order of a real API server", async () => {
   const { send } = start();
   const pod =
     '{"metadata":{"name":"a","foo":1},"spec":{"bar":2,"containers":[{"name":"c","image":"i","image":"j","zap":true}],"nodeName":"n","nodeName":"m"}}';
@@ -391,7 +391,7 @@ test("what stands twice and what is unknown are told together, in the order of a
   );
 });
 
-test("a patch of a custom object tells what stands twice and what the kind has not, as a creation does", async () => {
+test("a patch of a custom object reports duplicate and unknown fields, as a create does", async () => {
   const { send } = start();
   await send(
     "POST",
@@ -409,7 +409,7 @@ test("a patch of a custom object tells what stands twice and what the kind has n
   expect(message).not.toContain('unknown field "gone"');
 });
 
-test("fields that stand twice are refused or reported, in the words of the reader of JSON or YAML, and the last one counts", async () => {
+test("rejects or reports duplicate fields with the JSON or YAML decoder's message, and the last wins", async () => {
   const { send } = start();
   const twice = '{"metadata":{"name":"a"},"spec":{"containers":[{"name":"c","image":"i","image":"j"}]}}';
   expect(json(await send("POST", `${pods}?fieldValidation=Strict`, twice))).toMatchObject({

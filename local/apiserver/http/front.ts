@@ -23,26 +23,26 @@ export type PodLogRoute = (
   signal: AbortSignal,
 ) => Promise<HttpAnswer>;
 
-/** What an HTTP server of the API is made of. */
+/** The options of the API's HTTP server. */
 export interface FrontOptions {
   readonly api: ApiServer;
   readonly clock: Clock;
-  /** Of the built-in kinds, for OpenAPI and field validation. */
+  /** The models of the built-in kinds, for OpenAPI and field validation. */
   readonly models: Models;
-  /** Whether the caller may ask anything at all. */
+  /** Returns whether the caller may make any request at all. */
   readonly authorized: (authorization: string | undefined) => boolean;
-  /** In whose name every request is made. */
+  /** The user that every request is made as. */
   readonly user: UserInfo;
   readonly podLog?: PodLogRoute;
-  /** APIs beside the API server, by the path that they begin with. */
+  /** The APIs served alongside the API server, keyed by path prefix. */
   readonly extensions?: Extensions;
 }
 
 /**
- * The API server as HTTP clients know it: media types, tables, discovery, status codes. It turns every failure into a
- * Status.
+ * Creates the HTTP layer of the API server, which handles media types, tables, discovery and status codes. It converts every
+ * failure to a Status.
  *
- * @returns a handler that rejects with TransportError only, where the connection must break without an answer
+ * @returns a handler that only rejects with TransportError, when the connection must be closed without a response
  */
 export function createFront(options: FrontOptions): HttpHandler {
   const { api, clock, models, extensions = {} } = options;
@@ -119,7 +119,7 @@ export function createFront(options: FrontOptions): HttpHandler {
     return { contentType, ...checkFields(models, kind, method, read, query.fieldValidation) };
   }
 
-  /** What another process has seen must not be lost with this one. */
+  /** An event that another process has seen must survive a crash of this process. */
   async function* settledLines<T>(events: AsyncIterable<T>, line: (event: T) => string): AsyncIterable<string> {
     for await (const event of events) {
       await api.settled();
@@ -154,7 +154,7 @@ function verbMethod(method: string): ApiRequest["method"] {
   }
 }
 
-/** Acting for others needs to know what they may; saying nothing would act as the caller instead. */
+/** Impersonation would require knowing the other user's permissions. Ignoring the header would act as the caller instead. */
 function refuseImpersonation({ headers }: HttpRequest): void {
   const name = Object.keys(headers).find((header) => header.startsWith("impersonate-"));
   if (name === undefined) return;
@@ -162,7 +162,7 @@ function refuseImpersonation({ headers }: HttpRequest): void {
   throw new StatusError(failure(403, "Forbidden", message));
 }
 
-/** A warning text as a quoted string of HTTP. */
+/** Formats a warning as an HTTP quoted string. */
 const quoted = (text: string): string => `"${text.replace(/[\\"]/g, "\\$&").replace(/[^\x20-\x7e]/g, "?")}"`;
 
 async function* lines<T>(events: AsyncIterable<T>, line: (event: T) => string): AsyncIterable<string> {

@@ -8,7 +8,7 @@ async function all(pieces: AsyncIterable<string>): Promise<string[]> {
   return found;
 }
 
-test("what is there at once is joined, what comes later comes later", async () => {
+test("joins chunks that are available together, and sends later chunks separately", async () => {
   async function* source() {
     for (let n = 0; n < 100; n++) yield `${n};`;
     for (let turns = 0; turns < 5; turns++) await turn();
@@ -20,7 +20,7 @@ test("what is there at once is joined, what comes later comes later", async () =
   expect(joined.at(-1)).toBe("later");
 });
 
-test("pieces do not grow without end", async () => {
+test("limits the size of joined chunks", async () => {
   async function* source() {
     for (let n = 0; n < 1000; n++) yield "x".repeat(1024);
   }
@@ -29,7 +29,7 @@ test("pieces do not grow without end", async () => {
   expect(joined.join("").length).toBe(1000 * 1024);
 });
 
-test("a piece that waits for the next one is not held back", async () => {
+test("does not hold back a chunk while waiting for the next", async () => {
   async function* source() {
     yield "one";
     await new Promise(() => {});
@@ -38,7 +38,7 @@ test("a piece that waits for the next one is not held back", async () => {
   expect((await pieces.next()).value).toBe("one");
 });
 
-test("an error comes after what was said before it", async () => {
+test("delivers an error after the preceding chunks", async () => {
   async function* source() {
     yield "one";
     await turn();
@@ -50,7 +50,7 @@ test("an error comes after what was said before it", async () => {
   await expect(pieces.next()).rejects.toThrow("broken");
 });
 
-test("leaving ends the source", async () => {
+test("stopping early ends the source", async () => {
   let ended = false;
   async function* source() {
     try {

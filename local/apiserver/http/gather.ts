@@ -1,4 +1,4 @@
-/** Characters after which a piece is large enough. */
+/** The number of characters at which a joined chunk is large enough. */
 const enough = 64 * 1024;
 
 /**
@@ -27,7 +27,7 @@ export async function* gather(pieces: AsyncIterable<string>): AsyncGenerator<str
       yield text;
     }
   } finally {
-    // Whoever leaves does not wait for a source that is quiet.
+    // A consumer that stops does not wait for an idle source.
     next.catch(() => {});
     iterator.return?.().catch(() => {});
   }

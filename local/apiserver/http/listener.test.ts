@@ -34,7 +34,7 @@ async function call(path: string, options?: Call): Promise<{ code: number; text:
 const echo: HttpHandler = async ({ signal, body, ...asked }) =>
   jsonAnswer(201, { ...asked, body: body.toString("latin1"), aborted: signal.aborted });
 
-test("the body of a request without the token is not read, so it takes no memory from the user", async () => {
+test("does not read the body of a request without the token, so it cannot use up the user's memory", async () => {
   listener = await listen(echo, { authorized: (authorization) => authorization === "Bearer right" });
   const unfinished = await call("/", {
     method: "POST",
@@ -61,7 +61,7 @@ test("a request arrives with method, path, query, headers and body", async () =>
   });
 });
 
-test("a body that is too large is refused before it is handled", async () => {
+test("rejects an oversized body before it is handled", async () => {
   let handled = 0;
   listener = await listen(async () => {
     handled++;
@@ -73,20 +73,20 @@ test("a body that is too large is refused before it is handled", async () => {
   expect(handled).toBe(0);
 });
 
-test("headers with several values are sent as several", async () => {
+test("sends a header with several values as separate headers", async () => {
   listener = await listen(async () => jsonAnswer(200, {}, { warning: ["299 - a", "299 - b"] }));
   const { incoming } = await call("/x");
   expect(incoming.rawHeaders.filter((_, index, all) => all[index - 1] === "warning")).toEqual(["299 - a", "299 - b"]);
 });
 
-test("a handler that loses the connection answers nothing", async () => {
+test("a handler that drops the connection sends no response", async () => {
   listener = await listen(async () => {
     throw new TransportError("lost");
   });
   await expect(call("/x")).rejects.toThrow("socket hang up");
 });
 
-test("the pieces of a stream are sent as they come", async () => {
+test("sends the chunks of a stream as they arrive", async () => {
   let next = (_piece: string) => {};
   const piece = () => new Promise<string>((resolve) => (next = resolve));
   const first = piece();
@@ -107,7 +107,7 @@ test("the pieces of a stream are sent as they come", async () => {
   expect((await chunks.next()).done).toBe(true);
 });
 
-test("a reader that leaves ends the stream, also while it is quiet", async () => {
+test("a client that disconnects ends the stream, even while it is idle", async () => {
   let ended = 0;
   listener = await listen(async ({ signal }) => ({
     code: 200,
@@ -127,7 +127,7 @@ test("a reader that leaves ends the stream, also while it is quiet", async () =>
   await expect.poll(() => ended).toBe(1);
 });
 
-test("a port that is taken is refused, 0 takes a free one", async () => {
+test("fails on a port that is in use, and 0 selects a free port", async () => {
   listener = await listen(echo);
   expect(listener.url).toBe(`http://127.0.0.1:${listener.port}`);
   await expect(listen(echo, { port: listener.port })).rejects.toMatchObject({ code: "EADDRINUSE" });

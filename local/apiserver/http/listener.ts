@@ -15,24 +15,24 @@ export interface HttpListener {
 }
 
 export interface ListenOptions {
-  /** Default: a free one. */
+  /** Default: a free port. */
   readonly port?: number;
-  /** Serves HTTPS with it. */
+  /** The certificate for serving HTTPS. */
   readonly tls?: Certificate;
-  /** Takes the connections over that ask for another protocol. */
+  /** Handles connections that request a protocol upgrade. */
   readonly upgrades?: Upgrades;
   /** Checks the Authorization header. If it fails, the handler gets the request without its body. By default, all requests pass. */
   readonly authorized?: (authorization: string | undefined) => boolean;
 }
 
-/** As a Kubernetes API server: selectors and tokens can be long. In bytes. */
+/** The limit in bytes. It matches the Kubernetes API server, because selectors and tokens can be long. */
 const maxHeaderSize = 1024 * 1024;
 
 /** The total size of the bodies of all requests in progress, in bytes. */
 const bodyBudgetBytes = 128 * 1024 * 1024;
 
 /**
- * Serves a handler over HTTP/1.1 on loopback. Loopback and the handler's token are all the protection there is: this is
+ * Serves a handler over HTTP/1.1 on loopback. Loopback and the handler's token are the only protection, because this server is
  * for one user on one machine.
  */
 export async function listen(
@@ -43,7 +43,7 @@ export async function listen(
   const listener: RequestListener = (request, response) => {
     // Every user of the machine can connect, but only callers with the token may use the memory for bodies.
     const budget = authorized(request.headers.authorization) ? bodyBudget : undefined;
-    // Nothing is said to a caller whose connection has to break.
+    // Send no response if the connection has to be dropped.
     serve(handler, request, response, budget).catch(() => response.destroy());
   };
   const server =
@@ -51,7 +51,7 @@ export async function listen(
       ? createServer({ maxHeaderSize }, listener)
       : createTlsServer({ ...tls, maxHeaderSize }, listener);
   serveUpgrades(server, upgrades);
-  // A watch is quiet for as long as nothing changes.
+  // A watch is idle for as long as nothing changes.
   server.requestTimeout = 0;
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
@@ -113,11 +113,11 @@ function headersOf({ headers }: IncomingMessage): Record<string, string | undefi
   );
 }
 
-/** The bytes of a body; undefined when it is larger than the API takes. */
+/** Reads a body. Returns undefined if it exceeds the API's size limit. */
 async function readBody(incoming: IncomingMessage, share: BodyShare): Promise<Buffer | "no room" | undefined> {
   const chunks: Buffer[] = [];
   let size = 0;
-  // Without an end of the connection: a refusal has to be sent on it.
+  // Keep the connection open, because a rejection has to be sent on it.
   for await (const chunk of incoming.iterator({ destroyOnReturn: false })) {
     const bytes = chunk as Buffer;
     size += bytes.length;
@@ -138,7 +138,7 @@ async function send(answer: HttpAnswer, response: ServerResponse, gone: AbortSig
   }
   response.writeHead(code, { "transfer-encoding": "chunked" });
   response.flushHeaders();
-  // A reader that is slow holds the source up, one that leaves ends it.
+  // A slow client applies backpressure to the source, and a client that disconnects ends it.
   for await (const piece of body) {
     if (gone.aborted) break;
     if (!response.write(piece)) await drained(response, gone);

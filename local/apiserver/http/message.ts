@@ -1,6 +1,6 @@
 import type { ApiStatus } from "#api/meta.ts";
 
-/** A request as it came over the wire, without the wire. */
+/** An HTTP request, independent of its connection. */
 export interface HttpRequest {
   readonly method: string;
   /** Path as sent, still percent-encoded. */
@@ -8,13 +8,13 @@ export interface HttpRequest {
   readonly query: Readonly<Record<string, string>>;
   /** By lower-case name. */
   readonly headers: Readonly<Record<string, string | undefined>>;
-  /** Empty where there is none. */
+  /** Empty if the request has no body. */
   readonly body: Buffer;
-  /** Aborted when the caller has gone. */
+  /** Aborted when the client disconnects. */
   readonly signal: AbortSignal;
 }
 
-/** What goes back over the wire. */
+/** An HTTP response. */
 export interface HttpAnswer {
   readonly code: number;
   /** By lower-case name. */
@@ -26,7 +26,7 @@ export interface HttpAnswer {
 /** Answers one request. */
 export type HttpHandler = (request: HttpRequest) => Promise<HttpAnswer>;
 
-/** A JSON answer. */
+/** Creates a JSON response. */
 export function jsonAnswer(code: number, body: unknown, headers: HttpAnswer["headers"] = {}): HttpAnswer {
   return { code, headers: { "content-type": "application/json", ...headers }, body: JSON.stringify(body) };
 }
@@ -36,7 +36,7 @@ export function textAnswer(code: number, body: string): HttpAnswer {
   return { code, headers: { "content-type": "text/plain; charset=utf-8" }, body };
 }
 
-/** A Status as an answer; `retryAfterMs` becomes a Retry-After header. */
+/** Creates a response from a Status. `retryAfterMs` becomes a Retry-After header. */
 export function statusAnswer(status: ApiStatus, retryAfterMs?: number): HttpAnswer {
   const headers = retryAfterMs === undefined ? {} : { "retry-after": String(Math.ceil(retryAfterMs / 1000)) };
   return jsonAnswer(status.code, status, headers);

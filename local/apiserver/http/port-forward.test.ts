@@ -77,7 +77,7 @@ async function standsStill(number: () => number): Promise<void> {
   await expect.poll(changed, { interval: 100 }).toBe(false);
 }
 
-test("bytes go both ways, whole and in order", async () => {
+test("forwards bytes in both directions, completely and in order", async () => {
   const connection = await forwardPort(transport, pod, 80);
   const sent = Buffer.from(Array.from({ length: 300_000 }, (_, n) => n % 253));
   const parts: Buffer[] = [];
@@ -103,7 +103,7 @@ test("when the program closes, everything that it sent has arrived", async () =>
   expect((await buffer(connection)).equals(sent)).toBe(true);
 });
 
-test("a slow reader holds the program up instead of filling memory", async () => {
+test("a slow reader applies backpressure to the program instead of filling memory", async () => {
   let written = 0;
   serve = (socket) => {
     const chunk = Buffer.alloc(64 * 1024);
@@ -125,7 +125,7 @@ test("a slow reader holds the program up instead of filling memory", async () =>
   connection.destroy();
 });
 
-test("a slow program holds the writer up", async () => {
+test("a slow program applies backpressure to the writer", async () => {
   serve = (socket) => socket.pause();
   const connection = await forwardPort(transport, pod, 80);
   let accepted = 0;
@@ -141,7 +141,7 @@ test("a slow program holds the writer up", async () => {
   connection.destroy();
 });
 
-test("a port on which nothing listens is told", async () => {
+test("reports a port on which nothing listens", async () => {
   const connection = await forwardPort(transport, pod, 81);
   await expect(buffer(connection)).rejects.toMatchObject({
     name: "TransportError",
@@ -149,7 +149,7 @@ test("a port on which nothing listens is told", async () => {
   });
 });
 
-test("a server that ends takes the connections along", async () => {
+test("closing the server closes its connections", async () => {
   const connection = await forwardPort(transport, pod, 80);
   const ended = buffer(connection);
   ended.catch(() => {});
@@ -157,7 +157,7 @@ test("a server that ends takes the connections along", async () => {
   await expect(ended).rejects.toMatchObject({ name: "TransportError" });
 });
 
-test("a caller who gives up closes the connection", async () => {
+test("a caller that aborts closes the connection", async () => {
   const leaving = new AbortController();
   const connection = await forwardPort(transport, pod, 80, leaving.signal);
   connection.on("error", () => {});
@@ -186,7 +186,7 @@ test("over TLS the server must be the one that the kubeconfig names", async () =
   await Promise.all([trusted.close(), wrong.close(), secure.close()]);
 });
 
-test("a token that was renewed is tried before the caller learns of a refusal", async () => {
+test("tries a renewed token before reporting a rejection", async () => {
   const renewing = httpTransport({
     server: listener.url,
     credentials: async (renew) => ({ headers: { authorization: `Bearer ${renew ? "t" : "old"}` } }),
@@ -219,7 +219,7 @@ const upgrades: Record<string, { upgrade: string; protocol?: string; path?: stri
   "another path": { upgrade: "websocket", protocol: "v4.channel.k8s.io", path: "/api/v1/pods", code: 404 },
 };
 
-test.each(Object.entries(upgrades))("refused with a Status: %s", async (_, { upgrade, protocol, code, ...rest }) => {
+test.each(Object.entries(upgrades))("rejects with a Status: %s", async (_, { upgrade, protocol, code, ...rest }) => {
   const to = rest.path ?? "/api/v1/namespaces/default/pods/runtime-1/portforward?ports=80";
   const answer = await new Promise<{ code: number | undefined; text: string }>((resolve, reject) => {
     const headers = {
@@ -242,7 +242,7 @@ test.each(Object.entries(upgrades))("refused with a Status: %s", async (_, { upg
   expect(JSON.parse(answer.text)).toMatchObject({ kind: "Status", code });
 });
 
-test("a transport without a wire says so", async () => {
+test("a transport without a network connection reports an error", async () => {
   const none = memoryTransport({ handle: async () => ({}), watch: async () => (async function* () {})() }, systemClock);
   await expect(forwardPort(none, pod, 80)).rejects.toThrow("requires an HTTP connection");
 });

@@ -4,10 +4,10 @@ import { type WebSocket, WebSocketServer } from "ws";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { Upgrade, Upgrades } from "./upgrades.ts";
 
-/** The channel protocol of the kubelet: binary messages, the first byte is the channel. */
+/** The kubelet's channel protocol. Messages are binary, and the first byte is the channel. */
 const protocol = "v4.channel.k8s.io";
 
-/** Bytes on their way to the client before the Pod is held up. */
+/** The number of unsent bytes to the client at which backpressure is applied to the Pod. */
 const maxUnsentBytes = 1024 * 1024;
 
 export interface PortForwardOptions {
@@ -70,7 +70,7 @@ async function accept(options: PortForwardOptions, { path, query, incoming }: Up
 const dataChannel = Buffer.of(0);
 const errorChannel = Buffer.of(1);
 
-/** Carries bytes between the client's data channel and a process, each side no faster than the other takes them. */
+/** Relays bytes between the client's data channel and a process, with backpressure in both directions. */
 function bridge(client: WebSocket, path: string, ports: Buffer): void {
   const process: Duplex = connect(path);
   client.send(Buffer.concat([dataChannel, ports]));
@@ -93,5 +93,5 @@ function bridge(client: WebSocket, path: string, ports: Buffer): void {
   });
   process.on("close", () => client.close(1000));
   client.on("close", () => process.destroy());
-  client.on("error", () => process.destroy()); // a protocol error, or a broken line: close follows
+  client.on("error", () => process.destroy()); // a protocol error or a broken connection, which is followed by close
 }

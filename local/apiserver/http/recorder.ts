@@ -3,7 +3,7 @@ import { type ApiRequest, StatusError } from "#kube/transport.ts";
 import { readBody } from "./body.ts";
 import type { HttpAnswer, HttpHandler, HttpRequest } from "./message.ts";
 
-/** A request and what it was answered with; nothing of who asked. */
+/** A request and its response, without the caller's identity. */
 export interface Exchange {
   readonly request: {
     readonly method: string;
@@ -77,7 +77,7 @@ function httpRequest({ method, path, query, headers, body }: HttpRequest): Excha
   };
 }
 
-/** A body that cannot be read is shown as it came. */
+/** A body that cannot be parsed is recorded unchanged. */
 function bodyOf(method: string, body: Buffer, contentType: string): unknown {
   try {
     return readBody(method, body, contentType).value;

@@ -5,20 +5,20 @@ import { isObject } from "#apiserver/json.ts";
 import { partialOf, readIncludeObject, tableOf } from "#apiserver/table/table.ts";
 import type { Wanted } from "./accept.ts";
 
-/** Turns answers of the API server into the form that a client wants. */
+/** Converts API server responses to the format that a client requested. */
 export interface Representation {
   readonly contentType: string;
-  /** The text of an answer's body. */
+  /** Serializes a response body. */
   text(body: unknown): string;
   /** One event of a watch, as a line. */
   line(event: WatchEvent<StoredObject>): string;
 }
 
 /**
- * The representation that a request asks for.
+ * Returns the representation that a request asks for.
  *
- * @param kind of the objects; undefined where the answer holds none
- * @param now milliseconds since the epoch, asked for each table
+ * @param kind the kind of the objects, or undefined if the response has none
+ * @param now returns milliseconds since the epoch, and is called for each table
  * @throws StatusError 400 for an unknown `includeObject`
  */
 export function representation(
@@ -54,7 +54,7 @@ export function representation(
     text: (body) => (format === "yaml" ? stringify(transformed(body)) : JSON.stringify(transformed(body))),
     line(event) {
       const object = transformed(event.object);
-      // Columns are told once.
+      // Columns are sent only once.
       if (event.type !== "ERROR") headers = false;
       return `${JSON.stringify({ type: event.type, object })}\n`;
     },

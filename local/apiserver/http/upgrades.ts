@@ -4,24 +4,24 @@ import { errorMessage } from "#api/error-message.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { statusAnswer } from "./message.ts";
 
-/** A request to change the protocol, as of a WebSocket. */
+/** A request to upgrade the protocol, for example to WebSocket. */
 export interface Upgrade {
   readonly path: string;
   readonly query: URLSearchParams;
   readonly incoming: IncomingMessage;
-  /** What was read beyond the request. */
+  /** The bytes that were read past the end of the request. */
   readonly head: Buffer;
 }
 
-/** Takes over the connections whose protocol is changed. */
+/** Takes over upgraded connections. */
 export interface Upgrades {
-  /** @throws StatusError before anything is written to the socket: it is answered with it */
+  /** @throws StatusError before anything is written to the socket. The error becomes the response. */
   upgrade(request: Upgrade, socket: Duplex): Promise<void>;
-  /** Ends all of them. */
+  /** Closes all upgraded connections. */
   close(): void;
 }
 
-/** Hands the upgrades of a server on. Without `upgrades` the server answers such requests as if they asked for none. */
+/** Passes a server's upgrade requests to `upgrades`. Without it, the server treats them as ordinary requests. */
 export function serveUpgrades(server: Server, upgrades: Upgrades | undefined): void {
   if (upgrades === undefined) return;
   server.on("upgrade", (incoming, socket, head) => {
@@ -33,7 +33,7 @@ export function serveUpgrades(server: Server, upgrades: Upgrades | undefined): v
   });
 }
 
-/** Answers a request for another protocol that is not granted. */
+/** Responds to a rejected upgrade request. */
 function refuse(socket: Duplex, error: unknown): void {
   const message = errorMessage(error);
   const status = error instanceof StatusError ? error.status : failure(500, "InternalError", message);

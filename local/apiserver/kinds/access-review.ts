@@ -4,14 +4,14 @@ import type { Answer, Kind, VerbRequest } from "../types.ts";
 import { defineKind } from "./define.ts";
 
 /**
- * Reviews: questions about access and identity that are answered and not stored. There is no RBAC in this server, so
- * everything is allowed.
+ * Reviews are queries about access and identity that are answered but not stored. This server has no RBAC, so everything is
+ * allowed.
  */
 const authorization = { group: "authorization.k8s.io", version: "v1" } as const;
 const selfReview = { kind: "SelfSubjectReview", plural: "selfsubjectreviews" } as const;
 const rulesReview = { kind: "SelfSubjectRulesReview", plural: "selfsubjectrulesreviews" } as const;
 
-/** The kinds of questions. */
+/** The review kinds. */
 export const accessReviews = [
   defineKind({ ...authorization, kind: "SubjectAccessReview", plural: "subjectaccessreviews", namespaced: false }),
   defineKind({
@@ -25,12 +25,12 @@ export const accessReviews = [
   defineKind({ group: "authentication.k8s.io", version: "v1", ...selfReview, namespaced: false }),
 ];
 
-/** Whether objects of a kind are questions. */
+/** Returns whether a kind is a review. */
 export function isReview({ group }: Pick<Kind, "group">): boolean {
   return group === "authorization.k8s.io" || group === "authentication.k8s.io";
 }
 
-/** The answer to a review: yes. */
+/** Answers a review by allowing the request. */
 export function review(request: VerbRequest): Answer {
   const body = copyBody(request.body);
   const { kind, apiVersion } = request.target.kind;

@@ -6,7 +6,10 @@ import { namespaceKind } from "./namespace.ts";
 import { pod } from "./pod.ts";
 import { replicaSet } from "./replica-set.ts";
 
-/** The kinds of Kubernetes that this server has. Stored and lightly checked; what acts on them runs elsewhere. */
+/**
+ * Returns the Kubernetes kinds that this server supports. They are stored with light validation, and their controllers run
+ * elsewhere.
+ */
 export function builtinKinds(): readonly Kind[] {
   return [namespaceKind, pod, replicaSet, ...coreKinds, coreEvent, event, ...accessReviews];
 }

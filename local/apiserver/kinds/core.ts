@@ -4,7 +4,7 @@ import { getPath, isObject, isStringMap } from "../json.ts";
 import type { Draft, Kind, StoredObject } from "../types.ts";
 import { defineKind } from "./define.ts";
 
-/** Built-in kinds that are little more than stored. */
+/** Built-in kinds that need little more than storage. */
 
 const secret = defineKind({
   group: "",
@@ -41,10 +41,10 @@ const configMap = defineKind({
 
 const dataKey = /^[-._a-zA-Z0-9]{1,253}$/;
 
-/** MaxSecretSize of Kubernetes: of all values together. */
+/** The Kubernetes MaxSecretSize, which applies to all values together. */
 const maxDataBytes = 1024 * 1024;
 
-/** Types of Secrets that have to have certain keys: at least one of them. */
+/** Secret types that require at least one of the listed keys. */
 const keysOfType: Readonly<Record<string, readonly string[]>> = {
   "kubernetes.io/basic-auth": ["username", "password"],
   "kubernetes.io/ssh-auth": ["ssh-privatekey"],
@@ -209,7 +209,7 @@ const networkPolicy = defineKind({
   generation: true,
 });
 
-/** Kinds that differ from plain storage in a default or a check at most. */
+/** Kinds that add at most a default or a check to plain storage. */
 export const coreKinds: readonly Kind[] = [
   secret,
   configMap,

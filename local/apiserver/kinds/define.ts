@@ -12,18 +12,18 @@ export interface BuiltinKind {
   readonly categories?: readonly string[];
   /** Default true. */
   readonly namespaced?: boolean;
-  /** Default a DNS subdomain. */
+  /** Default: a DNS subdomain. */
   readonly nameRule?: NameRule;
   readonly subresources?: readonly string[];
   readonly scale?: ScalePaths;
   /** Default false: most built-in kinds do not count generations. */
   readonly generation?: boolean;
-  /** Default true: most built-in kinds take a PUT without resourceVersion. */
+  /** Defaults to true, because most built-in kinds accept a PUT without a resourceVersion. */
   readonly unconditionalUpdate?: boolean;
   /** Dotted paths that field selectors may name. */
   readonly selectable?: readonly string[];
   readonly returnsDeleted?: boolean;
-  /** Versions of one resource name the same storage here; default `plural.group`. */
+  /** The storage key, which all versions of a resource share. Default: `plural.group`. */
   readonly resource?: string;
   admit?(draft: Draft): Draft;
   encode?(object: StoredObject): StoredObject;
@@ -86,7 +86,10 @@ export function defineKind(spec: BuiltinKind): Kind {
   };
 }
 
-/** A field as selectors compare it: absent is empty, numbers and booleans are their text. */
+/**
+ * Returns a function that reads a field for selectors. An absent field is an empty string, and numbers and booleans are
+ * converted to strings.
+ */
 export function fieldReader(path: string): (object: StoredObject) => string {
   const parts = path.split(".");
   return (object) => {
@@ -95,7 +98,7 @@ export function fieldReader(path: string): (object: StoredObject) => string {
   };
 }
 
-/** Puts a member of a draft back to what is stored, absence included. */
+/** Restores a member of a draft to its stored value, or removes it if it is not stored. */
 export function keep(draft: Draft, old: StoredObject, member: string): void {
   if (old[member] === undefined) delete draft[member];
   else draft[member] = old[member];

@@ -1,6 +1,6 @@
 import type { StoredObject } from "../types.ts";
 
-/** A conversion from the stored form that is made once for each object, however many read it. */
+/** Memoizes a conversion from the stored form, so that it runs once per object regardless of the number of readers. */
 export function encodeOnce(convert: (object: StoredObject) => object): (object: StoredObject) => StoredObject {
   const done = new WeakMap<StoredObject, StoredObject>();
   return (object) => {

@@ -5,11 +5,11 @@ import { type BuiltinKind, defineKind } from "./define.ts";
 import { encodeOnce } from "./encode-once.ts";
 
 /**
- * Events, stored once in the form of core/v1 and served as `v1` and `events.k8s.io/v1`. Only names differ: what one
- * version calls `regarding` and `note` is `involvedObject` and `message` in the other.
+ * Events are stored once as core/v1, and served as both `v1` and `events.k8s.io/v1`. Only field names differ. For example,
+ * `regarding` and `note` correspond to `involvedObject` and `message`.
  */
 
-/** events.k8s.io name, core name. */
+/** Pairs of the events.k8s.io name and the core name. */
 const renamed: readonly (readonly [string, string])[] = [
   ["regarding", "involvedObject"],
   ["note", "message"],
@@ -80,7 +80,7 @@ function rename(object: StoredObject | Draft, from: 0 | 1, apiVersion: string): 
   return result;
 }
 
-/** An event lives where its object does; those about cluster-scoped objects live in `default`. */
+/** An event must be in its object's namespace, or in `default` if the object is cluster-scoped. */
 function validateRegarding(draft: Draft, name: string): FieldError[] {
   const namespace = getPath(draft, ["involvedObject", "namespace"]);
   if (namespace === undefined || namespace === "") {
@@ -95,7 +95,7 @@ function validateRegarding(draft: Draft, name: string): FieldError[] {
 
 const maxNote = 1024;
 
-/** What the newer version insists on. */
+/** Checks the additional requirements of the newer version. */
 function validateNew(draft: Draft): FieldError[] {
   const errors: FieldError[] = [];
   const needed = [

@@ -25,7 +25,7 @@ const pod = (name = "p", spec: Partial<Pod["spec"]> = {}): New<Pod> => ({
   spec: { containers, ...spec },
 });
 
-test("a kind that is not served is refused with what there is", async () => {
+test("the error for an unserved kind lists the served kinds", async () => {
   const { server } = setup();
   const error = await refusal(server.handle({ method: "GET", path: "/apis/apps/v1/namespaces/default/deployments" }));
   expect(error.status).toMatchObject({ code: 404, reason: "NotFound" });
@@ -76,7 +76,7 @@ test("a Pod needs containers with names and images", async () => {
   );
 });
 
-test("the spec of a Pod stays as it is, but for images", async () => {
+test("the spec of a Pod is immutable, except for images", async () => {
   const api = setup().client.of(pods);
   const created = await api.create(pod());
   const changed = await refusal(api.update({ ...created, spec: { ...created.spec, restartPolicy: "Never" } }));
@@ -138,7 +138,7 @@ const badSets: Record<string, { spec: object; message: string }> = {
   },
 };
 
-test.each(Object.entries(badSets))("a ReplicaSet with %s is refused", async (_, { spec, message }) => {
+test.each(Object.entries(badSets))("rejects a ReplicaSet with %s", async (_, { spec, message }) => {
   const value = set();
   const error = await refusal(
     setup()
@@ -148,7 +148,7 @@ test.each(Object.entries(badSets))("a ReplicaSet with %s is refused", async (_, 
   expect(error.message).toContain(message);
 });
 
-test("expressions select as they say", async () => {
+test("selector expressions match as specified", async () => {
   const value = set();
   const matchExpressions = [
     { key: "a", operator: "In" as const, values: ["b", "c"] },
@@ -188,7 +188,7 @@ test("stringData of a Secret becomes data in base64", async () => {
   expect(created).not.toHaveProperty("stringData");
 });
 
-test("data is a map of texts under fitting keys", async () => {
+test("data is a map of strings with valid keys", async () => {
   const { client } = setup();
   const wrong = { a: 1 } as unknown as Record<string, string>;
   expect((await refusal(client.of(configMaps).create({ metadata: at("c"), data: wrong }))).message).toContain(
@@ -226,14 +226,14 @@ const refusedSecrets: Record<string, { object: Partial<Secret>; says: string }> 
   },
 };
 
-test.each(Object.entries(refusedSecrets))("a Secret is refused: %s", async (_, { object, says }) => {
+test.each(Object.entries(refusedSecrets))("rejects a Secret: %s", async (_, { object, says }) => {
   const creating = setup()
     .client.of(secrets)
     .create({ metadata: at("s"), ...object });
   expect((await refusal(creating)).message).toContain(says);
 });
 
-test("what is marked immutable stays as it is", async () => {
+test("an object marked immutable cannot change", async () => {
   const api = setup().client.of(configMaps);
   const created = await api.create({ metadata: at("c"), data: { a: "1" }, immutable: true });
   expect((await refusal(api.update({ ...created, data: { a: "2" } }))).message).toBe(
@@ -253,7 +253,7 @@ test("a lease has a positive duration", async () => {
   );
 });
 
-test("a claim is Pending and asks for modes and storage", async () => {
+test("a claim is Pending and requires access modes and storage", async () => {
   const api = setup().client.of(persistentVolumeClaims);
   const spec = { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } };
   expect((await api.create({ metadata: at("c"), spec })).status).toEqual({ phase: "Pending" });
@@ -279,7 +279,7 @@ test("a role binding keeps its role and may be named like a user", async () => {
   expect((await refusal(api.create({ metadata: at("a/b"), roleRef }))).code).toBe(422);
 });
 
-test("kinds that are only stored keep what they are given", async () => {
+test("storage-only kinds keep the submitted content", async () => {
   const { client } = setup();
   const policy = { podSelector: {}, policyTypes: ["Ingress" as const] };
   expect((await client.of(networkPolicies).create({ metadata: at("n"), spec: policy })).spec).toEqual(policy);
@@ -342,7 +342,7 @@ test("an event written under the old name is read under the new one", async () =
   });
 });
 
-test("events are selected under either name, and watched in the version asked for", async () => {
+test("events are selected under either name, and watched in the requested version", async () => {
   const { client, server } = setup();
   await client.of(events).create(event);
   const list = (await server.handle({
@@ -368,7 +368,7 @@ test.each([
     { regarding: { namespace: "other", name: "w" } },
     'regarding.namespace: Invalid value: "other": does not match event.namespace',
   ],
-])("an event with %j is refused", async (change, message) => {
+])("rejects an event with %j", async (change, message) => {
   const value = { ...event, ...change } as typeof event;
   expect((await refusal(setup().client.of(events).create(value))).message).toContain(message);
 });

@@ -7,7 +7,7 @@ export const permanentNamespaces: ReadonlySet<string> = new Set(["default", "kub
 /** The finalizer in `spec.finalizers` that keeps a terminating namespace until its contents are deleted. */
 const kubernetesFinalizer = "kubernetes";
 
-/** Namespaces; what empties a deleted one is in `../namespaces.ts`. */
+/** The Namespace kind. The controller that empties a deleted namespace is in `../namespaces.ts`. */
 export const namespaceKind = defineKind({
   group: "",
   version: "v1",

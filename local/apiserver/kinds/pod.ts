@@ -4,7 +4,7 @@ import { getPath, isObject, type JsonObject } from "../json.ts";
 import type { Draft, StoredObject } from "../types.ts";
 import { defineKind } from "./define.ts";
 
-/** Defaults of a Pod's spec that others rely on; the kubelet and kubectl are not served anything else. */
+/** The Pod spec defaults that other components rely on. The kubelet and kubectl receive no other defaults. */
 export const podDefaults = {
   restartPolicy: "Always",
   terminationGracePeriodSeconds: 30,
@@ -14,7 +14,7 @@ export const podDefaults = {
   schedulerName: "default-scheduler",
 };
 
-/** Pods: Pending at first, bound once, gone after their grace. */
+/** The Pod kind. A Pod starts as Pending, is bound once, and is removed after its grace period. */
 export const pod = defineKind({
   group: "",
   version: "v1",
@@ -46,7 +46,7 @@ export const pod = defineKind({
   gracePeriod,
 });
 
-/** Seconds a Pod gets to end: none unless it runs on a node and has not ended. */
+/** Returns a Pod's grace period in seconds. A Pod only gets one if it is on a node and has not finished. */
 function gracePeriod(object: StoredObject, asked: number | undefined): number {
   const spec = object.spec as JsonObject | undefined;
   const phase = getPath(object, ["status", "phase"]);
@@ -70,10 +70,10 @@ const changeable =
   "`spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`," +
   "`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)";
 
-/** A Pod is what it was created as, but for images, deadline and tolerations. */
+/** A Pod is immutable, except for its images, deadline and tolerations. */
 function validateChange(draft: Draft, old: StoredObject): FieldError[] {
   const before = isObject(old.spec) ? old.spec : {};
-  // The local node is scheduler and kubelet in one and may bind by an update; a real one needs pods/binding for it.
+  // The local node is both scheduler and kubelet, and may bind with an update. A real scheduler needs pods/binding.
   const nodeName = before.nodeName ?? getPath(draft, ["spec", "nodeName"]);
   if (jsonEqual(fixedPart(draft.spec), fixedPart({ ...before, ...(nodeName === undefined ? {} : { nodeName }) })))
     return [];

@@ -21,7 +21,7 @@ export function ref(component: string): Schema {
 }
 
 /**
- * Adds the schema of a kind and of everything it leads to.
+ * Adds the schema of a kind and all schemas that it references.
  *
  * @returns the name of the kind's own schema
  * @throws Error when a built-in kind has no model

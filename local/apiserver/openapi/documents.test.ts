@@ -14,7 +14,7 @@ const openApi = createOpenApi(server.registry.all(), createModels(clientLibraryM
 const read = (key: string): unknown => JSON.parse(openApi.document(key)?.text ?? "null");
 const schemaOf = (document: unknown, name: string) => getPath(document, ["components", "schemas", name]);
 
-test("every group and version has a document whose address changes with its content", () => {
+test("every group and version has a document whose URL changes with its content", () => {
   const index = openApi.index() as { paths: Record<string, { serverRelativeURL: string }> };
   expect(Object.keys(index.paths)).toContain("api/v1");
   for (const kind of server.registry.all()) {
@@ -24,7 +24,7 @@ test("every group and version has a document whose address changes with its cont
   expect(openApi.document("apis/nothing/v1")).toBeUndefined();
 });
 
-test("every reference of a document leads to one of its schemas", () => {
+test("every reference in a document resolves to one of its schemas", () => {
   for (const key of Object.keys((openApi.index() as { paths: object }).paths)) {
     const document = read(key);
     const visit = (value: unknown): void => {
@@ -51,7 +51,7 @@ test("a custom kind has the schema of its definition, with the common metadata",
   expect(getPath(run, ["properties", "spec", "properties", "workspace", "description"])).toMatch(/\w/);
 });
 
-test("lists of built-in kinds say how they are merged", () => {
+test("lists of built-in kinds specify how they are merged", () => {
   const document = read("api/v1");
   const spec = schemaOf(document, "io.k8s.api.v1.PodSpec");
   expect(getPath(spec, ["properties", "containers"])).toMatchObject({
@@ -67,7 +67,7 @@ test("lists of built-in kinds say how they are merged", () => {
   expect(getPath(meta, ["properties", "finalizers"])).toMatchObject({ "x-kubernetes-patch-strategy": "merge" });
 });
 
-test("the operation that patches says which patches and parameters it takes", () => {
+test("the patch operation lists the patch types and parameters that it accepts", () => {
   const path = (plural: string) => `/apis/kruntimes.io/v1alpha1/namespaces/{namespace}/${plural}/{name}`;
   const patch = getPath(read("apis/kruntimes.io/v1alpha1"), ["paths", path("runs"), "patch"]);
   expect(Object.keys(getPath(patch, ["requestBody", "content"]) as object)).toEqual([
@@ -79,7 +79,7 @@ test("the operation that patches says which patches and parameters it takes", ()
   expect(Object.keys(builtin as object)).toContain("application/strategic-merge-patch+json");
 });
 
-test("questions about access can only be created", () => {
+test("access reviews can only be created", () => {
   const paths = getPath(read("apis/authorization.k8s.io/v1"), ["paths"]) as Record<string, object>;
   expect(Object.keys(paths["/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"] ?? {})).toEqual([
     "post",

@@ -11,7 +11,7 @@ export interface Document {
   readonly hash: string;
 }
 
-/** The OpenAPI v3 documents of a server: one for each group and version, made when they are first asked for. */
+/** A server's OpenAPI v3 documents. Each group and version has one, which is built on first request. */
 export interface OpenApi {
   /** The list of documents (`/openapi/v3`). */
   index(): object;

@@ -12,7 +12,7 @@ test("every built-in kind has a model with metadata", () => {
   }
 });
 
-test("every model that one of ours leads to can be read", () => {
+test("every model that a served kind references can be read", () => {
   const seen = new Set<string>();
   const visit = (type: FieldType, from: string): void => {
     if (type.form === "array") visit(type.items, from);
@@ -27,7 +27,7 @@ test("every model that one of ours leads to can be read", () => {
   expect(seen.size).toBeGreaterThan(150);
 });
 
-test("fields have their type, their description and say whether they are required", () => {
+test("fields have a type, a description and a required flag", () => {
   const container = models.get("V1Container")?.fields;
   expect(container?.get("name")).toMatchObject({ required: true, type: { form: "string" } });
   expect(container?.get("name")?.description).toContain("Each container in a pod must have a unique name");
@@ -39,7 +39,7 @@ test("fields have their type, their description and say whether they are require
   expect(models.get("V1LeaseSpec")?.fields.get("renewTime")?.type).toEqual({ form: "time" });
 });
 
-test("a declaration of another form is refused by name", () => {
+test("rejects a declaration in an unexpected format and names it", () => {
   expect(() => parseModel("V1X", "export interface V1X {}")).toThrow("the declaration of V1X cannot be read");
 });
 

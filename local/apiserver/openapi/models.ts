@@ -1,9 +1,9 @@
 /**
- * The built-in kinds as the Kubernetes client library declares them: names, types and descriptions of every field. Its
- * declaration files are generated from Kubernetes' own API description, so nothing has to be kept a second time here.
+ * The names, types and descriptions of all fields of the built-in kinds, read from the Kubernetes client library. Its
+ * declaration files are generated from the Kubernetes API description, so nothing has to be duplicated here.
  */
 
-/** Type of a field, with the names of models where it leads to one. */
+/** The type of a field, including the name of any model that it references. */
 export type FieldType =
   | { readonly form: "string" | "integer" | "boolean" | "time" | "int-or-string" | "any" }
   | { readonly form: "array"; readonly items: FieldType }
@@ -25,10 +25,10 @@ export interface Model {
   readonly fields: ReadonlyMap<string, Field>;
 }
 
-/** Gives the text of a model's declaration; undefined when there is none. */
+/** Returns the source of a model's declaration, or undefined if there is none. */
 export type ModelSource = (name: string) => string | undefined;
 
-/** Models by name, each read once when it is first wanted. */
+/** Models by name. Each is read once, on first use. */
 export interface Models {
   get(name: string): Model | undefined;
 }
@@ -55,7 +55,7 @@ const fieldPattern =
 /**
  * Reads one declaration file.
  *
- * @throws Error when it does not have the form that the library's generator gives it
+ * @throws Error if the file is not in the format that the library's generator produces
  */
 export function parseModel(name: string, text: string): Model {
   const match = classPattern.exec(text);

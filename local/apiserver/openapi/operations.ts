@@ -2,7 +2,7 @@ import { subresourcesOf, verbsOf } from "#apiserver/discovery/verbs.ts";
 import type { Kind } from "#apiserver/index.ts";
 import { ref, type Schema } from "./components.ts";
 
-/** What can be done with a kind, as paths of an OpenAPI document: kubectl reads from them what the server understands. */
+/** The operations on a kind, as OpenAPI paths. kubectl reads them to learn what the server supports. */
 export type Paths = Record<string, Record<string, Schema>>;
 
 const query = (name: string, description: string, type = "string"): Schema => ({

@@ -5,10 +5,10 @@ import type { MergeNode } from "./merge-keys.ts";
 type ListRule = NonNullable<MergeNode["list"]>;
 
 /**
- * Orders a merged list as the patch's `$setElementOrder` wants. Items that the patch does not know keep their place
- * relative to the others as well as that is possible.
+ * Orders a merged list according to the patch's `$setElementOrder`. Items that the patch does not mention keep their relative
+ * position where possible.
  *
- * @param before the list as it was, for the places of unknown items
+ * @param before the original list, which gives the positions of unmentioned items
  */
 export function inOrder(
   items: readonly unknown[],
@@ -30,7 +30,7 @@ export function inOrder(
   let next = 0;
   for (const item of known) {
     const at = positionIn(old, item);
-    // An unknown item goes first unless it is known to have stood behind.
+    // An unmentioned item comes first, unless it is known to have come later.
     while (next < others.length && !(at >= 0 && at < positionIn(old, others[next]))) result.push(others[next++]);
     result.push(item);
   }

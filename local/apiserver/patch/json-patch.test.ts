@@ -134,7 +134,7 @@ test.each([
   [[{ op: "add", path: "a", value: 1 }]],
   [[{ op: "spam", path: "/a" }]],
   [[{ op: "move", path: "/a" }]],
-])("%j is no patch", (patch) => {
+])("%j is not a patch", (patch) => {
   expect(() => parseJsonPatch(patch)).toThrow(PatchSyntaxError);
 });
 
@@ -155,7 +155,7 @@ function pointers(value: unknown, at = ""): string[] {
   return [at, ...Object.entries(value).flatMap(([key, child]) => pointers(child, `${at}/${escapeKey(key)}`))];
 }
 
-/** The plain way: change a copy in place. */
+/** The reference implementation, which mutates a copy in place. */
 function mutate(document: unknown, operation: Operation): unknown {
   const root = { "": structuredClone(document) } as Record<string, unknown>;
   const parts = [
@@ -181,7 +181,7 @@ function mutate(document: unknown, operation: Operation): unknown {
   return root[""];
 }
 
-test("add, remove and replace at any existing place do what changing a copy does", () => {
+test("add, remove and replace at any existing path match mutating a copy", () => {
   const operation = fc.constantFrom("add", "remove", "replace" as const);
   fc.assert(
     fc.property(json, operation, fc.nat(), json, (document, op, pick, value) => {
@@ -196,7 +196,7 @@ test("add, remove and replace at any existing place do what changing a copy does
   );
 });
 
-test("a failing operation leaves no trace of those before it", () => {
+test("a failing operation discards the preceding operations", () => {
   fc.assert(
     fc.property(json, (value) => {
       const document = deepFreeze({ x: value });

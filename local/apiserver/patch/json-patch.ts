@@ -10,12 +10,12 @@ export type Operation =
   | { readonly op: "remove"; readonly path: string }
   | { readonly op: "move" | "copy"; readonly from: string; readonly path: string };
 
-/** The patch is no JSON patch at all: wrong shape, unknown operation, malformed pointer. */
+/** The document is not a JSON patch. It has the wrong shape, an unknown operation or a malformed pointer. */
 export class PatchSyntaxError extends Error {
   override readonly name = "PatchSyntaxError";
 }
 
-/** The patch does not fit the document: a missing path, an index out of bounds, a failed test. */
+/** The patch cannot be applied because of a missing path, an index out of bounds or a failed test. */
 export class PatchApplyError extends Error {
   override readonly name = "PatchApplyError";
 }
@@ -62,10 +62,9 @@ function pointerOf(item: JsonObject, member: "path" | "from", at: string): strin
 }
 
 /**
- * Applies a patch and returns the new document; the given one is not changed, and parts that no operation touches are
- * shared with it.
+ * Applies a patch and returns the new document. The input is not modified, and untouched parts are shared with it.
  *
- * @throws PatchApplyError when one operation does not apply; then none has an effect.
+ * @throws PatchApplyError if any operation fails, in which case no operation takes effect.
  */
 export function applyJsonPatch(document: unknown, operations: readonly Operation[]): unknown {
   return operations.reduce((current, operation) => applyOperation(current, operation), document);
@@ -82,7 +81,7 @@ function applyOperation(document: unknown, operation: Operation): unknown {
       return edit(document, path, "remove", operation.path, undefined);
     case "test": {
       const found = lookup(document, path);
-      // Kubernetes' patch library takes a missing member and null for the same in a test.
+      // In a test operation, the Kubernetes patch library treats a missing member as null.
       if (!jsonEqual(found.exists ? found.value : null, operation.value)) {
         throw new PatchApplyError(`testing path ${operation.path} value failed`);
       }
@@ -133,7 +132,7 @@ function lookup(document: unknown, path: readonly string[]): { exists: boolean; 
   return { exists: true, value: current };
 }
 
-/** Rebuilds the spine from the root to the edited place. */
+/** Rebuilds the path from the root to the edited value. */
 function edit(
   target: unknown,
   path: readonly string[],

@@ -3,7 +3,7 @@
  * (the `patchStrategy` and `patchMergeKey` tags of k8s.io/api 1.34).
  */
 
-/** How the value at one place of an object is merged. */
+/** How the value at one path in an object is merged. */
 export interface MergeNode {
   /** Members that hold such lists somewhere below them; all others are merged or replaced by the common rules. */
   readonly members?: Readonly<Record<string, MergeNode>>;

@@ -16,9 +16,9 @@ const retainKeys = "$retainKeys";
 const directive = "$patch";
 
 /**
- * The object that a patch makes of another. Neither is changed.
+ * Returns the patched object, without modifying the object or the patch.
  *
- * @throws PatchSyntaxError for a patch that cannot be read, PatchApplyError for one that does not fit
+ * @throws PatchSyntaxError for a malformed patch, or PatchApplyError if it cannot be applied
  */
 export function strategicMerge(current: unknown, patch: unknown, node: MergeNode): unknown {
   if (!isObject(patch)) throw new PatchSyntaxError("a strategic merge patch must be an object");
@@ -154,7 +154,7 @@ function readOrder(value: unknown, name: string): readonly unknown[] {
 const isTexts = (value: unknown): value is readonly string[] =>
   Array.isArray(value) && value.every((item) => typeof item === "string");
 
-/** A value of the patch as part of the object: without directives, and without the nulls that delete nothing. */
+/** Converts a patch value to an object value, by removing directives and nulls that delete nothing. */
 function withoutDirectives(value: unknown): unknown {
   if (Array.isArray(value)) {
     return value.filter((item) => !isObject(item) || !Object.hasOwn(item, directive)).map(withoutDirectives);

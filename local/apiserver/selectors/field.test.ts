@@ -15,7 +15,7 @@ const cases: Record<string, { field: string; equal: boolean; value: string }[]> 
   ],
   "a=b\\,c\\=d\\\\": [{ field: "a", equal: true, value: "b,c=d\\" }],
   "a=b,": [{ field: "a", equal: true, value: "b" }],
-  // As it stands: a space belongs to the name, and only values are escaped.
+  // Taken literally: the space is part of the name, and only values are escaped.
   "a=b, c=d": [
     { field: "a", equal: true, value: "b" },
     { field: " c", equal: true, value: "d" },
@@ -27,11 +27,11 @@ test.each(Object.entries(cases))("%j", (selector, want) => {
   expect(parseFieldSelector(selector)).toEqual(want);
 });
 
-test.each(["a", "a=b=c", "a=\\x", "a=b\\"])("%j is refused", (selector) => {
+test.each(["a", "a=b=c", "a=\\x", "a=b\\"])("rejects %j", (selector) => {
   expect(() => parseFieldSelector(selector)).toThrow(SelectorError);
 });
 
-test("any value can be asked for when it is escaped", () => {
+test("any value can be selected if it is escaped", () => {
   fc.assert(
     fc.property(fc.string(), (value) => {
       const escaped = value.replaceAll(/[\\,=]/g, (char) => `\\${char}`);

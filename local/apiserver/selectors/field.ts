@@ -10,7 +10,7 @@ export interface FieldRequirement {
 }
 
 /**
- * Parses a field selector; which fields may be named is the kind's business.
+ * Parses a field selector. The kind decides which fields are allowed.
  *
  * @throws SelectorError
  */

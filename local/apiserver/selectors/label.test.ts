@@ -43,7 +43,7 @@ test.each(Object.entries(matching))("%j selects: %s", (selector, want) => {
   expect(parseLabelSelector(selector)(labels)).toBe(want);
 });
 
-test("objects without labels match only what asks for absence", () => {
+test("objects without labels only match requirements that allow absence", () => {
   expect(parseLabelSelector("!a")(undefined)).toBe(true);
   expect(parseLabelSelector("a")(undefined)).toBe(false);
 });
@@ -63,7 +63,7 @@ test.each([
   "a!b",
   "a/b/c=d",
   `a=${"x".repeat(64)}`,
-])("%j is refused", (selector) => {
+])("rejects %j", (selector) => {
   expect(() => parseLabelSelector(selector)).toThrow(SelectorError);
 });
 
@@ -112,7 +112,7 @@ function holds(part: Requirement, own: Record<string, string>): boolean {
   }
 }
 
-test("any list of requirements is read back as what it says", () => {
+test("any list of requirements keeps its meaning when parsed", () => {
   fc.assert(
     fc.property(fc.array(requirement, { maxLength: 5 }), fc.dictionary(name, value), (parts, own) => {
       const selector = parseLabelSelector(parts.map(print).join(","));
@@ -121,7 +121,7 @@ test("any list of requirements is read back as what it says", () => {
   );
 });
 
-test("any text is either a selector or refused with a SelectorError", () => {
+test("any string either parses or is rejected with a SelectorError", () => {
   fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom(..."ab=!(),<> in/.-é") }), (text) => {
       try {

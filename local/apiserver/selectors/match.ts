@@ -10,7 +10,7 @@ export type Match = (object: StoredObject) => boolean;
 export const matchAll: Match = () => true;
 
 /**
- * Label and field selector of a request as one predicate; {@link matchAll} itself when there are none.
+ * Combines a request's label and field selectors into one predicate. Returns {@link matchAll} itself if there are none.
  *
  * @throws StatusError 400 when a selector cannot be parsed or names a field that the kind does not index.
  */

@@ -38,16 +38,16 @@ export class DiskFullError extends Error {
   override readonly name = "DiskFullError";
 }
 
-/** SQLITE_FULL, and SQLITE_IOERR_WRITE, which a used-up quota gives (https://www.sqlite.org/rescode.html). */
+/** SQLITE_FULL, and SQLITE_IOERR_WRITE, which an exhausted quota causes (https://www.sqlite.org/rescode.html). */
 const diskFullCodes: ReadonlySet<unknown> = new Set([13, 778]);
 
-/** Calls back when everything that is under way in this turn of the event loop has happened. */
+/** Calls back after the current turn of the event loop has finished. */
 export const soon = (fn: () => void): void => void setImmediate(fn);
 
-/** What SQLite takes for no file at all. */
+/** SQLite's name for an in-memory database. */
 const inMemory = ":memory:";
 
-/** Form of the file; a later form gets the next number. */
+/** The version of the file format. Increment it when the format changes. */
 const formatVersion = 1;
 
 /**
@@ -80,12 +80,12 @@ export function openDatabase(file: string): Database {
           if (body !== undefined) put.run(resource, namespace, name, revision, body);
           else {
             remove.run(resource, namespace, name);
-            setRevision.run(revision); // an object that is gone no longer tells how far the counter was
+            setRevision.run(revision); // store the counter, because it cannot be recovered from a deleted object
           }
         }
         database.exec("COMMIT");
       } catch (error) {
-        // SQLite may have done so itself.
+        // SQLite may have rolled back already.
         if (database.isTransaction) database.exec("ROLLBACK");
         if (!(error instanceof Error && "errcode" in error && diskFullCodes.has(error.errcode))) throw error;
         throw new DiskFullError(`no space is left on the disk for ${file}`, { cause: error });

@@ -17,7 +17,7 @@ function newDirectory(): string {
   return directory;
 }
 
-test("a state directory is held by one at a time, and the other is told who has it", () => {
+test("only one process can hold a state directory, and the error names the holder", () => {
   const directory = newDirectory();
   expect(stateHolder(directory)).toBeUndefined();
   const lock = lockState(directory);
@@ -28,7 +28,7 @@ test("a state directory is held by one at a time, and the other is told who has 
   lockState(directory).release();
 });
 
-test("the lock of another process counts until that process is gone, however it ends", async () => {
+test("another process holds its lock until it exits, however it exits", async () => {
   const directory = newDirectory();
   const script = `
     const { lockState } = await import(${JSON.stringify(join(import.meta.dirname, "lock.ts"))});

@@ -7,14 +7,10 @@ export interface StateLock {
   release(): void;
 }
 
-/**
- * A state directory is in use.
- *
- * What to do: stop its process, or choose another directory.
- */
+/** A state directory is in use. Stop its process, or choose another directory. */
 export class StateInUseError extends Error {
   override readonly name = "StateInUseError";
-  /** Process that holds it, where that is known. */
+  /** The process that holds the directory, if it is known. */
   readonly pid: number | undefined;
 
   constructor(directory: string, pid: number | undefined) {
@@ -23,7 +19,7 @@ export class StateInUseError extends Error {
   }
 }
 
-/** Locks are held for the blink of an eye by those who only look. */
+/** Processes that only check the lock hold it very briefly. */
 const lockTimeoutMs = 250;
 
 /** The locks of this process. The garbage collector would close an unreferenced database, which would release its lock. */

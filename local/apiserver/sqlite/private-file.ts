@@ -1,6 +1,6 @@
 import { chmodSync, closeSync, openSync } from "node:fs";
 
-/** Files that SQLite keeps beside a database. It makes them with the mode of the database (findCreateFileMode in os_unix.c). */
+/** The companion files of a database. SQLite creates them with the database's mode (findCreateFileMode in os_unix.c). */
 const besides = ["-wal", "-shm", "-journal"];
 
 /**

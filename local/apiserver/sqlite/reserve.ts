@@ -11,17 +11,17 @@ export interface Reserve {
   release(): void;
   /** Reserves the space as soon as the disk has twice that much free, and then calls `done`. */
   refill(done: () => void): void;
-  /** Leaves things as they are. */
+  /** Stops without changing the reserved space. */
   close(): void;
 }
 
-/** Thousands of changes of status fit into it. */
+/** Enough for thousands of status changes. */
 const sizeBytes = 16 << 20;
 
-/** How long a full disk is left alone, in milliseconds. */
+/** How long to wait before checking a full disk again, in milliseconds. */
 const pauseMs = 1000;
 
-/** A reserve that is a file of zeros. One that is there is given to this process when it finds a disk that is full. */
+/** Creates a reserve backed by a file of zeros. If the file already exists, this process can release it when the disk is full. */
 export function fileReserve(file: string, clock: Clock): Reserve {
   let cancel: Cancel | undefined;
   const isThere = () => statSync(file, { throwIfNoEntry: false })?.size === sizeBytes;
@@ -33,7 +33,7 @@ export function fileReserve(file: string, clock: Clock): Reserve {
 
   const take = (): boolean => {
     if (isThere()) return true;
-    // With less it would take what it has just given.
+    // With less free space, refilling would take back the space that was just released.
     if (!hasSpaceFor(2 * sizeBytes)) return false;
     try {
       writeFileSync(file, Buffer.alloc(sizeBytes), { mode: 0o600 });

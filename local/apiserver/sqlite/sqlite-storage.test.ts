@@ -24,7 +24,7 @@ function newFile(): string {
   return join(directory, "state.sqlite");
 }
 
-/** Commits wait until they are called for. */
+/** Opens a storage whose commits only run on demand. */
 function open(file: string, watchHistory = 1000) {
   const commits: (() => void)[] = [];
   const soon = (fn: () => void) => void commits.push(fn);
@@ -50,7 +50,7 @@ const draft = (name: string, value: unknown = 0, namespace = "a"): Draft => ({
 });
 const key = (name: string) => ({ resource: "things", namespace: "a", name });
 
-test("what was stored is there when the file is opened again, frozen and at its version", () => {
+test("stored objects survive reopening the file, frozen and with their versions", () => {
   const { storage, reopen } = open(newFile());
   storage.put("things", draft("x", { text: "ä\u0000\u{1F600}", list: [1, null] }));
   const changed = storage.put("things", draft("x", "second"));
@@ -64,7 +64,7 @@ test("what was stored is there when the file is opened again, frozen and at its 
   expect(again.count("things")).toBe(1);
 });
 
-test("revisions go on where they were, also when the last change was a deletion", () => {
+test("revisions resume where they stopped, even if the last change was a deletion", () => {
   const { storage, reopen } = open(newFile());
   storage.put("things", draft("x"));
   const { revision } = storage.delete(key("x"));
@@ -74,7 +74,7 @@ test("revisions go on where they were, also when the last change was a deletion"
   expect(again.reopen().storage.revision).toBe(revision + 1);
 });
 
-test("watches cannot resume from before a restart, but from the state that was found", () => {
+test("watches can resume from the restored state, but not from before a restart", () => {
   const { storage, reopen } = open(newFile());
   const { revision } = storage.put("things", draft("x"));
   const again = reopen().storage;
@@ -84,7 +84,7 @@ test("watches cannot resume from before a restart, but from the state that was f
   expect(again.changes("things", revision)).toMatchObject([{ type: "ADDED", revision: next }]);
 });
 
-test("changes that come together share a commit, and are settled with it", async () => {
+test("changes that arrive together share a commit, and are settled with it", async () => {
   const { storage, commits } = open(newFile());
   await storage.settled(); // nothing is pending
   storage.put("things", draft("x"));
@@ -102,7 +102,7 @@ test("changes that come together share a commit, and are settled with it", async
   expect(commits).toHaveLength(2);
 });
 
-test("a file that is no database, or of a newer form, is refused with what to do", () => {
+test("rejects a file that is not a database or has a newer format, with advice", () => {
   const file = newFile();
   writeFileSync(file, "no database at all, but long enough to have a header of the wrong kind".repeat(10));
   expect(() => openDatabase(file)).toThrow(
@@ -138,7 +138,7 @@ function failing(error: Error | undefined) {
   return { storage, commits, stored, state, refills };
 }
 
-test("while the disk is full new objects are refused, and others go on and go on the room of the reserve", async () => {
+test("while the disk is full, rejects new objects and uses the reserve for updates and deletions", async () => {
   const { storage, commits, stored, state, refills } = failing(undefined);
   storage.put("things", draft("x"));
   commits.shift()?.();
@@ -162,7 +162,7 @@ test("while the disk is full new objects are refused, and others go on and go on
   expect(commits).toHaveLength(1);
 });
 
-test("what finds no room, not even in the reserve, is stored and acknowledged when there is some", async () => {
+test("a change that does not fit even in the reserve is stored and acknowledged once there is space", async () => {
   const { storage, commits, stored, state, refills } = failing(new DiskFullError("full"));
   storage.put("things", draft("x"));
   const settled = storage.settled();
@@ -188,7 +188,7 @@ test("nothing is stored or acknowledged after the file could not be written", as
   expect(settled).toBe(false);
 });
 
-/** A process that stores without end and prints the revision of everything that it was told is stored. */
+/** A process that writes continuously and prints the revision of every acknowledged write. */
 const writer = (file: string) => `
   const { openDatabase } = await import(${JSON.stringify(join(import.meta.dirname, "database.ts"))});
   const { noReserve } = await import(${JSON.stringify(join(import.meta.dirname, "testing/no-reserve.ts"))});
@@ -218,7 +218,7 @@ test("nothing that was acknowledged is lost by kill -9 in the middle of writes",
     }
     const { storage } = open(file);
     expect(storage.revision).toBeGreaterThanOrEqual(Math.max(...acknowledged));
-    // The objects are those of one moment: each was written at its own revision, none is newer than the counter.
+    // The objects form a consistent snapshot. Each has its own revision, and none is newer than the counter.
     const revisions = [...storage.list("things")].map(({ metadata }) => Number(metadata.resourceVersion));
     expect(Math.max(...revisions)).toBeLessThanOrEqual(storage.revision);
     expect(new Set(revisions).size).toBe(revisions.length);

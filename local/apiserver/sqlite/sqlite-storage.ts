@@ -7,10 +7,10 @@ import { deepFreeze } from "#kube/json.ts";
 import { type Change, type Database, DiskFullError, type Row } from "./database.ts";
 import type { Reserve } from "./reserve.ts";
 
-/** A storage that an end can be put to. */
+/** A storage that can be closed. */
 export interface DurableStorage extends Storage {
   settled(): Promise<void>;
-  /** Commits what is pending and lets go of the file. Nothing may be stored afterwards. */
+  /** Commits pending changes and closes the file. Nothing may be stored afterwards. */
   close(): void;
 }
 
@@ -18,7 +18,7 @@ export interface SqliteStorageOptions {
   readonly database: Database;
   /** How many changes per resource a watch can resume from. The history does not survive a restart. */
   readonly watchHistory: number;
-  /** Calls back once, soon: all changes until then are committed together. */
+  /** Schedules one callback to run soon. All changes until then are committed together. */
   readonly soon: (commit: () => void) => void;
   /** Space that is reserved for when the disk is full. */
   readonly reserve: Reserve;
@@ -49,7 +49,7 @@ export function createSqliteStorage({ database, watchHistory, soon, reserve }: S
     try {
       store(pending.changes);
     } catch (error) {
-      // Tried again when there is room.
+      // The commit is retried when there is space.
       if (error instanceof DiskFullError) return;
       const why = errorMessage(error);
       broken = new Error(`the state of the local cluster cannot be written: ${why}; the cluster is stopping`, {
@@ -120,7 +120,7 @@ export function createSqliteStorage({ database, watchHistory, soon, reserve }: S
 
     close() {
       commit();
-      // What a full disk has no room for was never acknowledged.
+      // Changes that did not fit on the full disk were never acknowledged.
       pending = undefined;
       reserve.close();
       database.close();

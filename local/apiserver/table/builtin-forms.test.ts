@@ -194,11 +194,11 @@ test.each<[string, string, object, unknown[]]>([
     },
     ["x", "runtime.kruntimes.io/b", 7, "60s"],
   ],
-])("%s has its cells", (_sentence, resource, object, expected) => {
+])("renders the cells of %s", (_sentence, resource, object, expected) => {
   expect(cells(resource, object)).toEqual(expected);
 });
 
-test("every kind that can be listed has a row of as many cells as columns", () => {
+test("every listable kind has as many cells as columns", () => {
   const server = createApiServer({ crds: platformCrds(), clock: new VirtualClock(), random: seededRandom(1) });
   for (const kind of [...server.registry.all(), ...builtinKinds()]) {
     const object = {
@@ -212,7 +212,7 @@ test("every kind that can be listed has a row of as many cells as columns", () =
   }
 });
 
-test("a Pod that is over is marked as completed", () => {
+test("a finished Pod is marked as completed", () => {
   const pod = { metadata: { name: "x" }, status: { phase: "Failed" } } as unknown as StoredObject;
   expect(builtinForms.get("pods")?.conditions?.(pod)).toMatchObject([{ type: "Completed", reason: "Failed" }]);
 });

@@ -177,7 +177,7 @@ const networkPolicies: TableForm = {
   ],
 };
 
-/** Tables of built-in kinds by their resource; those that are missing show name and age. */
+/** The tables of built-in kinds, by resource. Unlisted kinds show name and age. */
 export const builtinForms: ReadonlyMap<string, TableForm> = new Map([
   ["pods", podForm],
   ["events", eventForm],

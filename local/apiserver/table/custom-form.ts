@@ -31,7 +31,7 @@ function toColumn({ name, type, format, description, priority }: PrinterColumn):
   return { name, type, format: format ?? "", description: description ?? "", priority: priority ?? 0 };
 }
 
-/** A value under its column's type; null (shown as nothing) where it does not fit. */
+/** Converts a value to its column's type. Returns null, which is shown as empty, if the type does not match. */
 function cell(type: PrinterColumn["type"], value: unknown, now: number): unknown {
   if (value === undefined || value === null) return null;
   switch (type) {

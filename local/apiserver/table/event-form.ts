@@ -3,7 +3,7 @@ import { age } from "#kube/human-duration.ts";
 import { number, text } from "./fields.ts";
 import { column, type TableForm } from "./form.ts";
 
-/** Events; core/v1 and events.k8s.io/v1 call the same things by different names. */
+/** The table of Events. core/v1 and events.k8s.io/v1 use different names for the same fields. */
 export const eventForm: TableForm = {
   columns: [
     column("Last Seen", "Time since the event was last observed."),

@@ -2,13 +2,13 @@ import { getPath, isObject, type JsonObject } from "#apiserver/json.ts";
 
 /** Reads fields of built-in objects, which have not been fully validated. */
 
-/** The text at a dotted path, `""` where there is none. */
+/** Returns the string at a dotted path, or `""` if there is none. */
 export function text(object: unknown, path: string): string {
   const value = getPath(object, path.split("."));
   return typeof value === "string" ? value : "";
 }
 
-/** The number at a dotted path, 0 where there is none. */
+/** Returns the number at a dotted path, or 0 if there is none. */
 export function number(object: unknown, path: string): number {
   const value = getPath(object, path.split("."));
   return typeof value === "number" ? value : 0;
@@ -20,7 +20,7 @@ export function items(object: unknown, path: string): readonly JsonObject[] {
   return Array.isArray(value) ? value.filter(isObject) : [];
 }
 
-/** The texts of a list at a dotted path. */
+/** Returns the strings of a list at a dotted path. */
 export function texts(object: unknown, path: string): readonly string[] {
   const value = getPath(object, path.split("."));
   return Array.isArray(value) ? value.filter((item) => typeof item === "string") : [];

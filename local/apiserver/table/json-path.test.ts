@@ -31,6 +31,6 @@ test.each([
   expect(compileJsonPath(path)(object)).toBe(expected);
 });
 
-test.each([".a[", "a.b", '.a[?(@.b=~"c")]', "."])("refuses %s and says where", (path) => {
+test.each([".a[", "a.b", '.a[?(@.b=~"c")]', "."])("rejects %s and reports the position", (path) => {
   expect(() => compileJsonPath(path)).toThrow(/cannot parse JSONPath|JSONPath .* must start with a field/);
 });

@@ -54,7 +54,7 @@ function status(pod: StoredObject, statuses: readonly JsonObject[], running: boo
   if (pod.metadata.deletionTimestamp !== undefined && !isTerminal(phase)) {
     return reason === "NodeLost" ? "Unknown" : "Terminating";
   }
-  // The first container that has something to say wins.
+  // Use the first container that has a status to report.
   const word = statuses.map(containerWord).find((found) => found !== undefined) ?? (reason || phase);
   if (word !== "Completed" || !running) return word;
   const isReady = items(pod, "status.conditions").some(({ type, status }) => type === "Ready" && status === "True");

@@ -23,7 +23,7 @@ export interface TableRow {
   readonly object?: unknown;
 }
 
-/** @throws StatusError 400 for any other word. */
+/** @throws StatusError 400 for an unknown value. */
 export function readIncludeObject(value: string | undefined): IncludeObject {
   switch (value) {
     case undefined:
@@ -52,7 +52,7 @@ export function formOf(kind: Kind): TableForm {
   return form;
 }
 
-/** What a table is made with. */
+/** The options for building a table. */
 export interface TableOptions {
   /** `meta.k8s.io/v1` or `/v1beta1`, which has the same form. */
   readonly apiVersion: string;
@@ -64,9 +64,9 @@ export interface TableOptions {
 }
 
 /**
- * Objects of a kind as a table.
+ * Converts objects of a kind to a table.
  *
- * @param metadata of the list, or the version of a single object
+ * @param metadata the metadata of the list, or the version of a single object
  */
 export function tableOf(
   kind: Kind,
@@ -105,7 +105,7 @@ function rowObject(kind: Kind, object: StoredObject, include: IncludeObject, api
   }
 }
 
-/** meta.k8s.io PartialObjectMetadata: everything that is known without knowing the kind. */
+/** Returns the meta.k8s.io PartialObjectMetadata of an object, which contains the fields that all kinds share. */
 export function partialOf(object: Pick<StoredObject, "metadata">, apiVersion: string): object {
   return { kind: "PartialObjectMetadata", apiVersion, metadata: object.metadata };
 }

@@ -89,7 +89,7 @@ export function widget(
   return { metadata: { name, namespace: "default", ...metadata }, spec };
 }
 
-/** The StatusError that a call ends with; fails when it succeeds or throws something else. */
+/** Returns the StatusError that a call rejects with. Fails if the call succeeds or throws anything else. */
 export async function refusal(call: Promise<unknown>): Promise<StatusError> {
   try {
     await call;

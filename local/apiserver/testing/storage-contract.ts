@@ -16,9 +16,9 @@ const names = (objects: Iterable<{ metadata: { namespace?: string; name: string 
   [...objects].map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
 
 /**
- * What every storage keeps to.
+ * The contract that every storage must satisfy.
  *
- * @param create an empty storage that keeps so many changes of each resource
+ * @param create creates an empty storage that keeps the given number of changes per resource
  */
 export function describeStorage(create: (historyLength: number) => Storage): void {
   test("every change gets the next revision, which becomes the version of the object", () => {
@@ -33,7 +33,7 @@ export function describeStorage(create: (historyLength: number) => Storage): voi
     expect(storage.get(keyOf("a", "x"))).toBeUndefined();
   });
 
-  test("stored objects are frozen all the way down", () => {
+  test("stored objects are deeply frozen", () => {
     const storage = create(10);
     const { object } = storage.put("things", { ...draft("a", "x"), spec: { list: [{ deep: 1 }] } });
     expect(() => {
@@ -60,7 +60,7 @@ export function describeStorage(create: (historyLength: number) => Storage): voi
     expect(storage.count("things", "a")).toBe(3);
   });
 
-  test("history that was forgotten is told apart from no changes", () => {
+  test("distinguishes compacted history from no changes", () => {
     const storage = create(3);
     const start = storage.revision;
     for (let i = 0; i < 6; i++) storage.put("things", draft("a", "x", i));
@@ -72,7 +72,7 @@ export function describeStorage(create: (historyLength: number) => Storage): voi
     expect(storage.changes("things", storage.revision)).toEqual([]);
   });
 
-  test("a list goes on behind a place whose namespace has gone meanwhile", () => {
+  test("a list resumes after a position whose namespace has since been deleted", () => {
     const storage = create(10);
     for (const namespace of ["a", "b", "c"]) storage.put("things", draft(namespace, "x"));
     storage.delete(keyOf("b", "x"));
@@ -87,7 +87,7 @@ export function describeStorage(create: (historyLength: number) => Storage): voi
     remove: fc.boolean(),
   });
 
-  test("the state at any earlier revision can be listed, from any place on", () => {
+  test("the state at any earlier revision can be listed from any position", () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 30 }), fc.nat(), fc.nat(), (operations, pickRevision, pickPlace) => {
         const storage = create(1000);

@@ -19,7 +19,7 @@ export function encodeContinue({ revision, after }: ContinueToken): string {
   return Buffer.from(JSON.stringify(wire)).toString("base64url");
 }
 
-/** @throws StatusError 400 for anything that {@link encodeContinue} did not make. */
+/** @throws StatusError 400 for any token that {@link encodeContinue} did not produce. */
 export function decodeContinue(token: string): ContinueToken {
   let wire: unknown;
   try {

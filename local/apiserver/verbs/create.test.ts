@@ -12,7 +12,7 @@ const body = (metadata: object, more: object = {}) => ({
 const post = (server: ReturnType<typeof setup>["server"], value: unknown, query = {}, at = path) =>
   server.execute({ method: "POST", path: at, body: value, query });
 
-test("a second object of the same name is refused", async () => {
+test("rejects a second object with the same name", async () => {
   const api = setup().client.of(widgets);
   await api.create(widget("a"));
   const error = await refusal(api.create(widget("a")));
@@ -24,7 +24,7 @@ test("a second object of the same name is refused", async () => {
   });
 });
 
-test("an object that is being deleted is told as such", async () => {
+test("the error mentions that the existing object is being deleted", async () => {
   const api = setup().client.of(widgets);
   await api.create(widget("a", {}, { finalizers: ["example.com/x"] }));
   await api.delete({ name: "a", namespace: "default" });
@@ -39,7 +39,7 @@ test("the same name in another namespace is another object", async () => {
   await expect(client.of(widgets).create(widget("a", {}, { namespace: "other" }))).resolves.toBeDefined();
 });
 
-test("what only the server decides is taken from nobody", async () => {
+test("ignores submitted values for fields that the server owns", async () => {
   const { server } = setup();
   const answer = await post(
     server,
@@ -72,7 +72,7 @@ test("what only the server decides is taken from nobody", async () => {
   });
 });
 
-test("generateName completes the name with five letters and draws again when it is taken", async () => {
+test("generateName appends five letters and retries if the name is taken", async () => {
   const numbers = [...Array(10).fill(0), ...Array(5).fill(0.5)];
   let uuid = 0;
   const { client } = setup({ random: { next: () => numbers.shift() ?? 0.9, uuid: () => `uid-${uuid++}` } });
@@ -84,7 +84,7 @@ test("generateName completes the name with five letters and draws again when it 
   expect(long.metadata.name).toHaveLength(63);
 });
 
-test("when every drawn name is taken the request fails", async () => {
+test("the request fails if every generated name is taken", async () => {
   const { client } = setup({ random: { next: () => 0, uuid: () => "u" } });
   const api = client.of(widgets);
   await api.create(widget("run-bbbbb"));
@@ -162,7 +162,7 @@ test.each(Object.entries(unreadable))("refuses %s", async (_, { value, code, mes
   else expect(error.message).toMatch(message);
 });
 
-test("refuses nesting without end", async () => {
+test("rejects excessive nesting", async () => {
   let deep: unknown = 1;
   for (let i = 0; i < 5000; i++) deep = [deep];
   const error = await refusal(post(setup().server, body({ name: "a" }, { spec: { deep } })));
@@ -239,7 +239,7 @@ const strict = widgetCrd({
 });
 const typos = body({ name: "a", lables: {} }, { spec: { a: "x", b: 1 }, extra: 1 });
 
-test("fieldValidation=Strict refuses members that nobody knows", async () => {
+test("fieldValidation=Strict rejects unknown members", async () => {
   const { server } = setup({ crds: [strict] });
   const error = await refusal(post(server, typos, { fieldValidation: "Strict" }));
   expect(error.status).toMatchObject({
@@ -267,7 +267,7 @@ test("fieldValidation=Ignore drops them silently", async () => {
   expect((await post(server, typos, { fieldValidation: "Ignore" })).warnings).toEqual([]);
 });
 
-test("fieldValidation takes no other word", async () => {
+test("fieldValidation rejects any other value", async () => {
   const error = await refusal(post(setup().server, typos, { fieldValidation: "Loose" }));
   expect(error.status).toMatchObject({
     code: 422,
@@ -293,7 +293,7 @@ test("without a namespace in the path nothing can be created", async () => {
   expect(error.status).toMatchObject({ code: 405, reason: "MethodNotAllowed" });
 });
 
-test("a missing namespace is named", async () => {
+test("the error names a missing namespace", async () => {
   const error = await refusal(
     setup()
       .client.of(pods)
@@ -306,7 +306,7 @@ test("a missing namespace is named", async () => {
   });
 });
 
-test("the body stays the caller's: changing it later changes nothing stored", async () => {
+test("changing the body after the request does not change the stored object", async () => {
   const { server, client } = setup();
   const value = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "c" }, data: { a: "1" } };
   await post(server, value, {}, "/api/v1/namespaces/default/configmaps");

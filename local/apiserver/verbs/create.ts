@@ -7,11 +7,11 @@ import { validateMetadata } from "../metadata.ts";
 import type { Answer, Draft, Kind, StoredObject, VerbRequest } from "../types.ts";
 import { admitWrite, encode, isDryRun, refuseInvalid } from "./prepare.ts";
 
-/** Letters of generated names: no vowels, so that no words come out (k8s.io/apimachinery util/rand). */
+/** The alphabet for generated names. It has no vowels, to avoid forming words (k8s.io/apimachinery util/rand). */
 const suffixAlphabet = "bcdfghjklmnpqrstvwxz2456789";
 const suffixLength = 5;
 const maxGeneratedName = 63;
-/** How often a taken name is drawn again before the request fails, as the real server does. */
+/** How many times a name is generated before the request fails, as on the real server. */
 const maxDraws = 8;
 
 /** POST to a collection. */
@@ -65,7 +65,7 @@ function applyNamespace(draft: Draft, kind: Kind, namespace: string): void {
 
 const namespaces = { group: "", kind: "Namespace", plural: "namespaces", resource: "namespaces" };
 
-/** @throws StatusError 404 where the namespace does not exist, 403 where it is going away. */
+/** @throws StatusError 404 if the namespace does not exist, or 403 if it is terminating. */
 export function checkNamespace(context: Context, kind: Kind, namespace: string, name: string): void {
   if (!kind.namespaced) return;
   const holder = context.storage.get({ resource: "namespaces", namespace: "", name: namespace });
@@ -89,7 +89,7 @@ export function generateName(random: Random, base: string): string {
   return `${base.slice(0, maxGeneratedName - suffixLength)}${suffix}`;
 }
 
-/** Sets the members that only the server decides. */
+/** Sets the members that the server owns. */
 function prepareCreate(context: Context, kind: Kind, draft: Draft): void {
   const { metadata } = draft;
   metadata.uid = context.random.uuid();

@@ -12,7 +12,7 @@ async function one(metadata: Partial<Widget["metadata"]> = {}) {
   return { ...made, api, object: await api.create(widget("a", {}, metadata)) };
 }
 
-test("deleting answers with a Status that names what went", async () => {
+test("deleting returns a Status that names the deleted object", async () => {
   const { server, object } = await one();
   expect(await server.handle({ method: "DELETE", path })).toEqual({
     kind: "Status",
@@ -23,7 +23,7 @@ test("deleting answers with a Status that names what went", async () => {
   });
 });
 
-test("what does not exist cannot be deleted", async () => {
+test("a missing object cannot be deleted", async () => {
   const { api } = await one();
   await api.delete(ref);
   expect((await refusal(api.delete(ref))).code).toBe(404);
@@ -52,7 +52,7 @@ test("deleting again changes nothing", async () => {
   expect(await api.get(ref)).toEqual(first);
 });
 
-test("a leaving object takes no new finalizers", async () => {
+test("a terminating object accepts no new finalizers", async () => {
   const { api } = await one({ finalizers: ["example.com/x"] });
   await api.delete(ref);
   const error = await refusal(api.patch(ref, { metadata: { finalizers: ["example.com/x", "example.com/z"] } }));
@@ -61,7 +61,7 @@ test("a leaving object takes no new finalizers", async () => {
   );
 });
 
-test("the last finalizer can go in a PUT that changes other things too", async () => {
+test("the last finalizer can be removed in a PUT that also changes other fields", async () => {
   const { api } = await one({ finalizers: ["example.com/x"] });
   await api.delete(ref);
   const leaving = await api.get(ref);
@@ -87,7 +87,7 @@ test("preconditions protect against deleting another object or another version",
   expect((await refusal(api.get(ref))).code).toBe(404);
 });
 
-test("a deletion carries a version of its own", async () => {
+test("a deletion has its own resource version", async () => {
   const { api, object } = await one();
   const events = await api.watch({ namespace: "default", resourceVersion: object.metadata.resourceVersion });
   await api.delete(ref);
@@ -106,7 +106,7 @@ async function onNode({ client, server }: Setup, spec: Partial<Pod["spec"]> = {}
   await server.handle({ method: "POST", path: `${podPath}/binding`, body: { target: { name: "n" } } });
 }
 
-test("a Pod without a node goes at once", async () => {
+test("a Pod without a node is removed immediately", async () => {
   const { client } = setup();
   await client.of(pods).create(pod());
   await client.of(pods).delete({ name: "p", namespace: "default" });
@@ -125,7 +125,7 @@ test("a Pod on a node gets its grace period and stays until it is deleted with n
   expect((await refusal(api.get({ name: "p", namespace: "default" }))).code).toBe(404);
 });
 
-test("the grace period of a Pod defaults to 30 s, may be given, and may only be shortened later", async () => {
+test("a Pod's grace period defaults to 30 s, can be set, and can only be shortened later", async () => {
   const made = setup();
   const api = made.client.of(pods);
   const at = { name: "p", namespace: "default" };
@@ -143,7 +143,7 @@ test("the grace period of a Pod defaults to 30 s, may be given, and may only be 
   });
 });
 
-test("a period that is shortened into the past ends now, after one last second", async () => {
+test("a grace period that is shortened into the past ends after one more second", async () => {
   const made = setup();
   const api = made.client.of(pods);
   const at = { name: "p", namespace: "default" };
@@ -165,7 +165,7 @@ test("a negative period counts as one second", async () => {
   expect((await made.client.of(pods).get(at)).metadata.deletionGracePeriodSeconds).toBe(1);
 });
 
-test.each(["Succeeded", "Failed"] as const)("a %s Pod gets no grace", async (phase) => {
+test.each(["Succeeded", "Failed"] as const)("a %s Pod gets no grace period", async (phase) => {
   const made = setup();
   const api = made.client.of(pods);
   await onNode(made);
@@ -174,7 +174,7 @@ test.each(["Succeeded", "Failed"] as const)("a %s Pod gets no grace", async (pha
   expect((await refusal(api.get({ name: "p", namespace: "default" }))).code).toBe(404);
 });
 
-test("a Pod with a finalizer outlives even a deletion without grace", async () => {
+test("a Pod with a finalizer survives even a deletion without a grace period", async () => {
   const made = setup();
   const api = made.client.of(pods);
   const at = { name: "p", namespace: "default" };
@@ -186,7 +186,7 @@ test("a Pod with a finalizer outlives even a deletion without grace", async () =
   expect((await refusal(api.get(at))).code).toBe(404);
 });
 
-test("a finalizer that goes before the grace is over does not end the Pod", async () => {
+test("removing a finalizer during the grace period does not remove the Pod", async () => {
   const made = setup();
   const api = made.client.of(pods);
   const at = { name: "p", namespace: "default" };
@@ -227,14 +227,14 @@ test.each([
     'DeleteOptions.meta.k8s.io "" is invalid: propagationPolicy: Unsupported value: "Sideways": supported values: "Foreground", "Background", "Orphan", "nil"',
   ],
   ["x", 400, "DeleteOptions"],
-])("options that make no sense are refused: %j", async (body, code, message) => {
+])("rejects invalid options: %j", async (body, code, message) => {
   const { server } = await one();
   const error = await refusal(server.handle({ method: "DELETE", path, body }));
   expect(error.code).toBe(code);
   expect(error.message).toContain(message);
 });
 
-test("options may come in the query", async () => {
+test("options can be passed in the query", async () => {
   const made = setup();
   await onNode(made);
   await made.server.handle({ method: "DELETE", path: podPath, query: { gracePeriodSeconds: "0" } });
@@ -248,7 +248,7 @@ test("a dry run deletes nothing", async () => {
   expect(await api.get(ref)).toEqual(object);
 });
 
-test("a dry run of the deletion of a collection deletes nothing, and says what would go", async () => {
+test("a dry run of a collection deletion deletes nothing, and lists the affected objects", async () => {
   const { client, server } = setup();
   const made = [await client.of(widgets).create(widget("a")), await client.of(widgets).create(widget("b"))];
   const collection = { method: "DELETE" as const, path: "/apis/example.com/v1/namespaces/default/widgets" };
@@ -258,7 +258,7 @@ test("a dry run of the deletion of a collection deletes nothing, and says what w
   expect((await client.of(widgets).list({ namespace: "default" })).items).toEqual(made);
 });
 
-test("the old option for dependents is understood, and says when the object is still there", async () => {
+test("supports the deprecated option for dependents, and reports if the object still exists", async () => {
   const { server, api } = await one();
   await api.patch(ref, { metadata: { finalizers: ["example.com/held"] } });
   const remove = (body: object) => server.execute({ method: "DELETE", path, body });

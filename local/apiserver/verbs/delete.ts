@@ -10,10 +10,10 @@ import type { Answer, Draft, Kind, StoredObject, VerbRequest } from "../types.ts
 import { admitWrite, encode, isDryRun } from "./prepare.ts";
 import { find, list } from "./read.ts";
 
-/** What becomes of the dependents of a deleted object. */
+/** What happens to the dependents of a deleted object. */
 export type Propagation = "Background" | "Foreground" | "Orphan";
 
-/** metav1.DeleteOptions, as far as it has a meaning here. */
+/** The supported subset of metav1.DeleteOptions. */
 export interface DeleteOptions {
   readonly gracePeriodSeconds?: number;
   readonly propagationPolicy?: Propagation;
@@ -41,7 +41,7 @@ export async function remove(context: Context, request: VerbRequest): Promise<An
     const pending = admitWrite(context, request, "DELETE", { object: undefined, oldObject: old });
     if (pending !== undefined) {
       await pending;
-      if (find(context, target) !== old) continue; // decide again about what is there now
+      if (find(context, target) !== old) continue; // decide again based on the current object
     }
     if (options.dryRun === true) return { code: 200, body: encode(target, old), warnings: [] };
     const { object, gone } = deleteObject(context, target.kind, old, options);
@@ -111,8 +111,8 @@ export function deleteObject(
 }
 
 /**
- * The grace period that this request sets in seconds; `pending` when the object is being deleted and the request does not
- * shorten that; undefined for kinds that know no grace.
+ * Returns the grace period that this request sets, in seconds. Returns `pending` if the object is already being deleted and the
+ * request does not shorten the period, and undefined for kinds without grace periods.
  */
 function graceOf(kind: Kind, old: StoredObject, options: DeleteOptions): number | "pending" | undefined {
   if (kind.gracePeriod === undefined) return undefined;
@@ -139,12 +139,12 @@ function collectionFinalizers(old: StoredObject, options: DeleteOptions): string
   return others;
 }
 
-/** Moves the end of a deletion forward, counted from its beginning, but not into the past. */
+/** Shortens the grace period, which is counted from the start of the deletion. The deadline never moves into the past. */
 function shortenGrace({ metadata }: Draft, grace: number, now: number): void {
   const begun = Date.parse(metadata.deletionTimestamp ?? "") - (metadata.deletionGracePeriodSeconds ?? 0) * 1000;
   const end = begun + grace * 1000;
   metadata.deletionTimestamp = timestamp(Math.max(end, now));
-  // What is over already still leaves somebody a moment to notice, unless none at all was asked for.
+  // A period that has already elapsed still leaves a moment to notice the deletion, unless zero was requested.
   metadata.deletionGracePeriodSeconds = end < now && grace !== 0 ? 1 : grace;
 }
 
@@ -169,7 +169,7 @@ function checkPreconditions(kind: Kind, old: StoredObject, { preconditions }: De
   }
 }
 
-/** From the body, or from the query where there is no body. */
+/** Reads the options from the body, or from the query if there is no body. */
 function readDeleteOptions(request: VerbRequest): DeleteOptions {
   const body = request.body === undefined || request.body === null ? {} : copyBody(request.body);
   if (!isObject(body)) throw badRequest("the body of a delete request must be a DeleteOptions object");
@@ -220,7 +220,7 @@ function textOf(source: Record<string, unknown>, key: "uid" | "resourceVersion")
   return typeof value === "string" ? { [key]: value } : {};
 }
 
-/** Without a code, unlike failures. */
+/** Unlike a failure, this Status has no code. */
 function deletedStatus(kind: Kind, object: StoredObject): Omit<ApiStatus, "code"> {
   return {
     kind: "Status",

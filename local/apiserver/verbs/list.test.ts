@@ -31,7 +31,7 @@ test("a list has the kind, the version of its state, and items in order", async 
   expect(list.metadata).not.toHaveProperty("continue");
 });
 
-test("pages follow each other without gaps and tell how many remain", async () => {
+test("pages have no gaps and report how many items remain", async () => {
   const { page } = await many(7);
   const first = await page({ limit: "3" });
   expect(namesOf(first)).toEqual(["w000", "w001", "w002"]);
@@ -44,7 +44,7 @@ test("pages follow each other without gaps and tell how many remain", async () =
   expect(third.metadata.continue).toBeUndefined();
 });
 
-test("pages show one state, whatever happens between them", async () => {
+test("pages show one snapshot, regardless of changes between them", async () => {
   const { page, api } = await many(6);
   const first = await page({ limit: "2" });
   await api.delete({ name: "w003", namespace: "default" });
@@ -57,7 +57,7 @@ test("pages show one state, whatever happens between them", async () => {
   expect(second.metadata.resourceVersion).toBe(first.metadata.resourceVersion);
 });
 
-test("pages over all namespaces go on across the border", async () => {
+test("pages over all namespaces continue across namespace boundaries", async () => {
   const { client, server } = setup();
   await client.of(namespaces).create({ metadata: { name: "a" } });
   await client.of(namespaces).create({ metadata: { name: "z" } });
@@ -78,7 +78,7 @@ test("pages over all namespaces go on across the border", async () => {
   expect(seen).toEqual(["a/one", "a/two", "default/one", "default/two", "z/one", "z/two"]);
 });
 
-test("a page that history no longer reaches is refused with a token to go on inconsistently", async () => {
+test("an expired page is rejected with a token for continuing inconsistently", async () => {
   const { page, server, api } = await many(4);
   const first = await page({ limit: "2" });
   await api.delete({ name: "w003", namespace: "default" });
@@ -191,7 +191,7 @@ test.each(Object.entries(refused))("refuses %s", async (_, { query, code, messag
   expect(error.message).toContain(message);
 });
 
-test("built-in kinds select by their own fields and name those they do not know", async () => {
+test("built-in kinds select by their own fields, and the error names unknown fields", async () => {
   const { client } = setup();
   const at = { namespace: "default" };
   await client.of(pods).create({ metadata: { name: "p", ...at }, spec: { containers: [{ name: "c", image: "i" }] } });
@@ -206,7 +206,7 @@ test("built-in kinds select by their own fields and name those they do not know"
   expect((await client.of(events).list({ ...at, fieldSelector: "regarding.name=p" })).items).toEqual([]);
 });
 
-test("an exact version shows the past, any other at least as much", async () => {
+test("an exact version returns that past state, and any other returns a state at least as new", async () => {
   const { page, api } = await many(2);
   const before = await page({});
   await api.create(widget("x"));
@@ -230,7 +230,7 @@ test("items of built-in lists carry no type, as on a real server", async () => {
   expect(list.items[0]).not.toHaveProperty("apiVersion");
 });
 
-test("a page of 10,000 objects looks at those that it has, and no others", async () => {
+test("listing a page of 10,000 objects only reads the objects on that page", async () => {
   const storage = createMemoryStorage(10);
   let looks = 0;
   const counting: Storage = {

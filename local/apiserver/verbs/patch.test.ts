@@ -42,7 +42,7 @@ test("a JSON patch is applied in order", async () => {
   expect(patched).toMatchObject({ spec: { size: 2 }, metadata: { labels: { "y/z": "2" } } });
 });
 
-test("a JSON patch whose test fails is refused and changes nothing", async () => {
+test("a JSON patch whose test fails is rejected and changes nothing", async () => {
   const { api, object } = await one();
   const patch = [
     { op: "replace", path: "/spec/size", value: 2 },
@@ -58,7 +58,7 @@ test("a JSON patch whose test fails is refused and changes nothing", async () =>
   expect(await api.get(ref)).toEqual(object);
 });
 
-test("a patch with a version is refused when the object has another", async () => {
+test("a patch with a version is rejected if the object has a different version", async () => {
   const { api, object } = await one();
   const { resourceVersion } = object.metadata;
   await api.patch(ref, { metadata: { resourceVersion }, spec: { size: 2 } });
@@ -66,13 +66,13 @@ test("a patch with a version is refused when the object has another", async () =
   expect(error.status).toMatchObject({ code: 409, reason: "Conflict" });
 });
 
-test("patches without a version all take effect, whoever comes first", async () => {
+test("patches without a version all take effect, in any order", async () => {
   const { api } = await one({});
   await Promise.all(Array.from({ length: 10 }, (_, i) => api.patch(ref, { spec: { [`k${i}`]: i } })));
   expect(Object.keys((await api.get(ref)).spec ?? {})).toHaveLength(10);
 });
 
-test("a patch is judged by the schema like any write", async () => {
+test("a patch is validated against the schema like any write", async () => {
   const made = setup({
     crds: [
       widgetCrd({
@@ -86,7 +86,7 @@ test("a patch is judged by the schema like any write", async () => {
   expect((await refusal(api.patch(ref, { spec: { size: "x" } }))).message).toContain("must be of type integer");
 });
 
-test("under Strict a patch with unknown members is refused with the result it would have", async () => {
+test("under Strict, a patch with unknown members is rejected with the result it would have", async () => {
   const made = setup({
     crds: [
       widgetCrd({
@@ -188,7 +188,7 @@ test("parameters of the media type do not matter", async () => {
   await expect(answer).resolves.toMatchObject({ spec: { size: 4 } });
 });
 
-test("a member called __proto__ harms nobody", async () => {
+test("a member called __proto__ is harmless", async () => {
   const { api } = await one();
   const patch = JSON.parse('{"spec": {"__proto__": {"polluted": true}}}') as object;
   const patched = await api.patch(ref, patch);
@@ -197,7 +197,7 @@ test("a member called __proto__ harms nobody", async () => {
   expect(({} as { polluted?: boolean }).polluted).toBeUndefined();
 });
 
-test("a strategic merge patch merges lists of built-in kinds, and is refused for custom ones", async () => {
+test("a strategic merge patch merges lists of built-in kinds, and is rejected for custom kinds", async () => {
   const { client, api } = await one();
   const type = "application/strategic-merge-patch+json";
   const accounts = client.of(serviceAccounts);
@@ -212,7 +212,7 @@ test("a strategic merge patch merges lists of built-in kinds, and is refused for
   expect(error).toMatchObject({ code: 415, message: expect.not.stringContaining("strategic") });
 });
 
-test("server-side apply is refused with what to do instead", async () => {
+test("rejects server-side apply and suggests an alternative", async () => {
   const { server } = await one();
   const path = "/apis/example.com/v1/namespaces/default/widgets/a";
   const contentType = "application/apply-patch+yaml";

@@ -26,7 +26,7 @@ export async function patch(context: Context, request: VerbRequest): Promise<Ans
   });
 }
 
-/** Operations of one JSON patch that the real server takes. */
+/** The real server's limit on operations in one JSON patch. */
 const maxOperations = 10_000;
 
 /** Patch types of a kind: custom objects have no strategic merge, as on the real server. */
@@ -42,7 +42,7 @@ const noApply =
 /**
  * Reads the patch of a request, once for all attempts.
  *
- * @throws StatusError 415 for other patch types, 400 for a document that is none.
+ * @throws StatusError 415 for an unsupported patch type, or 400 if the document is not a patch.
  */
 export function readPatch(request: Pick<VerbRequest, "body" | "contentType" | "target">): Patch {
   const { target, contentType } = request;
@@ -80,7 +80,7 @@ function readOperations(document: unknown) {
   }
 }
 
-/** @throws StatusError 422 when the patch does not fit, 400 when it turns out to be none. */
+/** @throws StatusError 422 if the patch cannot be applied, or 400 if it turns out to be malformed. */
 export function patchedBody(apply: Patch, current: unknown): unknown {
   try {
     return apply(current);

@@ -19,10 +19,10 @@ export function refuseInvalid(target: Target, name: string, errors: readonly Fie
 }
 
 /**
- * Whether the write is only rehearsed (`dryRun=All`).
+ * Returns whether the write is a dry run (`dryRun=All`).
  *
- * @param options what the parameters of the verb are called, e.g. `CreateOptions`.
- * @throws StatusError 422 for any other word.
+ * @param options the name of the verb's options type, e.g. `CreateOptions`.
+ * @throws StatusError 422 for an unknown value.
  */
 export function isDryRun(query: VerbRequest["query"], options: string): boolean {
   const { dryRun } = query;
@@ -32,8 +32,8 @@ export function isDryRun(query: VerbRequest["query"], options: string): boolean 
 }
 
 /**
- * Makes a draft what an update of `old` would store: keeps what the server owns, keeps by reference what did not
- * change, counts the generation, and validates.
+ * Turns a draft into the object that an update of `old` would store. It keeps the fields that the server owns, shares unchanged
+ * parts by reference, updates the generation, and validates the result.
  *
  * @returns `old` itself when the update changes nothing.
  * @throws StatusError 422
@@ -91,7 +91,7 @@ export function admitWrite(
 ): void | Promise<void> {
   if (context.admission.length === 0) return undefined;
   const { kind, namespace, subresource } = request.target;
-  if (object !== undefined) deepFreeze(object); // a rule that changes what it judges is a mistake: let it throw
+  if (object !== undefined) deepFreeze(object); // a rule that modifies the object is a bug, so make it throw
   return admit(context.admission, kind, {
     operation,
     resource: kind.resource,

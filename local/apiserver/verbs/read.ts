@@ -52,7 +52,7 @@ export function list(context: Context, request: VerbRequest): Answer {
   const metadata = {
     resourceVersion: String(page.revision),
     ...(next === undefined ? {} : { continue: encodeContinue({ revision: page.revision, after: next }) }),
-    // With a selector nobody is told how many remain: it would cost a walk over all of them.
+    // With a selector, omit the remaining count, because it would require scanning all objects.
     ...(next === undefined || match !== matchAll ? {} : { remainingItemCount: remaining(next, items.length) }),
   };
   return { code: 200, body: { kind: kind.listKind, apiVersion: kind.apiVersion, metadata, items }, warnings: [] };
@@ -106,12 +106,12 @@ function readPage(context: Context, request: VerbRequest, limit: number): Contin
   if (version === "" || version === "0") return { revision: current, after: undefined };
   const revision = readVersion(version);
   if (revision > current) throw versionTooLarge(revision, current);
-  // Without a match rule a limited list is exact and an unlimited one only "not older than".
+  // Without a match rule, a limited list is exact, and an unlimited list is only "not older than".
   const exact = match === "Exact" || (match === "" && Number.isFinite(limit));
   return { revision: exact ? revision : current, after: undefined };
 }
 
-/** @throws StatusError 400 when the text is no version of this server. */
+/** @throws StatusError 400 if the string is not a resource version of this server. */
 export function readVersion(text: string): number {
   if (!/^\d{1,15}$/.test(text)) {
     throw badRequest(

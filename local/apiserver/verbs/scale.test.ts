@@ -60,7 +60,7 @@ test("a patch of the scale needs no version", async () => {
   expect(answer).toMatchObject({ spec: { replicas: 0 } });
 });
 
-test("replicas are whole and not negative", async () => {
+test("replicas must be a non-negative integer", async () => {
   const { server } = await withSet();
   const error = await refusal(server.handle({ method: "PUT", path, body: { spec: { replicas: -1 } } }));
   expect(error.message).toBe(

@@ -10,7 +10,7 @@ import { patchedBody, readPatch } from "./patch.ts";
 import { find } from "./read.ts";
 import { mutate } from "./update.ts";
 
-/** The scale subresource: replicas of any kind, in one form (autoscaling/v1 Scale). */
+/** Serves the scale subresource, which exposes the replicas of any kind as an autoscaling/v1 Scale. */
 export async function scale(context: Context, verb: Verb, request: VerbRequest): Promise<Answer> {
   const { target } = request;
   const paths = target.kind.scale;
@@ -61,7 +61,7 @@ function readReplicas(target: Target, body: unknown, old: StoredObject): number 
   return replicas;
 }
 
-/** Sets a value below a draft; what is on the way is copied, because it belongs to the stored object. */
+/** Sets a nested value in a draft. The objects along the path are copied, because they belong to the stored object. */
 function setPath(target: JsonObject, path: readonly string[], value: unknown): void {
   const [key, ...rest] = path;
   if (key === undefined) return;
@@ -90,7 +90,7 @@ function scaleOf(object: StoredObject, paths: ScalePaths): object {
   };
 }
 
-/** A selector as text; custom kinds store it as such, built-in ones as a LabelSelector. */
+/** Returns a selector as a string. Custom kinds store a string, and built-in kinds store a LabelSelector. */
 function selectorText(selector: unknown): string | undefined {
   if (typeof selector === "string") return selector;
   const labels = getPath(selector, ["matchLabels"]);

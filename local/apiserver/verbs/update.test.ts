@@ -24,7 +24,7 @@ test("an object that changed meanwhile is not overwritten", async () => {
   });
 });
 
-test("of many writers from one version exactly one wins", async () => {
+test("exactly one of many writers from the same version wins", async () => {
   const { api, object } = await one();
   const results = await Promise.allSettled(
     Array.from({ length: 20 }, (_, size) => api.update({ ...object, spec: { size } })),
@@ -69,7 +69,7 @@ test("a write that changes nothing keeps the version and is seen by no watch", a
   }
 });
 
-test("only changes beside metadata and status count generations", async () => {
+test("only changes outside metadata and status increment the generation", async () => {
   const { api, object } = await one();
   const labelled = await api.update({ ...object, metadata: { ...object.metadata, labels: { a: "b" } } });
   expect(labelled.metadata.generation).toBe(1);
@@ -98,7 +98,7 @@ test("the status endpoint of a custom object changes nothing but the status", as
   expect(written.status).toEqual({ phase: "Ready" });
 });
 
-test("the status endpoint of a built-in kind takes labels too, but no spec and no owners", async () => {
+test("the status endpoint of a built-in kind also accepts labels, but not spec or owners", async () => {
   const { client } = setup();
   const api = client.of(pods);
   const pod = await api.create({
@@ -143,7 +143,7 @@ test.each(Object.entries(immutable))("metadata.%s cannot be changed", async (_, 
   expect(error.message).toBe(`Widget.example.com "a" is invalid: ${message}`);
 });
 
-test("a changed creationTimestamp, and on a leaving object a changed deletionTimestamp, is ignored", async () => {
+test("ignores a changed creationTimestamp, and a changed deletionTimestamp on a terminating object", async () => {
   const { api, object } = await one();
   const time = "2001-01-01T00:00:00Z";
   const updated = await api.update({
@@ -157,7 +157,7 @@ test("a changed creationTimestamp, and on a leaving object a changed deletionTim
   expect(kept).toEqual(leaving);
 });
 
-test("another uid is another object: a conflict in a PUT, immutable in a patch", async () => {
+test("a different uid is a conflict in a PUT, and an immutable field in a patch", async () => {
   const { api, object } = await one();
   const put = await refusal(api.update({ ...object, metadata: { ...object.metadata, uid: "other" } }));
   expect(put.status).toMatchObject({ code: 409, reason: "Conflict" });
@@ -170,7 +170,7 @@ test("another uid is another object: a conflict in a PUT, immutable in a patch",
   );
 });
 
-test("what the server knows may be left out", async () => {
+test("fields that the server knows can be omitted", async () => {
   const { api, object } = await one();
   const { resourceVersion } = object.metadata;
   const updated = await api.update({
@@ -183,7 +183,7 @@ test("what the server knows may be left out", async () => {
   });
 });
 
-test("name and namespace must be those of the path", async () => {
+test("name and namespace must match the path", async () => {
   const { server } = await one();
   const put = (metadata: object) =>
     server.handle({ method: "PUT", path, body: { apiVersion: "example.com/v1", kind: "Widget", metadata } });
@@ -196,7 +196,7 @@ test("name and namespace must be those of the path", async () => {
   );
 });
 
-test("what does not exist cannot be updated", async () => {
+test("a missing object cannot be updated", async () => {
   const { api, object } = await one();
   await api.delete(ref);
   expect((await refusal(api.update(object))).message).toBe('widgets.example.com "a" not found');

@@ -5,13 +5,13 @@ import type { Answer, Draft, StoredObject, Target, VerbRequest } from "../types.
 import { admitWrite, encode, isDryRun, prepareUpdate } from "./prepare.ts";
 import { find } from "./read.ts";
 
-/** What a write wants the object to be, computed from what it is. */
+/** The desired state of an object, computed from its current state. */
 export interface Desired {
   readonly draft: Draft;
   readonly warnings: readonly string[];
 }
 
-/** How often a write that names no version is computed again when the object changed while admission was asked. */
+/** How many times a write without a version is recomputed if the object changes during admission. */
 const maxAttempts = 5;
 
 /** PUT of an object or of its status. */
@@ -57,8 +57,8 @@ function uidMismatch(target: Target, name: string, given: string, stored: string
 }
 
 /**
- * Read, compute, validate, admit, write: the frame of every write to an existing object. Only admission may take time;
- * when the object changed meanwhile everything is computed again.
+ * Runs the steps of every write to an existing object: read, compute, validate, admit and write. Only admission can be
+ * asynchronous. If the object changes during admission, all steps are repeated.
  *
  * @throws StatusError 404, 409, 422, 403
  */
@@ -98,7 +98,7 @@ function checkVersion(target: Target, draft: Draft, old: StoredObject): void {
   if (resourceVersion !== old.metadata.resourceVersion) throw modified(kind, old.metadata.name);
 }
 
-/** Stores, or removes when the last finalizer of a deleted object has gone. */
+/** Stores the object, or removes it if it is being deleted and its last finalizer was removed. */
 export function commit(context: Context, target: Pick<Target, "kind">, draft: Draft, old: StoredObject): StoredObject {
   const { resource } = target.kind;
   if (isFinished(draft, old) && target.kind.holdsDeletion?.(draft) !== true) {

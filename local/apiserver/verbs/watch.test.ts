@@ -20,10 +20,10 @@ function start(options = {}) {
   return { ...made, open, api: made.client.of(widgets) };
 }
 
-/** Calls of `next` that found nothing and still wait. */
+/** Pending calls of `next`. */
 const waiting = new WeakMap<AsyncIterator<ServerEvent>, Promise<IteratorResult<ServerEvent>>>();
 
-/** `TYPE name` of the events that are there already; `end` when the watch is over. */
+/** Returns `TYPE name` for each buffered event, and `end` if the watch has ended. */
 async function drain(events: AsyncIterator<ServerEvent>): Promise<string[]> {
   const seen: string[] = [];
   for (;;) {
@@ -45,7 +45,7 @@ function describe(event: ServerEvent): string {
   return event.type === "BOOKMARK" ? "BOOKMARK" : `${event.type} ${event.object.metadata.name}`;
 }
 
-test("from a version on, every later change is seen once and in order", async () => {
+test("a watch from a version sees every later change once and in order", async () => {
   const { api, open } = start();
   const a = await api.create(widget("a"));
   await api.create(widget("b"));
@@ -55,7 +55,7 @@ test("from a version on, every later change is seen once and in order", async ()
   expect(await drain(events)).toEqual(["ADDED b", "MODIFIED a", "DELETED a"]);
 });
 
-test.each([{}, { resourceVersion: "0" }])("without a version (%j) what exists comes first", async (query) => {
+test.each([{}, { resourceVersion: "0" }])("without a version (%j), existing objects are sent first", async (query) => {
   const { api, open } = start();
   await api.create(widget("a"));
   await api.create(widget("b"));
@@ -74,7 +74,7 @@ test("a list and a watch from its version miss nothing", async () => {
   expect(await drain(events)).toEqual(["ADDED b", "ADDED c"]);
 });
 
-test("with a selector an object comes and goes as it begins and ceases to match", async () => {
+test("with a selector, an object is added and deleted as it starts and stops matching", async () => {
   const { api, open } = start();
   const created = await api.create(widget("a", { color: "red" }));
   const events = await open({
@@ -88,7 +88,7 @@ test("with a selector an object comes and goes as it begins and ceases to match"
   await api.delete(ref);
   const seen = await take({ [Symbol.asyncIterator]: () => events }, 3);
   expect(seen.map(describe)).toEqual(["ADDED a", "MODIFIED a", "DELETED a"]);
-  // the last matching form, with the version of the change that ended it
+  // the last matching state, with the version of the change that stopped it matching
   expect(seen[2]?.object).toMatchObject({
     spec: { color: "blue", size: 1 },
     metadata: { resourceVersion: left.metadata.resourceVersion },
@@ -110,7 +110,7 @@ test("the same holds for changes replayed from history", async () => {
   expect(await drain(events)).toEqual(["ADDED a", "DELETED a", "ADDED a", "DELETED a"]);
 });
 
-test("a watch of one namespace hears nothing of others, a watch of all hears everything", async () => {
+test("a watch of one namespace sees no others, and a watch of all sees everything", async () => {
   const { api, open, server, client } = start();
   await client.of(namespaces).create({ metadata: { name: "other" } });
   const here = await open();
@@ -137,7 +137,7 @@ test("an object can be watched by its own path", async () => {
   expect(await drain(events[Symbol.asyncIterator]())).toEqual(["ADDED a", "MODIFIED a"]);
 });
 
-test("from a version that history no longer reaches there is one ERROR event and the end", async () => {
+test("a watch from a compacted version gets one ERROR event and ends", async () => {
   const { api, open, server } = start();
   const { metadata } = await api.create(widget("a"));
   await api.patch(ref, { spec: { size: 1 } });
@@ -166,7 +166,7 @@ test("history is bounded", async () => {
   ]);
 });
 
-test("a version of the future is refused with a time to wait", async () => {
+test("a future version is rejected with a retry delay", async () => {
   const error = await refusal(start().open({ resourceVersion: "999999" }));
   expect(error.status).toMatchObject({
     code: 504,
@@ -176,7 +176,7 @@ test("a version of the future is refused with a time to wait", async () => {
   expect(error.retryAfterMs).toBe(1000);
 });
 
-test("bookmarks tell the version of a quiet watch once a minute", async () => {
+test("bookmarks report the version of an idle watch once a minute", async () => {
   const { api, open, clock } = start();
   const quiet = await open({ allowWatchBookmarks: "true", fieldSelector: "spec.color=none" });
   const silent = await open({ fieldSelector: "spec.color=none" });
@@ -226,7 +226,7 @@ test("without a timeout a watch ends between half an hour and an hour", async ()
   expect(await drain(events)).toEqual(["end"]);
 });
 
-test("a reader that is too slow is cut off after what was buffered", async () => {
+test("a slow reader is disconnected after the buffered events", async () => {
   const { api, open } = start({ watchBuffer: 3 });
   const slow = await open();
   for (const name of ["a", "b", "c", "d", "e"]) await api.create(widget(name));
@@ -244,7 +244,7 @@ test("a slow reader does not disturb the others", async () => {
   expect(await drain(slow)).toEqual(["ADDED a", "ADDED b", "end"]);
 });
 
-test("what exists at the beginning does not count against the buffer", async () => {
+test("initial objects do not count against the buffer", async () => {
   const { api, open } = start({ watchBuffer: 2 });
   for (const name of ["a", "b", "c", "d"]) await api.create(widget(name));
   const events = await open();
@@ -278,7 +278,7 @@ test("a reader that leaves the loop closes the watch", async () => {
   expect(clock.pending).toBe(idle);
 });
 
-test("closing the server ends all watches; later requests are lost", async () => {
+test("closing the server ends all watches, and later requests are lost", async () => {
   const { api, open, server, clock } = start();
   const events = await open({ allowWatchBookmarks: "true" });
   server.close();
@@ -287,7 +287,7 @@ test("closing the server ends all watches; later requests are lost", async () =>
   await expect(api.list({ namespace: "default" })).rejects.toThrow(TransportError);
 });
 
-test("a watch is opened as a stream and nothing else is", async () => {
+test("only a watch is opened as a stream", async () => {
   const { server, open } = start();
   expect((await refusal(server.handle({ method: "GET", path, query: { watch: "true" } }))).message).toContain(
     "must be opened as a stream",

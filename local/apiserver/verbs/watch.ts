@@ -10,14 +10,14 @@ import { EventQueue, type ServerEvent } from "../watcher.ts";
 import { encode } from "./prepare.ts";
 import { readVersion } from "./read.ts";
 
-/** A watch without a timeout lives between this and twice this, as on the real server (min-request-timeout). */
+/** A watch without a timeout lasts between one and two times this value, as on the real server (min-request-timeout). */
 const minLifetimeMs = 1_800_000;
 
 /**
- * Opens a watch. Events from history and the first objects are queued before this returns, so nothing is lost between.
+ * Opens a watch. Events from history and the initial objects are queued before this returns, so no event is missed.
  *
- * @param route sends an event on its way; where faults are injected it may hold, drop or double it.
- * @param open gets, while the watch lives, what ends it.
+ * @param route delivers an event. With injected faults, it may delay, drop or duplicate the event.
+ * @param open holds the function that ends the watch, for as long as the watch is open.
  * @throws StatusError 400, 504
  */
 export function watch(
@@ -119,7 +119,7 @@ function startOf(query: VerbRequest["query"], current: number): Start {
     throw invalidOptions("ListOptions", [forbidden("resourceVersionMatch", why)]);
   }
   if (version === "" || version === "0") {
-    // `sendInitialEvents=false` starts at the present, unset sends what exists first
+    // `sendInitialEvents=false` starts from now, and unset sends the existing objects first
     return {
       revision: undefined,
       initial: streamsList || query.sendInitialEvents === undefined,

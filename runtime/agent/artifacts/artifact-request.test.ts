@@ -13,6 +13,6 @@ test.each([
   [{ s3: { key: "prefix-runs/u/artifacts/dist" } }, false],
   [{ s3: { key: "runs/other/artifacts/dist" } }, false],
   [{}, false],
-])("a reference gives the right to its own bytes only: %j", (location, isIt) => {
+])("a reference only grants access to its own data: %j", (location, isIt) => {
   expect(isRefOf({ name: "dist", location } as ArtifactRef, asked)).toBe(isIt);
 });

@@ -3,7 +3,7 @@ import { checkArtifactName } from "#api/paths.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { isRunUid } from "#stores/location.ts";
 
-/** What a reader asks for: `GET /runs/<uid>/artifacts/<name>?run=NAME` (or `workflowRun=NAME`). */
+/** A download request: `GET /runs/<uid>/artifacts/<name>?run=NAME` (or `workflowRun=NAME`). */
 export interface ArtifactRequest {
   readonly runUid: string;
   readonly name: string;
@@ -37,7 +37,7 @@ export function parseArtifactRequest(url: string): ArtifactRequest {
   return { runUid, name, holder };
 }
 
-/** Whether the reference is the one that is asked for: by where the bytes are, whatever name it goes by. */
+/** Returns whether a reference matches the request. It compares the location, not the reference's name. */
 export function isRefOf({ location }: ArtifactRef, { runUid, name }: ArtifactRequest): boolean {
   const path = `runs/${runUid}/artifacts/${name}`;
   if (location.filesystem !== undefined) return location.filesystem.path === path;

@@ -7,7 +7,7 @@ import { listen } from "../listen.ts";
 import type { AgentAddress } from "../services/agent-address.ts";
 import type { ArtifactHttpRequest, ArtifactHttpResponse } from "./artifact-server.ts";
 
-/** Every program of the Pod may open one. */
+/** Any program in the Pod can open connections. */
 const maxConnections = 256;
 
 export interface ArtifactListener {
@@ -17,8 +17,8 @@ export interface ArtifactListener {
 }
 
 /**
- * Serves artifacts on 127.0.0.1 or a unix socket that only its owner may use. A port that is taken (a program of a Run may
- * have it) is tried until it is free: nothing else that the agent does depends on it.
+ * Serves artifacts on 127.0.0.1, or on a Unix socket that only its owner can use. If the port is in use, for example by a Run's
+ * program, it retries until the port is free. Nothing else in the agent depends on this server.
  */
 export function listenForArtifacts(
   address: AgentAddress,
@@ -37,11 +37,11 @@ export function listenForArtifacts(
       headers: { range, "if-match": ifMatch },
       signal: gone.signal,
     };
-    incoming.resume(); // a body says nothing here
+    incoming.resume(); // the request body is ignored
     answer(request)
       .then((response) => send(response, outgoing))
       .catch((error: unknown) => {
-        // The reader left, or the store failed in the middle: a broken connection says that it was not all.
+        // The client disconnected, or the store failed partway. Breaking the connection signals that the download is incomplete.
         logger.info("an artifact download was interrupted", { error });
         outgoing.destroy();
       });
@@ -50,7 +50,7 @@ export function listenForArtifacts(
   limitConnections(server, maxConnections, logger);
 
   const opened = listen(server, address, { clock, logger, what: "artifacts", ending: ending.signal });
-  opened.catch(() => {}); // only when it is closed before it was open
+  opened.catch(() => {}); // only rejects if the server is closed before it has opened
   return {
     listening: opened,
     async close() {

@@ -57,7 +57,7 @@ afterEach(async () => {
 
 const task = { runtime: "bash", source: { inline: "exit" } };
 
-/** The store as it is at the time of each call. */
+/** Delegates each call to the current store. */
 function portOf(current: () => ArtifactStore): ArtifactStore {
   return new Proxy(current(), { get: (_, key) => Reflect.get(current(), key).bind(current()) });
 }
@@ -92,7 +92,7 @@ function ask(path: string, headers: Record<string, string> = {}, method = "GET")
 
 const path = (query = "?run=build") => `/runs/${uid}/artifacts/dist.bin${query}`;
 
-test("an artifact comes with its size, its type and its digest", async () => {
+test("an artifact is served with its size, type and digest", async () => {
   const { code, headers, body } = await ask(path());
   expect(code).toBe(200);
   expect(body.equals(content)).toBe(true);
@@ -105,13 +105,13 @@ test("an artifact comes with its size, its type and its digest", async () => {
   });
 });
 
-test("a part comes as 206 with its place", async () => {
+test("a range is served as 206 with its position", async () => {
   const { code, headers, body } = await ask(path(), { range: "bytes=900-" });
   expect({ code, range: headers["content-range"] }).toEqual({ code: 206, range: "bytes 900-999/1000" });
   expect(body.equals(content.subarray(900))).toBe(true);
 });
 
-test("HEAD tells the same without the bytes", async () => {
+test("HEAD returns the same headers without the body", async () => {
   const { code, headers, body } = await ask(path(), {}, "HEAD");
   expect({ code, length: headers["content-length"], body: body.length }).toEqual({
     code: 200,
@@ -120,7 +120,7 @@ test("HEAD tells the same without the bytes", async () => {
   });
 });
 
-test("a WorkflowRun that has taken the reference over holds it too, also when the Run is gone", async () => {
+test("a WorkflowRun that copied the reference also holds it, even after the Run is deleted", async () => {
   const spec = { jobs: { build: { "runs-on": "bash", steps: [{ name: "s", run: "true" }] } } };
   const made = await client.of(workflowRuns).create({ metadata: { name: "flow", namespace: "default" }, spec });
   const jobs = { build: { phase: "Succeeded" as const, artifacts: { renamed: ref } } };
@@ -210,7 +210,7 @@ test("a namespace sees only its own Runs", async () => {
   expect(await elsewhere(request)).toMatchObject({ code: 404 });
 });
 
-test("more downloads than the limit are told to come again, and a seat is free when one is over", async () => {
+test("downloads beyond the limit are asked to retry, and a finished download frees its slot", async () => {
   const answer = createArtifactServer({ client, store, namespace: "default" });
   const request = { method: "GET", url: path(), headers: {}, signal: new AbortController().signal };
   const open = await Promise.all(Array.from({ length: 16 }, () => answer(request)));
@@ -222,7 +222,7 @@ test("more downloads than the limit are told to come again, and a seat is free w
   await Promise.all([...open, next].map((one) => one.close()));
 });
 
-test("a reader that leaves in the middle gives its seat back", async () => {
+test("a client that disconnects partway frees its slot", async () => {
   const big = Buffer.alloc(900_000, 1);
   const made = await client.of(runs).get({ name: "build", namespace: "default" });
   const refs = [await put("big.bin", big)];
@@ -240,7 +240,7 @@ test("a reader that leaves in the middle gives its seat back", async () => {
   await expect.poll(async () => (await ask(`/runs/${uid}/artifacts/big.bin?run=build`)).code).toBe(200);
 });
 
-test("a port that somebody else has is taken as soon as it is free", async () => {
+test("binds a port that is in use as soon as it is free", async () => {
   const other = createServer().listen(0, "127.0.0.1");
   await new Promise((resolve) => other.once("listening", resolve));
   const { port } = other.address() as AddressInfo;

@@ -13,7 +13,7 @@ import {
 import { type ArtifactRequest, isRefOf, parseArtifactRequest } from "./artifact-request.ts";
 import { parseRange } from "./byte-range.ts";
 
-/** An HTTP request, as far as it matters here. */
+/** The parts of an HTTP request that this server uses. */
 export interface ArtifactHttpRequest {
   readonly method: string;
   /** Path and query. */
@@ -36,7 +36,7 @@ export interface ArtifactServerDeps {
   readonly namespace: string;
 }
 
-/** Downloads at a time in one Pod: the Runs of the Pod need the store too. */
+/** The maximum number of concurrent downloads per Pod. The Pod's Runs also need the store. */
 const maxDownloads = 16;
 
 /**

@@ -15,7 +15,7 @@ export interface SweepDeps {
   readonly namespace: string;
 }
 
-/** Objects of one answer of the API server; the default of kubectl. */
+/** The number of objects per API server response, which is kubectl's default. */
 const pageSize = 500;
 
 /**
@@ -28,7 +28,7 @@ const pageSize = 500;
 export async function sweepArtifacts(deps: SweepDeps, minAgeMs: number, signal: AbortSignal): Promise<string[]> {
   const { clock, logger, store } = deps;
   const unclaimed = new Set<string>();
-  // The store first: a Run whose artifacts it already has was there before the API server is asked.
+  // List the store first, so that any Run with stored artifacts already existed before the API server is queried.
   for await (const { runUid, modifiedAt } of store.list()) {
     if (clock.now() - modifiedAt >= minAgeMs) unclaimed.add(runUid);
   }
@@ -47,11 +47,11 @@ export async function sweepArtifacts(deps: SweepDeps, minAgeMs: number, signal: 
 }
 
 /**
- * Takes out of `unclaimed` every Run that is there, and every one whose artifacts are referred to.
+ * Removes from `unclaimed` every Run that exists or whose artifacts are referenced.
  *
- * References move while this looks: from a WorkflowRun to the Run that consumes them, from a Run to the WorkflowRun that records its
- * result. They are written at the new place before the old one goes. So what was not in a WorkflowRun before the Runs were
- * listed, nor in a Run then, is in a WorkflowRun after that, or nowhere.
+ * References can move during the scan, from a WorkflowRun to the Run that consumes them, or from a Run to the WorkflowRun that
+ * records its result. They are written to the new holder before the old holder is deleted. So a reference that was in no
+ * WorkflowRun before the Runs were listed, and in no listed Run, is either in a WorkflowRun afterwards or does not exist.
  */
 async function keepReferenced({ client, namespace }: SweepDeps, unclaimed: Set<string>, signal: AbortSignal) {
   const keep = (refs: Iterable<Pick<ArtifactRef, "location">>) => {
@@ -72,7 +72,7 @@ async function keepReferenced({ client, namespace }: SweepDeps, unclaimed: Set<s
   await keepRecorded();
 }
 
-/** All objects, as they were at one moment. */
+/** Yields all objects from one consistent snapshot. */
 async function* pages<T extends KubeObject>(
   client: Client,
   resource: ResourceType<T>,

@@ -24,7 +24,7 @@ test.each(Object.entries(cases))("%s", (_, { header, want }) => {
   expect(parseRange(header, 10)).toEqual(want);
 });
 
-test("of an empty file no part can be had", () => {
+test("no range of an empty file is satisfiable", () => {
   expect(parseRange("bytes=0-", 0)).toBe("unsatisfiable");
   expect(parseRange(undefined, 0)).toBeUndefined();
 });

@@ -1,12 +1,13 @@
-/** A part of a file: from `start` up to but without `end`. */
+/** A part of a file, from `start` to `end` (exclusive). */
 export interface ByteRange {
   readonly start: number;
   readonly end: number;
 }
 
 /**
- * The part that a Range header asks for (RFC 9110, 14.2).
- * @returns undefined when the whole is to be sent: no header, another unit, several ranges, or nonsense
+ * Parses a Range header (RFC 9110, 14.2).
+ * @returns undefined if the whole file should be sent, because the header is missing or invalid, uses another unit, or has
+ * several ranges
  */
 export function parseRange(header: string | undefined, size: number): ByteRange | "unsatisfiable" | undefined {
   const [, first, last] = /^bytes=(\d{0,15})-(\d{0,15})$/.exec(header?.trim() ?? "") ?? [];

@@ -20,7 +20,7 @@ afterEach(() => rm(directory, { recursive: true, force: true }));
 const id = { runUid: "0b9f", attempt: 2 };
 const other = { runUid: "0b9f", attempt: 3 };
 
-/** An agent that was ended while it stored artifacts, and the next one. */
+/** Simulates an agent that was terminated while storing artifacts, and its successor. */
 async function restarted(terminated: { exitCode: number; reason: string }) {
   const api = createApiServer({ crds: platformCrds(), clock: systemClock, random: systemRandom });
   const client = createClient(memoryTransport(api, systemClock));
@@ -50,20 +50,20 @@ async function restarted(terminated: { exitCode: number; reason: string }) {
 test.each([
   ["killed for its memory", { exitCode: 137, reason: "OOMKilled" }],
   ["that filled its heap", { exitCode: 134, reason: "Error" }],
-])("what an agent %s was storing is not stored again, and everything else is", async (_, terminated) => {
+])("skips only the artifacts that an agent %s was storing", async (_, terminated) => {
   const marks = await restarted(terminated);
   expect(await marks.begin(id)).toBe(false);
   expect(await marks.begin(other)).toBe(true);
 });
 
-test("an agent that ended otherwise blames nobody, and leaves no mark behind", async () => {
+test("an agent that ended for another reason blames no Run, and leaves no mark behind", async () => {
   const marks = await restarted({ exitCode: 137, reason: "Error" });
   expect(await marks.begin(id)).toBe(true);
   await marks.end(id);
   expect(await readdir(directory)).toEqual([]);
 });
 
-test("a private directory that is full or gone keeps no artifact from its store", async () => {
+test("a full or missing private directory does not prevent storing artifacts", async () => {
   const marks = await restarted({ exitCode: 137, reason: "Error" });
   await marks.begin(other);
   await rm(directory, { recursive: true });

@@ -1,4 +1,4 @@
-/** What an agent leaves to its successor should it be ended while it stores artifacts. Adapter: touches the system. */
+/** Adapter that leaves marks for the next agent, in case this agent is terminated while storing artifacts. */
 
 import { readdir, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -10,19 +10,19 @@ import type { AgentDeps, Collections } from "../deps.ts";
 
 const prefix = "kruntimes-collecting-";
 
-/** What Node.js exits with when its heap is full: 128 and SIGABRT. */
+/** The exit code of Node.js when its heap is full (128 + SIGABRT). */
 const heapIsFull = 134;
 
 /**
- * Marks in the agent's private directory, which outlives a restart of its container and which no program of a Run reaches. When the
- * agent before this one ran out of memory, what it was storing then is not stored again: it would happen over and over.
+ * Keeps marks in the agent's private directory, which survives a container restart and which no Run can access. If the previous
+ * agent ran out of memory, the artifacts that it was storing are not stored again, because the crash would repeat.
  */
 export function collectionMarks(
   deps: Pick<AgentDeps, "client" | "clock" | "logger" | "self">,
   directory = tmpdir(),
 ): Collections {
   const markOf = (id: ExecutionId) => `${prefix}${executionKey(id).replaceAll("/", "-")}`;
-  // Marks are for a rare case: without them artifacts are stored all the same.
+  // Marks only cover a rare case, so artifacts are still stored without them.
   const isTrouble = (error: unknown) =>
     deps.logger.warn("could not record which Runs are uploading artifacts", { error });
   const blamed = blame().catch((error: unknown): ReadonlySet<string> => {

@@ -17,7 +17,7 @@ import { ArtifactInvalidError, type ArtifactStore, isRetryable, StoreUnavailable
 import { type AgentDeps, type AttemptDeps, storeTimeoutMs } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
 
-/** Puts the artifact inputs of the Run in place; a store that is down is asked again until the Run is out of time. */
+/** Stages the Run's artifact inputs. If the store is down, it retries until the Run times out. */
 export async function stage(
   { deps, pools }: AttemptDeps,
   run: Run,
@@ -51,8 +51,8 @@ function stagingOwner({ metadata, spec }: Run): string {
 }
 
 /**
- * Reads what the program left: outputs, and how many artifacts there are to store.
- * Neither the outputs nor an error that quotes them may reveal a Secret in the status.
+ * Reads the program's outputs and counts the artifacts to store. Neither the outputs nor an error that quotes them may reveal a
+ * Secret in the status.
  */
 export async function collect(
   deps: AgentDeps,
@@ -73,7 +73,7 @@ export async function collect(
   }
 }
 
-/** What is wrong with outputs that hold a secret; undefined when none does. */
+/** Describes the problem if an output contains a secret. Returns undefined otherwise. */
 function revealedBy(outputs: Readonly<Record<string, string>>, secrets: readonly string[]): string | undefined {
   const holds = revealing(secrets);
   const [name, text] = Object.entries(outputs).find((output) => output.some(holds)) ?? [];
@@ -98,17 +98,17 @@ async function countArtifacts(deps: AgentDeps, layout: RunLayout): Promise<numbe
  * controller takes the Run away.
  */
 const afterLimitMs = silenceMs - 10_000;
-/** An agent that was restarted after that still tries for so long. */
+/** An agent that restarts after that deadline still tries for this long. */
 const leastMs = 5000;
 
-/** When storing artifacts is given up, milliseconds since the epoch; never without a time limit. */
+/** Returns the deadline for storing artifacts, in milliseconds since the epoch. A Run without a time limit has no deadline. */
 function uploadDeadline(run: Run, now: number): number {
   return Math.max((deadlineOf(run) ?? Number.POSITIVE_INFINITY) + afterLimitMs, now + leastMs);
 }
 
 /**
- * Stores what the program left in its artifacts directory.
- * @param secrets values that must not become visible in the status, which has the names of artifacts
+ * Stores the files in the program's artifacts directory.
+ * @param secrets values that must not appear in the status, which includes the names of artifacts
  */
 export async function upload(
   { deps, pools }: AttemptDeps,
@@ -163,10 +163,13 @@ export async function upload(
   }
 }
 
-/** A store that hangs is given up after this time at the soonest, milliseconds: also a Run that is out of time may store its result. */
+/**
+ * The minimum time before giving up on a stalled store, in milliseconds, so that even a Run that has timed out can store its
+ * result.
+ */
 const minStallMs = 60_000;
 
-/** A Run does not wait for a store that hangs; the place of its transfer stays taken until the store lets go. */
+/** Keeps a Run from waiting for a stalled store. The transfer's slot stays occupied until the store call returns. */
 function stallGuarded(
   { store, clock }: AgentDeps,
   run: Run,

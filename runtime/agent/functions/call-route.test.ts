@@ -22,16 +22,19 @@ test.each([
   [new CallFailedError("TooManyCalls", "full"), 429, "TooManyCalls", "full", "1"],
   [new CallFailedError("CallTimeout", "slow"), 504, "CallTimeout", "slow", null],
   [new Error("a path of the agent"), 500, "InternalError", "the call failed inside the agent", null],
-])("%s before the answer is a Status that is marked as the platform's", async (error, code, reason, message, retry) => {
-  const response = await ask(() => {
-    throw error;
-  });
-  const { status, headers } = response;
-  expect([status, headers.get("kruntimes-failure"), headers.get("retry-after")]).toEqual([code, reason, retry]);
-  expect(await response.json()).toMatchObject({ code, reason, message });
-});
+])(
+  "%s before the response is a Status that is marked as a platform error",
+  async (error, code, reason, message, retry) => {
+    const response = await ask(() => {
+      throw error;
+    });
+    const { status, headers } = response;
+    expect([status, headers.get("kruntimes-failure"), headers.get("retry-after")]).toEqual([code, reason, retry]);
+    expect(await response.json()).toMatchObject({ code, reason, message });
+  },
+);
 
-test("a failure within a stream breaks it off", async () => {
+test("a failure during a stream aborts it", async () => {
   const begun = Promise.withResolvers<void>();
   async function* chunks() {
     yield Buffer.from("1");
@@ -47,7 +50,7 @@ test.each([
   ["application/json", "*/*", "application/x-ndjson", "1\n2\n"],
   ["application/json", "text/event-stream", "text/event-stream", "data: 1\n\ndata: 2\n\n"],
   ["text/plain", "text/event-stream", "text/plain", "12"],
-])("pieces of %s for who accepts %s are %s", async (contentType, accept, type, text) => {
+])("chunks of %s for a client that accepts %s are %s", async (contentType, accept, type, text) => {
   async function* chunks() {
     yield* [Buffer.from("1"), Buffer.from("2")];
   }
@@ -55,7 +58,7 @@ test.each([
   expect([response.headers.get("content-type"), await response.text()]).toEqual([type, text]);
 });
 
-test("a stream that waits for its reader again and again keeps nothing of each wait", async () => {
+test("a stream that repeatedly waits for its reader retains nothing per wait", async () => {
   const listeners = new Set<number>();
   async function* chunks(response: ServerResponse) {
     for (let n = 0; n < 8; n++) {
@@ -75,7 +78,7 @@ test.each([
   expect((await ask(() => ({ contentType: "text/plain" }), { body: Buffer.alloc(bytes) })).status).toBe(code);
 });
 
-test("a Secret is masked in the message and the trace, also where a long text is shortened", async () => {
+test("a Secret is masked in the message and the trace, even if a long string is truncated", async () => {
   const text = `${secret} `.repeat(5000);
   const response = await ask(() => {
     throw new CallFailedError("HandlerFailed", `first ${text}`, `${text} last`);

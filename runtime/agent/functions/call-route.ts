@@ -1,4 +1,4 @@
-/** Adapter: calls of functions over HTTP, on the port of the agent. */
+/** Adapter that serves function calls over HTTP, on the agent's port. */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
@@ -16,7 +16,7 @@ export interface Callable {
   mask(text: string): string;
 }
 
-/** `POST /runs/UID/call`, or any request below `/runs/UID/http/` for handlers that look at it. */
+/** `POST /runs/UID/call`, or any request below `/runs/UID/http/` for handlers that inspect the request. */
 const form = /^\/runs\/([A-Za-z0-9-]+)\/(call|http)(\/[^?]*)?(?:\?(.*))?$/s;
 
 /** Largest body of a call in bytes. */
@@ -74,7 +74,7 @@ async function answer(
   }
 }
 
-/** Undefined when it is too large. */
+/** Reads the request body. Returns undefined if it is too large. */
 async function bodyOf(request: IncomingMessage): Promise<Buffer | undefined> {
   const chunks: Buffer[] = [];
   let size = 0;
@@ -133,7 +133,7 @@ function refuse(response: ServerResponse, status: ApiStatus): void {
   response.writeHead(status.code, {
     "content-type": "application/json",
     "content-length": String(body.byteLength),
-    // Marks the answer as the platform's: a handler may answer with the same code.
+    // Marks the response as coming from the platform, because a handler may return the same code.
     [failureHeader]: status.reason ?? "Unknown",
     ...(retryAfter !== undefined && { "retry-after": String(retryAfter) }),
   });

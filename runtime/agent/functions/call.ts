@@ -1,13 +1,13 @@
-/** A call of a function and what comes of it. */
+/** Types for a function call and its result. */
 
 /** What the handler is called with. */
 export interface FunctionCall {
-  /** Names the call in logs; chosen by the caller or made for it. */
+  /** Identifies the call in logs. It is either chosen by the caller or generated. */
   readonly id: string;
   readonly body: Uint8Array;
   /** Decides how the handler gets the body: JSON as a value, `text/*` as text, everything else as bytes. */
   readonly contentType?: string;
-  /** Of the HTTP request, for handlers that want to know. */
+  /** Details of the HTTP request, for handlers that need them. */
   readonly request?: {
     readonly method: string;
     readonly path: string;
@@ -19,7 +19,7 @@ export interface FunctionCall {
   };
 }
 
-/** An answer: whole in `body`, or piece by piece in `chunks`. */
+/** A response, either complete in `body` or streamed in `chunks`. */
 export interface FunctionAnswer {
   readonly contentType: string;
   /** HTTP status and headers, where the handler sets them. */
@@ -32,26 +32,26 @@ export interface FunctionAnswer {
   readonly isRaw?: true;
 }
 
-/** Why a call has no answer. */
+/** The reasons why a call can fail. */
 export type CallFailure =
   /** The body does not match its content type. */
   | "InvalidInput"
-  /** The handler threw, or gave something that cannot be sent. */
+  /** The handler threw, or returned a value that cannot be sent. */
   | "HandlerFailed"
-  /** Every worker is busy, and as many calls wait as may. */
+  /** Every worker is busy, and the queue is full. */
   | "TooManyCalls"
-  /** There was no answer in time; the worker was ended. */
+  /** The call timed out, and the worker was stopped. */
   | "CallTimeout"
   /** The worker exited during the call, so the call may or may not have taken effect. */
   | "WorkerLost"
-  /** The function takes no new calls. */
+  /** The function accepts no new calls. */
   | "Finalizing"
   | "AnswerTooLarge";
 
 export class CallFailedError extends Error {
   override readonly name = "CallFailedError";
   readonly reason: CallFailure;
-  /** Where in the handler it happened. */
+  /** The handler's stack trace. */
   readonly trace: string | undefined;
 
   constructor(reason: CallFailure, message: string, trace?: string) {

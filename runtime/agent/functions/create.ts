@@ -12,7 +12,7 @@ import { CallFailedError } from "./call.ts";
 import { FunctionService } from "./function.ts";
 import { HandlerNotFoundError } from "./handler.ts";
 
-/** Largest answer, and largest piece of one, in bytes. */
+/** The maximum size of a response, or of one chunk, in bytes. */
 export const maxAnswerBytes = 1024 * 1024;
 const defaultParallelism = 4;
 const defaultQueueSize = 64;
@@ -64,11 +64,11 @@ export function createFunction(
   });
 }
 
-/** The function among services. */
+/** Returns the service if it is a function. */
 export const functionOf = (service: Service | undefined): FunctionService | undefined =>
   service instanceof FunctionService ? service : undefined;
 
-/** Why a handler could not be loaded, when that is what the error is about. */
+/** Returns why a handler could not be loaded, if the error is a load failure. */
 export function loadFailure(error: unknown): string | undefined {
   if (error instanceof HandlerNotFoundError) return error.message;
   if (!(error instanceof CallFailedError)) return undefined;

@@ -49,7 +49,7 @@ async function functionOf(sources: Record<string, string>) {
 test.each([
   ["app.sh", "handle() { echo called >&2; tr a-z A-Z; }"],
   ["app.mjs", "export const handle = (text) => { console.error('called'); return Buffer.from(text.toUpperCase()) }"],
-])("%s answers from one worker, and after a drain its log is whole and no worker is left", async (name, source) => {
+])("%s responds from one worker, and a drain completes its log and leaves no worker", async (name, source) => {
   const { service, executor, sink, call } = await functionOf({ [name]: source });
   await service.open();
   expect([await call("one"), await call("two")]).toEqual(["ONE", "TWO"]);
@@ -65,7 +65,7 @@ test.each([
   [{ "other.sh": "" }, "the source has no file app"],
   [{ "app.sh": "", "app.py": "" }, "the source contains app.py and app.sh"],
   [{ "app.sh": "other() { :; }" }, "the handler cannot be loaded"],
-])("with the files %j it does not open", async (sources, why) => {
+])("fails to open with the files %j", async (sources, why) => {
   const { service } = await functionOf(sources);
   expect(await service.open().catch(loadFailure)).toContain(why);
 });

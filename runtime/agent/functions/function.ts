@@ -12,7 +12,7 @@ export interface FunctionDeps extends Omit<StarterDeps, "signal"> {
   readonly logger: Logger;
   /** Hides the values of Secrets in error messages and traces. */
   readonly mask: TextMask;
-  /** Where the source is. */
+  /** The source directory. */
   readonly directory: string;
   /** `module.function` */
   readonly handler: string;
@@ -21,7 +21,7 @@ export interface FunctionDeps extends Omit<StarterDeps, "signal"> {
   readonly changed: () => void;
 }
 
-/** A function: its handler stays loaded in warm workers, and is called many times. Calls leave nothing in Kubernetes. */
+/** A function whose handler stays loaded in warm workers and is called many times. Calls create no Kubernetes objects. */
 export class FunctionService implements Service {
   readonly #deps: FunctionDeps;
   readonly #life = new AbortController();
@@ -43,7 +43,7 @@ export class FunctionService implements Service {
     });
   }
 
-  /** Calls, and after a drain the end of the workers. */
+  /** Counts the calls in progress and, after a drain, the shutdown of the workers. */
   get busy(): number {
     return this.#pool.busy + (this.#isEnding && !this.#hasEnded ? 1 : 0);
   }

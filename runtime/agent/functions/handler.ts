@@ -1,7 +1,7 @@
 import { type Files, isFilesError } from "#files/port.ts";
 import type { workerPrograms } from "./gen/programs.gen.ts";
 
-/** Where a handler is, and what calls it. */
+/** The location of a handler, and the program that calls it. */
 export interface Handler {
   readonly program: keyof typeof workerPrograms;
   /** Command prefix for the program. */
@@ -10,7 +10,7 @@ export interface Handler {
   readonly args: readonly string[];
 }
 
-/** A handler that is not there, or could be several. */
+/** The handler does not exist, or is ambiguous. */
 export class HandlerNotFoundError extends Error {
   override readonly name = "HandlerNotFoundError";
 }
@@ -18,7 +18,7 @@ export class HandlerNotFoundError extends Error {
 interface Language {
   readonly program: keyof typeof workerPrograms;
   readonly interpreter: readonly string[];
-  /** What follows the name of the module in the name of its file. */
+  /** The file name suffixes that can follow the module name. */
   readonly endings: readonly string[];
   /** Whether dots in the name of the module can lead into folders, as in Python. A file with dots in its name is the fallback. */
   readonly dots?: boolean;
@@ -79,7 +79,7 @@ async function isFile(files: Files, path: string): Promise<boolean> {
     const info = await files.stat(path);
     return info?.kind === "File" || info?.kind === "Symlink";
   } catch (error) {
-    if (isFilesError(error, "Unsafe")) return true; // behind a link: for the program that follows it to find out
+    if (isFilesError(error, "Unsafe")) return true; // the path goes through a link, so leave the check to the program that follows it
     if (isFilesError(error, "WrongKind", "Missing")) return false;
     throw error;
   }

@@ -74,10 +74,10 @@ const reasonOf = (work: Promise<unknown>) =>
     () => "answered",
     (error: unknown) => (error instanceof CallFailedError ? error.reason : String(error)),
   );
-/** Lets everything that needs no time happen. */
+/** Runs all pending work that needs no timers. */
 const settle = () => new Promise((resolve) => setImmediate(resolve));
 
-test("each worker has one call at a time; others are started up to the limit, and then calls wait", async () => {
+test("each worker handles one call at a time, more start up to the limit, and then calls wait", async () => {
   const { pool: one, workers } = await pool();
   const calls = ["a", "b", "c", "d"].map((id) => reasonOf(one.call(call(id))));
   await settle();
@@ -103,7 +103,7 @@ test("calls one after the other stay with one worker", async () => {
   expect(workers).toHaveLength(1);
 });
 
-test("a worker that does not answer in time is ended and replaced, and the call that waited is served", async () => {
+test("a worker that times out is stopped and replaced, and the waiting call is served", async () => {
   const { pool: one, workers, clock } = await pool({ parallelism: 1 });
   const hanging = reasonOf(one.call(call("hangs")));
   await settle();
@@ -117,7 +117,7 @@ test("a worker that does not answer in time is ended and replaced, and the call 
   expect(await waiting).toBe("answered");
 });
 
-test("a call that waits too long leaves the queue, and the worker that it would have had is there for others", async () => {
+test("a call that waits too long leaves the queue, and its worker is available to others", async () => {
   const { pool: one, workers, clock } = await pool({ parallelism: 1 });
   const first = reasonOf(one.call(call("long")));
   await settle();
@@ -139,7 +139,7 @@ test.each([
     (worker: ScriptedWorker) => Object.assign(worker, { memoryBytes: 11 }),
   ],
   ["has left", {}, (worker: ScriptedWorker) => worker.close("killed")],
-])("a worker that %s is replaced at once", async (_, settings, after) => {
+])("a worker that %s is replaced immediately", async (_, settings, after) => {
   const { pool: one, workers } = await pool(settings);
   const answer = reasonOf(one.call(call("a")));
   await settle();
@@ -172,7 +172,7 @@ test("a handler that cannot be loaded any more fails the calls that wait for it"
   expect(await next).toBe("answered");
 });
 
-test("a pool that refuses finishes what it has; closed, it sends everybody away", async () => {
+test("a pool that rejects new calls finishes accepted ones, and a closed pool fails them all", async () => {
   const { pool: one, workers } = await pool({ parallelism: 1 });
   const [first, second] = [reasonOf(one.call(call("a"))), reasonOf(one.call(call("b")))];
   await settle();
@@ -185,7 +185,7 @@ test("a pool that refuses finishes what it has; closed, it sends everybody away"
   expect(one.busy).toBe(0);
 });
 
-test("a worker that is ready only after the pool was closed is ended", async () => {
+test("a worker that becomes ready after the pool was closed is stopped", async () => {
   const loading = Promise.withResolvers<void>();
   const made = await pool({}, (worker) => {
     if (worker.name === 1) worker.ready = () => loading.promise;
@@ -198,7 +198,7 @@ test("a worker that is ready only after the pool was closed is ended", async () 
   expect(made.workers.map(({ ended }) => ended)).toEqual([true, true]);
 });
 
-test("a stream that nobody reads holds its place no longer than a call may take", async () => {
+test("an unread stream holds its slot no longer than the call timeout", async () => {
   const made = await pool({}, (worker) => {
     worker.call = async () => ({ answer: { contentType: "text/plain" }, free: new Promise(() => {}) });
   });

@@ -4,15 +4,15 @@ import { RestartBackoff } from "./restart-backoff.ts";
 import type { Worker } from "./worker.ts";
 
 export interface PoolSettings {
-  /** Workers, and so calls at a time, at most. */
+  /** The maximum number of workers, and therefore of concurrent calls. */
   readonly parallelism: number;
   /** Calls that may wait for a worker. */
   readonly queueSize: number;
-  /** Milliseconds from the arrival of a call to its answer, or to the last piece of it. */
+  /** The timeout in milliseconds, from the arrival of a call to its response or last chunk. */
   readonly callMs: number;
-  /** A worker is replaced after so many calls. */
+  /** A worker is replaced after this many calls. */
   readonly maxCalls?: number;
-  /** A worker that has needed more memory is replaced after its call. */
+  /** A worker that has used more memory than this is replaced after its call. */
   readonly maxMemoryBytes?: number;
 }
 
@@ -49,7 +49,7 @@ export class WorkerPool {
   readonly #idle: StartedWorker[] = [];
   readonly #all = new Set<StartedWorker>();
   readonly #waiting = new Set<Waiting>();
-  /** Starts and ends of workers. */
+  /** Worker starts and stops that are in progress. */
   readonly #underWay = new Set<Promise<unknown>>();
   readonly #backoff: RestartBackoff;
   #starting = 0;
@@ -65,12 +65,12 @@ export class WorkerPool {
     this.#backoff = new RestartBackoff(deps.clock, () => this.#replace());
   }
 
-  /** Calls that were accepted and are not over. */
+  /** The number of accepted calls that have not finished. */
   get busy(): number {
     return this.#busy;
   }
 
-  /** Workers that are there or on their way. */
+  /** The number of running or starting workers. */
   get size(): number {
     return this.#all.size + this.#starting;
   }
@@ -84,7 +84,7 @@ export class WorkerPool {
   }
 
   /**
-   * Makes a call. The chunks of an answer have to be read, or left by `return()`: until then its worker is busy.
+   * Makes a call. The worker stays busy until the response's chunks are read, or abandoned with `return()`.
    * @throws CallFailedError
    */
   async call(call: FunctionCall): Promise<FunctionAnswer> {
@@ -96,7 +96,7 @@ export class WorkerPool {
     }
     this.#count(1);
     const late = Promise.withResolvers<never>();
-    late.promise.catch(() => {}); // the call may be over
+    late.promise.catch(() => {}); // the call may have finished already
     let taken: StartedWorker | undefined;
     const cancelTimer = this.#deps.clock.after(callMs, () => {
       const why =
@@ -118,12 +118,12 @@ export class WorkerPool {
     }
   }
 
-  /** Takes no new calls. */
+  /** Stops accepting calls. */
   refuse(reason: string): void {
     this.#refusal ??= reason;
   }
 
-  /** Sends all workers away; calls under way fail. */
+  /** Stops all workers. Calls in progress fail. */
   close(reason: string): void {
     this.refuse(reason);
     this.#closed ??= reason;
@@ -141,7 +141,7 @@ export class WorkerPool {
   }
 
   #track<T>(work: Promise<T>): Promise<T> {
-    const tracked = work.catch(() => {}).finally(() => this.#underWay.delete(tracked)); // its owner hears of errors
+    const tracked = work.catch(() => {}).finally(() => this.#underWay.delete(tracked)); // the owner of the work handles its errors
     this.#underWay.add(tracked);
     return work;
   }
@@ -171,13 +171,13 @@ export class WorkerPool {
       return await Promise.race([promise, late]);
     } catch (error) {
       this.#waiting.delete(waiting);
-      // It may have been given one in the same moment.
+      // The call may have been given a worker at the same moment.
       void promise.then((one) => this.#giveBack(one)).catch(() => {});
       throw error;
     }
   }
 
-  /** Starts as many workers as calls wait, up to the limit. */
+  /** Starts one worker per waiting call, up to the limit. */
   #grow(): void {
     while (
       this.#closed === undefined &&
@@ -237,7 +237,7 @@ export class WorkerPool {
     this.#giveBack(one);
   }
 
-  /** Starts workers for the calls that wait, or one so that the next call finds it warm. */
+  /** Starts workers for the waiting calls, or one worker to keep the pool warm. */
   #replace(): void {
     if (this.size === 0 && this.#refusal === undefined && !this.#backoff.isWaiting) void this.#add();
     this.#grow();

@@ -1,4 +1,4 @@
-/** The programs of the workers as processes: Python, Node and bash. */
+/** Runs the Python, Node.js and bash worker programs as real processes. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -76,7 +76,7 @@ async function bash(source: string, handler = "handle"): Promise<Worker> {
   return link;
 }
 
-/** Calls the handler and gives its answer as text. */
+/** Calls the handler and returns its response as a string. */
 async function call(worker: Worker, body = "", contentType?: string) {
   const sent = { id: "c1", body: Buffer.from(body), ...(contentType !== undefined && { contentType }) };
   const { answer, free } = await worker.call(sent);
@@ -135,7 +135,7 @@ describe.each([
     prints: "export const handle = () => { console.log('to the log'); return 1; };",
   },
 ])("a worker for $language", ({ start: load, ...source }) => {
-  test("takes and gives JSON, and keeps its state from call to call", async () => {
+  test("accepts and returns JSON, and keeps its state between calls", async () => {
     const doubling = await load(source.double);
     await doubling.ready();
     expect(await call(doubling, '{"n":21}')).toEqual({ ...json, text: "42" });
@@ -147,7 +147,7 @@ describe.each([
     expect(counting.memoryBytes).toBeGreaterThan(1_000_000);
   });
 
-  test("waits for asynchronous handlers, passes bytes on, and keeps what is printed out of the answer", async () => {
+  test("awaits asynchronous handlers, passes bytes through, and keeps printed output out of the response", async () => {
     const waiting = await load(source.waits);
     await waiting.ready();
     expect(await call(waiting)).toEqual({ ...json, text: '"done"' });
@@ -160,7 +160,7 @@ describe.each([
     expect(await call(printing)).toEqual({ ...json, text: "1" });
   });
 
-  test("tells what went wrong, and takes the next call", async () => {
+  test("reports an error, and accepts the next call", async () => {
     const throwing = await load(source.throws);
     await throwing.ready();
     const error = await failure(call(throwing));
@@ -176,7 +176,7 @@ describe.each([
     });
   });
 
-  test("sends what a generator yields one by one, and ends the generator when nobody reads on", async () => {
+  test("streams a generator's items, and closes the generator when the reader stops", async () => {
     const yielding = await load(source.yields);
     await yielding.ready();
     expect(await call(yielding, "2")).toEqual({ ...json, text: ['{"n":0}', '{"n":1}'] });
@@ -192,7 +192,7 @@ describe.each([
     expect(await call(endless, '"closed?"')).toMatchObject({ text: "[1]" });
   });
 
-  test("sets status and headers where the handler wants to, and refuses an answer that is too large", async () => {
+  test("lets the handler set status and headers, and rejects an oversized response", async () => {
     const http = await load(source.http);
     await http.ready();
     expect(await call(http)).toEqual({ contentType: "text/html", status: 201, headers: { "x-a": "1" }, text: "<p>" });
@@ -205,7 +205,7 @@ describe.each([
     expect((await call(large, "10")).text).toHaveLength(12);
   });
 
-  test("that ends in the middle of a call is noticed", async () => {
+  test("is detected when it exits during a call", async () => {
     const exiting = await load(source.exits);
     await exiting.ready();
     expect(await failure(call(exiting))).toMatchObject({ reason: "WorkerLost" });
@@ -216,14 +216,14 @@ describe.each([
 describe("a worker for bash", () => {
   const text = "text/plain; charset=utf-8";
 
-  test("gives the body as standard input and what is printed as answer, byte by byte", async () => {
+  test("passes the body as standard input and returns the output byte for byte", async () => {
     const worker = await bash("echo to the log; n=0\nhandle() { n=$((n + 1)); echo $n $KRUNTIME_CALL_ID; cat; }");
     await worker.ready();
     expect(await call(worker, "a\0b\n\n")).toEqual({ contentType: text, text: "1 c1\na\0b\n\n" });
     expect(await call(worker)).toEqual({ contentType: text, text: "1 c1\n" });
   });
 
-  test("tells what went wrong, and takes the next call", async () => {
+  test("reports an error, and accepts the next call", async () => {
     const worker = await bash('handle() { read -r code; printf "code %s" "$code"; exit "$code"; }');
     await worker.ready();
     expect(await failure(call(worker, "3\n"))).toMatchObject({
@@ -234,7 +234,7 @@ describe("a worker for bash", () => {
     expect(await failure(missing.ready())).toMatchObject({ message: expect.stringContaining("no function handle") });
   });
 
-  test("that prints too much is ended", async () => {
+  test("is stopped if it prints too much", async () => {
     const worker = await bash("handle() { yes; }");
     await worker.ready();
     expect(await failure(call(worker))).toMatchObject({ reason: "AnswerTooLarge" });
@@ -242,7 +242,7 @@ describe("a worker for bash", () => {
   });
 });
 
-test("a program that does not know the secret of a worker is sent away", async () => {
+test("rejects a program that does not know the worker's secret", async () => {
   const expected = port.expect("mine", "right");
   await writeFile(join(directory, "any.py"), "def handle(): pass");
   const env = { KRUNTIME_WORKER: JSON.stringify({ name: "mine", secret: "wrong", maxAnswerBytes }) };
@@ -258,7 +258,7 @@ async function loaded(started: Promise<Worker>): Promise<Worker> {
   return worker;
 }
 
-test("bash: strict mode and variables of the file are the function's, and do not disturb its worker", async () => {
+test("bash: the file's strict mode and variables apply to the function, but not to its worker", async () => {
   const head = "set -euo pipefail; IFS=$'\\n\\t'; id=1 input=2 mark=3 file=4 function=5";
   const worker = await loaded(bash(`${head}\nhandle() { (exit "$(cat)"); echo "$id$input$mark$file$function"; }`));
   expect(await failure(call(worker, "3"))).toMatchObject({
@@ -271,14 +271,11 @@ test("bash: strict mode and variables of the file are the function's, and do not
 test.each([
   ["Node", () => node('export function* handle(n) { yield "x".repeat(n); }')],
   ["Python", () => python('def handle(n):\n  yield "x" * n')],
-])(
-  "%s: after an item that is too large the next call is answered, also one with a byte order mark",
-  async (_, start) => {
-    const worker = await loaded(start());
-    expect(await failure(call(worker, "200000"))).toMatchObject({ reason: "AnswerTooLarge" });
-    expect((await call(worker, "\uFEFF1")).text).toEqual(['"x"']);
-  },
-);
+])("%s: after an oversized item the next call succeeds, even with a byte order mark", async (_, start) => {
+  const worker = await loaded(start());
+  expect(await failure(call(worker, "200000"))).toMatchObject({ reason: "AnswerTooLarge" });
+  expect((await call(worker, "\uFEFF1")).text).toEqual(['"x"']);
+});
 
 test.each([
   ["return 2.0 ** 9999", "OverflowError"],
@@ -287,7 +284,7 @@ test.each([
   ['return context.response(headers={"x-a": "1\\n2"})', "x-a"],
   ['return context.response(headers={"a b": "1"})', "a b"],
   ['return context.response(content_type="€")', "content-type"],
-])("Python: a handler that does `%s` has failed, and is told why", async (line, why) => {
+])("Python: a handler that does `%s` fails with an explanation", async (line, why) => {
   const worker = await loaded(python(`def handle(event, context):\n  ${line}`));
   expect(await failure(call(worker))).toMatchObject({ reason: "HandlerFailed", message: expect.stringContaining(why) });
 });
@@ -308,17 +305,14 @@ test.each([
     "the Response of fetch",
     () => node(`export const handle = () => new Response("<p>", { status: 201, headers: ${headers} });`),
   ],
-])(
-  "%s: a header tells the type of the answer; its length and the marks of the platform are not the handler's",
-  async (_, start) => {
-    expect(await call(await loaded(start()))).toEqual({
-      status: 201,
-      contentType: "text/html",
-      headers: { "x-mine": "1" },
-      text: "<p>",
-    });
-  },
-);
+])("%s: a handler can set the response type, but not its length or the platform's headers", async (_, start) => {
+  expect(await call(await loaded(start()))).toEqual({
+    status: 201,
+    contentType: "text/html",
+    headers: { "x-mine": "1" },
+    text: "<p>",
+  });
+});
 
 const octets = "application/octet-stream";
 const plainText = "text/plain; charset=utf-8";

@@ -7,13 +7,13 @@ export interface ShellLinkDeps {
   readonly maxAnswerBytes: number;
   /** A word that no output contains by chance. */
   readonly mark: () => string;
-  /** Puts the body of a call into a file for the function to read; gives its path, which has no white space. */
+  /** Writes the body of a call to a file for the function to read. Returns its path, which contains no whitespace. */
   readonly writeInput: (body: Uint8Array) => Promise<string>;
 }
 
 const ready = "ready\n";
 
-/** Calls a function in one warm bash, which has loaded its file: the program is `programs/worker.sh`. */
+/** Calls a function in one warm bash process that has loaded the function's file. The program is `programs/worker.sh`. */
 export class ShellLink implements Worker {
   readonly #deps: ShellLinkDeps;
   readonly #gone = Promise.withResolvers<string>();
@@ -26,7 +26,7 @@ export class ShellLink implements Worker {
 
   constructor(deps: ShellLinkDeps) {
     this.#deps = deps;
-    this.#arrived.promise.catch(() => {}); // nobody may be waiting when it leaves
+    this.#arrived.promise.catch(() => {}); // there may be no waiter when the worker exits
   }
 
   get gone(): Promise<string> {
@@ -87,7 +87,7 @@ export class ShellLink implements Worker {
     return { answer: { contentType, body }, free: Promise.resolve() };
   }
 
-  /** Waits for output that `read` makes something of, and takes it. */
+  /** Waits until `read` can parse the output, and consumes it. */
   async #until<T>(read: (bytes: Buffer) => T | undefined): Promise<T> {
     for (;;) {
       if (this.#size > this.#deps.maxAnswerBytes) {
@@ -109,6 +109,6 @@ export class ShellLink implements Worker {
 
   #renew(): void {
     this.#arrived = Promise.withResolvers();
-    this.#arrived.promise.catch(() => {}); // nobody may be waiting when it leaves
+    this.#arrived.promise.catch(() => {}); // there may be no waiter when the worker exits
   }
 }

@@ -2,7 +2,7 @@ import { encodeStreamFrame, frameTypes, framingHeader, framingVersion } from "#a
 import type { ApiStatus } from "#api/meta.ts";
 import type { FunctionAnswer } from "./call.ts";
 
-/** How a streamed answer is written for one caller. */
+/** How a streamed response is written for one caller. */
 export interface StreamFormat {
   readonly headers: Readonly<Record<string, string>>;
   /** If false, the caller recognizes a failure only by a response that is incomplete. */

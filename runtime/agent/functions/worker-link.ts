@@ -70,7 +70,7 @@ export class WorkerLink implements Worker {
     this.#waiting?.reject(this.#loss);
   }
 
-  /** Who it is, by its first message. */
+  /** Reads the worker's identity from its first message. */
   async hello(): Promise<{ readonly worker: string; readonly secret: string }> {
     const { head } = await this.#next();
     return { worker: textIn(head, "worker") ?? "", secret: textIn(head, "secret") ?? "" };
@@ -132,7 +132,7 @@ export class WorkerLink implements Worker {
 
   async #stop(): Promise<void> {
     this.#connection.write(stop);
-    await this.#next().catch(() => {}); // it is gone, which its owner learns from `gone`
+    await this.#next().catch(() => {}); // the worker has exited, which its owner learns from `gone`
   }
 
   #next(): Promise<Frame> {

@@ -15,7 +15,7 @@ export interface ExpectedWorker {
 export interface WorkerPort {
   /** Path of the socket. */
   readonly path: string;
-  /** @param secret what the worker has to know: all programs of a Pod can reach the socket */
+  /** @param secret the secret that the worker must present, because all programs in a Pod can reach the socket */
   expect(name: string, secret: string): ExpectedWorker;
   close(): void;
 }

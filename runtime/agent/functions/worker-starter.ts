@@ -39,7 +39,7 @@ export interface StarterDeps {
 const endGraceMs = 1000;
 const retryMs = 50;
 
-/** Starts the workers of one function: operations of its attempt, so the executor knows their processes and ends them. */
+/** Starts the workers of one function. They are operations of its attempt, so the executor tracks and stops their processes. */
 export class WorkerStarter {
   readonly #deps: StarterDeps;
   readonly #offset: number;
@@ -47,11 +47,12 @@ export class WorkerStarter {
 
   constructor(deps: StarterDeps) {
     this.#deps = deps;
-    // Beyond what an earlier agent can have logged at half a megabyte a second, and within the 15 digits of a log cursor.
+    // This exceeds what an earlier agent can have logged at half a megabyte per second, and fits in the 15 digits of a log
+    // cursor.
     this.#offset = Math.floor(deps.clock.now() / 1000) * 500_000;
   }
 
-  /** Ends what an earlier agent has left, and puts the program in place. */
+  /** Stops the workers that an earlier agent left, and installs the program. */
   async prepare({ program }: Handler): Promise<void> {
     const { executor, files, base, programs } = this.#deps;
     for (const { runUid, attempt, operation } of await executor.list()) {
@@ -108,7 +109,7 @@ export class WorkerStarter {
             link.close(`the worker is not accepting calls: ${errorMessage(error)}`),
           );
         },
-        destroy: () => void executor.input({ ...id, offset, data: new Uint8Array(), end: true }).catch(() => {}), // it has ended
+        destroy: () => void executor.input({ ...id, offset, data: new Uint8Array(), end: true }).catch(() => {}), // the worker has already exited
       },
       maxAnswerBytes,
       mark: () => random.uuid(),
@@ -146,8 +147,8 @@ export class WorkerStarter {
   }
 
   /**
-   * Logs what a worker prints, until it has ended.
-   * @param answers takes its standard output instead of the log
+   * Logs a worker's output until it exits.
+   * @param answers receives the standard output instead of the log
    */
   #follow(operation: string, answers?: (bytes: Uint8Array) => void): Promise<ExecutionExit | undefined> {
     const { executor, base, log, signal } = this.#deps;
@@ -187,7 +188,7 @@ export class WorkerStarter {
     await this.#patiently(() => executor.forget(id));
   }
 
-  /** An executor that does not answer is asked again: every call may be repeated. */
+  /** Retries while the executor does not respond. Every call is idempotent. */
   async #patiently<T>(call: () => Promise<T>): Promise<T> {
     for (;;) {
       try {

@@ -8,23 +8,23 @@ export interface Worker {
    */
   ready(): Promise<void>;
   /**
-   * Calls the handler; one call at a time.
-   * @returns its answer, and a promise that resolves when the worker can take the next call: after the last chunk
+   * Calls the handler, one call at a time.
+   * @returns the response, and a promise that resolves after the last chunk, when the worker can accept the next call
    * @throws CallFailedError
    */
   call(call: FunctionCall): Promise<{ readonly answer: FunctionAnswer; readonly free: Promise<void> }>;
-  /** Calls that were begun. */
+  /** The number of calls started. */
   readonly calls: number;
-  /** The most memory that the process has had resident, by its own account; 0 where it gives none. */
+  /** The peak resident memory that the process reports, or 0 if it reports none. */
   readonly memoryBytes: number;
   readonly isGone: boolean;
-  /** Resolves when the process has left, with the reason. */
+  /** Resolves with the reason when the process has exited. */
   readonly gone: Promise<string>;
-  /** Sends it away; a call under way fails with `failure`, by default WorkerLost. */
+  /** Disconnects the worker. A call in progress fails with `failure`, which defaults to WorkerLost. */
   close(reason: string, failure?: CallFailure): void;
 }
 
-/** The way to the process: a socket, or its standard input. */
+/** The connection to the process, which is a socket or its standard input. */
 export interface WorkerConnection {
   write(bytes: Uint8Array): unknown;
   destroy(): void;

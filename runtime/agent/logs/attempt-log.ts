@@ -10,7 +10,7 @@ import { secretsNow } from "#runtime/references/environment.ts";
 import { Lookup } from "#runtime/references/lookup.ts";
 import type { AgentDeps } from "../deps.ts";
 
-/** The log of one attempt, and the values that neither it nor any other text may show. */
+/** The log of one attempt, and the values that must be masked in it and in all other text. */
 export class AttemptLog {
   readonly #deps: AgentDeps;
   #secrets: readonly string[] | undefined;
@@ -30,7 +30,7 @@ export class AttemptLog {
     this.#deps = deps;
   }
 
-  /** Values of Secrets that the program has. */
+  /** The Secret values that the program received. */
   get secrets(): readonly string[] {
     return this.#secrets ?? [];
   }
@@ -66,7 +66,7 @@ export class AttemptLog {
     return this.#log;
   }
 
-  /** The log of a program that runs. An agent that has not started it takes the values as they are now. */
+  /** Opens the log of a running program. If another agent started the program, the current values are used for masking. */
   async openFor(run: Run, id: ExecutionId): Promise<RunLog> {
     const { references, self } = this.#deps;
     const recalled = this.#secrets ? undefined : await secretsNow(run.spec, new Lookup(references, self.runtime));
@@ -82,7 +82,7 @@ export class AttemptLog {
     return log;
   }
 
-  /** Ends the log of a program; of one that shares, with its summary. */
+  /** Ends a program's log. For a Run with `shared`, it first adds the summary. */
   async end(run: Run, { summary }: RunLayout): Promise<void> {
     const { files } = this.#deps;
     await this.#log?.end(
@@ -91,5 +91,5 @@ export class AttemptLog {
   }
 }
 
-/** Of a longer one the beginning is shown. */
+/** A longer summary is truncated. */
 const maxSummaryBytes = 64 * 1024;

@@ -6,7 +6,10 @@ import type { LogKeeper } from "./log-keeper.ts";
 
 const form = /^\/runs\/([A-Za-z0-9-]+)\/logs\/([1-9]\d{0,8})$/;
 
-/** Answers `GET /runs/<uid>/logs/<attempt>`; a failure as plain text. @returns false for any other request */
+/**
+ * Serves `GET /runs/<uid>/logs/<attempt>`, and reports errors as plain text.
+ * @returns false for any other request
+ */
 export function answerKeptLog(
   request: IncomingMessage,
   response: ServerResponse,

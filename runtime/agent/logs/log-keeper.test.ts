@@ -48,7 +48,7 @@ test("an attempt without output leaves nothing in spool or store", async () => {
   expect([readdirSync(directory), await Array.fromAsync(store.list())]).toEqual([[], []]);
 });
 
-test("of a long log the newest lines are kept, and it reads the same before and after it is stored", async () => {
+test("keeps the newest lines of a long log, which reads the same before and after it is stored", async () => {
   const keeper = keeperWith();
   for (const n of [1, 2, 3, 4, 5]) keeper.copy([record], [Buffer.from(`line ${n}\n`)]);
   const before = await textOf(keeper);
@@ -56,7 +56,7 @@ test("of a long log the newest lines are kept, and it reads the same before and 
   expect([before, await textOf(keeper), readdirSync(directory)]).toEqual(["line 3\nline 4\nline 5\n", before, []]);
 });
 
-test("the next agent goes on with the log of what still runs, and stores that of what is over", async () => {
+test("the next agent continues the logs of running attempts, and stores those of finished attempts", async () => {
   keeperWith().copy([record], [Buffer.from("one\n")]);
   const second = keeperWith();
   second.keepLeft(() => true, signal);
@@ -81,14 +81,18 @@ test.each([
   expect([(await Array.fromAsync(store.logs.list())).length, readdirSync(directory)]).toEqual([logs, []]);
 });
 
-test("a spool that cannot be written to fails no Run", () => {
+test("an unwritable spool does not fail any Run", () => {
   const keeper = keeperWith();
   rmSync(directory, { recursive: true });
   expect(() => keeper.copy([record], [Buffer.from("one\n")])).not.toThrow();
 });
 
-test.each(["cab", "abc", "bac"])("beyond the budget the oldest logs go, whatever their names: %s", async (order) => {
-  for (const runUid of order) await store.logs.put({ runUid, attempt: 1 }, stream("x".repeat(500)), { maxBytes: 500 });
-  await keeperWith().sweep(signal);
-  expect(await Array.fromAsync(store.logs.list(), ({ runUid }) => runUid)).toEqual([...order.slice(1)].sort());
-});
+test.each(["cab", "abc", "bac"])(
+  "removes the oldest logs beyond the budget, regardless of their names: %s",
+  async (order) => {
+    for (const runUid of order)
+      await store.logs.put({ runUid, attempt: 1 }, stream("x".repeat(500)), { maxBytes: 500 });
+    await keeperWith().sweep(signal);
+    expect(await Array.fromAsync(store.logs.list(), ({ runUid }) => runUid)).toEqual([...order.slice(1)].sort());
+  },
+);

@@ -19,10 +19,12 @@ export interface KeeperDeps {
 
 /** The number of concurrent log uploads. This is separate from artifact uploads, which Runs wait for. */
 const uploads = 4;
-/** A log waits so long for its store, milliseconds. That bounds the spool when the store is down or slower than the Runs. */
+/** How long a log waits for its store, in milliseconds. This bounds the spool when the store is down or slower than the Runs. */
 const uploadTimeoutMs = 600_000;
 
-/** Brings the logs of attempts into the store after their end was written, so no Run waits for it, and reads them back. */
+/**
+ * Stores the logs of attempts and reads them back. A log is uploaded after the attempt's end is written, so no Run waits for it.
+ */
 export class LogKeeper {
   readonly #deps: KeeperDeps;
   readonly #uploads = new Semaphore(uploads);
@@ -33,17 +35,17 @@ export class LogKeeper {
     this.#deps = deps;
   }
 
-  /** Takes what the agent prints: masked records of one attempt, and their lines. */
+  /** Receives the agent's output, which is the masked records of one attempt and their lines. */
   readonly copy = ([first]: readonly Printable[], lines: readonly Uint8Array[]): void => {
     if (first === undefined) return;
     const { spool, logger } = this.#deps;
     const target = { runUid: first.run, attempt: first.attempt };
-    if ("last" in first && !spool.has(target)) return; // it has printed nothing, and costs nothing
+    if ("last" in first && !spool.has(target)) return; // the attempt printed nothing, so there is nothing to store
     try {
       spool.append(target, Buffer.concat(lines));
       this.#isSpoolFailing = false;
     } catch (error) {
-      // Readers see the gap by the numbers of the records.
+      // Readers detect the gap from the record numbers.
       if (!this.#isSpoolFailing)
         logger.warn("could not buffer log records for the artifact store", { ...target, error });
       this.#isSpoolFailing = true;
@@ -61,12 +63,12 @@ export class LogKeeper {
     this.#underWay.add(work);
   }
 
-  /** Stores what the agent before this one has left. */
+  /** Stores the logs that the previous agent left. */
   keepLeft(isAtWork: (target: LogTarget) => boolean, signal: AbortSignal): void {
     for (const target of this.#deps.spool.targets) if (!isAtWork(target)) this.keep(target, signal);
   }
 
-  /** Resolves when those that were begun are stored or given up. */
+  /** Resolves when all started uploads have finished or been abandoned. */
   async settled(): Promise<void> {
     await Promise.all(this.#underWay);
   }

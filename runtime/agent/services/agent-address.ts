@@ -1,7 +1,7 @@
-/** Where the agent serves something: a port (default: of the Pod's own 127.0.0.1), or a unix socket. */
+/** An address on which the agent serves: a port (by default on the Pod's 127.0.0.1) or a Unix socket. */
 export type AgentAddress = { readonly port: number; readonly host?: string } | { readonly socket: string };
 
-/** Port 0 takes a free one. */
+/** Port 0 selects a free port. */
 const isPort = (text: string) => /^\d{1,5}$/.test(text) && Number(text) <= 65_535;
 
 /**

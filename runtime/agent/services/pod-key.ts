@@ -1,4 +1,4 @@
-/** Adapter: the key by which callers know the agent of this Pod. */
+/** Adapter for the key with which callers authenticate this Pod's agent. */
 import { readFile, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ export async function podKey(clock: Clock, random: Random): Promise<Certificate>
     return JSON.parse(await readFile(file, "utf8")) as Certificate;
   } catch {
     const made = loopbackCertificate(clock.now(), random, "agent");
-    await writeFile(file, JSON.stringify(made), { mode: 0o600 }).catch(() => {}); // then the next agent tells a new one
+    await writeFile(file, JSON.stringify(made), { mode: 0o600 }).catch(() => {}); // the next agent then publishes a new key
     return made;
   }
 }

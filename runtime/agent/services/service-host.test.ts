@@ -12,10 +12,10 @@ test.each([
   ["its lease is not over", { leaseMs: 60_000 }, 60_999, undefined],
   ["nothing is asked of it for its time", { idleMs: 60_000 }, 65_000, "no requests were received for 1m0s"],
   ["it was asked something since", { idleMs: 60_000 }, 64_999, undefined],
-])("a service ends by itself, or goes on, when %s", (_, limits, now, message) => {
+])("a service ends automatically or continues when %s", (_, limits, now, message) => {
   const want = message === undefined ? undefined : { type: "EXPIRE", message };
   expect(observeService(quiet, limits, open, now)).toEqual(want);
-  // Whoever uses it keeps it.
+  // A service that is in use does not expire.
   const used = { ...quiet, aloneSince: undefined, idleSince: undefined };
   expect(observeService(used, limits, open, now)).toBeUndefined();
 });
@@ -35,7 +35,7 @@ async function hosted(limits = {}) {
   return { clock: stage.clock, host, told, client: stage.connect(host.service) };
 }
 
-test("a service that is drained takes nothing new, and ends with what it had taken", async () => {
+test("a draining service accepts no new requests, and ends when the accepted ones finish", async () => {
   const { clock, host, told, client } = await hosted();
   await client.send("a", commandOf({ durationMs: 100 }));
   host.drain("enough");

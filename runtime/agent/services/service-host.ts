@@ -10,9 +10,9 @@ import {
 } from "#machines/session.ts";
 import type { Service, ServiceLimits } from "./service.ts";
 
-/** What a {@link ServiceHost} sees of its service, all times on the monotonic clock. */
+/** The state of a service as a {@link ServiceHost} observes it. All times are on the monotonic clock. */
 export interface SeenService {
-  /** Why a drain was asked for; undefined when none was. */
+  /** Why a drain was requested. Undefined if none was. */
   readonly drain: string | undefined;
   /** Whether the Run's phase is Finalizing. */
   readonly isFinalizing: boolean;
@@ -23,7 +23,7 @@ export interface SeenService {
   readonly idleSince: number | undefined;
 }
 
-/** The next event of a session, from what is seen. */
+/** Returns the next event of a session, based on its observed state. */
 export function observeService(
   seen: SeenService,
   { leaseMs, idleMs }: ServiceLimits,
@@ -60,8 +60,8 @@ export interface ServiceHostDeps {
 export type ServiceEnd = { readonly kind: "drained" } | { readonly kind: "expired"; readonly message: string };
 
 /**
- * The common ground of sessions and functions: executes the effects of the `session` chart for one {@link Service}, from the
- * moment that its files are in place until it is drained, has expired or is broken off.
+ * The logic that sessions and functions share. It executes the effects of the `session` statechart for one {@link Service}, from
+ * when its files are ready until it is drained, expires or is aborted.
  */
 export class ServiceHost {
   readonly service: Service;
@@ -75,7 +75,7 @@ export class ServiceHost {
   #cancelTimer: Cancel | undefined;
   #isClosed = false;
 
-  /** @param make gets what the service has to call whenever `busy` or `connected` changes */
+  /** @param make receives the callback that the service must call whenever `busy` or `connected` changes */
   constructor(make: (changed: () => void) => Service, deps: ServiceHostDeps) {
     this.#deps = deps;
     this.service = make(() => this.#look());
@@ -95,13 +95,13 @@ export class ServiceHost {
     return true;
   }
 
-  /** Asks for the end in good order. */
+  /** Requests a graceful shutdown. */
   drain(message: string): void {
     this.#drain ??= message;
     this.#look();
   }
 
-  /** Breaks it off. */
+  /** Aborts the service. */
   close(reason: string): void {
     this.#isClosed = true;
     this.#cancelTimer?.();
@@ -127,7 +127,7 @@ export class ServiceHost {
     this.#plan(now);
   }
 
-  /** Looks again when the next limit is due. */
+  /** Schedules another check for when the next limit is due. */
   #plan(now: number): void {
     const { clock, limits } = this.#deps;
     this.#cancelTimer?.();

@@ -12,7 +12,7 @@ import { ArtifactMissingError } from "#stores/port.ts";
 import type { Service } from "./service.ts";
 import { serveServices } from "./service-port.ts";
 
-test("a caller whose key cannot be looked up loses the connection, and the log says why", async () => {
+test("a caller whose key cannot be looked up is disconnected, and the reason is logged", async () => {
   const logger = memoryLogger();
   const error = new Error("the API server is away");
   const pair = makeCertificate("localhost");
@@ -33,7 +33,7 @@ test("a caller whose key cannot be looked up loses the connection, and the log s
 test.each([
   ["gateway", { call: 409, session: 409, "logs/1": 403 }],
   ["run-extension-api", { call: 403, session: 409, "logs/1": 200, "logs/2": 404, "logs/3": 503, "logs/0": 403 }],
-] as const)("the %s is served what it needs, and no more", async (caller, codes) => {
+] as const)("the %s can only access what it needs", async (caller, codes) => {
   const pair = makeCertificate("localhost");
   const keeper = {
     async open({ attempt }: { readonly attempt: number }) {
@@ -58,7 +58,7 @@ test.each([
   }
 });
 
-test("a session that takes no client says why, and gets none", async () => {
+test("a session that accepts no clients rejects them with a reason", async () => {
   const pair = makeCertificate("localhost");
   const refusal = failure(429, "TooManyRequests", "it has enough clients");
   const full = { refusal: () => refusal, connect: () => expect.unreachable() } as unknown as Service;

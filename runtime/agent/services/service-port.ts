@@ -1,4 +1,4 @@
-/** Adapter: the port on which sessions, functions and kept logs are reached, whichever Run they belong to. */
+/** Adapter for the port that serves the sessions, functions and stored logs of all Runs. */
 
 import { createServer, type IncomingMessage, type Server, ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
@@ -24,7 +24,7 @@ import type { Service } from "./service.ts";
 
 /** Path of a Run's service on the port. */
 const form = /^\/runs\/([A-Za-z0-9-]+)\/session$/;
-/** Dead connections are found within two of these. */
+/** Dead connections are detected within two intervals. */
 const pingMs = 15_000;
 
 export interface ServicePort {
@@ -32,7 +32,7 @@ export interface ServicePort {
   close(): void;
 }
 
-/** Every program of the Pod may open one. */
+/** Any program in the Pod can open connections. */
 const defaultMaxConnections = 1024;
 
 export interface ServicePortDeps {
@@ -44,18 +44,18 @@ export interface ServicePortDeps {
   readonly maxConnections?: number;
 }
 
-/** A unix socket that only its owner may use, or a port of the Pod for those who show a key of the platform. */
+/** A Unix socket that only its owner can use, or a Pod port for callers that present a kruntimes key. */
 export type ServiceAddress =
   | { readonly socket: string }
   | { readonly host: string; readonly port: number; readonly pair: KeyPair; readonly identify: IdentifyCaller };
 
-/** The server, and whether a request comes from one of some callers. Strangers lose their connection. */
+/** Returns the server, and a check of whether a request comes from one of the given callers. Unknown callers are disconnected. */
 function guardedServer(
   address: ServiceAddress,
   logger: Logger,
 ): { server: Server; isFrom(request: IncomingMessage, ...allowed: CallerName[]): Promise<boolean> } {
   if ("socket" in address) return { server: createServer({ keepAliveTimeout: keepAliveMs }), isFrom: async () => true };
-  // No authority has signed the certificates of callers: TLS proves that they have the key, `identify` whose it is.
+  // No CA signs the callers' certificates. TLS proves that a caller has the key, and `identify` determines who owns it.
   const tls = { ...address.pair, minVersion: "TLSv1.3", requestCert: true, rejectUnauthorized: false } as const;
   const server = createTlsServer({ ...tls, ...serverTimeouts, keepAliveTimeout: keepAliveMs, noDelay: true });
   const callers = new WeakMap<object, Promise<CallerName | undefined>>();
@@ -78,7 +78,7 @@ function guardedServer(
   return { server, isFrom };
 }
 
-/** Serves sessions to both callers, functions to the gateway and kept logs to the run-extension-api. */
+/** Serves sessions to both callers, functions to the gateway, and stored logs to the run-extension-api. */
 export async function serveServices(address: ServiceAddress, deps: ServicePortDeps): Promise<ServicePort> {
   const { find, keeper, maxConnections = defaultMaxConnections } = deps;
   const { server, isFrom } = guardedServer(address, deps.logger);

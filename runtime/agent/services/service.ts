@@ -1,27 +1,27 @@
 import type { ApiStatus } from "#api/meta.ts";
 import type { MessageSocket } from "#kube/transport.ts";
 
-/** What takes requests while its Run is Ready: a session, or a function. */
+/** A session or function, which accepts requests while its Run is Ready. */
 export interface Service {
-  /** Requests that were accepted and are not over. */
+  /** The number of accepted requests that have not finished. */
   readonly busy: number;
   /** Clients that are connected. */
   readonly connected: number;
-  /** Puts everything in place. After a restart of the agent it finds again what was under way. */
+  /** Sets up the service. After an agent restart, it recovers the work in progress. */
   open(): Promise<void>;
   /** Rejects new requests. Accepted requests continue. */
   refuse(): void;
-  /** Sends all clients away. Processes are ended by the attempt. */
+  /** Disconnects all clients. The attempt stops the processes. */
   close(reason: string): void;
-  /** Why a client cannot connect; undefined when it can. */
+  /** Returns why a client cannot connect, or undefined if it can. */
   refusal(): ApiStatus | undefined;
-  /** Serves one client until it leaves. */
+  /** Serves one client until it disconnects. */
   connect(socket: MessageSocket): Promise<void>;
 }
 
 /** How long a service may be unused, in milliseconds. An absent value means no limit. */
 export interface ServiceLimits {
-  /** Without a connected client. */
+  /** The limit on the time without a connected client. */
   readonly leaseMs?: number;
   /** The limit on the time without a request in progress. */
   readonly idleMs?: number;

@@ -20,7 +20,7 @@ test.each<[unknown, string | undefined]>([
   [{ type: "input", id: "a", offset: 0, end: 1 }, "end"],
   [{ type: "acknowledge", id: "a", seq: -1 }, "seq"],
   [{ type: "attach", id: "a", after: 0.5 }, "after"],
-])("what is wrong with the message %j: %s", (message, field) => {
+])("validates the message %j: %s", (message, field) => {
   expect(checkMessage(message as ClientMessage)?.split(":")[0]).toBe(field);
 });
 
@@ -43,6 +43,6 @@ test.each<[unknown, string | undefined]>([
   [{ command: { shell: "a", timeoutMs: 0 } }, "operation.command.timeoutMs"],
   [{ command: { shell: "a", timeoutMs: 2 ** 31 } }, "operation.command.timeoutMs"],
   [{ command: { shell: "a", "?input": true } }, "operation.command.?input"],
-])("what is wrong with the operation %j: %s", (operation, field) => {
+])("validates the operation %j: %s", (operation, field) => {
   expect(checkOperation(operation as SessionOperation)?.split(":")[0]).toBe(field);
 });

@@ -52,7 +52,7 @@ const messages: Readonly<Record<string, Readonly<Record<string, Test>>>> = {
   list: {},
 };
 
-/** What is wrong with a message of a client, with the place; undefined when it is right. */
+/** Returns the problem with a client's message and its location, or undefined if the message is valid. */
 export function checkMessage(message: ClientMessage): string | undefined {
   const value: unknown = message;
   if (!isRecord(value)) return "a message must be a JSON object";
@@ -65,7 +65,7 @@ export function checkMessage(message: ClientMessage): string | undefined {
   return checkFields("", value, form, ["type", "id"]);
 }
 
-/** What is wrong with an operation, with the field; undefined when it is right. */
+/** Returns the problem with an operation and its field, or undefined if the operation is valid. */
 export function checkOperation(asked: SessionOperation): string | undefined {
   const operation = asked as Fields;
   const [name = "", ...others] = Object.keys(operation);

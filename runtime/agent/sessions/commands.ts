@@ -74,7 +74,7 @@ export class Commands {
   }
 
   forget(operation: Operation): void {
-    this.#deps.executor.forget(this.#id(operation)).catch(() => {}); // the end of the session forgets everything
+    this.#deps.executor.forget(this.#id(operation)).catch(() => {}); // ending the session discards all operations anyway
   }
 
   /** If the executor cannot be reached, the end of the session kills the command. */

@@ -11,7 +11,7 @@ beforeEach(async () => {
   await done({ writeFile: { path: "d/a", mode: 0o4755 } }, "hello");
 });
 
-/** Its last event, with all that it has printed. */
+/** Returns the operation's last event, with all its output. */
 async function done(operation: SessionOperation, input?: string) {
   const id = `op-${count++}`;
   await client.send(id, operation);
@@ -21,7 +21,7 @@ async function done(operation: SessionOperation, input?: string) {
 }
 const namesIn = async (path: string) => (await stage.files.list(path, 100)).map(({ name }) => name);
 
-test("a file is added to, read in part, and replaced", async () => {
+test("a file is appended to, partly read, and replaced", async () => {
   expect(await done({ writeFile: { path: "d/a", append: true } }, " you")).toMatchObject({ result: { sizeBytes: 9 } });
   expect(await done({ readFile: { path: "d/a", offset: 3, length: 4 } })).toMatchObject({
     text: "lo y",
@@ -31,7 +31,7 @@ test("a file is added to, read in part, and replaced", async () => {
   expect(await done({ readFile: { path: "d/a" } })).toMatchObject({ text: "new" });
 });
 
-test("a file that is added to keeps its mode", async () => {
+test("appending to a file keeps its mode", async () => {
   await done({ writeFile: { path: "d/a", append: true } }, "!");
   await done({ writeFile: { path: "d/b", append: true } }, "!");
   expect(await stage.files.list("/w/d", 10)).toMatchObject([{ mode: 0o755 }, { mode: 0o644 }]);
@@ -65,7 +65,7 @@ test.each<[SessionOperation, string]>([
   expect([await namesIn("/w"), await namesIn("/w/d")]).toEqual([["d"], ["a"]]);
 });
 
-test("input that comes again is taken once, and a write that is cancelled leaves the old file", async () => {
+test("repeated input is accepted once, and a cancelled write leaves the old file", async () => {
   await client.send("w", { writeFile: { path: "d/a" } });
   await client.say({ type: "input", id: "w", offset: 0 }, "ab");
   expect(await client.say({ type: "input", id: "w", offset: 1 }, "bc")).toMatchObject({ offset: 3 });

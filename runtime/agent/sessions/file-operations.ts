@@ -47,12 +47,12 @@ export class FileOperations {
     this.#appender = new Appender(files);
   }
 
-  /** What takes the input of an operation that writes. */
+  /** Returns the receiver for the input of a write operation. */
   upload(id: string): Upload | undefined {
     return this.#uploads.get(id);
   }
 
-  /** Does it, and adds its events to the operation. */
+  /** Performs the request, and adds its events to the operation. */
   async perform(operation: Operation, asked: SessionOperation, stop: AbortSignal): Promise<void> {
     let seq = 0;
     const signal = AbortSignal.any([stop, this.#life]);

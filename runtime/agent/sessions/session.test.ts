@@ -19,7 +19,7 @@ const printing = commandOf({
   output: [{ data: "a" }, { atMs: 5, stream: "stderr", data: "b" }],
 });
 
-test("a command is told event by event, is gone on with over another connection, and never runs twice", async () => {
+test("a command streams its events, resumes on another connection, and never runs twice", async () => {
   await client.send("a", printing);
   await client.leave();
   expect([session.connected, session.busy]).toEqual([0, 1]);
@@ -43,7 +43,7 @@ test("a command is told event by event, is gone on with over another connection,
   expect(await next.send("b", commandOf(endless))).toMatchObject({ type: "started" });
 });
 
-test("commands wait for their turn as far as the queue goes; terminals and files wait for none", async () => {
+test("commands queue up to the limit, while terminals and file operations do not queue", async () => {
   for (const id of ["a", "b"]) await client.send(id, commandOf(endless));
   expect(await client.send("c", commandOf(endless))).toMatchObject({ reason: "QueueFull" });
   await client.send("t", commandOf(endless, { terminal }));
@@ -64,7 +64,7 @@ test("commands wait for their turn as far as the queue goes; terminals and files
   expect(client.of("d").at(-1)).toMatchObject({ type: "started" });
 });
 
-test("a command has its directory and its variables over those of the Run, and input waits for its turn", async () => {
+test("a command's directory and variables override the Run's, and its input waits while it is queued", async () => {
   await client.send("a", commandOf({ durationMs: 100 }, { directory: "." }));
   await client.send("b", commandOf(endless, { directory: "d", env: { OF: "own" }, input: true }));
   await client.say({ type: "input", id: "b", offset: 0 }, "abc");
@@ -94,7 +94,7 @@ test.each([
   expect(client.of("a").at(-1)).toMatchObject(last);
 });
 
-test("a command is lost when its executor has been away for a minute", async () => {
+test("a command is lost when its executor has been unavailable for a minute", async () => {
   await client.send("a", commandOf(endless, { terminal }));
   stage.executor.crash();
   await stage.clock.elapse(59_000);
@@ -103,7 +103,7 @@ test("a command is lost when its executor has been away for a minute", async () 
   expect(client.of("a").at(-1)).toMatchObject({ seq: 2, reason: "Lost" });
 });
 
-test("the next agent goes on with what runs, and a terminal holds up no command there either", async () => {
+test("the next agent resumes running commands, and a terminal still blocks no command", async () => {
   await client.send("t", commandOf(endless, { terminal }));
   await client.send("a.1", printing);
   session.close("the agent ends");
@@ -121,7 +121,7 @@ test("the next agent goes on with what runs, and a terminal holds up no command 
   expect(stage.started).toHaveLength(3);
 });
 
-test("a session that ends takes nothing new, and then sends its clients away", async () => {
+test("an ending session accepts nothing new, and then disconnects its clients", async () => {
   session.refuse();
   expect(await client.send("a", printing)).toMatchObject({ reason: "Finalizing" });
   expect(session.refusal()).toBeUndefined();
@@ -129,12 +129,12 @@ test("a session that ends takes nothing new, and then sends its clients away", a
   expect([client.closes, session.refusal()?.code]).toEqual([[4000], 409]);
 });
 
-test.each(["{", "{}"])("who says %s loses the connection", async (text) => {
+test.each(["{", "{}"])("a client that sends %s is disconnected", async (text) => {
   await client.say(text);
   expect([client.closes, session.connected]).toEqual([[4001], 0]);
 });
 
-test("what a client leaves is bounded: 64 ends that it has not taken, 256 operations at work", async () => {
+test("a client is limited to 64 unacknowledged results and 256 running operations", async () => {
   for (let n = 0; n < 66; n++) await client.send(`done-${n}`, { makeDirectory: { path: "d" } });
   expect(await client.say({ type: "attach", id: "done-0" })).toMatchObject({ reason: "NotFound" });
   expect(await client.say({ type: "attach", id: "done-1" })).toMatchObject({ type: "completed" });
@@ -158,7 +158,7 @@ test.each([{ runUid: "other" }, { attempt: 2 }])("a session does not take over t
 
 const background = { background: true };
 
-test("a background command needs no turn, takes none, and has only an explicit timeout", async () => {
+test("a background command bypasses the queue, and only has a timeout if one is set", async () => {
   await client.send("server", commandOf(endless, background));
   for (const id of ["running", "queued"]) await client.send(id, commandOf(endless, { timeoutMs: 1e8 }));
   await client.send("limited", commandOf(endless, { ...background, timeoutMs: 1000 }));

@@ -1,4 +1,4 @@
-/** Bytes that a client sends for a file: taken in order, and no faster than they are written. */
+/** The bytes that a client sends for a file. They are accepted in order, and no faster than they are written. */
 export class Upload {
   readonly #signal: AbortSignal;
   #piece: { readonly data: Uint8Array; readonly done: () => void } | undefined;
@@ -13,7 +13,7 @@ export class Upload {
     signal.addEventListener("abort", () => this.close(), { once: true });
   }
 
-  /** @returns how many bytes have been taken in all; what was sent before is left out */
+  /** @returns the total number of bytes accepted. Bytes that were already sent are skipped. */
   take(offset: number, data: Uint8Array, end: boolean): Promise<number> {
     const taking = this.#last.then(async () => {
       if (offset > this.#taken || this.#isEnded || this.#isClosed) return this.#taken;

@@ -10,7 +10,7 @@ import { orNothing } from "#kube/or-nothing.ts";
 import { done } from "#kube/outcome.ts";
 import { type AgentDeps, killGraceMs } from "#runtime/agent/deps.ts";
 
-/** Name of the workspace with whose other Runs it shares. */
+/** Returns the name of the workspace through which the Run shares with other Runs. */
 export const sharesIn = ({ spec }: Run): string | undefined => spec.mode?.task?.shared && spec.workspace?.name;
 
 /** Whether the workspace's background processes should be stopped. */
@@ -23,7 +23,7 @@ export async function endBackground({ executor }: AgentDeps, name: string): Prom
   if (backgroundOwners?.includes(name)) await executor.cancel({ runUid: name, attempt: 1 }, killGraceMs);
 }
 
-/** A queue of names of workspaces: of those that are over the processes are ended. */
+/** Creates a queue of workspace names, which stops the background processes of finished workspaces. */
 export function createBackgroundEnder(
   deps: AgentDeps,
   workspaces: Pick<ReadonlyMap<string, PersistentWorkspace>, "get">,

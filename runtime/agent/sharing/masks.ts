@@ -3,13 +3,14 @@ import type { AgentDeps } from "#runtime/agent/deps.ts";
 import { secretPatterns } from "#runtime/logs/masker.ts";
 import type { RunLogOptions } from "#runtime/logs/run-log.ts";
 
-/** What the Runs of one workspace may name with `::add-mask::`, together. */
+/** The total size of the values that the Runs of one workspace may register with `::add-mask::`. */
 const maxBytes = 256 * 1024;
 const maxLines = 1024;
 
 /**
- * What is masked in the log of a Run with `shared`: beside its own secrets those that an earlier Run may have written to a file, and what
- * Runs of its workspace have named. These lie beside the workspace: they outlive the agent, and go with its files.
+ * Returns the additional values to mask in the log of a Run with `shared`. These are the secrets that an earlier Run may have
+ * written to a file, and the values that the workspace's Runs have registered. Registered values are stored next to the
+ * workspace, so they survive an agent restart and are removed with its files.
  */
 export async function sharedMasks(
   { files, references, logger }: AgentDeps,
@@ -17,7 +18,7 @@ export async function sharedMasks(
   own: readonly string[],
 ): Promise<Pick<RunLogOptions, "secrets" | "onMasks">> {
   const path = workspaceLayout(files.root, workspace).masks;
-  // Most have neither. A program that spoils the file could as well print the values in another shape.
+  // Most Runs have neither. A program that corrupts the file could just as well print the values in another form.
   const [secrets, stored] = await Promise.all([
     maskedSecret === undefined ? undefined : references.read("Secret", maskedSecret).catch(() => undefined),
     files.readFile(path, maxBytes).catch(() => undefined),

@@ -1,4 +1,4 @@
-/** What Runs with `shared` hand each other by files, as on a runner of GitHub Actions. */
+/** The variables that Runs with `shared` pass to each other through files, as on a GitHub Actions runner. */
 import { isReservedVariable } from "#api/environment.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { RunLayout } from "#files/layout.ts";
@@ -11,15 +11,16 @@ export class SharedFileError extends Error {
   override readonly name = "SharedFileError";
 }
 
-/** Within what Linux takes for one variable and for all (execve(2)). */
+/** These stay within the Linux limits for one variable and for all variables (execve(2)). */
 const limits = { keys: 1024, valueBytes: 120 * 1024, totalBytes: 1024 * 1024 };
 
 export type SharedVariables = Pick<ExecuteRequest, "env" | "platformEnv" | "pathPrefix">;
 
 /**
- * The variables of such a Run: its `env`, over that what earlier Runs wrote, over that its `ownEnv`.
+ * Returns the variables of a Run with `shared`. Values that earlier Runs wrote override its `env`, and its `ownEnv` overrides
+ * both.
  *
- * @param env of its Run
+ * @param env the Run's variables
  * @throws SharedFileError
  */
 export async function sharedVariables(
@@ -55,7 +56,7 @@ export async function sharedVariables(
 
 function variablesIn(file: Uint8Array): [string, string][] {
   const refuse = (why: string) => new SharedFileError(`invalid content in $KRUNTIME_ENV ($GITHUB_ENV): ${why}`);
-  // A broken line may be a part of a secret.
+  // A malformed line may be part of a secret.
   const parsed = parseOutputs(file, () => "...", limits);
   if (!parsed.ok) throw refuse(parsed.message.replace(/^outputs /, ""));
   const reserved = Object.keys(parsed.outputs).find((name) => name !== "TMPDIR" && isReservedVariable(name));

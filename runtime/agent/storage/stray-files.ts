@@ -13,10 +13,10 @@ import { retryTransient } from "../retry.ts";
  */
 const againMs = 60_000;
 
-/** Directories that are looked at together: more than a Pod ever has, unless a program made them up. */
+/** The number of directories per batch. A Pod only has this many if a program created them. */
 const together = 10_000;
 
-/** Runs in one answer. */
+/** The number of Runs per response. */
 const pageSize = 500;
 
 /**
@@ -42,7 +42,7 @@ export async function removeStrayFiles(
   }
 }
 
-/** @returns how many are left because their Runs are not over */
+/** @returns how many directories remain because their Runs are unfinished */
 async function removeOnce(deps: AgentDeps, isOurs: (runUid: string) => boolean, signal: AbortSignal): Promise<number> {
   const strays = new Set<string>();
   let kept = 0;

@@ -10,17 +10,17 @@ import type { LogKeeper } from "../logs/log-keeper.ts";
 export interface SweeperDeps extends SweepDeps {
   readonly random: Random;
   readonly keeper?: Pick<LogKeeper, "sweep"> | undefined;
-  /** Name of this Pod: who swept last. */
+  /** The name of this Pod, which is recorded as the last sweeper. */
   readonly pod: string;
   readonly runtime: { readonly name: string; readonly uid: string };
-  /** Milliseconds between two sweeps of one Runtime; also how long what was just stored is left alone. */
+  /** The interval between sweeps of one Runtime, in milliseconds. It is also the minimum age of artifacts to remove. */
   readonly intervalMs: number;
 }
 
-/** Agents of a pool start together and look at the Lease together; up to this part of the interval apart. */
+/** The agents of a pool start together, so their Lease checks are spread over this fraction of the interval. */
 const spread = 1 / 12;
 
-/** No upload of an agent that lives takes a day. */
+/** A live agent's upload never takes a day. */
 const abandonedMs = 86_400_000;
 
 /** The name of the Lease that records when a Runtime's artifacts were last swept. */
@@ -54,7 +54,7 @@ export async function runSweeper(deps: SweeperDeps, signal: AbortSignal): Promis
   }
 }
 
-/** Writes the Lease if it has run out. */
+/** Writes the Lease if it has expired. */
 async function takeTurn(deps: SweeperDeps, signal: AbortSignal): Promise<"mine" | { dueInMs: number }> {
   const { client, clock, namespace, runtime, intervalMs } = deps;
   const api = client.of(leases);
@@ -64,7 +64,7 @@ async function takeTurn(deps: SweeperDeps, signal: AbortSignal): Promise<"mine" 
   });
   const last = parseTime(lease?.spec?.renewTime ?? undefined);
   const dueInMs = last === undefined ? 0 : last + intervalMs - clock.now();
-  // A Lease of an earlier Runtime of that name, or from a clock that was far ahead, holds nobody up.
+  // Ignore a Lease from an earlier Runtime with the same name, or from a clock that was far ahead.
   if (dueInMs > 0 && dueInMs <= intervalMs && isOf(lease, runtime.uid)) return { dueInMs };
   try {
     const mine = leaseOf(deps);
@@ -85,7 +85,7 @@ function leaseOf({ clock, namespace, pod, runtime, intervalMs }: SweeperDeps): N
     metadata: {
       name: sweepLease(runtime.name),
       namespace,
-      // Without `blockOwnerDeletion`, which would need rights on the Runtime.
+      // Omit `blockOwnerDeletion`, which would require permissions on the Runtime.
       ownerReferences: [
         { apiVersion: apiVersionOf(runtimes), kind: runtimes.kind, name: runtime.name, uid: runtime.uid },
       ],

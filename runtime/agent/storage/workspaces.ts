@@ -21,8 +21,8 @@ export interface WorkspaceView {
 }
 
 /**
- * The directories of the workspaces of this Pod. Claiming a Run and removing the directory that it would use exclude
- * each other: both ask here, in one process.
+ * Manages the directories of this Pod's workspaces. Claiming a Run and removing its workspace directory are mutually exclusive,
+ * because both go through this class in one process.
  */
 export class Workspaces {
   readonly #deps: AgentDeps;
@@ -31,7 +31,7 @@ export class Workspaces {
   readonly #used = new Set<string>();
   /** Names of workspaces whose directory is being removed. */
   readonly #removing = new Set<string>();
-  /** The preparation under way for a workspace, by UID: two Runs must not both find it new. */
+  /** The preparation in progress for each workspace, by UID, so that two Runs cannot both treat it as new. */
   readonly #preparing = new Map<string, Promise<unknown>>();
   /** When this process began, in milliseconds since the epoch. */
   readonly #since: number;
@@ -46,11 +46,11 @@ export class Workspaces {
     return this.#view.get(name);
   }
 
-  /** Why no Run may begin in that workspace now; undefined when one may. */
+  /** Returns why no Run may start in the workspace now, or undefined if Runs may start. */
   refusal(name: string): string | undefined {
     if (this.#removing.has(name)) return `workspace ${name} is being removed from this Pod`;
     const workspace = this.#view.get(name);
-    // Not in the cache yet: the claim comes first, preparation reads it live.
+    // The workspace is not cached yet. Claim the Run anyway, because preparation does a live read.
     if (workspace === undefined) return undefined;
     if (workspace.metadata.deletionTimestamp !== undefined) {
       return `workspace ${name} is being deleted and is not accepting new Runs`;
@@ -59,7 +59,7 @@ export class Workspaces {
     return phase === "Bound" ? undefined : `workspace ${name} is ${phase} and is not accepting new Runs`;
   }
 
-  /** A program that was begun by an earlier process of this agent uses, or has used, the workspace of that name. */
+  /** Records that a program started by an earlier agent process uses or has used the named workspace. */
   noteUse(name: string): void {
     const { metadata, status } = this.#view.get(name) ?? {};
     if (metadata?.uid !== undefined && status?.boundPodUID === this.#deps.self.podUid) this.#used.add(metadata.uid);
@@ -102,7 +102,8 @@ export class Workspaces {
     const { items } = await client.of(runs).list({ namespace: self.namespace, fieldSelector });
     const made = parseTime(metadata.creationTimestamp) ?? 0;
     const bound = parseTime(status?.boundTime) ?? 0;
-    // Had a Run that this process claimed come as far as making the directory, we would know: it was cancelled or failed before.
+    // This process would know if a Run that it claimed had created the directory. Such a Run was cancelled or failed before that
+    // point.
     const endedEarly = ({ status }: Run) =>
       !isThere && status?.attempt === 1 && (parseTime(status.startTime) ?? 0) > this.#since;
     return items.some(
@@ -112,28 +113,29 @@ export class Workspaces {
         isTerminal(run.status.phase) &&
         run.status.startTime !== undefined &&
         !endedEarly(run) &&
-        // Not a Run of an earlier workspace of that name. One that waited over the change was made before, and is told by clocks
-        // that may differ; for all others it is the API server that says when both were made.
+        // Exclude Runs of an earlier workspace with the same name. A Run that waited across the replacement was created earlier,
+        // and can only be recognized using clocks that may differ. For all other Runs, both creation times come from the API
+        // server.
         ((parseTime(run.metadata.creationTimestamp) ?? 0) >= made || (parseTime(run.status.startTime) ?? 0) >= bound),
     );
   }
 
   /**
-   * Removes the directory of a workspace that is being deleted and then its finalizer, unless a Run still refers to it.
-   * Writes no status: that is the controller's.
+   * Removes the directory of a workspace that is being deleted and then its finalizer, unless a Run still refers to it. It
+   * writes no status, because the controller owns that.
    */
   async cleanUp(cached: PersistentWorkspace): Promise<void> {
     const { name, uid } = cached.metadata;
     if (!this.#isOurs(cached) || this.#view.isReferenced(name)) return;
     const { client, files, logger } = this.#deps;
-    // No Run begins in it from here on.
+    // From here on, no Run starts in the workspace.
     this.#removing.add(name);
     try {
       await endBackground(this.#deps, name).catch((error: unknown) => {
-        // Its programs go with its container, which may never come back.
+        // The executor's programs die with its container, which may never come back.
         if (!(error instanceof ExecutorUnavailableError)) throw error;
       });
-      // Removal is for ever, and on a volume that Pods share a namesake may have come in its place.
+      // Removal is permanent, and on a shared volume another workspace with the same name may have taken its place.
       const live = await orNothing(client.of(persistentWorkspaces).get(cached.metadata));
       if (live === undefined || live.metadata.uid !== uid || !this.#isOurs(live)) return;
       await removeWorkspace(files, workspaceLayout(files.root, name));
@@ -149,7 +151,7 @@ export class Workspaces {
     }
   }
 
-  /** It is being deleted, and it is this Pod that has the bytes and has not removed them. */
+  /** Returns whether the workspace is being deleted, and this Pod still has its files. */
   #isOurs({ metadata, status }: PersistentWorkspace): boolean {
     const { deletionTimestamp, finalizers = [] } = metadata;
     if (deletionTimestamp === undefined || !finalizers.includes(workspaceFinalizer)) return false;

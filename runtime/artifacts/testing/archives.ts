@@ -4,7 +4,7 @@ import type { Files } from "#files/port.ts";
 import type { TreeLimits } from "#runtime/artifacts/limits.ts";
 import { type TreeEntry, walkTree } from "#runtime/artifacts/walk.ts";
 
-/** One entry of a hand-made archive; nothing is checked, that is the point. */
+/** One entry of a handmade archive. It is deliberately not validated. */
 export interface RawEntry {
   readonly path: string;
   readonly type?: string;

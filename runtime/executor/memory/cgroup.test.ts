@@ -10,7 +10,7 @@ test.each([
     { used: 15, limit: 4096 },
   ],
   ["anon 1\nslab_reclaimable 10\n", "max\n", { used: 1, limit: totalmem() }],
-])("only what the kernel cannot take back is in use (%#)", async (stat, max, usage) => {
+])("only memory that the kernel cannot reclaim counts as used (%#)", async (stat, max, usage) => {
   await using cgroup = await mkdtempDisposable(`${tmpdir()}/cgroup-`);
   await writeFile(`${cgroup.path}/memory.stat`, stat);
   await writeFile(`${cgroup.path}/memory.max`, max);

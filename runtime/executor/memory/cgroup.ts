@@ -13,7 +13,10 @@ export function textOf(file: string): string {
   }
 }
 
-/** The directory of our cgroup when the kernel would end all of its processes together, as the kubelet arranges since 1.28. */
+/**
+ * Returns the directory of this process's cgroup if the kernel kills all its processes together, as the kubelet configures since
+ * 1.28.
+ */
 export function oomGroup(): string | undefined {
   const [, path] = /^0::(.*)$/m.exec(textOf("/proc/self/cgroup")) ?? [];
   const directory = `/sys/fs/cgroup${path}`;
@@ -32,6 +35,6 @@ export function usageOf(cgroup: string): { readonly used: number; readonly limit
   return { used, limit };
 }
 
-/** What the end of a process would set free. */
+/** Returns the memory that killing a process would free. */
 export const sizeOf = (pid: number): number =>
   sumOf(textOf(`/proc/${pid}/status`), /^Rss(?:Anon|Shmem):\s*(\d+)/gm) * 1024;

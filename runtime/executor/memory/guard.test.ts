@@ -4,7 +4,10 @@ import { guardedMemory } from "./guard.ts";
 
 const mebibyte = 2 ** 20;
 
-/** A container of 512 MiB: process 1 is Run a, 2 is Run b, 3 a child of 2 without marks. Sizes are MiB. */
+/**
+ * Creates a container with 512 MiB. Process 1 is Run a, process 2 is Run b, and process 3 is an unmarked child of 2. Sizes are
+ * in MiB.
+ */
 function container() {
   const clock = new VirtualClock();
   const sizes = new Map([1, 2, 3].map((pid) => [pid, 1]));
@@ -30,7 +33,7 @@ function container() {
   return { become, killed, notes, ranOut: () => accounts.map((account) => account.ranOut({ signal: "SIGKILL" })) };
 }
 
-test("near the limit the largest Run ends with all its processes, and no other while its memory comes back", () => {
+test("near the limit, kills all processes of the largest Run, and no other while memory is released", () => {
   const { become, killed, ranOut } = container();
   become(200, 140, 139);
   expect(killed).toEqual([]);
@@ -42,7 +45,7 @@ test("near the limit the largest Run ends with all its processes, and no other w
   ]);
 });
 
-test("the largest Run is noted while more than half is in use", () => {
+test("records the largest Run while more than half of the memory is in use", () => {
   const { become, notes } = container();
   for (const size of [100, 300, 400, 10]) become(size);
   expect(notes).toEqual(["a", ""]);

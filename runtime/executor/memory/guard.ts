@@ -11,20 +11,23 @@ import { type Memory, reserveOf } from "./port.ts";
 export interface GuardWorld {
   readonly clock: Clock;
   readonly processes: Processes;
-  /** Of the container, in bytes. */
+  /** Returns the container's usage, in bytes. */
   usage(): { readonly used: number; readonly limit: number };
   sizeOf(pid: number): number;
-  /** Leaves word for the next executor, should the kernel be quicker: the UID of the largest Run, or nothing. */
+  /** Records the UID of the largest Run, or none, for the next executor in case the kernel kills the container first. */
   note(runUid: string): void;
 }
 
-/** Bytes that a program is taken to fill in a millisecond: the next look comes before the rest can be gone. */
+/**
+ * The assumed rate at which a program fills memory, in bytes per millisecond. The next check happens before the rest can be used
+ * up.
+ */
 const fillRate = 4 * 2 ** 20;
 const [soonestMs, latestMs] = [5, 1000];
-/** So long the memory of what was killed may take to come back before another one is. */
+/** How long to wait for a killed execution's memory to be released before killing another. */
 const releaseMs = 1000;
 
-/** Starts to look; {@link Memory.stop} ends that. */
+/** Starts polling until {@link Memory.stop} is called. */
 export function guardedMemory(world: GuardWorld): Memory {
   const { clock, processes } = world;
   /** For each running execution, whether this guard has killed it. */

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
 import { looksOutOfMemory, oomCounter } from "#runtime/executor/memory/oom.ts";
 
-test("the count is read from either layout of cgroups, and unknown without one", async () => {
+test("reads the count from either cgroup layout, and it is unknown without one", async () => {
   const directory = await mkdtemp(`${tmpdir()}/oom-`);
   const [v2, v1, none] = [`${directory}/memory.events`, `${directory}/memory.oom_control`, `${directory}/none`];
   await writeFile(v2, "low 0\nhigh 0\nmax 12\noom 3\noom_kill 2\noom_group_kill 0\n");

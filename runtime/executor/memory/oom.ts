@@ -1,4 +1,4 @@
-/** Adapter: how often the kernel's OOM killer has acted in this container. */
+/** Adapter that counts the kernel's OOM kills in this container. */
 
 import { openSync, readFileSync, readSync } from "node:fs";
 import type { Memory } from "./port.ts";
@@ -13,7 +13,8 @@ const countFiles = ["/sys/fs/cgroup/memory.events", "/sys/fs/cgroup/memory/memor
 export function oomCounter(files: readonly string[] = countFiles): () => number | undefined {
   const file = files.find((candidate) => countIn(candidate) !== undefined);
   if (file === undefined) return () => undefined;
-  // It is read at each start of a process, so it stays open: the kernel makes its text anew for each read from the beginning.
+  // Keep the file open, because it is read at each process start. The kernel regenerates its contents for each read from the
+  // beginning.
   const fd = openSync(file, "r");
   const text = Buffer.alloc(512);
   return () => countOf(() => text.toString("latin1", 0, readSync(fd, text, 0, text.length, 0)));
@@ -34,8 +35,8 @@ const isKilled = (end: { readonly exitCode?: number; readonly signal?: string })
   end.signal === "SIGKILL" || end.exitCode === 137;
 
 /**
- * Whether an end looks like the OOM killer's work: it acted meanwhile, and the process, or the last command of the shell that
- * it is, was killed hard (128 + 9).
+ * Returns whether an exit looks like an OOM kill. That is the case if the OOM killer acted in the meantime, and the process, or
+ * its last command if it is a shell, got SIGKILL (128 + 9).
  */
 export function looksOutOfMemory(
   before: number | undefined,
@@ -45,7 +46,10 @@ export function looksOutOfMemory(
   return before !== undefined && after !== undefined && after > before && isKilled(end);
 }
 
-/** Where the kernel ends the largest process and no other: cgroup v1, `singleProcessOOMKill` of the kubelet, no container. */
+/**
+ * For environments where the kernel kills only the largest process: cgroup v1, the kubelet's `singleProcessOOMKill`, or no
+ * container.
+ */
 export function countedMemory(count = oomCounter()): Memory {
   return {
     open() {

@@ -1,4 +1,7 @@
-/** Adapter: a cgroup for each execution, in a container that may write its own. The kernel then ends the greedy one, whole and alone. */
+/**
+ * Adapter that creates a cgroup for each execution, if the container can write to its own cgroup. The kernel then kills all of
+ * the execution that ran out of memory, and no other.
+ */
 import { mkdirSync, rmdirSync, writeFileSync } from "node:fs";
 import { textOf, usageOf } from "./cgroup.ts";
 import { countedMemory, countIn } from "./oom.ts";
@@ -16,7 +19,7 @@ function succeeds(work: () => void): boolean {
 const move = (pid: number | string, cgroup: string) =>
   succeeds(() => writeFileSync(`${cgroup}/cgroup.procs`, `${pid}`));
 
-/** Divides the cgroup of the container; undefined where that is not allowed. */
+/** Splits the container's cgroup. Returns undefined if that is not allowed. */
 export function ownCgroups(root: string): Memory | undefined {
   const home = `${root}/executor`;
   const runs = `${root}/runs`;
@@ -27,14 +30,15 @@ export function ownCgroups(root: string): Memory | undefined {
     writeFileSync(`${root}/cgroup.subtree_control`, "+memory");
     mkdirSync(runs);
     writeFileSync(`${runs}/cgroup.subtree_control`, "+memory");
-    // The kernel looks for the largest process where the limit is met: among many small ones that would be the executor.
+    // The kernel kills the largest process in the cgroup that hit its limit. Among many small processes, that would be the
+    // executor.
     const { used, limit } = usageOf(root);
     writeFileSync(`${runs}/memory.max`, `${limit - used - reserveOf(limit)}`);
     writeFileSync(`${root}/memory.oom.group`, "0");
   });
   if (!isDivided) return undefined;
   const shared = countedMemory(() => countIn(`${home}/memory.events`));
-  /** Those that still had processes at their end. */
+  /** The cgroups that still had processes when their execution ended. */
   const left = new Set<string>();
   let made = 0;
   return {

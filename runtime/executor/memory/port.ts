@@ -4,16 +4,16 @@ import type { ExecutionId } from "#runtime/executor-client.ts";
 export interface MemoryAccount {
   /** Processes that `start` creates before it returns belong to the execution. */
   within<T>(start: () => T): T;
-  /** Whether it came to that end for the memory that it took. */
+  /** Returns whether the execution ended this way because it ran out of memory. */
   ranOut(end: { readonly exitCode?: number; readonly signal?: string }): boolean;
   close(): void;
 }
 
-/** Sees to it that an execution which takes all memory of the container ends alone. */
+/** Ensures that an execution that uses all of the container's memory is the only one killed. */
 export interface Memory {
   open(id: ExecutionId): MemoryAccount;
   stop?(): void;
 }
 
-/** Bytes of a limit that executions do not get: a sixteenth, and at most 64 MiB. */
+/** Returns the bytes of a limit that are withheld from executions: one sixteenth, and at most 64 MiB. */
 export const reserveOf = (limit: number): number => Math.min(Math.floor(limit / 16), 64 * 2 ** 20);

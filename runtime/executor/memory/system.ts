@@ -1,4 +1,4 @@
-/** Adapter: the best that this container allows against a Run that takes all of its memory. */
+/** Adapter that selects the best available protection against a Run that uses all of the container's memory. */
 import { readlinkSync, rmSync, symlinkSync } from "node:fs";
 import type { Logger } from "#kube/ports.ts";
 import type { KillWorld } from "#runtime/executor/kill.ts";
@@ -19,7 +19,7 @@ export function systemMemory(
   { clock, processes }: KillWorld,
   log: Logger,
 ): { readonly memory: Memory } & Pick<ExecutorHealth, "oomGroup" | "largestBefore"> {
-  // The child of another process than the first one has no container to itself: a local cluster inside of a Pod.
+  // If the parent is not PID 1, the executor does not have a dedicated container. This happens with a local cluster inside a Pod.
   const cgroup = process.ppid <= 1 ? oomGroup() : undefined;
   if (cgroup === undefined) return { memory: countedMemory() };
   const own = ownCgroups(cgroup);

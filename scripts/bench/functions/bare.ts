@@ -1,4 +1,4 @@
-/** What calls are compared with: an HTTP handler without anything around it, and one that starts an interpreter for each call. */
+/** The baselines for function calls: a bare HTTP handler, and a handler that starts an interpreter for each call. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";

@@ -1,4 +1,7 @@
-/** A Pod that prints as fast as it can, and a client that follows it through the API server; on whatever cluster a kubeconfig names. */
+/**
+ * Runs a Pod that prints as fast as it can, and a client that follows it through the API server. Works on any cluster in a
+ * kubeconfig.
+ */
 
 import { randomBytes } from "node:crypto";
 import type { Run } from "#api/kinds/run.ts";
@@ -18,15 +21,18 @@ import { type CpuTimes, countCpu, type NameOf } from "../cpu.ts";
 import { messageOf } from "./recording.ts";
 
 export interface EndToEndResult {
-  /** What came of what was printed; the log says honestly what the node removed before it was read. */
+  /** The printed output that was received. The log reports any output that the node removed before it was read. */
   readonly printedMB: number;
   readonly receivedMB: number;
-  /** From the first record of each Run at its agent to the last at the client. */
+  /** Time from each Run's first record at its agent to the last record at the client. */
   readonly seconds: number;
   readonly cpu: CpuTimes;
 }
 
-/** Programs of a cluster by their command lines; a local one is one process with API server and node in it. */
+/**
+ * Identifies a cluster's programs by command line. A local cluster is a single process that includes the API server and the
+ * node.
+ */
 const programs: readonly (readonly [name: string, pattern: RegExp])[] = [
   ["agent", /kruntimes\S* agent /],
   ["executor", /\bexecutor /],
@@ -57,8 +63,8 @@ export class EndToEnd implements AsyncDisposable {
   }
 
   /**
-   * @param image of the runtime container
-   * @param directory which all of the cluster's processes have in their command lines; empty: all of the machine are meant
+   * @param image the image of the runtime container
+   * @param directory appears in the command lines of all cluster processes. If empty, all processes on the machine match.
    */
   static async make(kubeconfig: string | undefined, image: string, directory: string): Promise<EndToEnd> {
     const bench = new EndToEnd(kubeconfig, image, directory);
@@ -85,11 +91,11 @@ export class EndToEnd implements AsyncDisposable {
   }
 
   /**
-   * Runs on the one Pod print lines as fast as they can, one after the other since a Run may do so for 16 MiB only, each with a follower.
-   * The lines are made before, as the way of the log is what is measured. A first Run is not counted: programs that just began
-   * compile themselves.
+   * Measures Runs that print lines as fast as they can on one Pod, each with a follower. The Runs are sequential, because a Run
+   * may print only 16 MiB at full speed. The lines are generated in advance, so that only log delivery is measured. The first
+   * Run warms up the JIT compilers and is not counted.
    *
-   * @param oneByOne the client waits for each record, as the SDK does; otherwise for those that came together, as `krt` does
+   * @param oneByOne makes the client await each record, like the SDK, instead of each batch, like `krt`
    */
   async throughput(messageBytes: number, printed: number, count: number, oneByOne = false): Promise<EndToEndResult> {
     const lines = Math.ceil(printed / (messageBytes + 1));
@@ -111,9 +117,10 @@ export class EndToEnd implements AsyncDisposable {
   }
 
   /**
-   * The same without us, as the floor: a container of its own prints the lines, and its log is followed through the API server.
+   * Measures the baseline without kruntimes. A separate container prints the lines, and its log is followed through the API
+   * server.
    *
-   * @returns MB a second from the first line at the node to the last at the client
+   * @returns MB per second, from the first line at the node to the last line at the client
    */
   async floor(messageBytes: number, printed: number): Promise<number> {
     const lines = Math.ceil(printed / (messageBytes + 1));
@@ -136,9 +143,9 @@ export class EndToEnd implements AsyncDisposable {
   }
 
   /**
-   * Starts a Run and follows it. The clock of the node has to be this machine's.
+   * Starts a Run and follows it. The node must share this machine's clock.
    *
-   * @returns bytes that came, and seconds from the moment in which the agent had the first of them until the last was here
+   * @returns the bytes received, and the seconds from the first byte at the agent to the last byte at the client
    */
   async #read(
     script: string,
@@ -146,7 +153,7 @@ export class EndToEnd implements AsyncDisposable {
     oneByOne: boolean,
   ): Promise<{ readonly received: number; readonly seconds: number }> {
     const run = await this.#start(script);
-    // Before its start is known, the log is read from a minute back: that would be the Run before.
+    // Until the start time is known, the log is read from a minute earlier, which would include the previous Run.
     await until(async () => (await this.#client.of(runs).get(run)).status?.startTime !== undefined);
     let firstMs = 0;
     let lastMs = 0;
@@ -155,7 +162,7 @@ export class EndToEnd implements AsyncDisposable {
       if (stream !== "stdout") return;
       if (received === 0) firstMs = Date.parse(time);
       received += message.length + 1;
-      // Not for each line: asking the clock would be a tenth of the client's time.
+      // Reading the clock for every line would take a tenth of the client's time.
       if (received >= printed) lastMs = Date.now();
     };
     if (oneByOne) for await (const item of await this.#follow(run).stream()) take(item);
@@ -164,7 +171,7 @@ export class EndToEnd implements AsyncDisposable {
     return { received, seconds: (lastMs - firstMs) / 1000 };
   }
 
-  /** Milliseconds from the moment a line is printed to the client. The clock of the node has to be this machine's. */
+  /** Measures the milliseconds from printing a line to receiving it at the client. The node must share this machine's clock. */
   async delays(count: number): Promise<readonly number[]> {
     const run = await this.#start(`for n in $(seq ${count}); do date +%s%N; sleep 0.05; done`);
     const delays: number[] = [];
@@ -192,7 +199,7 @@ export class EndToEnd implements AsyncDisposable {
   }
 }
 
-/** Who follows a Run reads what its Pod printed in the two seconds before: that shall not be the Run before it. */
+/** A follower also reads the Pod's output from the previous two seconds, so wait to exclude the previous Run. */
 const quiet = () => new Promise((resolve) => setTimeout(resolve, 2500));
 
 async function until(holds: () => Promise<boolean>): Promise<void> {

@@ -1,4 +1,7 @@
-/** The service alone: the real program between a process that plays API server and node, and one that plays the API server's client. */
+/**
+ * Measures only the service. The real program runs between a process that simulates the API server and node, and a process that
+ * simulates the client.
+ */
 import { type ChildProcess, fork, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -46,7 +49,10 @@ export class Pipeline implements AsyncDisposable {
     return pipeline;
   }
 
-  /** One follower reads all of a recording. @param profile a folder for a CPU profile of the service */
+  /**
+   * Reads a whole recording with one follower.
+   * @param profile a directory for a CPU profile of the service
+   */
   async run(task: Omit<RecordedTask, "ca">, profile?: string): Promise<PipelineResult> {
     const recorded = message<{ logBytes: number }>(this.#cluster);
     this.#cluster.send({ ...task, ca: this.#ca.cert });
@@ -101,7 +107,7 @@ export class Pipeline implements AsyncDisposable {
     }
   }
 
-  /** @returns bytes that came */
+  /** @returns the number of bytes received */
   #read(port: number, records: number): Promise<number> {
     const { cert, key } = this.#client;
     return new Promise((resolve, reject) => {

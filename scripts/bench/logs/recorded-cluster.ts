@@ -1,5 +1,5 @@
 /**
- * A process that stands for API server and node of one Pod: it hands out a recording as fast as it is taken. `fork` it and
+ * A process that simulates the API server and the node of one Pod, and serves a recording as fast as it is read. `fork` it and
  * send it {@link RecordedTask}s.
  */
 import { once } from "node:events";
@@ -46,7 +46,7 @@ const configMap = () => ({
   },
 });
 
-/** The whole log, then silence. The Run ends when all of it was handed over. */
+/** Sends the whole log and then stays silent. The Run ends after the whole log is sent. */
 async function send(response: ServerResponse): Promise<void> {
   response.writeHead(200, { "content-type": "text/plain" });
   response.flushHeaders();

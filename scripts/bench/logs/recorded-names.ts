@@ -1,4 +1,4 @@
-/** What is recorded: of which Run in which namespace. */
+/** The namespace and Run that the recording belongs to. */
 export const namespace = "bench";
 export const runName = "busy";
 
@@ -6,8 +6,8 @@ export interface RecordedTask {
   readonly messageBytes: number;
   /** Bytes that the program of the Run printed. */
   readonly printed: number;
-  /** Whether the records are of the Run that is followed; else they are another Run's, but for the last. */
+  /** Whether the records belong to the followed Run. If false, all but the last belong to another Run. */
   readonly own: boolean;
-  /** PEM of the authority of the aggregation layer. */
+  /** The aggregation layer's CA certificate, in PEM format. */
   readonly ca: string;
 }

@@ -2,16 +2,16 @@ import { encodeRecords } from "#api/log-lines.ts";
 import { encodeRecord } from "#api/log-record.ts";
 import { timestamp } from "#api/time.ts";
 
-/** A line of a build, of ordinary length; longer ones repeat it. */
+/** A build log line of typical length. Longer lines repeat it. */
 const words = "compiling module 1234 of 5678 in 91 ms, warnings 0, cache miss; a line of a build as they all are; ";
 
 export const messageOf = (bytes: number): string => words.repeat(Math.ceil(bytes / words.length)).slice(0, bytes);
 
-/** What an agent takes at a time from a program that prints a lot. */
+/** The size of the chunks that an agent reads from a program with heavy output. */
 const eventBytes = 64 * 1024;
 
 export interface Recording {
-  /** What the node sends. */
+  /** The bytes that the node sends. */
   readonly bytes: Buffer;
   /** Bytes that the program printed: messages and their newlines. */
   readonly printed: number;
@@ -19,10 +19,10 @@ export interface Recording {
 }
 
 /**
- * The log of an agent as a node sends it with `timestamps=true`.
+ * Builds an agent's log as a node sends it with `timestamps=true`.
  *
- * @param printed so many bytes of the Run's output at least
- * @param end whether the mark at the end of the attempt follows
+ * @param printed the minimum number of bytes of Run output
+ * @param end whether to append the end-of-attempt marker
  */
 export function recording(
   run: string,
@@ -35,7 +35,7 @@ export function recording(
   const records = Math.ceil(printed / (messageBytes + 1));
   const parts: string[] = [];
   let count = 0;
-  /** Ten microseconds lie between two lines. */
+  /** Lines are ten microseconds apart. */
   const store = (lines: string) => {
     for (const line of lines.split(/(?<=\n)/)) {
       const stored = timestamp(beginMs + ++count / 100).replace("Z", `${String(count % 1000).padStart(3, "0")}Z`);
@@ -59,8 +59,8 @@ export function recording(
 }
 
 /**
- * A stream in the pieces that a real API server was seen to pass on from a busy kubelet: most are one line, because the kubelet sends
- * each of them on its own, and some are what had gathered meanwhile, up to 16 KiB.
+ * Splits a stream into chunks like those observed from a real API server with a busy kubelet. Most chunks are one line, because
+ * the kubelet sends lines individually. Some hold up to 16 KiB of buffered lines.
  */
 export function* pieces(bytes: Buffer): Generator<Buffer> {
   for (let at = 0, n = 0; at < bytes.length; n++) {

@@ -1,4 +1,4 @@
-/** The headline of what has a bench of its own with more: `bench:actions`, `bench:logs`. */
+/** The headline results of `bench:actions` and `bench:logs`, which report more detail when run separately. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { ActionBench } from "#test/support/action-latency.ts";
@@ -26,7 +26,7 @@ export async function logs({ kubeconfig, image }: Site, table: Table, repeats: n
   for (let n = 0; n < repeats; n++) {
     table.add("printed line to its reader, p50 ms", percentile(await bench.delays(30), 0.5), { budget: "50 ms" });
     for (const bytes of [100, 1000, 8000]) {
-      // Only a local cluster has a kubeconfig of its own, and nothing of which our way would be a part.
+      // Only a local cluster has a dedicated kubeconfig, and it has no underlying log path to use as a baseline.
       const floor = kubeconfig === undefined ? { floor: await bench.floor(bytes, 15e6) } : {};
       const { receivedMB, seconds } = await bench.throughput(bytes, 15e6, 4);
       table.add(`log of one Pod, lines of ${bytes} bytes, MB/s`, receivedMB / seconds, {

@@ -1,4 +1,7 @@
-/** Task Runs and workflows beside the floor: a creation and the same three status writes, with nobody behind them. */
+/**
+ * Compares task Runs and workflows with a baseline, which is one creation and the same three status writes without any
+ * components.
+ */
 import { randomUUID } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
@@ -14,7 +17,7 @@ import type { Table } from "../table.ts";
 const command = (runtime: string, ...args: string[]): RunSpec => ({ runtime, mode: { task: { args } } });
 const isOurs = (name: string) => !/apiserver|etcd|cluster/.test(name);
 
-/** Writes what a real Run has written; answers the milliseconds of each status write. */
+/** Replays the writes of a real Run, and returns the duration of each status write in milliseconds. */
 const replay =
   ({ bare, namespace }: Site, real: readonly Sighting<Run>[]) =>
   async () => {
@@ -33,7 +36,7 @@ const replay =
     return times;
   };
 
-/** Until Node has compiled what it needs, as in a Pod that has been at work for a while. */
+/** Warms up Node's JIT compiler, to match a Pod that has been running for a while. */
 async function warmUp(one: () => Promise<unknown>, bare: () => Promise<unknown>): Promise<void> {
   await repeat(1500, 25, one);
   await repeat(200, 25, bare);
@@ -107,7 +110,7 @@ export async function backlog(site: Site, table: Table, repeats: number): Promis
   }
 }
 
-/** One job of one step writes its WorkflowRun, a workspace and a Run; the floor is as many bare writes. */
+/** A job with one step writes its WorkflowRun, a workspace and a Run. The baseline is the same number of bare writes. */
 export async function workflows(site: Site, table: Table, repeats: number): Promise<void> {
   await using _ = await poolOf(site, "workflows", 64);
   using plain = await follower(site, runs);
@@ -126,14 +129,14 @@ export async function workflows(site: Site, table: Table, repeats: number): Prom
     const bareWrites = 4 * (await rate(200, 25, bare));
     const before = await site.writes();
     const perSecond = await rate(100, 25, one);
-    await setTimeout(1000); // what follows the last ends
+    await setTimeout(1000); // let the last workflow's follow-up work finish
     const writes = ((await site.writes()) - before) / 100;
     table.add("writes for such a workflow", writes);
     table.add("such workflows/s, 25 in flight", perSecond, { floor: bareWrites / writes, budget: "at least 0.6" });
   }
 }
 
-/** Nothing runs, beside so many Pods and a hundred finished Runs for each. */
+/** Measures an idle cluster with the given number of Pods and a hundred finished Runs per Pod. */
 export async function idle(site: Site, table: Table, pods: number): Promise<void> {
   {
     await using _ = await poolOf(site, "history", 64);

@@ -1,4 +1,4 @@
-/** The headline of `bench:scheduler`, and fairness. */
+/** The headline result of `bench:scheduler`, and a fairness measurement. */
 import type { KubeObject } from "#api/meta.ts";
 import { makePod, makeReplicaSet, makeRun, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
 import { crowd, decideAll, shapes } from "#controllers/scheduler/testing/crowd.ts";

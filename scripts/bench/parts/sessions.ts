@@ -1,4 +1,7 @@
-/** Sessions under the load by which kubernetes-sigs/agent-sandbox measures itself: a burst, then random arrivals that stay a while. */
+/**
+ * Measures sessions under the benchmark load of kubernetes-sigs/agent-sandbox: a burst, then random arrivals that stay for a
+ * while.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { setTimeout } from "node:timers/promises";
@@ -56,7 +59,7 @@ async function inSession(site: Site, table: Table): Promise<void> {
     for await (const _ of output) ms ||= performance.now() - begun;
     return result.then(() => ms);
   });
-  // From a small process: a large one, as this is by now, forks slowly.
+  // Measure from a small process, because this process is now large and forks slowly.
   const starts = `const t = []; for (let n = 0; n < 101; n++) { const b = performance.now(); child_process.spawnSync("echo"); t.push(performance.now() - b); } t.sort((a, b) => a - b)[50] + ""`;
   const floor = Number(await once(spawn(process.execPath, ["-p", starts]).stdout, "data"));
   table.add("command in a session to its first byte, p50 ms", percentile(firstBytes, 0.5), {

@@ -1,4 +1,4 @@
-/** Stores beside `cp` and the SDK alone. Each transfer is a process of its own, so that its memory is its own. */
+/** Compares the stores with `cp` and the bare SDK. Each transfer runs in a separate process to isolate its memory use. */
 import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { createReadStream } from "node:fs";
@@ -24,7 +24,7 @@ const options = { maxBytes: Number.MAX_SAFE_INTEGER };
 const asInTheImage = "--max-semi-space-size=16";
 const key = "runs/u/artifacts/a";
 
-/** Fresh pieces, as a file gives them. */
+/** Yields newly allocated chunks, as reading a file does. */
 async function* bytes(mebibytes: number) {
   const piece = randomBytes(256 * 1024);
   for (let n = 0; n < 4 * mebibytes; n++) yield Buffer.from(piece);

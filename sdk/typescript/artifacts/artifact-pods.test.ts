@@ -10,7 +10,7 @@ const pod = (name: string, status: Pod["status"] & object): Pod => ({
 });
 const container = (name: string, state: object) => ({ name, ready: false, restartCount: 0, state });
 
-test("a Pod that is not ready is asked after the others, and only while its agent runs", () => {
+test("an unready Pod is tried last, and only while its agent is running", () => {
   const all = [
     pod("agent", { initContainerStatuses: [container(podContainers.agent, { running: {} })] }),
     pod("program", {

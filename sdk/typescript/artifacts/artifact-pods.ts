@@ -11,7 +11,7 @@ import type { Client } from "#kube/resource.ts";
 import { isForbidden } from "#kube/transport.ts";
 import { places } from "#stores/descriptors.ts";
 
-/** Where an artifact can be read, or why nowhere. */
+/** The Pods that can read an artifact, or the reason why none can. */
 export type Readers = { readonly pods: readonly string[] } | { readonly problem: string };
 
 /**
@@ -69,7 +69,7 @@ export async function readersOf(
   };
 }
 
-/** Those whose agent runs, whatever the rest of the Pod does; ready ones first. */
+/** Returns the Pods with a running agent, regardless of their other containers. Ready Pods come first. */
 export function agentsAmong(all: readonly Pod[]): Pod[] {
   const isReady = ({ status }: Pod) => conditionOf(status?.conditions, "Ready")?.status === "True";
   const hasAgent = ({ status }: Pod) =>

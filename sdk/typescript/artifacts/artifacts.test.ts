@@ -31,7 +31,7 @@ const namespace = "default";
 const content = Buffer.from(Array.from({ length: 200_000 }, (_, n) => (n * 7) % 251));
 const digest = `sha256:${createHash("sha256").update(content).digest("hex")}`;
 
-/** Pauses take a hundredth of their time. */
+/** Runs timers 100 times faster. */
 const hurried: Clock = { ...systemClock, after: (ms, fn) => systemClock.after(ms >= 30_000 ? ms : ms / 100, fn) };
 
 let directory: string;
@@ -114,7 +114,7 @@ const readyPod = (name: string): Pod => ({
   status: { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
 });
 
-/** An agent whose answers the test writes byte by byte. */
+/** Starts a fake agent whose responses the test writes byte by byte. */
 async function agent(path: string, pod: string): Promise<void> {
   const server = createServer((socket) => {
     let head = "";
@@ -153,7 +153,7 @@ const failed = (code: number, message: string) => {
 const target = () => join(directory, "out.bin");
 const files = async () => (await readdir(directory)).filter((name) => name.includes("out.bin"));
 
-test("an artifact is written whole, and nothing else stays", async () => {
+test("writes the complete artifact and leaves no other files", async () => {
   const progress: number[] = [];
   await artifacts.download(entry, target(), { onProgress: (bytes) => progress.push(bytes) });
   expect((await readFile(target())).equals(content)).toBe(true);
@@ -164,7 +164,7 @@ test("an artifact is written whole, and nothing else stays", async () => {
   expect(asked[0]?.headers.toLowerCase()).toContain(`if-match: "${digest}"`);
 });
 
-test("a connection that breaks again and again is continued where it broke", async () => {
+test("resumes at the right offset after repeated connection failures", async () => {
   respond = (socket, start) => {
     const bytes = content.subarray(start, start + 45_000);
     socket.end(answer(start, bytes));
@@ -174,7 +174,7 @@ test("a connection that breaks again and again is continued where it broke", asy
   expect(asked.length).toBe(5);
 });
 
-test("a download that was given up goes on from what it has, also in another process", async () => {
+test("an abandoned download resumes, even in another process", async () => {
   respond = (socket, start, n) => {
     if (n === 1) socket.write(answer(start, content.subarray(start, 120_000)));
     else socket.end(answer(start, content.subarray(start)));
@@ -193,20 +193,20 @@ test("a download that was given up goes on from what it has, also in another pro
   expect(asked[1]?.headers.toLowerCase()).toContain("range: bytes=120000-");
 });
 
-test("bytes that an earlier try got wrong are noticed and fetched anew", async () => {
+test("detects corrupt bytes from an earlier attempt and fetches them again", async () => {
   await writeFile(join(directory, `.out.bin.${digest.slice(7, 20)}.part`), Buffer.alloc(50_000, 1));
   await artifacts.download(entry, target());
   expect((await readFile(target())).equals(content)).toBe(true);
   expect(asked).toHaveLength(2);
 });
 
-test("more bytes than the artifact has are left of an earlier try: it begins anew", async () => {
+test("restarts if an earlier attempt left more bytes than the artifact has", async () => {
   await writeFile(join(directory, `.out.bin.${digest.slice(7, 20)}.part`), Buffer.alloc(500_000, 1));
   await artifacts.download(entry, target());
   expect((await readFile(target())).equals(content)).toBe(true);
 });
 
-test("an agent that is busy or away for a moment is asked again", async () => {
+test("retries an agent that is busy or briefly unavailable", async () => {
   respond = (socket, start, n) => {
     if (n === 1) socket.end(failed(429, "busy"));
     else if (n === 2) socket.end(failed(503, "the store is down"));
@@ -274,7 +274,7 @@ test.each(Object.entries(failures))("refused: %s", async (_, { prepare, name, sa
   expect(kept === undefined || kept === "mine").toBe(true);
 });
 
-test("a file that is there is replaced when that is asked for", async () => {
+test("overwrites an existing file on request", async () => {
   await writeFile(target(), "old");
   await artifacts.download(entry, target(), { overwrite: true });
   expect((await readFile(target())).equals(content)).toBe(true);

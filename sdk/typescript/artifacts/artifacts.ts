@@ -51,7 +51,7 @@ export interface ArtifactsDeps {
 /** The maximum number of consecutive attempts that receive no data. It allows time for an agent that has just started. */
 const maxEmptyAttempts = 8;
 
-/** Pauses between tries in milliseconds, doubled from the first to the longest. */
+/** The initial and maximum delay between retries, in milliseconds. The delay doubles each time. */
 const firstPauseMs = 200;
 const longestPauseMs = 5000;
 
@@ -70,7 +70,7 @@ export function createArtifacts(deps: ArtifactsDeps): Artifacts {
         await refuseExisting(deps, path, options);
         left = () => file.finish(entry.ref);
       } catch (error) {
-        // Wrong bytes are of no use to a later try.
+        // A later attempt cannot use corrupt data.
         if (error instanceof Error && error.name === "ArtifactDamagedError") left = () => file.discard();
         throw error;
       } finally {
@@ -121,7 +121,7 @@ async function receive(
   }
 }
 
-/** The bytes from `start` on, from one of the Pods that have the store. */
+/** Streams the bytes from offset `start`, from a Pod with access to the store. */
 async function open(
   { client, clock }: Pick<ArtifactsDeps, "client" | "clock">,
   entry: ArtifactEntry,
@@ -133,7 +133,7 @@ async function open(
   const path = agentPath(entry);
   if (path === undefined)
     throw new ArtifactNotReadableError(`the reference to artifact ${ref.name} has no valid location`);
-  const { readersOf } = await import("./artifact-pods.ts"); // it knows the stores, which krt need not at its start
+  const { readersOf } = await import("./artifact-pods.ts"); // imported lazily, because krt does not need the stores at startup
   const readers = await readersOf({ client, clock }, holder.namespace, ref, signal);
   if ("problem" in readers) throw new ArtifactNotReadableError(readers.problem);
   const pod = readers.pods[tries % readers.pods.length] ?? "";
@@ -171,7 +171,7 @@ async function* counted(
   }
 }
 
-/** An answer that is not the artifact. */
+/** Converts an unsuccessful response to an error. */
 async function refusal(what: string, { code, headers, body }: HttpAnswer, now: number): Promise<Error> {
   const parts: Uint8Array[] = [];
   for await (const part of body) parts.push(part);
@@ -180,7 +180,7 @@ async function refusal(what: string, { code, headers, body }: HttpAnswer, now: n
   return statusError(what, code, text, Array.isArray(retryAfter) ? retryAfter[0] : retryAfter, now);
 }
 
-/** Whether another try, perhaps at another Pod, may have the answer. */
+/** Reports whether a retry, possibly on another Pod, could succeed. */
 function isTransient(error: unknown): boolean {
   if (error instanceof TransportError) return true;
   return error instanceof StatusError && (error.code === 429 || error.code >= 500);

@@ -84,7 +84,7 @@ class SystemPartialFile implements PartialFile {
 
   async finish({ executable, modifiedAt }: Parameters<PartialFile["finish"]>[0]): Promise<void> {
     const { mode, atime } = await this.#file.stat();
-    // For those whom the umask lets read it.
+    // Grant execute permission to everyone that the umask allows to read the file.
     if (executable) await this.#file.chmod(mode | ((mode & 0o444) >> 2));
     if (modifiedAt !== undefined) await this.#file.utimes(atime, new Date(modifiedAt));
     await this.#file.sync();

@@ -1,7 +1,7 @@
 import { createHash, type Hash } from "node:crypto";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 
-/** The files of a download; the adapter is `download-files.ts`. */
+/** File operations for a download. The adapter is `download-files.ts`. */
 export interface DownloadFiles {
   exists(path: string): Promise<boolean>;
   /** Opens the partial file for a download to `path`, including data from an earlier attempt. `tag` identifies the contents. */
@@ -10,14 +10,14 @@ export interface DownloadFiles {
 
 export interface PartialFile {
   size(): Promise<number>;
-  /** Its bytes; each chunk is valid until the next. */
+  /** Yields the file's bytes. Each chunk is valid only until the next chunk is read. */
   read(): AsyncIterable<Uint8Array>;
   write(bytes: Uint8Array, position: number): Promise<void>;
-  /** Removes its content. */
+  /** Empties the file. */
   truncate(): Promise<void>;
-  /** Makes it safe on disk under the final name, as the file that it was; closes it. */
+  /** Syncs the file to disk under its final name, with its original attributes, and closes it. */
   finish(was: Pick<ArtifactRef, "executable" | "modifiedAt">): Promise<void>;
-  /** Removes it; closes it. */
+  /** Deletes and closes the file. */
   discard(): Promise<void>;
   /** Keeps the partial file, so that a later attempt can resume. */
   close(): Promise<void>;
@@ -28,7 +28,7 @@ export class ArtifactDamagedError extends Error {
   override readonly name = "ArtifactDamagedError";
 }
 
-/** The bytes of an artifact from `start` on; at most to its end. */
+/** Opens an artifact's bytes from offset `start`. The stream may end early. */
 export type OpenBytes = (start: number) => Promise<AsyncIterable<Uint8Array>>;
 
 type Promised = Pick<ArtifactRef, "name" | "sizeBytes" | "digest">;
@@ -54,12 +54,12 @@ export class Download {
     return download;
   }
 
-  /** Bytes that are there. */
+  /** The number of bytes received so far. */
   get size(): number {
     return this.#size;
   }
 
-  /** Takes what is missing. May be called again after it was interrupted. */
+  /** Receives the remaining bytes. May be called again after an interruption. */
   async receive(open: OpenBytes): Promise<void> {
     if (this.#size < this.#ref.sizeBytes) {
       for await (const bytes of await open(this.#size)) {

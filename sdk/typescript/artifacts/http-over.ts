@@ -8,7 +8,7 @@ export interface HttpAnswer {
   readonly body: AsyncIterable<Buffer>;
 }
 
-/** One GET over a connection that is already there; the connection ends with it. */
+/** Sends one GET request over an existing connection, which closes afterwards. */
 export function getOver(
   connection: Duplex,
   path: string,

@@ -3,13 +3,13 @@ import { pods } from "#kube/builtin.ts";
 import { pathOf } from "#kube/resource.ts";
 import { type MessageSocket, type Transport, TransportError } from "#kube/transport.ts";
 
-/** The channel protocol that the kubelet speaks over WebSockets: the first byte of a message is the channel. */
+/** The kubelet's channel protocol over WebSockets. The first byte of each message identifies the channel. */
 const protocol = "v4.channel.k8s.io";
 
 const data = 0;
 const error = 1;
 
-/** Messages are not larger than this, in bytes. */
+/** Maximum message size, in bytes. */
 const maxMessageBytes = 32 * 1024;
 
 /**
@@ -35,11 +35,11 @@ export async function forwardPort(
   return new ForwardedPort(socket);
 }
 
-/** The data channel as a stream; what comes on the error channel ends it. */
+/** Exposes the data channel as a stream. A message on the error channel ends the stream. */
 class ForwardedPort extends Duplex {
   readonly #socket: MessageSocket;
   readonly #messages: AsyncIterator<Buffer>;
-  /** Each channel begins with the number of the port, in two bytes. */
+  /** Each channel begins with the two-byte port number. */
   readonly #begun = new Set<number>();
 
   constructor(socket: MessageSocket) {
@@ -55,7 +55,7 @@ class ForwardedPort extends Duplex {
     );
   }
 
-  /** The next bytes of the data channel; undefined at its end. */
+  /** Returns the next bytes of the data channel, or undefined at its end. */
   async #next(): Promise<Buffer | undefined> {
     for (;;) {
       const { done, value } = await this.#messages.next();

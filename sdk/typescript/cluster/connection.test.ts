@@ -6,7 +6,7 @@ import { contextNames } from "./connection.ts";
 
 afterEach(() => vi.unstubAllEnvs());
 
-test("contexts are those of all files of KUBECONFIG that are there, or of the one that is named", () => {
+test("lists the contexts of all existing KUBECONFIG files, or of the specified file", () => {
   const directory = mkdtempSync(join(tmpdir(), "contexts-"));
   const file = (name: string) => {
     const path = join(directory, name);

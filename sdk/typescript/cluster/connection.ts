@@ -106,7 +106,7 @@ export function openConnection(choice: ClusterChoice, search: ClusterSearchConte
       return gateway;
     },
     async close() {
-      await Promise.all([transport.close(), gateway?.then((one) => one.close()).catch(() => {})]); // there was none
+      await Promise.all([transport.close(), gateway?.then((one) => one.close()).catch(() => {})]); // there was no gateway to close
     },
   };
 }

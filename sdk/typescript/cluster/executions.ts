@@ -32,7 +32,7 @@ export class ExecutionsWatch {
   readonly #workflowRuns: Informer<WorkflowRun>;
   readonly #runtimes: Informer<Runtime>;
   readonly #ending = new AbortController();
-  /** The latest version of everything awaited, by UID; an object that is deleted keeps its last one. */
+  /** The latest version of each awaited object, by UID. A deleted object keeps its last version. */
   readonly #latest: Map<string, KubeObject>;
   readonly #deleted = new Set<string>();
   readonly #seenRuns = new Map<string, Run>();

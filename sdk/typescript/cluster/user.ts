@@ -17,7 +17,7 @@ const selfReviews: ResourceType<SelfReview> = {
 /** Returns the caller's username, or undefined if the cluster does not report it. @throws StatusError 401 for an invalid token */
 export async function userOf(client: Client): Promise<string | undefined> {
   try {
-    // It has no name, and is not kept.
+    // A review has no name and is not stored.
     const review = await client.of(selfReviews).create({ metadata: {} as ObjectMeta });
     return review.status?.userInfo?.username;
   } catch (error) {

@@ -47,14 +47,14 @@ beforeEach(async () => {
 test.each([
   [{ runtime: "bsah" }, "bsah"],
   [{ timeout: "soon" }, "spec.timeout"],
-])("a function that would be refused, %j, leaves the one before in place", async (change, why) => {
+])("an invalid function, %j, leaves the previous function in place", async (change, why) => {
   const deployed = deploy(change);
   await plane.settle();
   expect(await current()).toEqual(before);
   expect(await deployed).toContain(why);
 });
 
-test("who stops waiting does not break off the calls of the one before", async () => {
+test("aborting the wait does not interrupt the previous function's calls", async () => {
   const leaving = new AbortController();
   const deployed = deploy({}, leaving.signal);
   await plane.settle();
@@ -66,7 +66,7 @@ test("who stops waiting does not break off the calls of the one before", async (
 test.each([
   ["has finished its calls", () => move("Finalizing", "Succeeded")],
   ["was deleted meanwhile", () => plane.client.of(runs).delete(metadata)],
-])("a function takes its place when the one before %s", async (_, end) => {
+])("a function is deployed when the previous one %s", async (_, end) => {
   const deployed = deploy();
   await plane.settle();
   expect((await current())?.spec.termination).toEqual({ mode: "Drain" });
@@ -76,7 +76,7 @@ test.each([
   expect(await deployed).toBe("Ready");
 });
 
-test("a task of that name is not replaced", async () => {
+test("a task with the same name is not replaced", async () => {
   await plane.client.of(runs).delete(metadata);
   await plane.create(runs, { metadata, spec: { runtime: "bash", source: { inline: "x" } } });
   expect(await deploy()).toBe('Run "greet" already exists and is not a function');

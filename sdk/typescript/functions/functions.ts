@@ -31,7 +31,7 @@ export interface CallAnswer {
   /** The HTTP status, which is 200 unless the handler sets it. */
   readonly code: number;
   readonly contentType: string;
-  /** The bytes as they come; to be read once. Reading throws a StatusError if the function fails after its first item. */
+  /** The streamed body, which can be read only once. Reading throws a StatusError if the function fails after its first item. */
   readonly body: AsyncIterable<Uint8Array>;
 }
 

@@ -1,4 +1,4 @@
-/** The client of the gateway against whatever may answer at its address. */
+/** Tests the gateway client against any response that may come from the gateway's address. */
 import { once } from "node:events";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders } from "node:http";
@@ -16,7 +16,7 @@ type Answer = readonly [code: number, headers: OutgoingHttpHeaders, body: string
 /** Closes the connection without a response. */
 const hangUp: Answer = [0, {}, ""];
 
-/** Gives the answers one after the other, and hangs up after the last. A `content-length` marks an answer that breaks off. */
+/** Serves the responses in order, and hangs up after the last. A `content-length` marks a truncated response. */
 async function serve(...answers: Answer[]) {
   const asked: IncomingMessage[] = [];
   const server = createServer((request, response) => {
@@ -50,13 +50,13 @@ test.each([
   ["application/x-ndjson", '1\n\n"a"\n2', [1, "a", 2], [1, "a", 2]],
   ["text/plain", "ä\n", "ä\n", ["ä\n"]],
   ["application/octet-stream", "ab", Buffer.from("ab"), [Buffer.from("ab")]],
-])("an answer of %s, %j, as a value and as items", async (type, body, value, items) => {
+])("decodes a %s response, %j, as a value and as items", async (type, body, value, items) => {
   const { client } = await serve(ofFunction(200, type, body), ofFunction(200, type, body));
   expect(await client.callFunction("f")).toEqual(value);
   expect(await Array.fromAsync(client.streamFunction("f"))).toEqual(items);
 });
 
-test("a refusal of the function itself is an error, not a value or an item", async () => {
+test("an error response from the function is an error, not a value or an item", async () => {
   const refusal = ofFunction(400, "application/json", '{"why":"no"}');
   const { client } = await serve(refusal, refusal);
   const error = { name: "FunctionAnswerError", code: 400, answer: { why: "no" } };
@@ -68,7 +68,7 @@ test.each([
   [502, '{"message":"no upstream"}'],
   [503, "<html>no upstream</html>"],
   [302, "no upstream before a login"],
-])("a %i of a proxy is taken neither for a task nor for the answer of a function", async (code, body) => {
+])("a %i from a proxy is not mistaken for a task or a function response", async (code, body) => {
   const { url } = await serve([code, {}, body], [code, {}, body]);
   await using client = connectGateway({ url, token: "secret", retryTimeoutMs: 0 });
   const error = { name: "StatusError", code, message: expect.stringContaining("no upstream") };
@@ -76,7 +76,7 @@ test.each([
   await expect(client.callFunction("f")).rejects.toMatchObject(error);
 });
 
-test("bytes are sent as bytes, with the token and the name of the call", async () => {
+test("sends bytes unchanged, with the token and the call ID", async () => {
   const { client, asked } = await serve(ofFunction(200, "text/plain", ""));
   await client.callFunction("f", Buffer.from("ab"), { id: "mine", contentType: undefined });
   expect(asked[0]?.headers).toMatchObject({
@@ -87,7 +87,7 @@ test("bytes are sent as bytes, with the token and the name of the call", async (
   });
 });
 
-test("a token that the gateway refuses is renewed, once; a function that says 401 is not called again", async () => {
+test("renews a rejected token once, but does not repeat a call if the function returns 401", async () => {
   const refusal: Answer = [401, { [failureHeader]: "Unauthorized" }, ""];
   const { url, asked } = await serve(refusal, refusal, ofFunction(401, "text/plain", ""));
   const gateway = new Gateway(
@@ -101,14 +101,14 @@ test("a token that the gateway refuses is renewed, once; a function that says 40
   expect(asked.map(({ headers }) => headers.authorization)).toEqual(["old", "new", "old"]);
 });
 
-test("a task is submitted under its key and asked for until it is done", async () => {
+test("submits a task with its key and polls until it is done", async () => {
   const { client, asked } = await serve(task({}), task({ done: false }), task({ done: true }));
   expect(await client.runTask({ runtime: "bash" }, { key: "once" })).toEqual({ name: "a", done: true });
   expect(said(asked)).toEqual(["POST /tasks", "GET /tasks/a?wait=10s", "GET /tasks/a?wait=10s"]);
   expect(asked[0]?.headers["idempotency-key"]).toBe("once");
 });
 
-test("a session that never opens says why, and is not left behind", async () => {
+test("a session that never opens reports why and is cleaned up", async () => {
   const { client, asked } = await serve(
     task({}),
     task({ done: true, phase: "Failed", message: "no source" }),
@@ -118,7 +118,7 @@ test("a session that never opens says why, and is not left behind", async () => 
   expect(said(asked)).toEqual(["POST /sessions", "GET /sessions/a?wait=1s", "DELETE /tasks/a"]);
 });
 
-test("a value that JSON cannot say is not sent as an empty body", async () => {
+test("a value that JSON cannot represent is not sent as an empty body", async () => {
   const { client, asked } = await serve(ofFunction(200, "text/plain", ""));
   await expect(client.callFunction("f", () => 1)).rejects.toThrow("a function cannot be sent as JSON");
   expect(asked).toEqual([]);

@@ -16,20 +16,20 @@ function source(...batches: (readonly number[] | Error)[]) {
   return { state, batches: all() };
 }
 
-test("items come in order, over empty batches, also to who asks for several at once", async () => {
+test("yields items in order across empty batches, even for concurrent calls", async () => {
   const items = flatten(source([], [1, 2], [], [3], [4, 5]).batches);
   const results = await Promise.all(Array.from({ length: 7 }, () => items.next()));
   expect(results.map(({ value }) => value)).toEqual([1, 2, 3, 4, 5, undefined, undefined]);
 });
 
-test("an error comes after the items before it, and then the end", async () => {
+test("throws an error after the preceding items, and then ends", async () => {
   const items = flatten(source([1, 2], new Error("broken")).batches);
   expect([(await items.next()).value, (await items.next()).value]).toEqual([1, 2]);
   await expect(items.next()).rejects.toThrow("broken");
   expect(await items.next()).toMatchObject({ done: true });
 });
 
-test("who leaves closes the source, and gets nothing more", async () => {
+test("leaving early closes the source and yields nothing more", async () => {
   const { state, batches } = source([1, 2], [3]);
   const items = flatten(batches);
   for await (const _ of items) break;

@@ -1,12 +1,12 @@
 /**
- * The items of batches, one by one. A generator takes three turns of the microtask queue for each, which for the short lines of a log
- * was most of what a client did. Once the signal is aborted, what is left of a batch is dropped.
+ * Yields the items of batches one by one. A generator takes three microtask turns per item, which dominated the client's time
+ * for short log lines. Aborting the signal drops the rest of the batch.
  */
 export function flatten<T>(batches: AsyncGenerator<readonly T[]>, signal?: AbortSignal): AsyncIterableIterator<T> {
   const ended = { done: true, value: undefined } as const;
   let batch: readonly T[] = [];
   let at = 0;
-  /** While a batch is waited for: calls that come meanwhile take their turns after it. */
+  /** Set while waiting for a batch. Calls that arrive in the meantime queue behind it. */
   let filling: Promise<unknown> | undefined;
 
   async function fill(): Promise<IteratorResult<T>> {

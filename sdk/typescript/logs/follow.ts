@@ -3,11 +3,11 @@ import { backoff } from "#kube/backoff.ts";
 import { type Clock, type Random, sleep } from "#kube/ports.ts";
 import { StatusError, TransportError } from "#kube/transport.ts";
 
-/** Pauses before the stream is opened again, in milliseconds: doubled from the first to the longest. */
+/** The initial and maximum delay before reopening the stream, in milliseconds. The delay doubles each time. */
 const firstPauseMs = 100;
 const longestPauseMs = 5000;
 
-/** After so long without any answer the last error is the caller's, in milliseconds. */
+/** After this many milliseconds without a response, the last error is thrown to the caller. */
 const reconnectTimeoutMs = 120_000;
 
 export interface FollowDeps {
@@ -44,7 +44,7 @@ export async function* followFrom(
       lastReceivedAt = clock.monotonic();
       for await (const line of stream) {
         if ("status" in line && line.status !== undefined) throw new StatusError(line.status);
-        // Only now: a stream that breaks as soon as it is open is a failure like any other.
+        // Reset only now, so that a stream that breaks right after opening still counts as a failure.
         failures = 0;
         cursor = line.cursor ?? cursor;
         yield "messages" in line ? itemsIn(line) : [line];
@@ -62,7 +62,7 @@ export async function* followFrom(
   }
 }
 
-/** Whether the same request may have an answer later. */
+/** Reports whether the same request could succeed later. */
 function isTransient(error: unknown): boolean {
   if (error instanceof TransportError) return true;
   return error instanceof StatusError && (error.code === 429 || error.code >= 500);

@@ -24,13 +24,13 @@ afterEach(async () => {
   transport = undefined;
 });
 
-/** Pauses of the client take a hundredth of their time. */
+/** Runs the client's timers 100 times faster. */
 const hurried: Clock = { ...systemClock, after: (ms, fn) => systemClock.after(ms > 10_000 ? ms : ms / 100, fn) };
 
-/** What happens to a request before the service sees it; undefined: nothing. */
+/** Intercepts a request before the service sees it. Returns undefined to let it through. */
 type Trouble = (request: HttpRequest, n: number) => HttpAnswer | "cut" | undefined;
 
-/** The logs of a world over real HTTP; streams are cut after `cutAfter` records. */
+/** Serves a world's logs over real HTTP, and cuts streams after `cutAfter` records. */
 async function serve(
   world: LogWorld,
   options: { trouble?: Trouble; cutAfter?: number; grouped?: boolean; onTrouble?: (error: Error) => void } = {},
@@ -76,7 +76,7 @@ async function* cut(items: AsyncIterable<LogItem>, after: number): AsyncGenerato
   let n = 0;
   for await (const item of items) {
     if (n++ === after) {
-      // What was written before has left the process; a connection that is cut at once would take it along.
+      // Let earlier writes leave the process. Cutting the connection immediately would discard them.
       for (let turns = 0; turns < 20; turns++) await turn();
       throw new Error("cut");
     }
@@ -99,7 +99,7 @@ function ended(lines: number): LogWorld {
 
 const numbered = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, n) => `line ${from + n}`);
 
-test("a snapshot comes as records, as a value and as the text of the answer", async () => {
+test("a snapshot can be read as records, as a value and as raw text", async () => {
   const { get } = await serve(ended(3));
   expect(await messages(await get("a").stream())).toEqual(numbered(1, 3));
   const snapshot = await get("a", { tailLines: 2 }).do().snapshot();
@@ -107,7 +107,7 @@ test("a snapshot comes as records, as a value and as the text of the answer", as
   expect(JSON.parse(await get("a", { tailLines: 2 }).do().raw())).toEqual(snapshot);
 });
 
-test("from the start everything comes, page after page", async () => {
+test("reading from the start returns every page", async () => {
   const world = ended(0);
   for (let n = 1; n <= 200; n++) world.pod("p1").print(world.line("a", n, `${n} ${"x".repeat(14_000)}`));
   const { get, requests } = await serve(world);
@@ -116,7 +116,7 @@ test("from the start everything comes, page after page", async () => {
   expect(requests.length).toBeGreaterThan(2);
 });
 
-test("batches have the records of the stream; with the last cursors alone, a stream that breaks goes on where it was", async () => {
+test("batches contain the stream's records, and the last cursors are enough to resume", async () => {
   const world = new LogWorld();
   world.run("a", world.on("p1", { phase: "Succeeded" }));
   const head = { run: "run-a", attempt: 1, time: timestamp(world.clock.now()), stream: "stdout" as const };
@@ -136,7 +136,7 @@ test("batches have the records of the stream; with the last cursors alone, a str
   );
 });
 
-test("a stream that breaks again and again is opened where it broke: nothing is missing, nothing comes twice", async () => {
+test("a stream that keeps breaking resumes without losing or repeating records", async () => {
   const world = new LogWorld();
   world.run("a", world.on("p1"));
   const told: string[] = [];
@@ -160,11 +160,11 @@ test("a stream that breaks again and again is opened where it broke: nothing is 
   world.run("a", world.on("p1", { phase: "Succeeded" }));
   expect(await all).toEqual(numbered(1, 50));
   expect(requests.length).toBeGreaterThan(6);
-  // A connection that could be opened again at once is no news.
+  // An immediate successful reconnect is not reported.
   expect(told).toEqual(["restarting"]);
 });
 
-test("a failure of the service within a stream is a reason to come back; one of the Run is the caller's", async () => {
+test("reconnects after a service error in a stream, but throws an error that concerns the Run", async () => {
   const world = new LogWorld();
   world.run("a", world.on("p1"));
   const { get, requests } = await serve(world);
@@ -175,7 +175,7 @@ test("a failure of the service within a stream is a reason to come back; one of 
   const next = stream.next();
   world.run("a", world.on("p2", { attempt: 2, attempts: [{ number: 1, pod: "p1" }] }));
   world.pod("p2").print(world.line("a", 1, "line 2", { attempt: 2 }));
-  // It has come back at least once, and was refused.
+  // The client has reconnected at least once and was rejected.
   await expect.poll(() => requests.length).toBeGreaterThan(2);
   world.unavailable = false;
   expect((await next).value).toMatchObject({ message: "line 2" });
@@ -184,7 +184,7 @@ test("a failure of the service within a stream is a reason to come back; one of 
   await expect(last).rejects.toMatchObject({ name: "StatusError", code: 404 });
 });
 
-test("a stream that breaks comes back to a service that has no seat for it, as long as that takes", async () => {
+test("a broken stream keeps reconnecting for as long as the service is at capacity", async () => {
   const refused = failure(429, "TooManyRequests", "too many log streams");
   const trouble: Trouble = (_, n) => (n > 1 && n < 15 ? statusAnswer(refused, 10) : undefined);
   const { get, requests } = await serve(ended(2), { trouble, cutAfter: 1 });
@@ -200,7 +200,7 @@ const refusals: Record<string, { options: RunLogOptions; name: string; code: num
 };
 
 test.each(Object.entries(refusals))(
-  "refused with the server's Status: %s",
+  "rejects with the server's Status: %s",
   async (_, { name, options, code, reason }) => {
     const { get, requests } = await serve(ended(1));
     await expect(get(name, options).stream()).rejects.toMatchObject({ name: "StatusError", code, reason });
@@ -208,7 +208,7 @@ test.each(Object.entries(refusals))(
   },
 );
 
-test("a caller who goes away ends the stream here and there", async () => {
+test("a caller that leaves ends the stream on both client and server", async () => {
   const world = new LogWorld();
   world.run("a", world.on("p1"));
   const { get } = await serve(world);

@@ -17,20 +17,20 @@ export type { LogItem, LogSnapshot };
 export interface RunLogOptions {
   /** Whether to follow the log until the Run has finished. */
   readonly follow?: boolean | undefined;
-  /** How many of the newest records, 1 to 500; default 100. Without effect when there is a cursor. */
+  /** The number of most recent records, from 1 to 500. Defaults to 100. Ignored if a cursor is set. */
   readonly tailLines?: number | undefined;
-  /** Only what comes after the record that this cursor came with; {@link fromStart} for everything. */
+  /** Returns only the records after this cursor. Use {@link fromStart} for all records. */
   readonly cursor?: string | undefined;
-  /** Only this attempt. */
+  /** Returns only this attempt's records. */
   readonly attempt?: number | undefined;
-  /** RFC 3339: only records of this time and later. */
+  /** Returns only records at or after this RFC 3339 time. */
   readonly sinceTime?: string | undefined;
 }
 
 /** The cursor before the first record of any Run. */
 export { startCursor as fromStart } from "#api/log-api.ts";
 
-/** Logs of Runs through the API server, with the caller's own identity. Shaped like log requests of client-go. */
+/** Reads the logs of Runs through the API server, with the caller's identity. Modelled on client-go's log requests. */
 export interface Logs {
   getLogs(namespace: string, name: string, options?: RunLogOptions): LogRequest;
 }
@@ -43,17 +43,18 @@ export interface LogRequest {
    */
   stream(signal?: AbortSignal): Promise<AsyncIterable<LogItem>>;
   /**
-   * The same records for who takes many: those that came together in one array.
+   * Yields the same records in batches, as they arrived, for high-volume readers.
    *
-   * @param cursors `last`: only the last of an array is sure to have one, which saves a third of the time where lines are short
+   * @param cursors with `last`, only the last record of a batch is guaranteed to have a cursor, which saves a third of the time
+   * for short lines
    */
   batches(signal?: AbortSignal, cursors?: "all" | "last"): Promise<AsyncIterable<readonly LogItem[]>>;
-  /** Asks once, for what there is now. */
+  /** Requests a snapshot of the current log. */
   do(signal?: AbortSignal): LogResult;
 }
 
 export interface LogResult {
-  /** The body of the answer: JSON. */
+  /** Returns the JSON response body. */
   raw(): Promise<string>;
   snapshot(): Promise<LogSnapshot>;
 }
@@ -62,7 +63,7 @@ export interface LogsDeps extends FollowDeps {
   readonly transport: Transport;
 }
 
-/** How long a part of what the service has sent together waits for the others, in milliseconds. */
+/** How long to wait for the rest of the data that the service sent together, in milliseconds. */
 const gatherMs = 5;
 
 export function createLogs(deps: LogsDeps): Logs {
@@ -86,7 +87,7 @@ export function createLogs(deps: LogsDeps): Logs {
           return followFrom({ items: [], cursor, stream: await open(cursor) }, open, following, signal);
         }
         const first = await snapshot({}, signal);
-        // The place of the snapshot is where a stream goes on that breaks before anything came.
+        // If the stream breaks before its first record, it resumes from the snapshot's cursor.
         if (follow) return followFrom(first, open, following, signal);
         return pages(first, cursor === undefined ? undefined : (cursor) => snapshot({ cursor }, signal));
       }

@@ -8,7 +8,7 @@ import { flatten } from "#sdk/logs/flatten.ts";
 import { createLogs, fromStart } from "#sdk/logs/logs.ts";
 import { cancelRun, hasEnded } from "./runs.ts";
 
-/** Runs, as handles treat them. */
+/** The handle operations for Runs. */
 export const executedRun: Executed<Run> = {
   resource: runs,
   hasEnded,
@@ -17,7 +17,7 @@ export const executedRun: Executed<Run> = {
   logs: readRunLog,
 };
 
-/** The records of a Run's log from its first attempt on. */
+/** Yields a Run's log records, starting with its first attempt. */
 export function readRunLog(
   name: string,
   { client, namespace, clock, random }: ClientContext,

@@ -24,19 +24,19 @@ const run = (runtime: string): Run => ({
   spec: { runtime, source: { inline: "true" } },
 });
 
-test("a Run is created where the caller is, and only for a Runtime that there is", async () => {
+test("creates a Run in the caller's namespace, and only if the Runtime exists", async () => {
   expect((await createRun(run("bash"), context())).metadata.namespace).toBe(namespace);
   await expect(createRun(run("absent"), context())).rejects.toMatchObject({ code: 404 });
   expect((await plane.client.of(runs).list({ namespace })).items).toHaveLength(1);
 });
 
-test("whoever may not look at Runtimes may still use them", async () => {
+test("a user who cannot read Runtimes can still use them", async () => {
   const forbidden = new StatusError(failure(403, "Forbidden", "may not"));
   const transport = { ...memoryTransport(plane.api, plane.clock), request: () => Promise.reject(forbidden) };
   await expect(requireRuntime("bash", { client: createClient(transport), namespace })).resolves.toBeUndefined();
 });
 
-test("a Run is asked to end once, with the reason; one that has ended is left as it is", async () => {
+test("cancels a Run once with the reason, and leaves a finished Run unchanged", async () => {
   await createRun(run("bash"), context());
   const asked = await cancelRun("a", "enough", context());
   expect(asked.spec.termination).toEqual({ mode: "Immediate", message: "enough" });

@@ -13,16 +13,18 @@ import type { RemoteOperation } from "./remote-operation.ts";
 import type { CommandOptions, Content, OutputPiece, Sandbox, SessionCommand, SpawnOptions } from "./sandbox.ts";
 import { warnAboutUnknownOptions } from "./unknown-options.ts";
 
-/** What {@link Sandbox.exec} keeps of the output in bytes. More is an error: {@link Sandbox.spawn} has no limit. */
+/**
+ * The maximum output that {@link Sandbox.exec} buffers, in bytes. More output is an error. {@link Sandbox.spawn} has no limit.
+ */
 const maxOutputBytes = 64 * 1024 * 1024;
 
-/** The operations of a session over its line, whichever door that goes through. */
+/** Implements a session's operations over its connection, through either the API server or the gateway. */
 export class ConnectedSession implements Sandbox {
   readonly #line: SessionConnection;
   readonly #random: Random;
   readonly #drain: () => Promise<unknown>;
 
-  /** @param drain asks its Run to end */
+  /** @param drain asks the session's Run to end */
   constructor(line: SessionConnection, random: Random, drain: () => Promise<unknown>) {
     this.#line = line;
     this.#random = random;
@@ -172,7 +174,7 @@ export class ConnectedSession implements Sandbox {
       if (exitCode === undefined) throw new OperationFailedError("Conflict", `operation ${id} is not a command`);
       return { exitCode, ...(signal !== undefined && { signal }), ...(message !== undefined && { message }) };
     });
-    result.catch(() => {}); // told to those who ask
+    result.catch(() => {}); // only callers that await the result see the error
     return {
       id,
       started: operation.started,

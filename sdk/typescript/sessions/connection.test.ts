@@ -12,7 +12,7 @@ import type { Content } from "./sandbox.ts";
 
 let stage: SessionStage;
 let line: SessionConnection;
-/** What an attempt to connect fails with, if it does. */
+/** If set, connection attempts fail with this error. */
 let refusal: Error | undefined;
 let over: string | undefined;
 let tries: number;
@@ -33,7 +33,7 @@ beforeEach(async () => {
     random: seededRandom(1),
     whyOver: async () => over,
     async open() {
-      // A client that never pauses would never let the test go on.
+      // A client that retried without a delay would hang the test.
       if (++tries > 1000) throw new Error("too many tries");
       if (refusal !== undefined) throw refusal;
       const [up, down] = [new PassThrough({ objectMode: true }), new PassThrough({ objectMode: true })];
@@ -49,7 +49,7 @@ beforeEach(async () => {
   return () => line.close();
 });
 
-/** What a promise has come to after some time. */
+/** Returns the outcome of a promise after some time. */
 async function after(ms: number, promise: Promise<unknown>) {
   const outcome = promise.catch((error: Error) => error.message);
   await stage.clock.elapse(ms);
@@ -58,7 +58,7 @@ async function after(ms: number, promise: Promise<unknown>) {
 const status = (code: number) => new StatusError(failure(code, "Refused", `status ${code}`));
 const endless = commandOf({ durationMs: 1e9 }, { timeoutMs: 1e9 });
 
-test("output of any size arrives once and in order over a line that breaks", async () => {
+test("output of any size arrives once and in order across reconnects", async () => {
   const output = Array.from({ length: 20 }, (_, n) => ({ atMs: n * 50, data: `${n}`.padEnd(50_000) }));
   const operation = line.begin("a", commandOf({ durationMs: 1000, output }));
   for (const ms of [60, 200]) stage.clock.after(ms, () => cut());
@@ -68,7 +68,7 @@ test("output of any size arrives once and in order over a line that breaks", asy
   expect([tries, line.running, await line.list()]).toEqual([3, [], []]);
 });
 
-test("input arrives once over a line that breaks, and who attaches goes on behind it", async () => {
+test("input arrives once across reconnects, and an attached client continues after it", async () => {
   const first = line.begin("w", { writeFile: { path: "f" } });
   await first.input.write(Buffer.from("one "));
   cut();
@@ -89,7 +89,7 @@ test.each([
   [status(409), "nothing yet", "nothing yet"],
   [status(403), "status 403", "status 403"],
   [new Error("odd"), "odd", "odd"],
-])("%s is, within two minutes: %s; then: %s", async (error, ...outcomes) => {
+])("outcome of %s within two minutes: %s, and afterwards: %s", async (error, ...outcomes) => {
   const { result } = line.begin("a", endless);
   await stage.clock.elapse(600_000);
   refusal = error;
@@ -98,7 +98,7 @@ test.each([
   expect(tries).toBeLessThan(200);
 });
 
-test("the end of the session is told to all that wait, and to all that come", async () => {
+test("the end of the session is reported to pending and future operations", async () => {
   [refusal, over] = [status(409), "it has expired"];
   cut();
   const waiting = [line.begin("a", endless).result, line.list()].map((one) =>
@@ -109,7 +109,7 @@ test("the end of the session is told to all that wait, and to all that come", as
   expect(await after(0, line.list())).toContain(over);
 });
 
-test("what is cancelled or asked while the line is broken is so when it is back", async () => {
+test("cancellations and requests made while disconnected take effect after reconnecting", async () => {
   const { result } = line.begin("a", endless);
   await stage.clock.elapse(0);
   cut();
@@ -121,7 +121,7 @@ test("what is cancelled or asked while the line is broken is so when it is back"
 const sandbox = () => new ConnectedSession(line, seededRandom(2), async () => {});
 const shell = (program: SimulatedProgram) => JSON.stringify(program);
 
-test("writes that nobody has waited for arrive in their order, and before the end", async () => {
+test("unawaited writes arrive in order, before the end of input", async () => {
   const { input, result } = line.begin("w", { writeFile: { path: "f" } });
   await after(
     1000,
@@ -131,7 +131,7 @@ test("writes that nobody has waited for arrive in their order, and before the en
   expect([written.length, written.indexOf("b")]).toEqual([600_001, 600_000]);
 });
 
-test("no write waits for a command that is over", async () => {
+test("writes to a finished command do not block", async () => {
   line.begin("first", endless);
   const waiting = sandbox().spawn(shell({ durationMs: 1 }), { input: true });
   const writes = Promise.all([waiting.write("a"), waiting.write("b"), waiting.end()]);
@@ -142,7 +142,7 @@ test("no write waits for a command that is over", async () => {
 test.each([
   ["a command", (input: Content) => sandbox().exec(shell({ durationMs: 10 }), { input })],
   ["an upload that is refused", (input: Content) => sandbox().writeFile("../outside", input)],
-])("input without an end is read no more after %s", async (_, use) => {
+])("endless input is no longer read after %s", async (_, use) => {
   let isClosed = false;
   async function* lines() {
     try {
@@ -158,7 +158,7 @@ test.each([
 test.each([
   ["a command", (input: Content) => sandbox().exec(shell({ durationMs: 1e9 }), { input })],
   ["an upload", (input: Content) => sandbox().writeFile("f", input)],
-])("input that cannot be read ends %s with its own error", async (_, use) => {
+])("unreadable input fails %s with the input's error", async (_, use) => {
   async function* broken() {
     yield Buffer.from("a");
     throw new Error("EIO");
@@ -167,7 +167,7 @@ test.each([
   expect([await line.list(), await stage.files.stat("/w/f")]).toEqual([[], undefined]);
 });
 
-test("a command gets its options and gives its output by stream; a signal or its time limit ends it", async () => {
+test("a command gets its options, separates its output by stream, and ends on a signal or timeout", async () => {
   const printing = shell({ durationMs: 5, exitCode: 2, output: [{ data: "a" }, { stream: "stderr", data: "b" }] });
   const ended = await after(100, sandbox().exec(["run", printing], { directory: "d", env: { A: "1" } }));
   expect(ended).toEqual({ exitCode: 2, stdout: "a", stderr: "b" });
@@ -182,7 +182,7 @@ test("a command gets its options and gives its output by stream; a signal or its
   );
 });
 
-test("files are written, moved, read in part and listed beyond one page", async () => {
+test("files can be written, moved, partially read and listed across pages", async () => {
   const box = sandbox();
   await box.writeFile("a", "one ");
   await box.writeFile("a", "two", { append: true });
@@ -197,7 +197,7 @@ test("files are written, moved, read in part and listed beyond one page", async 
   expect(await Array.fromAsync(box.listFiles())).toHaveLength(1001);
 });
 
-test("a signal ends a command also while the line is broken, and the session keeps nothing of it", async () => {
+test("a signal ends a command even while disconnected, and the session releases it", async () => {
   const leaving = new AbortController();
   const output = Array.from({ length: 16 }, () => ({ data: "x".repeat(50_000) }));
   const { result } = sandbox().spawn(shell({ durationMs: 1e9, output }), { signal: leaving.signal });
@@ -209,7 +209,7 @@ test("a signal ends a command also while the line is broken, and the session kee
   expect([await line.list(), line.running]).toEqual([[], []]);
 });
 
-test("the session keeps nothing of a file whose reader has left", async () => {
+test("the session releases a file after its reader leaves", async () => {
   await stage.files.writeFile("/w/large", Buffer.alloc(8_000_000));
   for await (const _ of sandbox().readStream("large")) break;
   await stage.clock.elapse(1000);
@@ -225,7 +225,7 @@ test("a command that is aborted before it could be sent never begins", async () 
   expect([stage.started, line.running]).toEqual([[], []]);
 });
 
-test("a signal that serves many commands keeps nothing of those that are over", async () => {
+test("a signal shared by many commands does not retain finished commands", async () => {
   const { signal } = new AbortController();
   const box = sandbox();
   const ends = [5, 1e9].map((durationMs) => box.exec(shell({ durationMs }), { signal, timeoutMs: 50 }));

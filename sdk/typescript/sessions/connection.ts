@@ -14,10 +14,10 @@ import { type MessageSocket, SocketClosedError, StatusError, TransportError } fr
 import { OperationFailedError, SessionEndedError } from "./errors.ts";
 import { RemoteOperation } from "./remote-operation.ts";
 
-/** Pauses before the next attempt to connect, in milliseconds: doubled from the first to the longest. */
+/** The initial and maximum delay between connection attempts, in milliseconds. The delay doubles each time. */
 const firstPauseMs = 20;
 const longestPauseMs = 2000;
-/** A cluster that cannot be reached for so long is given up. */
+/** The client gives up if the cluster is unreachable for this long. */
 const reconnectTimeoutMs = 120_000;
 
 export interface ConnectionDeps {
@@ -47,7 +47,10 @@ export class SessionConnection {
     void this.#keep();
   }
 
-  /** Resolves with the first connection. @throws when there can be none, and why */
+  /**
+   * Resolves on the first connection.
+   * @throws the reason if the client cannot connect
+   */
   get connected(): Promise<void> {
     return this.#connected.promise;
   }
@@ -89,7 +92,7 @@ export class SessionConnection {
     this.#send({ type: "resize", id, ...size });
   }
 
-  /** What the session does now. */
+  /** Lists the session's current operations. */
   async list(): Promise<readonly OperationInfo[]> {
     await this.connected;
     if (this.#over !== undefined) throw this.#over;
@@ -99,7 +102,7 @@ export class SessionConnection {
     return answer.promise;
   }
 
-  /** Operations of this client that are not over. */
+  /** This client's unfinished operations. */
   get running(): readonly RemoteOperation[] {
     return [...this.#operations.values()];
   }
@@ -111,7 +114,7 @@ export class SessionConnection {
   }
 
   #send(message: ClientMessage, data?: Uint8Array): void {
-    this.#socket?.send(encodeMessage(message, data)).catch(() => {}); // the reader learns of it
+    this.#socket?.send(encodeMessage(message, data)).catch(() => {}); // the read loop detects the failure
   }
 
   async #keep(): Promise<void> {
@@ -154,7 +157,7 @@ export class SessionConnection {
     for (const { input } of this.#operations.values()) input.interrupt();
   }
 
-  /** What ends the line for good; undefined when another connection may do. */
+  /** Returns the error that permanently ends the connection, or undefined if reconnecting may help. */
   async #final(error: unknown, aloneMs: number): Promise<unknown> {
     if (error instanceof SocketClosedError && error.code === sessionCloseCodes.ended) {
       return new SessionEndedError(error.reason);
@@ -164,7 +167,7 @@ export class SessionConnection {
     if (error instanceof SocketClosedError && rejections.includes(error.code)) return error;
     if (error instanceof StatusError) {
       if (error.code === 409) {
-        // While the agent of the Pod restarts, the session is nowhere and not over.
+        // While the Pod's agent restarts, the session is unreachable but has not ended.
         const why = await this.#deps.whyOver().catch(() => undefined);
         return why === undefined ? undefined : new SessionEndedError(why);
       }

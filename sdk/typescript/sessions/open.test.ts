@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { sessionRun } from "./open.ts";
 
-test("options are laid over the spec, and what is not given is left to the cluster", () => {
+test("options override the spec, and omitted values are left to the cluster", () => {
   expect(sessionRun({ runtime: "bash" }).spec).toStrictEqual({ runtime: "bash", mode: { session: {} } });
   const spec = { priority: 1, env: [{ name: "A", value: "1" }], mode: { session: { queueSize: 5, parallelism: 9 } } };
   const limits = { parallelism: 2, idleTimeoutSeconds: 3, leaseTimeoutSeconds: 4 };

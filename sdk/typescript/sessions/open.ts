@@ -29,7 +29,7 @@ export interface OpenSessionOptions extends CreateOptions, OpeningOptions {
   readonly spec?: Partial<RunSpec> | undefined;
 }
 
-/** The Run of a session. */
+/** Builds the Run for a session. */
 export function sessionRun(options: OpenSessionOptions): Unnamed<Run> {
   const { runtime, env, timeoutMs, spec, parallelism, idleTimeoutSeconds, leaseTimeoutSeconds } = options;
   const session = {

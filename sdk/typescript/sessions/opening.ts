@@ -1,4 +1,4 @@
-/** What both clients do while a new session waits for a Pod, and with the signal that cancels it. */
+/** Logic that both clients share for waiting until a new session has a Pod, and for handling its abort signal. */
 import { formatDuration } from "#api/duration.ts";
 import type { Clock } from "#kube/ports.ts";
 import { SessionOpenTimeoutError } from "./errors.ts";

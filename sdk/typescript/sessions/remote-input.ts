@@ -1,10 +1,10 @@
 import type { ClientMessage } from "#api/session-api.ts";
 import type { Content } from "./sandbox.ts";
 
-/** Bytes in one message: large enough that the way there and back does not matter. */
+/** Bytes per message. Large enough that the round-trip time is negligible. */
 const pieceBytes = 512 * 1024;
 
-/** Text as UTF-8. */
+/** Encodes strings as UTF-8. */
 export const bytesOf = (data: string | Uint8Array) => (typeof data === "string" ? Buffer.from(data) : data);
 
 interface Piece {
@@ -15,8 +15,8 @@ interface Piece {
 }
 
 /**
- * What a client sends to an operation. One piece is under way at a time, and is sent again after a new connection: the server leaves
- * out what it has.
+ * The input that a client sends to an operation. One chunk is in flight at a time, and is resent after a reconnect. The server
+ * skips data that it already has.
  */
 export class RemoteInput {
   readonly #id: string;
@@ -58,7 +58,7 @@ export class RemoteInput {
     await this.end();
   }
 
-  /** Input can be taken (again): there is a connection, and the operation has begun. */
+  /** Starts or resumes sending input, once there is a connection and the operation has started. */
   open(): void {
     this.#isOpen = true;
     this.#say();
@@ -78,8 +78,8 @@ export class RemoteInput {
   }
 
   /**
-   * The server has so many bytes.
-   * @returns false when it lacks some that are not kept here: it has forgotten them
+   * Records how many bytes the server has received.
+   * @returns false if the server has lost bytes that are no longer buffered here
    */
   taken(offset: number): boolean {
     if (this.#isForeign) {

@@ -5,7 +5,7 @@ import { RemoteOperation } from "./remote-operation.ts";
 test.each([
   ["large", 40_000, 4, [2, 4]],
   ["small", 1, 32, [16, 32]],
-])("%s pieces are acknowledged as they are read, so that the program goes on", async (_, bytes, count, expected) => {
+])("%s chunks are acknowledged as they are read, so that the program continues", async (_, bytes, count, expected) => {
   const sent: ClientMessage[] = [];
   const operation = new RemoteOperation(
     "a",

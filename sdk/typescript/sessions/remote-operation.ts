@@ -19,7 +19,10 @@ export class RemoteOperation {
   /** Undefined if another client started the operation. */
   readonly content: SessionOperation | undefined;
   readonly input: RemoteInput;
-  /** How it ended. @throws OperationFailedError, or what ended the session */
+  /**
+   * The operation's result.
+   * @throws OperationFailedError, or the error that ended the session
+   */
   readonly result: Promise<SessionResult>;
   /** True once the command is running, and false if it ended without having started. */
   readonly started: Promise<boolean>;
@@ -56,7 +59,7 @@ export class RemoteOperation {
   /** Starts the operation, or resumes it on a new connection. */
   begin(): void {
     const { id } = this;
-    // What was given up must not begin after all, should the server never have heard of it.
+    // An abandoned operation must not start now if the server never received it.
     const content = this.#isAbandoned ? undefined : this.content;
     const after = this.#received > 0 ? { after: this.#received } : {};
     this.#send(
@@ -85,7 +88,7 @@ export class RemoteOperation {
     this.#end.reject(why);
   }
 
-  /** A message of the server about it. */
+  /** Handles a server message about this operation. */
   take(message: Exclude<ServerMessage, { type: "operations" }>, data: Buffer): void {
     if (this.#isOver) return;
     switch (message.type) {
@@ -121,7 +124,7 @@ export class RemoteOperation {
     }
   }
 
-  /** It ends here, whatever becomes of it there. */
+  /** Fails the operation locally, regardless of its state on the server. */
   fail(error: unknown): void {
     this.#over();
     this.#end.reject(error);

@@ -1,4 +1,4 @@
-/** The contract of front ends: ask, hear the answer, and never take silence for an answer. */
+/** Front ends must send a request, wait for its result, and never mistake silence for a result. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { WorkflowActionStatus } from "#api/kinds/workflow-action.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
@@ -31,7 +31,7 @@ const createRun = () => {
   return plane.create(workflowRuns, { metadata: { name: "ci", namespace }, spec: { jobs } });
 };
 
-/** An API server that refuses some requests to whoever asks. */
+/** Creates a client whose API server forbids some requests. */
 function client(forbids: (method: string, path: string) => boolean = () => false) {
   const line = memoryTransport(plane.api, plane.clock);
   const check = ({ method, path }: { method?: string; path: string }) => {
@@ -51,7 +51,7 @@ function client(forbids: (method: string, path: string) => boolean = () => false
   return createClient(guarded);
 }
 
-/** Asks, and lets time pass until that is over. */
+/** Performs an action, and advances time until it completes. */
 async function perform(
   request: Partial<ActionRequest> = {},
   options: RequestOptions = {},
@@ -82,7 +82,7 @@ async function answer(status: WorkflowActionStatus): Promise<void> {
   await plane.client.of(workflowActions).update({ ...live, status }, "status");
 }
 
-/** Answers once somebody does `verb` with actions: before that request is carried out, or after it. */
+/** Sets the result when a client performs `verb` on actions, either before or after that request is handled. */
 function answersAt(verb: "get" | "watch", status: WorkflowActionStatus, delayMs: number): void {
   let asked = false;
   plane.api.faults.onRequest = (request) => {
@@ -99,7 +99,7 @@ test.each([
   ["before it is first looked at", "get", 10],
   ["between the look and the watch", "watch", 10],
   ["while it is watched", "watch", 5000],
-] as const)("an answer that comes %s is heard", async (_, verb, delayMs) => {
+] as const)("receives a result that arrives %s", async (_, verb, delayMs) => {
   answersAt(verb, done, delayMs);
   const begun = plane.clock.now();
   expect(await perform()).toMatchObject({ action: { status: done }, run: { metadata: { name: "ci" } } });
@@ -121,7 +121,7 @@ const wanted: Record<(typeof actionFailureReasons)[number], [string, number]> = 
 };
 
 test.each(actionFailureReasons)(
-  "a refusal with %s has its code, its reason and the name of the action",
+  "a rejection with %s has its code, its reason and the action's name",
   async (reason) => {
     answersAt("get", { phase: "Failed", reason, message: "no" }, 10);
     const refused = await perform();
@@ -137,7 +137,7 @@ test.each(actionFailureReasons)(
   },
 );
 
-test("without an answer it ends after 30 s, and names the action, which stays", async () => {
+test("times out after 30 s without a result, naming the action and leaving it in place", async () => {
   const begun = plane.clock.now();
   const late = await perform();
   expect(plane.clock.now() - begun).toBe(answerTimeoutMs);
@@ -147,7 +147,7 @@ test("without an answer it ends after 30 s, and names the action, which stays", 
   expect(actionErrorStatus.DeadlineExceeded).toBe(504);
 });
 
-test("an answer leaves nothing behind that waits for its time-out", async () => {
+test("a result leaves no pending timeout behind", async () => {
   const waiting = new Set<number>();
   const clock: Clock = {
     now: () => plane.clock.now(),
@@ -176,14 +176,14 @@ test("an answer leaves nothing behind that waits for its time-out", async () => 
   expect(waiting.size).toBe(0);
 });
 
-test("a caller that gives up is not told of a time-out", async () => {
+test("a caller that aborts does not get a timeout error", async () => {
   const caller = new AbortController();
   plane.clock.after(2000, () => caller.abort());
   const left = await perform({}, { signal: caller.signal });
   expect(left).toMatchObject({ code: "Cancelled", action: (await only()).metadata.name });
 });
 
-test("a deadline of the caller counts before ours, and is reported as the caller's", async () => {
+test("the caller's deadline takes precedence and is reported as the caller's", async () => {
   const caller = new AbortController();
   plane.clock.after(2000, () => caller.abort(new DOMException("late", "TimeoutError")));
   const begun = plane.clock.now();
@@ -208,14 +208,14 @@ test.each([
       };
     },
   ],
-])("an action that is deleted %s is not found, by name", async (_, deletes) => {
+])("an action that is deleted %s is reported as not found, by name", async (_, deletes) => {
   deletes();
   const gone = await perform();
   expect(gone).toMatchObject({ code: "NotFound", action: expect.stringMatching(/^ci-resume-/) });
   expect((gone as ActionError).message).toContain(`WorkflowAction ${(gone as ActionError).action} was deleted`);
 });
 
-test("a watch that breaks again and again costs a little time and no answer", async () => {
+test("a watch that keeps breaking delays the result but does not lose it", async () => {
   let breaks = 3;
   plane.api.faults.onWatchEvent = () => (breaks-- > 0 ? { disconnect: true } : undefined);
   const touch = async () => {
@@ -228,7 +228,7 @@ test("a watch that breaks again and again costs a little time and no answer", as
   expect(breaks).toBeLessThanOrEqual(0);
 });
 
-test("the target is pinned: a run of that name that comes meanwhile is not meant", async () => {
+test("the target is pinned, so a later run with the same name is not affected", async () => {
   const old = (await plane.find(workflowRuns, "ci"))?.metadata.uid;
   plane.api.faults.onRequest = ({ verb, resource }) => {
     if (verb !== "create" || !resource.startsWith("workflowactions.")) return undefined;
@@ -243,7 +243,7 @@ test("the target is pinned: a run of that name that comes meanwhile is not meant
   expect((await plane.find(workflowRuns, "ci"))?.metadata.uid).not.toBe(old);
 });
 
-test("a run that does not exist is not found before anything is created", async () => {
+test("a missing run is reported before anything is created", async () => {
   expect(await perform({ name: "absent" })).toMatchObject({ code: "NotFound", action: undefined });
   expect((await plane.client.of(workflowActions).list({ namespace })).items).toEqual([]);
 });
@@ -251,20 +251,20 @@ test("a run that does not exist is not found before anything is created", async 
 const isRun = (path: string) => path.includes("/workflowruns");
 const isAction = (path: string) => path.includes("/workflowactions");
 
-test("whoever may only create actions can ask, without the pin, and without waiting", async () => {
+test("a user who can only create actions can submit one, without pinning or waiting", async () => {
   const creator = client((method, path) => isRun(path) || (isAction(path) && method !== "POST"));
   expect(await perform({}, { wait: false }, creator)).toMatchObject({ action: { spec: { action: "Resume" } } });
   expect((await only()).spec.workflowRef).toEqual({ name: "ci" });
 });
 
-test("whoever may not see the answer is told so, with the name of what was created", async () => {
+test("a user who cannot read the result gets an error that names the created action", async () => {
   const creator = client((method, path) => isAction(path) && method !== "POST");
   const blind = await perform({}, {}, creator);
   expect(blind).toMatchObject({ code: "PermissionDenied", action: (await only()).metadata.name });
   expect(actionErrorStatus.PermissionDenied).toBe(403);
 });
 
-test("whoever may not read runs hears the answer, without the run", async () => {
+test("a user who cannot read runs gets the result without the run", async () => {
   answersAt("get", done, 10);
   const performed = await perform(
     {},
@@ -275,7 +275,7 @@ test("whoever may not read runs hears the answer, without the run", async () => 
   expect(performed).not.toHaveProperty("run");
 });
 
-test("on success the run is read again: it is as the action left it", async () => {
+test("on success, the run is read again and reflects the action", async () => {
   answersAt("watch", done, 500);
   plane.clock.after(400, () => {
     void (async () => {

@@ -98,7 +98,7 @@ export interface RequestDeps {
   readonly random: Random;
 }
 
-/** As long as front ends wait for an answer. */
+/** How long front ends wait for a result. */
 export const answerTimeoutMs = 30_000;
 
 /**
@@ -132,10 +132,10 @@ export async function performAction(
 }
 
 /**
- * Asks a WorkflowRun to stop; one that has ended stays as it is.
+ * Requests that a WorkflowRun stop. A finished run is unchanged.
  *
- * @param message why, for people
- * @throws what {@link performAction} throws
+ * @param message a human-readable reason
+ * @throws the same errors as {@link performAction}
  */
 export async function stopWorkflowRun(
   name: string,
@@ -189,7 +189,7 @@ async function answered(
       { client, clock, random },
     );
     if (action !== undefined) return action;
-    // The caller's own deadline is the caller's business: it is not told of ours.
+    // If the caller aborted, report that instead of the default timeout.
     if (caller?.aborted) throw abandoned(name, caller.reason);
     const message = `WorkflowAction ${name} was accepted but not processed within ${timeoutMs / 1000} s; it may still take effect`;
     throw new ActionError("DeadlineExceeded", message, { action: name });
@@ -220,7 +220,7 @@ function abandoned(action: string, why: unknown): ActionError {
     : new ActionError("Cancelled", `stopped waiting for WorkflowAction ${action}`, { action });
 }
 
-/** The uid pins the target, so that a namesake that comes after it is not hit. */
+/** The UID pins the target, so that a later run with the same name is not affected. */
 async function uidOf({ name, namespace }: ActionRequest, client: Client): Promise<string | undefined> {
   try {
     return (await client.of(workflowRuns).get({ name, namespace })).metadata.uid;

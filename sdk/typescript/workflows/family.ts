@@ -11,9 +11,9 @@ import { type Family, hasEarlierAttempts } from "./step-runs.ts";
 import { childrenOf, usesWorkflows } from "./used-runs-watch.ts";
 
 /**
- * The children of a WorkflowRun, and theirs, as far as its status does not name them all.
+ * Reads the descendants of a WorkflowRun if its status does not list them all.
  *
- * @returns beside them the kinds that the caller may not list
+ * @returns the descendants, and the kinds that the caller may not list
  */
 export async function readFamily(
   run: WorkflowRun,

@@ -6,15 +6,15 @@ import { StepStreams } from "./step-streams.ts";
 import { type WholeRun, watchWorkflowRun } from "./watch-run.ts";
 
 export interface FollowSteps {
-  /** Steps that have begun before. */
+  /** Steps that have already started. */
   readonly begun: readonly StepRun[];
-  /** Reads the output of a step to its end. Called once for each, for several at a time. */
+  /** Reads a step's output to the end. Called once per step, possibly concurrently. */
   readonly show: (step: StepRun) => Promise<void>;
-  /** Only this attempt of the jobs. */
+  /** Limits the output to this attempt of the jobs. */
   readonly attempt?: number | undefined;
-  /** Called when everything that earlier attempts have printed was shown. */
+  /** Called after all output of earlier attempts has been shown. */
   readonly onCaughtUp?: () => void;
-  /** Called after each change of the run or of one below it. */
+  /** Called after each change to the run or one of its descendants. */
   readonly onChange?: (now: WholeRun) => void;
   readonly signal: AbortSignal;
 }
@@ -41,7 +41,7 @@ export async function followSteps(
     const ended = await watchWorkflowRun(run, { onChange: see, signal }, context);
     await caughtUp;
     if (ended !== undefined) {
-      // An attempt may have come and gone between two sights.
+      // An attempt may have started and finished between two observations.
       const { steps } = stepRuns(ended.run, await readFamily(ended.run, context));
       await streams.earlier(steps.filter((step) => attempt === undefined || step.attempt === attempt));
       see(ended);

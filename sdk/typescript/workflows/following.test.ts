@@ -29,12 +29,12 @@ beforeEach(async () => {
   };
 });
 
-test("the runs below a run are watched as they are read, on every level", async () => {
+test("descendant runs are watched and read consistently at every level", async () => {
   expect(watch.runs().size).toBe(2);
   expect(watch.runs()).toEqual(await readUsedRuns(await world.target("ci"), context));
 });
 
-test("jobs are shown beside each other, also those of used Workflows; the steps of one job one after the other", async () => {
+test("shows jobs concurrently, including those of called Workflows, and each job's steps in order", async () => {
   await world.finish("ci", "own", "one");
   await world.plane.elapse(5000);
   const shown: string[] = [];

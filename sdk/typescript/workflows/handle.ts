@@ -8,7 +8,7 @@ import type { ClientContext } from "#sdk/context.ts";
 import { stopWorkflowRun } from "./action-request.ts";
 import { readWorkflowLog } from "./log.ts";
 
-/** WorkflowRuns, as handles treat them. */
+/** The handle operations for WorkflowRuns. */
 export const executedWorkflowRun: Executed<WorkflowRun> = {
   resource: workflowRuns,
   hasEnded: ({ status }) => hasEnded(status?.phase),

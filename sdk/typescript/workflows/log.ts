@@ -29,7 +29,7 @@ export async function* readWorkflowLog(
   }
   const leaving = new AbortController();
   const ending = AbortSignal.any([leaving.signal, ...(signal === undefined ? [] : [signal])]);
-  // Of many steps that print at a time each waits for the reader.
+  // When many steps print at once, each step waits for the reader.
   const merged = new PassThrough({ objectMode: true });
   setMaxListeners(0, merged, ending);
   const show = async (step: StepRun) => {

@@ -6,7 +6,7 @@ import { isUnconfirmed } from "#api/workflow-phases.ts";
 import { isChildOf } from "#workflows/child-meta.ts";
 import { maxLevels } from "#workflows/uses.ts";
 
-/** What is known of the children of a WorkflowRun and of theirs, in any order. */
+/** The known descendants of a WorkflowRun, in any order. */
 export interface Family {
   readonly runs: readonly Run[];
   readonly workflowRuns: readonly WorkflowRun[];
@@ -15,20 +15,20 @@ export interface Family {
 /** A Run of a step. */
 export interface StepRun {
   readonly runName: string;
-  /** Where it belongs: the job and the step, and before them the jobs that lead to it; jobs with their attempt where there are several. */
+  /** The enclosing jobs, the job and the step. A job includes its attempt if it has several. */
   readonly path: readonly string[];
-  /** The job of the WorkflowRun that was asked for, and its attempt. */
+  /** The job in the requested WorkflowRun, and its attempt. */
   readonly job: string;
   readonly attempt: number;
-  /** Whether it belongs to an attempt that another one has followed. */
+  /** Whether the Run belongs to a superseded attempt. */
   readonly earlier: boolean;
-  /** The Run may not exist yet: a status names it before it is created. */
+  /** The Run may not exist yet, because a status names it before it is created. */
   readonly unconfirmed: boolean;
 }
 
-/** What steps have run. */
+/** The Runs of a WorkflowRun's steps. */
 export interface StepRuns {
-  /** In the order of the jobs, of the attempts of each, and of the steps. */
+  /** Ordered by job, then attempt, then step. */
   readonly steps: readonly StepRun[];
   /** Descriptions of the attempts whose Runs no longer exist. */
   readonly gone: readonly string[];
@@ -45,7 +45,7 @@ export function stepRuns(run: WorkflowRun, family: Family, order?: readonly stri
   return { steps, gone: [...new Set(gone)] };
 }
 
-/** Whether a job of a WorkflowRun is not in its first attempt. */
+/** Reports whether any job of a WorkflowRun is past its first attempt. */
 export function hasEarlierAttempts({ status }: WorkflowRun): boolean {
   const jobs = Object.values(status?.jobs ?? {});
   return jobs.some(
@@ -59,7 +59,7 @@ interface Walk {
   readonly gone: string[];
   readonly path: readonly string[];
   readonly earlier: boolean;
-  /** The job at the top, and its attempt; absent there. */
+  /** The top-level job and its attempt. Absent at the top level. */
   readonly top?: { readonly job: string; readonly attempt: number };
 }
 
@@ -82,7 +82,7 @@ function collect(run: WorkflowRun, walk: Walk, order: readonly string[] = []): v
       if (status !== undefined && attempt === current) addCurrent(status, add);
       else for (const { object } of runs.filter(isOf).toSorted(byStart)) add(object.metadata.name, stepOf(object));
       for (const { object } of path.length + 1 < maxLevels ? workflowRuns.filter(isOf) : []) {
-        // Of the current attempt the one that counts is in the status.
+        // For the current attempt, the status names the authoritative child.
         if (attempt === current && status?.workflowRunName !== object.metadata.name) continue;
         collect(object, { ...walk, path: [...path, name], earlier, top });
       }
@@ -97,7 +97,7 @@ function collect(run: WorkflowRun, walk: Walk, order: readonly string[] = []): v
 
 const attemptName = (id: string, attempt: number) => `${id} (attempt ${attempt})`;
 
-/** A job, or the one that an instance of a matrix belongs to. */
+/** Returns a job's id or, for a matrix instance, the id of its parent job. */
 const groupOf = (id: string): string => id.split(".", 1)[0] ?? id;
 
 const indexOf = (id: string): number => (id.includes(".") ? Number(id.slice(id.indexOf(".") + 1)) : -1);
@@ -125,7 +125,7 @@ function childrenBy<T extends KubeObject>(owner: WorkflowRun, objects: readonly 
   });
 }
 
-/** Those that have left something, and the current one. */
+/** Returns the attempts that have left children, and the current attempt. */
 function attemptsOf(id: string, children: readonly Child<KubeObject>[], current: number | undefined): number[] {
   const numbers = children.filter(({ job }) => job === id).map(({ attempt }) => attempt);
   const all = new Set([...numbers, ...(current === undefined ? [] : [current])]);
@@ -142,7 +142,7 @@ function addCurrent(
   }
 }
 
-/** The steps of a job come one after the other. */
+/** The steps of a job run sequentially. */
 function byStart({ object: a }: Child<Run>, { object: b }: Child<Run>): number {
   const [first, second] = [startOf(a), startOf(b)];
   return first === second ? 0 : first < second ? -1 : 1;
@@ -152,11 +152,11 @@ const startOf = ({ status, metadata }: Run): string => status?.startTime ?? meta
 
 const stepOf = ({ metadata }: Run): string => metadata.labels?.[labels.step] ?? metadata.name;
 
-/** What was never started had no Run. */
+/** A step that never started has no Run. */
 const hasRun = ({ phase, startTime }: NonNullable<JobStatus["attempts"]>[number]): boolean =>
   phase !== "Skipped" && startTime !== undefined;
 
-/** The messages of the steps that have failed, by the names of their Runs. */
+/** Returns the messages of failed steps, by Run name. */
 export function failedSteps(runs: readonly WorkflowRun[]): ReadonlyMap<string | undefined, string | undefined> {
   const steps = runs.flatMap(({ status }) => Object.values(status?.jobs ?? {})).flatMap((job) => job.steps ?? []);
   const failed = steps.flatMap((step) => step.steps ?? [step]).filter(({ phase }) => phase === "Failed");

@@ -13,11 +13,11 @@ const chainOf = ({ job, path }: StepRun): string => [job, ...path.slice(1, -1)].
  */
 export class StepStreams {
   readonly #show: (step: StepRun) => Promise<void>;
-  /** By the name of the Run. */
+  /** Keyed by Run name. */
   readonly #shown = new Map<string, Promise<void>>();
-  /** What is shown of a job before its current attempt. */
+  /** Output that is shown before each job's current attempt. */
   readonly #before = new Map<string, Promise<void>>();
-  /** By chain: the Run that is still to be created, and what was opened last. */
+  /** For each chain, the Run that has yet to be created and the most recently opened log. */
   readonly #awaited = new Map<string, { readonly step: StepRun; readonly watching: AbortController }>();
   readonly #last = new Map<string, Promise<void>>();
   readonly #context: ClientContext;
@@ -27,7 +27,7 @@ export class StepStreams {
     this.#context = context;
   }
 
-  /** Shows what earlier attempts have printed, of each job in order. @returns when that is done */
+  /** Shows the output of earlier attempts, in order for each job. Resolves when all of it is shown. */
   async earlier(steps: readonly StepRun[]): Promise<void> {
     for (const step of steps) {
       if (!step.earlier || this.#shown.has(step.runName)) continue;
@@ -44,15 +44,15 @@ export class StepStreams {
       if (step.earlier || this.#shown.has(step.runName)) continue;
       if (attempt !== undefined && step.attempt !== attempt) continue;
       const awaited = this.#awaited.get(chainOf(step))?.step;
-      // It came and went before its watch has told.
+      // The Run started and finished before its watch reported it.
       if (awaited !== undefined && awaited.runName !== step.runName) this.#open(awaited);
       if (!step.unconfirmed) this.#open(step);
-      // Where the watch fails or is not allowed, the status tells of the Run a second later.
+      // If the watch fails or is forbidden, the status reports the Run a second later.
       else if (awaited?.runName !== step.runName) this.#openWhenCreated(step).catch(() => {});
     }
   }
 
-  /** Waits for no further Run. */
+  /** Stops waiting for further Runs. */
   stop(): void {
     for (const { watching } of this.#awaited.values()) watching.abort();
   }

@@ -4,7 +4,7 @@ import { causeOf } from "#machines/job-status.ts";
 import { whyBad } from "#machines/workflow-run-status.ts";
 import { renderTree } from "./tree.ts";
 
-test("200 jobs fit on 30 lines: the failed one, some at work, and counts", () => {
+test("200 jobs fit on 30 lines, showing the failed job, some running jobs, and counts", () => {
   const phaseOf = (n: number): JobPhase =>
     n === 150 ? "Failed" : n < 100 ? "Succeeded" : n < 140 ? "Running" : "Queued";
   const instances = Array.from({ length: 200 }, (_, n) => [`test.${n}`, { phase: phaseOf(n), matrix: { n } }]);
@@ -52,13 +52,13 @@ const withJob = (job: { reason: string; message: string }) => {
   return renderTree({ metadata: { uid: "uid", name: "ci" }, spec: {}, status }, { now: 0 }).join("\n");
 };
 
-test("why a step failed stands once, at the step", () => {
+test("a step's failure reason appears once, at the step", () => {
   const tree = withJob(causeOf([failedStep]));
   expect(tree.match(/no such file/g)).toHaveLength(1);
   expect(tree).not.toContain("did not succeed");
 });
 
-test("a job that has a reason of its own keeps it", () => {
+test("a job keeps a reason that is specific to it", () => {
   const tree = withJob({ reason: "Timeout", message: "it ran longer than 5m" });
   expect(tree.match(/it ran longer than 5m|no such file/g)).toEqual(["it ran longer than 5m", "no such file"]);
 });

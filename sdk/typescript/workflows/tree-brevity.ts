@@ -1,6 +1,6 @@
 import type { TreeNode } from "./tree-model.ts";
 
-/** Characters by which a quotation is known: its end may be cut off. */
+/** The number of characters that identify a quoted message, whose end may be truncated. */
 const quotedLength = 60;
 
 /** Removes messages that only repeat why a child failed, because the child already shows that. */
@@ -24,10 +24,10 @@ export function withFoldedMatrices(node: TreeNode): TreeNode {
   return { ...node, children: [...others, { ...bare, phase: "Succeeded", name: `${count} instances` }] };
 }
 
-/** What people look for, the most urgent first. */
+/** The phases that users look for, most urgent first. */
 const urgent: readonly TreeNode["phase"][] = ["Failed", "Timeout", "Suspended", "Stopping", "Running"];
 
-/** With at most so many urgent children on each level, and one line for all others of a phase. */
+/** Keeps at most `most` urgent children per level, and summarizes the rest in one line per phase. */
 export function condensed(node: TreeNode, most: number): TreeNode {
   const shown = new Set(
     urgent.flatMap((phase) => node.children.filter((child) => child.phase === phase)).slice(0, most),

@@ -56,7 +56,7 @@ const ended: WorkflowRunStatus = {
   },
 };
 
-test("a run that went well shows jobs, steps, outputs and artifacts", () => {
+test("a successful run shows jobs, steps, outputs and artifacts", () => {
   expect(render(ended)).toEqual([
     "✔ demo  Succeeded  3.2s  2/2 jobs",
     "│  version = 1.2",
@@ -72,7 +72,7 @@ test("a run that went well shows jobs, steps, outputs and artifacts", () => {
   ]);
 });
 
-test("what runs counts up to now, what waits has no time, what failed says why", () => {
+test("running nodes show elapsed time, waiting nodes show none, and failed nodes show why", () => {
   const status: WorkflowRunStatus = {
     phase: "Running",
     startTime: at(0),
@@ -120,23 +120,23 @@ test("what runs counts up to now, what waits has no time, what failed says why",
   ]);
 });
 
-test("of a long message the first line and the end are shown", () => {
+test("a long message shows its first line and its end", () => {
   const message = Array.from({ length: 30 }, (_, index) => `line ${index + 1}`).join("\n");
   const last = Array.from({ length: 10 }, (_, index) => `   line ${index + 21}`);
   const lines = render({ phase: "Failed", message });
   expect(lines).toEqual(["✖ demo  Failed", "   line 1", "   …", ...last]);
 });
 
-test("a run that nobody has looked at is Pending", () => {
+test("a run that has not been reconciled is Pending", () => {
   expect(render(undefined)).toEqual(["· demo  Pending"]);
 });
 
-test("jobs stand in the order of the plan when it is known", () => {
+test("jobs appear in plan order when it is known", () => {
   const jobs = render(ended, { order: ["deploy", "build"] }).filter((line) => /^[├└]─ /.test(line));
   expect(jobs).toEqual(["├─ ✔ deploy  Succeeded  1.2s", "└─ ✔ build  Succeeded  1.9s"]);
 });
 
-test("lines are cut at the width of the terminal, colors or not", () => {
+test("lines are truncated to the terminal width, with or without colors", () => {
   const cut = render(ended, { width: 24 });
   expect(cut).toEqual(
     render(ended).map((line) => {
@@ -154,7 +154,7 @@ test("colors follow the phase", () => {
   expect(render({ phase: "Succeeded" }, { color: true })).toEqual(["\u001b[32m✔ demo  Succeeded\u001b[0m"]);
 });
 
-test("values cannot steer the terminal", () => {
+test("values cannot control the terminal", () => {
   const outputs = { evil: "\u001b[2J\u001b[1;1H\r\u0007\u009b31m\u202e" };
   expect(render({ phase: "Succeeded", outputs })).toEqual([
     "✔ demo  Succeeded",
@@ -162,7 +162,7 @@ test("values cannot steer the terminal", () => {
   ]);
 });
 
-test("a job that uses a Workflow has the jobs of that below it, and a step the steps of its Action", () => {
+test("a job shows the jobs of its Workflow, and a step shows the steps of its Action", () => {
   const used = new Map<string, WorkflowRun>([
     [
       "demo-call-1",
@@ -176,7 +176,7 @@ test("a job that uses a Workflow has the jobs of that below it, and a step the s
               phase: "Running",
               steps: [{ name: "lint", phase: "Running", steps: [{ name: "check", phase: "Running" }] }],
             },
-            // A name that somebody made go round in a circle.
+            // A name that forms a cycle.
             again: { phase: "Running", workflowRunName: "demo-call-1" },
           },
         },
@@ -202,7 +202,7 @@ test("a job that uses a Workflow has the jobs of that below it, and a step the s
   expect(lines.filter((text) => text.includes("inner"))).toHaveLength(3);
 });
 
-test("a run that goes on and has no place for the files of a job says what is missing; one that has ended does not", () => {
+test("an unfinished run shows why a job has no workspace, and a finished run does not", () => {
   const lack = {
     type: "WorkspaceReady",
     status: "False",
@@ -223,7 +223,7 @@ test("a run that goes on and has no place for the files of a job says what is mi
   ).toEqual(expect.arrayContaining([expect.stringMatching(/WorkspaceCapacity: job build waits/)]));
 });
 
-test("a Run of its own is drawn like a step, with its artifacts", () => {
+test("a standalone Run is rendered like a step, with its artifacts", () => {
   const lines = renderRun(
     {
       metadata: { uid: "uid", name: "hello" },
@@ -250,7 +250,7 @@ test("a Run of its own is drawn like a step, with its artifacts", () => {
   ]);
 });
 
-test("instances of a matrix stand below their job, with their values", () => {
+test("matrix instances appear under their job, with their values", () => {
   const instance = (matrix: Record<string, unknown>) => ({ phase: "Succeeded" as const, matrix });
   const jobs = {
     test: { phase: "Succeeded" as const, instances: 2 },

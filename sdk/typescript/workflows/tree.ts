@@ -8,19 +8,19 @@ import { runNode, type TreeNode, treeOf } from "./tree-model.ts";
 import type { UsedRuns } from "./used-runs.ts";
 
 export interface TreeOptions {
-  /** Milliseconds since the epoch: how long what still runs has been running. */
+  /** Milliseconds since the epoch, used for the elapsed time of running nodes. */
   readonly now: number;
   /** Whether to color with ANSI sequences; default false. */
   readonly color?: boolean;
-  /** Columns of the terminal; longer lines are cut. Without it nothing is cut. */
+  /** The terminal width in columns. Longer lines are truncated. By default, nothing is truncated. */
   readonly width?: number;
   /** The number of available lines. A longer tree shows failed and running nodes, and counts the rest. */
   readonly height?: number;
   /** Whether to replace the successful instances of a matrix with one line that counts them. The default is false. */
   readonly foldMatrices?: boolean;
-  /** Order of the jobs; default the order in which they started. */
+  /** The order of the jobs. Defaults to the order in which they started. */
   readonly order?: readonly string[];
-  /** The runs that jobs are, by name: unfolded where they are known. */
+  /** The child WorkflowRuns of jobs, by name. Known runs are expanded. */
   readonly used?: UsedRuns | undefined;
 }
 
@@ -41,7 +41,7 @@ const signs: Readonly<Record<TreeNode["phase"], readonly [sign: string, color: P
   Skipped: ["○", "dim"],
 };
 
-/** The WorkflowRun as a tree of jobs and steps: phases, durations, reasons, outputs and artifacts, one line each. */
+/** Renders a WorkflowRun as a tree of jobs and steps, with phases, durations, reasons, outputs and artifacts, one line each. */
 export function renderTree(run: WorkflowRun, options: TreeOptions): string[] {
   const { height = Number.POSITIVE_INFINITY } = options;
   const whole = withoutRepeatedMessages(treeOf(run, options.now, options.order, options.used));
@@ -53,7 +53,7 @@ export function renderTree(run: WorkflowRun, options: TreeOptions): string[] {
   return lines;
 }
 
-/** A Run that belongs to no workflow, in the same form. */
+/** Renders a standalone Run in the same format. */
 export function renderRun(run: Run, options: Omit<TreeOptions, "order" | "used">): string[] {
   return renderNode(runNode(run, options.now), "", "", options);
 }

@@ -8,14 +8,14 @@ import type { ClientContext } from "#sdk/context.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import type { UsedRuns } from "./used-runs.ts";
 
-/** Whether a job of it is another WorkflowRun now. */
+/** Reports whether any of the run's jobs currently has a child WorkflowRun. */
 export const usesWorkflows = ({ status }: WorkflowRun): boolean =>
   Object.values(status?.jobs ?? {}).some(({ workflowRunName }) => workflowRunName !== undefined);
 
-/** Selects what a WorkflowRun has made. */
+/** Selects the objects that a WorkflowRun created. */
 export const childrenOf = ({ metadata }: WorkflowRun): string => `${labels.workflowRunUID}=${metadata.uid}`;
 
-/** The WorkflowRuns that jobs of a run, and theirs, are now. Who may not list WorkflowRuns sees none. */
+/** Reads the current child WorkflowRuns of a run's jobs, recursively. Returns none if the caller may not list WorkflowRuns. */
 export async function readUsedRuns(
   run: WorkflowRun,
   context: Pick<ClientContext, "client" | "namespace">,
@@ -37,7 +37,7 @@ export async function readUsedRuns(
   return used;
 }
 
-/** Keeps an eye on the WorkflowRuns that jobs of a run, and theirs, are: one watch for each run that uses Workflows. */
+/** Watches the child WorkflowRuns of a run's jobs, recursively, with one watch for each run that uses Workflows. */
 export class UsedRunsWatch {
   readonly #context: ClientContext;
   readonly #onChange: () => void;
@@ -49,7 +49,7 @@ export class UsedRunsWatch {
     this.#onChange = onChange;
   }
 
-  /** The run as it is now: whether there is something to watch below it. */
+  /** Checks the latest version of a run for children to watch. */
   see(run: WorkflowRun, level = 1): void {
     const { uid } = run.metadata;
     if (level >= maxLevels || !usesWorkflows(run) || this.#informers.has(uid) || this.#ending.signal.aborted) return;

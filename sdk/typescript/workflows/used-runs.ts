@@ -1,10 +1,10 @@
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { maxLevels } from "#workflows/uses.ts";
 
-/** WorkflowRuns that are jobs of others, by name. */
+/** The child WorkflowRuns of jobs, by name. */
 export type UsedRuns = ReadonlyMap<string, WorkflowRun>;
 
-/** For a WorkflowRun whose jobs are not looked into. */
+/** For a WorkflowRun whose child runs are not inspected. */
 export const noneUsed: UsedRuns = new Map();
 
 /** Returns a job's child WorkflowRun, if it is known. The depth is limited, in case the names form a cycle. */

@@ -6,24 +6,24 @@ import type { ClientContext } from "#sdk/context.ts";
 import type { UsedRuns } from "./used-runs.ts";
 import { readUsedRuns, UsedRunsWatch } from "./used-runs-watch.ts";
 
-/** A WorkflowRun with the runs that its jobs, and theirs, are. */
+/** A WorkflowRun with all of its descendant WorkflowRuns. */
 export interface WholeRun {
   readonly run: WorkflowRun;
   readonly used: UsedRuns;
 }
 
 export interface WatchRunOptions {
-  /** Called after each change of the run or of one below it. */
+  /** Called after each change to the run or one of its descendants. */
   readonly onChange: (now: WholeRun) => void;
-  /** Ends the watching, not the run. */
+  /** Stops watching. It does not stop the run. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Follows a WorkflowRun and those below it until it has ended.
+ * Watches a WorkflowRun and its descendants until it finishes.
  *
- * @returns how it has ended; undefined when the signal was aborted before
- * @throws DeletedError when the run is deleted
+ * @returns the final state, or undefined if the signal was aborted first
+ * @throws DeletedError if the run is deleted
  */
 export async function watchWorkflowRun(
   first: WorkflowRun,
@@ -41,6 +41,6 @@ export async function watchWorkflowRun(
   const until = ({ status }: WorkflowRun) => hasEnded(status?.phase);
   const watching = watchObject(workflowRuns, { name, namespace }, { until, onChange: see, signal }, context);
   const run = await watching.finally(() => below.stop());
-  // The watches of those below may have been behind.
+  // The watches of the descendants may have lagged.
   return run && { run, used: await readUsedRuns(run, context) };
 }

@@ -1,7 +1,7 @@
 /**
- * The controller is killed between the writes that an action takes, on a real Kubernetes. What holds it at the point is the API
- * server: a policy refuses it the next write, in one namespace for each point. Another replica goes on, and each action has had one
- * effect and one answer.
+ * Kills the controller between the writes of an action, on real Kubernetes. An admission policy holds the controller at each
+ * point by rejecting its next write, with one namespace per point. Another replica takes over, and each action must have exactly
+ * one effect and one result.
  */
 import { beforeAll, expect, test } from "vitest";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
@@ -18,9 +18,9 @@ beforeAll(() => installPlatform());
 
 interface Point {
   readonly purpose: string;
-  /** CEL: which status writes of runs and actions the controller may make. */
+  /** A CEL expression for the status writes to runs and actions that the controller may make. */
   readonly passes: string;
-  /** The actions and the run, once the controller stands at the point. */
+  /** Describes the actions and the run once the controller has reached the point. */
   readonly stands: (run: WorkflowRun, actions: readonly WorkflowAction[]) => boolean;
 }
 
@@ -47,10 +47,10 @@ const points: Record<string, Point> = {
   },
 };
 
-/** What a policy says to the controller; it stands in its log then. */
+/** The policy's rejection message, which appears in the controller's log. */
 const refusalIn = (namespace: string) => `held at the point of ${namespace}`;
 
-/** A status with this message passes no policy: so it is tried whether they are in force. */
+/** Every policy rejects a status with this message, which shows whether the policies are in effect. */
 const probe = "probe";
 
 function policy(namespace: string, { passes }: Point): object[] {
@@ -80,7 +80,7 @@ function policy(namespace: string, { passes }: Point): object[] {
   ];
 }
 
-/** What a policy says to a write of the controller that changes nothing. */
+/** Returns a policy's response to a no-op write by the controller. */
 async function tried(namespace: string): Promise<string> {
   const run = await adminClient().of(workflowRuns).get({ name: "ci", namespace });
   const body = { ...run, ...typeMeta, status: { ...run.status, message: probe } };
@@ -92,7 +92,7 @@ async function tried(namespace: string): Promise<string> {
 
 const typeMeta = { apiVersion: apiVersionOf(workflowRuns), kind: workflowRuns.kind };
 
-/** Everything different that is ever seen of the objects of a kind in a namespace. */
+/** Records every distinct observed state of a kind's objects in a namespace. */
 function storyOf<T extends KubeObject>(resource: ResourceType<T>, namespace: string, say: (object: T) => string) {
   const ending = new AbortController();
   const lines: string[] = [];
@@ -119,7 +119,7 @@ function storyOf<T extends KubeObject>(resource: ResourceType<T>, namespace: str
   };
 }
 
-test("killed at any of three points, another controller goes on: one effect and one answer for each action", async () => {
+test("after a kill at any of three points, another controller gives each action one effect and one result", async () => {
   const admin = adminClient();
   await using cleanup = new AsyncDisposableStack();
   const cases: { readonly point: Point; readonly what: string; readonly namespace: string }[] = [];
@@ -129,7 +129,7 @@ test("killed at any of three points, another controller goes on: one effect and 
       await attempt("kubectl", ["delete", "validatingadmissionpolicy,validatingadmissionpolicybinding", namespace]);
     });
     cases.push({ point, what, namespace });
-    // It waits for a Runtime that there is none of: nothing but actions happens to it.
+    // The run waits for a nonexistent Runtime, so only actions change it.
     const jobs = { a: { "runs-on": "none", steps: [{ name: "wait", run: "true" }] } };
     await admin.of(workflowRuns).create({ metadata: { name: "ci", namespace }, spec: { jobs } });
   }

@@ -12,14 +12,14 @@ import { claimOf, volumeFor } from "../volumes.ts";
 beforeAll(() => installPlatform({ controller: { artifactSweepInterval: "4s" } }));
 afterAll(() => installPlatform());
 
-/** UIDs of the Runs that have anything in the store. */
+/** Returns the UIDs of the Runs that have data in the store. */
 async function stored(pod: PodRef): Promise<string[]> {
   const { stdout, stderr } = await besideAgent(pod, 'console.log(fs.readdirSync("/artifacts/runs").join(" "))');
   expect(stderr).toBe("");
   return stdout.trim().split(" ").filter(Boolean).sort();
 }
 
-test("what belongs to a Run, a WorkflowRun or a Run that waits for it stays, sweep after sweep; the rest goes, all of it", async () => {
+test("sweeps keep the data of Runs, WorkflowRuns and waiting consumers, and delete everything else", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("sweep");
   const ref = (name: string) => ({ name, namespace: namespace.name });
@@ -28,7 +28,7 @@ test("what belongs to a Run, a WorkflowRun or a Run that waits for it stays, swe
   const artifactStore = { driver: "Filesystem" as const, filesystem: { volumeClaimName: "artifacts" } };
   const [pod] = await readyRuntime(client, bashRuntime(namespace.name, { replicas: 2, artifactStore }));
   const on = { namespace: namespace.name, name: pod?.metadata.name ?? "" };
-  /** Until a whole sweep has begun and ended since now: the turn after the next one is taken. */
+  /** Waits for a complete sweep to start and finish, by waiting until the turn after the next is taken. */
   const sweeps = async () => {
     for (let n = 0; n < 2; n++) {
       const begun = Date.now();
@@ -72,7 +72,7 @@ test("what belongs to a Run, a WorkflowRun or a Run that waits for it stays, swe
   const uidOf = async (job: string) =>
     (await client.of(runs).get(ref(status?.jobs?.[job]?.steps?.[0]?.runName ?? ""))).metadata.uid;
   const [makeUid, takeUid] = [await uidOf("make"), await uidOf("take")];
-  // It never finds room, so it is not over, and may still read its input.
+  // This Run never finds capacity, so it stays unfinished and may still read its input.
   await client.of(runs).create(
     bashRun(namespace.name, "waits", "cat in", {
       artifactInputs: [{ ref: made, path: "in" }],

@@ -62,7 +62,7 @@ const as = async (user: string, rules: readonly object[]) =>
   connectGateway({ ...(await findGateway(adminClient())), namespace, token: await tokenWith(namespace, user, rules) });
 const patiently = { timeout: 60_000, interval: 250 };
 
-test("the verb call is all that a call takes, also after a restart of the agent; reading is not enough, and a revoked right ends", async () => {
+test("calling needs only the call verb, even after an agent restart, and fails with read-only or revoked access", async () => {
   using _ = await forward("gateway", port);
   await using caller = await as("caller", [{ ...onRuns("call"), resourceNames: ["greet"] }]);
   await using reader = await as("reader", [onRuns("get", "list")]);
@@ -74,7 +74,7 @@ test("the verb call is all that a call takes, also after a restart of the agent;
   await expect.poll(() => call(), patiently).toBe(403);
 });
 
-test("a kubeconfig with a client certificate calls by its user's rights", async () => {
+test("a kubeconfig with a client certificate calls with its user's permissions", async () => {
   using _ = await forward("gateway", port);
   await using krt = await KrtUser.make(async (directory) => {
     const { cert, key } = await certificate(directory, "carol");
@@ -86,7 +86,7 @@ test("a kubeconfig with a client certificate calls by its user's rights", async 
   await expect.poll(async () => (await call()).stdout.trim(), patiently).toBe("hello 2");
 });
 
-test("tasks and sessions go through the gateway; working in a session is a right of its own", async () => {
+test("tasks and sessions work through the gateway, and using a session needs a separate permission", async () => {
   using _ = await forward("gateway", port);
   const creating = onRuns("create", "get", "watch", "patch");
   await using worker = await as("worker", [creating, { ...inSessions, verbs: ["get", "create"] }]);
@@ -153,7 +153,7 @@ test("with sessions.requireCreate a read-only role cannot connect by either rout
   expect(out).toMatch(/ok +sessions: connecting to a session requires the verb create/);
 });
 
-test("the gateway may read no log, and tell no key but its own", async () => {
+test("the gateway cannot read logs, and can publish only its own key", async () => {
   const may = async (...what: string[]) =>
     (
       await attempt("kubectl", [

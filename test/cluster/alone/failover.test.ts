@@ -1,4 +1,4 @@
-/** Two replicas of scheduler and controller: one works, and when it vanishes the other takes over. */
+/** Runs two replicas of the scheduler and the controller. When the leader disappears, the other replica takes over. */
 
 import { beforeAll, expect, test } from "vitest";
 import { runs, workflowRuns } from "#api/resources.ts";
@@ -18,7 +18,7 @@ import { adminClient, attempt, kubectl, testNamespace, until } from "../support.
 
 beforeAll(() => installPlatform());
 
-/** The Lease of the scheduler as it is written next by anybody but its holder of now. */
+/** Returns the scheduler's Lease after the next write by anyone other than its current holder. */
 async function nextLease(after: () => Promise<unknown>) {
   const api = adminClient().of(leases);
   const { metadata, spec } = await api.get({ namespace: platformNamespace, name: "kruntimes-scheduler" });
@@ -44,11 +44,11 @@ test("both replicas are ready, and one of them holds the Lease", async () => {
   }
 });
 
-test("Runs are placed again after the scheduler at work was killed", async () => {
+test("Runs are scheduled again after the active scheduler is killed", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("scheduler");
   await readyRuntime(client, bashRuntime(namespace.name));
-  // It was not given back, and how long it lasts is how long the outage does.
+  // The Lease was not released, so its duration determines the length of the outage.
   expect(await nextLease(async () => crash(await leaderOf("scheduler")))).toMatchObject({
     holderIdentity: expect.stringContaining("scheduler"),
     leaseDurationSeconds: 12,
@@ -57,7 +57,7 @@ test("Runs are placed again after the scheduler at work was killed", async () =>
   expect((await finished(client, run)).status?.phase).toBe("Succeeded");
 });
 
-test("a workflow goes on after the controller at work was killed, and no step runs twice", async () => {
+test("a workflow continues after the active controller is killed, and no step runs twice", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("controller");
   const [pod] = await readyRuntime(client, bashRuntime(namespace.name));
@@ -93,7 +93,7 @@ test("a workflow goes on after the controller at work was killed, and no step ru
   expect(items).toHaveLength(4);
 });
 
-test("a replica that is told to end gives its Lease back, and the other works", async () => {
+test("a terminating replica releases its Lease, and the other takes over", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("handover");
   await readyRuntime(client, bashRuntime(namespace.name));
@@ -104,7 +104,7 @@ test("a replica that is told to end gives its Lease back, and the other works", 
   await finished(client, run);
 });
 
-test("kubectl drain takes one replica of a component at a time: the budget refuses the other", async () => {
+test("kubectl drain evicts one replica at a time, because the disruption budget protects the other", async () => {
   const labelSelector = "app.kubernetes.io/component=webhook";
   const { items } = await adminClient().of(pods).list({ namespace: platformNamespace, labelSelector });
   expect(items).toHaveLength(2);

@@ -1,4 +1,4 @@
-/** The life of an installation: upgrades keep what must be kept, an uninstall keeps what belongs to users. */
+/** Tests the lifecycle of an installation. Upgrades preserve required state, and uninstalling preserves user data. */
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
@@ -42,19 +42,19 @@ test("an upgrade keeps the certificate, the warm Pods and the Runs on them", asy
   );
 });
 
-test("a certificate that was deleted is made anew by the next upgrade, and the webhook answers with it", async () => {
+test("the next upgrade regenerates a deleted certificate, and the webhook serves it", async () => {
   await using namespace = await testNamespace("certificate");
   const old = await certificate();
   await kubectl(["delete", "secret", `${release}-webhook-tls`, "-n", platformNamespace]);
   await installPlatform();
   expect(await certificate()).not.toBe(old);
-  // Signed by the same authority: there is no moment at which the API server trusts neither.
+  // The same CA signs both certificates, so the API server always trusts the one in use.
   const wrong = bashRun(namespace.name, "wrong", "true", { workspace: { name: "nowhere" } });
   const { stderr } = await attempt("kubectl", ["create", "-f", "-"], { input: JSON.stringify(wrong) });
   expect(stderr).toContain("there is no PersistentWorkspace nowhere");
 });
 
-test("an uninstall takes everything but the kinds and the objects of users, and can be undone", async () => {
+test("uninstalling removes everything except CRDs and user objects, and can be undone", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("uninstall");
   await readyRuntime(client, bashRuntime(namespace.name));

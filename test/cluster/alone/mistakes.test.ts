@@ -1,4 +1,4 @@
-/** Mistakes of whoever runs the platform: each is told where one looks, and is over when it is corrected. */
+/** Tests administrator mistakes. Each is reported where an administrator would look, and clears once it is corrected. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { findCondition } from "#api/conditions.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
@@ -22,7 +22,7 @@ interface Rule {
   readonly resources?: readonly string[];
 }
 
-/** Takes the rules for a resource out of a ClusterRole; answers what puts them back. */
+/** Removes the rules for a resource from a ClusterRole, and returns a function that restores them. */
 async function without(role: string, resource: string): Promise<() => Promise<unknown>> {
   const { rules } = JSON.parse(await kubectl(["get", "clusterrole", role, "-o", "json"])) as { rules: readonly Rule[] };
   const write = (next: readonly Rule[]) =>
@@ -33,7 +33,7 @@ async function without(role: string, resource: string): Promise<() => Promise<un
   return () => write(rules);
 }
 
-test("a controller that may not bind agents says so in the Runtime, and goes on when it may", async () => {
+test("a controller that cannot bind agents reports it in the Runtime, and recovers once permitted", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("rights");
   const putBack = await without(`${release}-controller`, "rolebindings");
@@ -51,7 +51,7 @@ test("a controller that may not bind agents says so in the Runtime, and goes on 
   }
 });
 
-test("a scheduler that may not write says so in its log, and Runs are placed when it may", async () => {
+test("a scheduler that cannot write logs the error, and schedules Runs once permitted", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("rights");
   await readyRuntime(client, bashRuntime(namespace.name));
@@ -69,7 +69,7 @@ test("a scheduler that may not write says so in its log, and Runs are placed whe
   }
 });
 
-test("an upgrade to an image that does not exist fails, says why, and takes nothing away; the next one puts it right", async () => {
+test("an upgrade to a missing image fails with a reason and breaks nothing, and the next upgrade fixes it", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("image");
   await readyRuntime(client, bashRuntime(namespace.name));
@@ -77,7 +77,7 @@ test("an upgrade to an image that does not exist fails, says why, and takes noth
   await expect(installPlatform({ image }, { timeout: "8s" })).rejects.toThrow(/context deadline exceeded|not ready/);
   const pods = await kubectl(["get", "pods", "-n", platformNamespace]);
   expect(pods).toContain("ErrImageNeverPull");
-  // Those that work stay until the others do.
+  // The old replicas keep running until the new replicas work.
   const run = await client.of(runs).create(bashRun(namespace.name, "meanwhile", "true"));
   expect((await finished(client, run)).status?.phase).toBe("Succeeded");
   await installPlatform();

@@ -19,7 +19,7 @@ const deployments = ["scheduler", "controller"].map((component) => `deployment/$
 
 beforeAll(async () => {
   await installPlatform();
-  // Nobody else moves what the test puts into each phase. The policies are in force all the same.
+  // Stop other components from changing the phases that the test sets. The policies remain in effect.
   await kubectl(["scale", "-n", platformNamespace, "--replicas=0", ...deployments]);
   const selector = "app.kubernetes.io/component in (scheduler, controller)";
   await kubectl(["wait", "-n", platformNamespace, "--for=delete", "--timeout=60s", "pods", "-l", selector]);
@@ -34,7 +34,7 @@ type Any = Resource<unknown, { phase?: string }>;
 
 const own = { name: "pod-a", uid: "uid-a" };
 
-/** By kind: a spec that is admitted, and the status beside its phase. */
+/** For each kind, a valid spec and the status fields other than the phase. */
 const samples: Record<string, { readonly spec: unknown; readonly status: object }> = {
   Run: {
     spec: { runtime: "bash", source: { inline: "true" } },
@@ -51,7 +51,7 @@ const samples: Record<string, { readonly spec: unknown; readonly status: object 
   WorkflowAction: { spec: { workflowRef: { name: "nobody" }, action: "Stop" }, status: {} },
 };
 
-/** Every chart that is the status of a kind. */
+/** Every statechart that defines a kind's status. */
 const cases = lifecycles.flatMap(({ name, machine, persistence }) => {
   if (persistence?.path !== "") return [];
   const { kind } = persistence;
@@ -67,8 +67,8 @@ const cases = lifecycles.flatMap(({ name, machine, persistence }) => {
 });
 
 /**
- * Rights alone would let an agent write every status; what is left of them is the policies' work. The scheduler writes by patches;
- * here it may do as the others, which replace.
+ * RBAC alone would let an agent write any status, so the policies must restrict it. The scheduler normally patches, but here it
+ * may also replace, like the other writers.
  */
 async function bindWriters(namespace: string): Promise<void> {
   const args = [`--clusterrole=${release}-agent`, `--serviceaccount=${namespace}:runtime-bash`];
@@ -79,7 +79,7 @@ async function bindWriters(namespace: string): Promise<void> {
   await kubectl(["create", "rolebinding", "scheduler", "-n", namespace, ...user]);
 }
 
-/** What the server says to a status: taken, or the code of its refusal. Nothing is stored. */
+/** Returns the server's response code for a status write. Nothing is stored. */
 async function answer(client: Client, resource: ResourceType<Any>, object: Any, status: unknown): Promise<number> {
   const { name, namespace } = object.metadata;
   try {
@@ -96,10 +96,13 @@ async function answer(client: Client, resource: ResourceType<Any>, object: Any, 
   }
 }
 
-/** Whether it was taken; 403 is a right or a policy, 422 the transition rule or the schema, and others are surprises. */
+/**
+ * Reports whether the write was accepted. 403 comes from RBAC or a policy, and 422 from the transition rule or the schema. Other
+ * codes are unexpected.
+ */
 const taken = (code: number) => (code === 200 ? true : code === 403 || code === 422 ? false : code);
 
-/** The shortest way to a phase along the chart, whoever goes it. */
+/** Returns the shortest path to a phase in the statechart, regardless of the writer. */
 function pathTo(chart: ChartModel, target: string): string[] {
   const open = [{ at: chart.initial, path: [chart.initial] }];
   const seen = new Set([chart.initial]);
@@ -118,7 +121,10 @@ group.each(cases)("$name", ({ chart, table, writers, resource, spec, status }) =
   const inPhase = (phase: string) => ({ ...status, phase });
   const phases = chart.states.map(({ name }) => name);
 
-  /** An object in that phase. An administrator may override the policies, but not the rule: it goes along the chart. */
+  /**
+   * Brings an object to the given phase. An administrator can bypass the policies but not the transition rule, so this follows
+   * the statechart.
+   */
   async function bring(namespace: string, target: string, statusIn = inPhase): Promise<Any> {
     const admin = adminClient().of(resource);
     let object = await admin.create({ metadata: { name: `from-${target.toLowerCase()}`, namespace }, spec });
@@ -128,7 +134,7 @@ group.each(cases)("$name", ({ chart, table, writers, resource, spec, status }) =
     return object;
   }
 
-  test("the API server admits what the chart lets an identity do, and no more", async () => {
+  test("the API server admits exactly the transitions that the statechart allows each identity", async () => {
     await using namespace = await testNamespace("moves");
     await bindWriters(namespace.name);
     const groups = ["system:serviceaccounts"];
@@ -142,7 +148,7 @@ group.each(cases)("$name", ({ chart, table, writers, resource, spec, status }) =
       const object = await bring(namespace.name, from);
       for (const to of phases) {
         const asked = `${from} to ${to}`;
-        // Held by the rule alone.
+        // Only the transition rule applies here.
         const byRule = await answer(admin, resource, object, inPhase(to));
         expect(taken(byRule), `rule: ${asked}`).toBe(table.moves[from]?.includes(to) ?? false);
         const next = { ...inPhase(to), attempt: 2 };
@@ -160,24 +166,24 @@ group.each(cases)("$name", ({ chart, table, writers, resource, spec, status }) =
     }
   });
 
-  test("a status that is taken away begins anew, and one without a phase is none", async () => {
+  test("a removed status starts over, and a status without a phase is invalid", async () => {
     const admin = adminClient();
     await using namespace = await testNamespace("status");
     for (const from of phases) {
-      // With nothing but its phase: other rules are on other fields.
+      // Set only the phase, because other rules cover the other fields.
       const object = await bring(namespace.name, from, (phase) => ({ phase }) as ReturnType<typeof inPhase>);
       const back = table.moves[from]?.includes(chart.initial) ?? false;
       for (const none of [null, undefined]) {
         expect(taken(await answer(admin, resource, object, none)), `${from}: ${none}`).toBe(back);
       }
       for (const status of noStatuses) {
-        // 400 where it is not even an object.
+        // The code is 400 if the status is not an object.
         expect(await answer(admin, resource, object, status), `${from}: ${JSON.stringify(status)}`).not.toBe(200);
       }
     }
   });
 
-  test("what is created begins where the chart does, whatever it says of itself", async () => {
+  test("a new object starts in the statechart's initial phase, whatever status it specifies", async () => {
     await using namespace = await testNamespace("first");
     for (const phase of phases) {
       const metadata = { name: `first-${phase.toLowerCase()}`, namespace: namespace.name };
@@ -198,7 +204,7 @@ test.each(Object.entries(memberCases))("jobs and steps of a status: %s", async (
   const running = await admin.of(resource).update({ ...made, status: { phase: "Running" } }, "status");
   expect(await answer(admin, resource, running, { phase: "Running", ...status })).toBe(code);
 });
-test("an agent takes the cleanup finalizer from a workspace of its own Pod, and changes nothing else", async () => {
+test("an agent can remove the cleanup finalizer from its Pod's workspace, and change nothing else", async () => {
   const admin = adminClient();
   await using namespace = await testNamespace("finalizer");
   await bindWriters(namespace.name);
@@ -208,7 +214,7 @@ test("an agent takes the cleanup finalizer from a workspace of its own Pod, and 
       metadata: { ...ref, finalizers: [workspaceFinalizer, "example.com/other"] },
       spec: { runtime: "nobody" },
     });
-    // As the controller would bind it to a Pod of the test's own invention.
+    // Bind the workspace to a fictitious Pod, as the controller would.
     const made = await admin.of(persistentWorkspaces).get(ref);
     return admin.of(persistentWorkspaces).update(
       {

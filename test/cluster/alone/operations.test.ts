@@ -1,4 +1,4 @@
-/** What an operator looks at: a real Prometheus, and `krt doctor`. */
+/** Tests the operator's tools, with a real Prometheus and `krt doctor`. */
 import { execFileSync, spawn } from "node:child_process";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -25,9 +25,9 @@ import { ownCluster } from "../volumes.ts";
 beforeAll(() => installPlatform());
 const patiently = { timeout: 60_000, interval: 500 };
 
-// Only the node reaches the addresses of Pods.
+// Pod addresses are reachable only from the node.
 test.runIf(ownCluster)(
-  "Prometheus scrapes every component: names are documented, panels have data, and a failing store sets its alert off",
+  "Prometheus scrapes every component, metrics are documented, panels have data, and a failing store alerts",
   async () => {
     script("packages.sh", "prometheus");
     const client = adminClient();
@@ -119,7 +119,7 @@ test.runIf(ownCluster)(
   300_000,
 );
 
-test("krt doctor finds nothing broken in an installation, and then the webhook that is away", async () => {
+test("krt doctor passes a healthy installation and detects an unavailable webhook", async () => {
   const doctor = async () => (await krtHere(inject("kubeconfig"), ["doctor", "-n", "default"])).out;
   await expect
     .poll(doctor, patiently)

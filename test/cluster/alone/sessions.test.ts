@@ -22,7 +22,7 @@ beforeAll(async () => {
 });
 afterAll(() => own[Symbol.asyncDispose]());
 
-test("200 open sessions hold no seat that other users need", async () => {
+test("200 open sessions do not use up API server capacity that other users need", async () => {
   await tokenWith(namespace, "ann", [inSessions, onRuns("create", "get", "list", "watch", "patch")]);
   await tokenWith(namespace, "ben", [onRuns("list")]);
   const place = { client: clientAs({ user: "ann" }), namespace, clock, random };
@@ -34,7 +34,7 @@ test("200 open sessions hold no seat that other users need", async () => {
   await Promise.all(sessions.map((session) => session.close()));
 });
 
-test("of 1,000 operations each runs once and is whole, while connections are cut and agent and API server restart", async () => {
+test("1,000 operations each run once and complete despite cut connections and agent and API server restarts", async () => {
   const { transport } = adminClient();
   const sockets: MessageSocket[] = [];
   const cuttable: Transport = {
@@ -64,7 +64,7 @@ test("of 1,000 operations each runs once and is whole, while connections are cut
       );
     }
   };
-  // All of them, so that a failure leaves no API server dead.
+  // Wait for all of them, so that a failure does not leave the API server down.
   expect(
     (await Promise.allSettled(Array.from({ length: 6 }, work))).filter(({ status }) => status === "rejected"),
   ).toEqual([]);

@@ -1,4 +1,4 @@
-/** An upgrade brings the kinds up to date: they are ordinary templates of the chart, and objects of users outlive it. */
+/** An upgrade updates the CRDs, which are ordinary chart templates, and preserves user objects. */
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -18,7 +18,7 @@ afterAll(async () => {
   await installPlatform();
 });
 
-/** The chart as an earlier release had it: without a kind, without a field, without the rule on phases. */
+/** Builds a chart like an earlier release's, which lacks a kind, a field and the phase rule. */
 async function olderChart(): Promise<string> {
   const chart = join(directory, "kruntimes");
   await cp("charts/kruntimes", chart, { recursive: true });
@@ -36,13 +36,13 @@ async function olderChart(): Promise<string> {
   return chart;
 }
 
-test("the kinds of an older release get the kind, the field and the rule that they lack, and no Run is lost", {
+test("upgrading older CRDs adds the missing kind, field and rule without losing a Run", {
   timeout: 240_000,
 }, async () => {
   const client = adminClient();
   await using namespace = await testNamespace("upgrade");
   await installPlatform({}, { chart: await olderChart() });
-  // As on a cluster that never had it: an earlier release could not have kept it.
+  // Simulate a cluster that never had this CRD. An earlier release could not have kept it.
   await kubectl(["delete", "crd", "workflowactions.kruntimes.io", "--timeout=60s"]);
   await readyRuntime(client, bashRuntime(namespace.name));
   const before = await client.of(runs).create(bashRun(namespace.name, "before", "true"));

@@ -1,4 +1,7 @@
-/** What the webhook costs, and what happens without it: the permission to use a workspace fails closed, workflows are not waited for. */
+/**
+ * Tests the webhook's cost and the effect of its absence. The workspace permission check fails closed, but workflows are still
+ * admitted.
+ */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { apiVersion, labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
@@ -9,7 +12,7 @@ import { bashRun, installPlatform, platformNamespace, release, usernameOf } from
 import { adminClient, apply, attempt, kubectl, testNamespace, until } from "../support.ts";
 
 beforeAll(() => installPlatform());
-// What a test has changed outside of the chart, replicas and rights, it puts back itself: an upgrade leaves that as it is.
+// Each test must restore the replicas and permissions that it changes outside the chart, because an upgrade does not.
 afterAll(() => installPlatform());
 
 const workspaceIn = (namespace: string) => ({
@@ -29,7 +32,7 @@ async function scale(replicas: number): Promise<void> {
   await kubectl(["rollout", "status", ...deployment, "--timeout=60s"]);
 }
 
-/** What creating that Run in that workspace comes to: 201, or the code and what was said. */
+/** Creates a Run in a workspace. Returns 201, or the error code and message. */
 async function createdIn(namespace: string, name: string, workspace?: string): Promise<string> {
   try {
     const change = workspace === undefined ? {} : { workspace: { name: workspace } };
@@ -44,8 +47,8 @@ async function createdIn(namespace: string, name: string, workspace?: string): P
 }
 
 /**
- * Calls the webhook as the API server does, over a kept connection, with each body in turn, some rounds of 100 calls; prints the p50,
- * p95 and p99 of each round in milliseconds, by the name of the body.
+ * Calls the webhook as the API server does, over a persistent connection, in rounds of 100 calls for each body. Prints each
+ * round's p50, p95 and p99 in milliseconds, by body name.
  */
 const caller = `
   const { Agent, request } = require("https");
@@ -80,7 +83,7 @@ const caller = `
 
 type Quantiles = readonly [p50: number, p95: number, p99: number];
 
-/** By name of the case, what each round took; measured from a Pod of the platform. */
+/** Returns the timings of each round by case name, measured from a platform Pod. */
 async function roundsOf<Name extends string>(
   namespace: string,
   asked: Record<Name, { readonly object: object; readonly username: string }>,
@@ -111,7 +114,7 @@ async function roundsOf<Name extends string>(
   return JSON.parse(await kubectl([...exec, caller, argument]));
 }
 
-test("hundreds of reviews over one connection are admitted, also those with the proof of the controller", async () => {
+test("hundreds of reviews over one connection are admitted, including those with the controller's proof", async () => {
   const admin = adminClient();
   await using namespace = await testNamespace("webhook-latency");
   const { name: n } = namespace;
@@ -135,7 +138,7 @@ test("hundreds of reviews over one connection are admitted, also those with the 
   };
   const rounds = await roundsOf(n, cases, 3);
   for (const [what, each] of Object.entries(rounds)) {
-    // The caller ends at the first refusal.
+    // The caller exits at the first rejection.
     expect(each, what).toHaveLength(3);
     console.log(
       `${what}: p50 / p95 / p99 ms: ${each
@@ -146,7 +149,7 @@ test("hundreds of reviews over one connection are admitted, also those with the 
   }
 }, 120_000);
 
-test("a webhook that may not ask for rights refuses Runs in workspaces, and nothing else", async () => {
+test("a webhook that cannot check permissions rejects only Runs in workspaces", async () => {
   await using namespace = await testNamespace("webhook-blind");
   await apply([workspaceIn(namespace.name)]);
   expect(await createdIn(namespace.name, "before", "shared")).toBe("201");
@@ -168,7 +171,7 @@ test("a webhook that may not ask for rights refuses Runs in workspaces, and noth
   await expect.poll(inWorkspace, { timeout: 15_000, interval: 200 }).toBe("201");
 });
 
-test("without a webhook Runs in workspaces are refused, whatever the failurePolicy; a workflow is taken, and judged by the controller", async () => {
+test("without a webhook, Runs in workspaces are rejected under any failurePolicy, and the controller validates workflows", async () => {
   const admin = adminClient();
   await installPlatform({ webhook: { failurePolicy: "Ignore" } });
   await using namespace = await testNamespace("webhook-away");
@@ -218,7 +221,7 @@ test("without a webhook Runs in workspaces are refused, whatever the failurePoli
   expect(await createdIn(n, "again", "shared")).toBe("201");
 });
 
-/** Calls the webhook once, with a certificate or without; prints the status, or why there was none. */
+/** Calls the webhook once, with or without a certificate. Prints the status or the connection error. */
 const oneCall = `
   const { host, body, ...tls } = JSON.parse(Buffer.from(process.argv[1], "base64"));
   const options = { host, path: "/validate", method: "POST", headers: { "content-type": "application/json" }, ...tls };
@@ -227,7 +230,7 @@ const oneCall = `
   sent.end(body);
 `;
 
-test("with an authority for its callers the webhook answers nobody else: not a Pod, and not an API server that shows no certificate", async () => {
+test("with a client CA, the webhook rejects Pods and API servers that present no certificate", async () => {
   const admin = adminClient();
   await using namespace = await testNamespace("webhook-callers");
   await apply([workspaceIn(namespace.name)]);
@@ -245,7 +248,7 @@ test("with an authority for its callers the webhook answers nobody else: not a P
       return (await admin.of(pods).list({ namespace: platformNamespace, labelSelector })).items;
     };
     const items = await podsOf("scheduler");
-    // The replicas from before ask nobody for a certificate, and answer until they are gone.
+    // The old replicas require no certificate, and respond until they are deleted.
     await scale(2);
     await expect.poll(() => podsOf("webhook"), { timeout: 60_000, interval: 500 }).toHaveLength(2);
     const request = {
@@ -261,12 +264,12 @@ test("with an authority for its callers the webhook answers nobody else: not a P
       const node = ["/usr/lib/kruntimes/node", "-e", oneCall, argument];
       return (await kubectl(["exec", "-n", platformNamespace, pod, "--", ...node])).trim();
     };
-    // For a moment a connection may still be led to one that is gone.
+    // For a moment, a connection may still be routed to a deleted replica.
     await expect.poll(() => call({ cert: caller.cert, key: caller.key }), { timeout: 20_000 }).toBe("200");
     expect(await call({})).toMatch(/^(ERR_SSL|ECONNRESET)/);
     const stranger = makeCertificate("api-server", makeCertificate("others"));
     expect(await call({ cert: stranger.cert, key: stranger.key })).toMatch(/^(ERR_SSL|ECONNRESET)/);
-    // That of the tests shows none: what it cannot ask it refuses.
+    // The test cluster's API server presents no certificate, so it rejects requests that need the webhook.
     await expect
       .poll(() => createdIn(namespace.name, "unasked", "shared"), { timeout: 20_000, interval: 500 })
       .toMatch(/^500 .*failed calling webhook "run-in-workspace\.kruntimes\.io".*(tls|certificate|reset)/);

@@ -1,4 +1,4 @@
-/** What `npm run chaos` does to the cluster of this machine. */
+/** The faults that `npm run chaos` injects into this machine's cluster. */
 
 import { randomInt } from "node:crypto";
 import { rm, writeFile } from "node:fs/promises";
@@ -16,12 +16,15 @@ import { kubectl } from "../support.ts";
 
 interface Target {
   readonly namespace: string;
-  /** Directory of its artifacts, a file system of its own. */
+  /** The artifact directory, which is a separate file system. */
   readonly store: string;
   readonly isLong: boolean;
 }
 
-/** The clock of the machine is not ours to set: that of one process is, by its inspector. It comes back after five seconds. */
+/**
+ * Shifts one process's clock through its inspector, because tests must not set the machine's clock. The clock is restored after
+ * five seconds.
+ */
 async function jumpClock({ namespace, name }: PodRef, container: string, ms: number): Promise<void> {
   const expression = `{ const real = Date.now; Date.now = () => real() + ${ms}; setTimeout(() => { Date.now = real }, 5000) }`;
   const program = `
@@ -34,7 +37,10 @@ async function jumpClock({ namespace, name }: PodRef, container: string, ms: num
   await kubectl(["exec", "-n", namespace, name, "-c", container, "--", "/usr/lib/kruntimes/node", "-e", program]);
 }
 
-/** Each rejects when it could not be done, as when its victim is still down from the last one. */
+/**
+ * Returns the faults. Each rejects if it cannot be injected, for example because its target is still down from the previous
+ * fault.
+ */
 export function faultsOf(client: Client, { namespace, store, isLong }: Target): Record<string, () => Promise<unknown>> {
   const anyPod = async (where: string, labelSelector: string) => {
     const { items } = await client.of(pods).list({ namespace: where, labelSelector });
@@ -43,7 +49,7 @@ export function faultsOf(client: Client, { namespace, store, isLong }: Target): 
   const worker = () => anyPod(namespace, "kruntimes.io/runtime=bash");
   const replica = async (of: string) => (await anyPod(platformNamespace, `app.kubernetes.io/component=${of}`)).name;
   const leader = async (of: string) => ({ namespace: platformNamespace, name: await leaderOf(of) });
-  /** A Run of its own, for as long as `look` takes. */
+  /** Keeps a dedicated Run going until `look` finishes. */
   const withRun = async (script: string, look: (run: Run) => Promise<void>) => {
     const run = await client.of(runs).create(bashRun(namespace, `fault-${randomInt(1e9)}`, script));
     await look(run).finally(() => vi.waitFor(() => orNothing(client.of(runs).delete(run.metadata)), 120_000));
@@ -72,7 +78,7 @@ export function faultsOf(client: Client, { namespace, store, isLong }: Target): 
       ),
     async "disk of the artifacts full"() {
       await expect(writeFile(`${store}/filler`, Buffer.alloc(2 ** 26))).rejects.toThrow("ENOSPC");
-      // Runs go on meanwhile, and meet it. Their slots stay taken until there is room again.
+      // Runs continue in the meantime and hit this fault. Their slots stay occupied until space is available again.
       await setTimeout(randomInt(1000, 3000));
       await rm(`${store}/filler`);
     },

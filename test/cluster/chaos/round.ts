@@ -1,4 +1,4 @@
-/** Runs and workflows under every fault once, in a random order. */
+/** Subjects Runs and workflows to every fault once, in random order. */
 
 import { randomInt } from "node:crypto";
 import { expect, vi } from "vitest";
@@ -19,14 +19,14 @@ const patiently = { timeout: 420_000, interval: 1000 };
 export interface Size {
   readonly runCount: number;
   readonly workflowCount: number;
-  /** With the faults that take a minute. */
+  /** Whether to include the faults that take a minute. */
   readonly isLong: boolean;
 }
 
-/** Values of the chart that a round needs. */
+/** The Helm values that a round needs. */
 export const quickSweeps = { controller: { artifactSweepInterval: "4s" } };
 
-/** Tells of its start on a volume that outlives Pods. */
+/** Records its start on a volume that outlives Pods. */
 const work =
   'echo "$KRUNTIME_RUN_UID $KRUNTIME_ATTEMPT" >>/witness/starts; sleep 0.3; echo x >$KRUNTIME_ARTIFACTS_DIR/file';
 const jobs = {
@@ -63,7 +63,7 @@ function witnessedRuntime(namespace: string) {
 const counts = (words: readonly unknown[]) =>
   Object.fromEntries([...Map.groupBy(words, String)].map(([word, all]) => [word, all.length]));
 
-/** Creates the work in as many parts as there are faults; each strikes when some Run of its part has begun. */
+/** Creates one batch of work per fault. Each fault is injected once a Run in its batch has started. */
 async function disturbedWork(
   namespace: string,
   store: string,
@@ -96,7 +96,10 @@ async function disturbedWork(
   return faults.map(([name]) => name);
 }
 
-/** Prints a report. @throws when a Run is lost, an attempt started twice, or something stays behind */
+/**
+ * Runs one round and prints a report.
+ * @throws if a Run is lost, an attempt starts twice, or something is left behind
+ */
 export async function round(size: Size): Promise<void> {
   const { runCount, workflowCount } = size;
   const client = adminClient();
@@ -119,7 +122,7 @@ export async function round(size: Size): Promise<void> {
   const [one = { namespace, name: "" }] = places;
   const starts = (await vi.waitFor(() => inPod(one, "cat /witness/starts"), patiently)).trim().split("\n");
   const { plain = [], steps = [] } = Object.groupBy(ended, (run) => (run.metadata.ownerReferences ? "steps" : "plain"));
-  // A job that loses its Pod before anything ran moves on, and takes back the Run that waited.
+  // A job that loses its Pod before any step ran moves to another Pod and withdraws the waiting Run.
   const begun = steps.filter(({ status }) => status?.phase !== "Cancelled" || status.startTime !== undefined);
   const report = {
     faults,
@@ -134,7 +137,7 @@ export async function round(size: Size): Promise<void> {
   expect(report).toMatchObject({ runs: { Succeeded: runCount }, startedTwice: 0 });
   expect(plain.filter(({ metadata, status }) => !starts.includes(`${metadata.uid} ${status?.attempt}`))).toEqual([]);
   expect(workflows).toHaveLength(workflowCount);
-  // The files of a job go with its Pod; nothing else may fail a step.
+  // A job's files are lost with its Pod. No other reason may fail a step.
   for (const reason of Object.keys(report.stepsFailedFor)) expect(reason).toMatch(/Lost$|^Pod/);
   for (const { status } of workflows)
     expect(status?.message ?? "Succeeded").toMatch(/^Succeeded|Lost|PodDeleted|PodEvicted/);

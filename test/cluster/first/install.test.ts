@@ -1,11 +1,11 @@
-/** Before all others, which then find it there. */
+/** Runs first, so that all other tests find the platform installed. */
 
 import { expect, test } from "vitest";
 import { installPlatform, platformNamespace, release } from "../platform.ts";
 import { kubectl } from "../support.ts";
 import { removeRemains } from "./remains.ts";
 
-test("the chart is installed by Helm, and all of it works", { timeout: 400_000 }, async () => {
+test("Helm installs the chart, and every component works", { timeout: 400_000 }, async () => {
   await removeRemains();
   await installPlatform();
   for (const component of ["scheduler", "controller", "webhook"]) {

@@ -4,8 +4,8 @@ import { attempt, helm, kubectl } from "../support.ts";
 const names = async (...what: string[]) => (await kubectl(["get", ...what, "-o", "name"])).split("\n").filter(Boolean);
 
 /**
- * Removes what a run of the tests that was killed has left. The cluster keeps it, also over a restart of the machine: namespaces, the
- * policies that are named after them, and a release that Helm would wait for, or from which a test has taken a right.
+ * Removes the leftovers of a killed test run, which survive even a reboot. These are namespaces, the policies named after them,
+ * and a release that Helm would wait for or that a test has removed a permission from.
  */
 export async function removeRemains(): Promise<void> {
   const selector = `status.phase=Active,metadata.name!=${platformNamespace}`;

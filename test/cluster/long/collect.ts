@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 
-/** Asks the inspector, and closes it again: the programs of one Pod share its port. */
+/** Queries the inspector and then closes it, because the programs in a Pod share its port. */
 const program = `
   const find = () => fetch("http://127.0.0.1:9229/json").then((answer) => answer.json(), () => timers.promises.setTimeout(50).then(find));
   find().then(async ([{ webSocketDebuggerUrl }]) => {
@@ -17,8 +17,8 @@ const program = `
   });`;
 
 /**
- * Has a Node process in a Pod of this machine collect all its garbage.
- * @returns the bytes of its heap that are still in use
+ * Forces a full garbage collection in a Node process in a Pod on this machine.
+ * @returns the heap bytes still in use
  */
 export async function collectGarbage(pid: number): Promise<number> {
   process.kill(pid, "SIGUSR1");

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# first-image.sh CHECKOUT: builds the image of the platform from that checkout, and brings it into the cluster with the tag `first`.
+# first-image.sh CHECKOUT: builds the platform image from that checkout, and imports it into the cluster with the tag `first`.
 set -euo pipefail
 here=$(cd "$(dirname "$0")/.." && pwd)
 . "$here/settings.sh"

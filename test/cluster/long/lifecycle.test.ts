@@ -1,4 +1,4 @@
-/** The ways in which operators install the chart, and take it away. */
+/** Tests the ways in which operators install and uninstall the chart. */
 import { execFileSync, spawn } from "node:child_process";
 import { afterAll, expect, inject, onTestFinished, test, vi } from "vitest";
 import { workflowRuns } from "#api/resources.ts";
@@ -30,7 +30,7 @@ const secret = (name: string) =>
 
 afterAll(uninstall);
 
-/** A workflow needs all of it: webhook, policies, controller, scheduler, agent, and the log API for its output. */
+/** Runs a workflow, which exercises the webhook, policies, controller, scheduler, agent and log API. */
 async function expectWorking(): Promise<void> {
   const client = adminClient();
   await using own = await testNamespace("lifecycle");
@@ -46,7 +46,7 @@ async function expectWorking(): Promise<void> {
   await kubectl(["delete", "workflowruns,persistentworkspaces,runtimes", "--all", "-n", own.name]);
 }
 
-test("a second release brings its console, and disturbs the first one neither when it comes nor when it goes", async () => {
+test("installing and removing a second release with its console does not disturb the first", async () => {
   await using traces = await collector(await nodeAddress());
   await installPlatform({ tracing: { endpoint: traces.url } });
   await using other = await testNamespace("second");
@@ -65,7 +65,7 @@ test("a second release brings its console, and disturbs the first one neither wh
   await expectWorking();
 });
 
-test("an uninstall with the data leaves nothing; then GitOps: templates with existing Secrets are the same each time, and work", async () => {
+test("a full uninstall leaves nothing, and GitOps templates with existing Secrets are reproducible and work", async () => {
   await installPlatform();
   const [authority, ...pairs] = await Promise.all(["ca", "webhook-tls", "run-extension-api-tls"].map(secret));
   await kubectl(["delete", "workflowruns,persistentworkspaces,runtimes", "--all", "-A"]);
@@ -102,7 +102,7 @@ async function expectGatewayTrusted(port: number): Promise<void> {
   await expect(client.wait("any")).rejects.toMatchObject({ code: 401 });
 }
 
-test("cert-manager issues the certificates, and issues one again that is gone", async () => {
+test("cert-manager issues the certificates and reissues a deleted one", async () => {
   execFileSync("test/cluster/build.sh", ["cert-manager-controller", "cert-manager-cainjector"]);
   const crds = `${inject("programs")}/../cert-manager-crds.yaml`;
   await kubectl(["apply", "--server-side", "-f", crds]);

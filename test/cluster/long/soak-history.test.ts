@@ -1,4 +1,7 @@
-/** The scheduler beside 100,000 finished Runs, which are put into the etcd of this machine's cluster: creating them would take an hour. */
+/**
+ * Tests the scheduler with 100,000 finished Runs. They are written directly to this machine's etcd, because creating them would
+ * take an hour.
+ */
 import { randomUUID } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import { runs } from "#api/resources.ts";
@@ -12,7 +15,7 @@ async function etcd(method: string, body: object): Promise<void> {
   expect(answer.ok, await answer.text()).toBe(true);
 }
 
-/** The longest stall is that since the scrape before. */
+/** The longest-stall metric covers the time since the previous scrape. */
 async function scrape(component: string) {
   const labelSelector = `app.kubernetes.io/component=${component}`;
   const { items } = await adminClient().of(pods).list({ namespace: platformNamespace, labelSelector });
@@ -26,7 +29,7 @@ async function scrape(component: string) {
 }
 
 test.runIf(ownCluster)(
-  "a scheduler that starts beside 100,000 finished Runs stays under 600 MB, and places new ones",
+  "a scheduler that starts with 100,000 finished Runs stays under 600 MB and schedules new Runs",
   async () => {
     await installPlatform({ scheduler: { replicas: 1 }, controller: { replicas: 1 } });
     const client = adminClient();

@@ -1,4 +1,7 @@
-/** `npm run soak`: steady work for KRT_SOAK_MINUTES (default 30), and what the processes of the cluster on this machine hold meanwhile. */
+/**
+ * `npm run soak` applies a steady load for KRT_SOAK_MINUTES (default 30), and tracks the resource use of this machine's cluster
+ * processes.
+ */
 
 import { readdirSync } from "node:fs";
 import { setInterval } from "node:timers/promises";
@@ -14,7 +17,7 @@ import { collectGarbage } from "./collect.ts";
 
 const minutes = Number(process.env.KRT_SOAK_MINUTES ?? 30);
 
-/** Our programs in Pods, and all processes there. */
+/** Samples the kruntimes programs and all other processes in Pods. */
 function sample() {
   const inPods = systemProcesses
     .scan()
@@ -26,7 +29,7 @@ function sample() {
   return { processes: inPods.length, programs };
 }
 
-test("memory stays flat; files and processes come back to what they were", {
+test("memory stays flat, and file and process counts return to their baseline", {
   timeout: (minutes + 15) * 60_000,
 }, async () => {
   const one = { replicas: 1 };
@@ -51,7 +54,7 @@ test("memory stays flat; files and processes come back to what they were", {
   }
   await batch();
   const rows = sample().programs.map(({ name, pid }) => ({ name, pid, own: [] as number[], heap: [] as number[] }));
-  /** After a collection: left alone, V8 shrinks and grows a process by a third, at times of its own. */
+  /** Measures after a garbage collection. Otherwise, V8 shrinks and grows a process by a third at unpredictable times. */
   async function weigh(): Promise<void> {
     for (const { pid, own, heap } of rows) {
       heap.push((await collectGarbage(pid)) / 2 ** 20);

@@ -1,4 +1,4 @@
-/** From the chart and the image of the first release to these and back, with work under way. */
+/** Upgrades from the first release's chart and image to the current ones and back, with work in progress. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
@@ -34,38 +34,35 @@ afterAll(() => installPlatform());
 test.each([
   ["an upgrade", () => installPlatform()],
   ["a rollback", () => helm(["rollback", release, "1", ...waiting])],
-])(
-  "after %s the agents from before finish their work, and those from after read what they stored",
-  async (_, change) => {
-    const client = adminClient();
-    await using own = await testNamespace("release");
-    const namespace = own.name;
-    await using volume = await volumeFor(namespace, "artifacts");
-    await apply([claimOf(namespace, "artifacts", volume)]);
-    const artifactStore = { driver: "Filesystem" as const, filesystem: { volumeClaimName: "artifacts" } };
-    const [pod] = await readyRuntime(client, bashRuntime(namespace, { artifactStore }));
-    const old = { namespace, name: pod?.metadata.name ?? "" };
-    const waits = "echo begun; until [ -e /tmp/go ]; do sleep 0.2; done; echo kept >$KRUNTIME_ARTIFACTS_DIR/file";
-    const running = await client.of(runs).create(bashRun(namespace, "running", waits));
-    const metadata = { namespace, name: "gated" };
-    await client.of(workflowRuns).create({ metadata, spec: acrossUpgrade });
-    await until(client, workflowRuns, metadata, ({ status }) => status?.jobs?.gated?.phase === "Suspended");
+])("after %s, the old agents finish their work and the new agents read what they stored", async (_, change) => {
+  const client = adminClient();
+  await using own = await testNamespace("release");
+  const namespace = own.name;
+  await using volume = await volumeFor(namespace, "artifacts");
+  await apply([claimOf(namespace, "artifacts", volume)]);
+  const artifactStore = { driver: "Filesystem" as const, filesystem: { volumeClaimName: "artifacts" } };
+  const [pod] = await readyRuntime(client, bashRuntime(namespace, { artifactStore }));
+  const old = { namespace, name: pod?.metadata.name ?? "" };
+  const waits = "echo begun; until [ -e /tmp/go ]; do sleep 0.2; done; echo kept >$KRUNTIME_ARTIFACTS_DIR/file";
+  const running = await client.of(runs).create(bashRun(namespace, "running", waits));
+  const metadata = { namespace, name: "gated" };
+  await client.of(workflowRuns).create({ metadata, spec: acrossUpgrade });
+  await until(client, workflowRuns, metadata, ({ status }) => status?.jobs?.gated?.phase === "Suspended");
 
-    await change();
+  await change();
 
-    const log = () =>
-      kubectl(["get", "--raw", `/apis/logs.kruntimes.io/v1alpha1/namespaces/${namespace}/runs/running/log`]);
-    await expect.poll(log, { timeout: 60_000, interval: 500 }).toContain("begun");
-    await client.of(workflowActions).create({ metadata, spec: { workflowRef: { name: "gated" }, action: "Resume" } });
-    const { status } = await until(client, workflowRuns, metadata, (run) => !!run.status?.completionTime);
-    expect(status?.phase, JSON.stringify(status)).toBe("Succeeded");
-    await inPod(old, "touch /tmp/go");
-    const ended = await finished(client, running);
-    expect(ended.status).toMatchObject({ phase: "Succeeded", attempt: 1, assignedPod: old.name });
+  const log = () =>
+    kubectl(["get", "--raw", `/apis/logs.kruntimes.io/v1alpha1/namespaces/${namespace}/runs/running/log`]);
+  await expect.poll(log, { timeout: 60_000, interval: 500 }).toContain("begun");
+  await client.of(workflowActions).create({ metadata, spec: { workflowRef: { name: "gated" }, action: "Resume" } });
+  const { status } = await until(client, workflowRuns, metadata, (run) => !!run.status?.completionTime);
+  expect(status?.phase, JSON.stringify(status)).toBe("Succeeded");
+  await inPod(old, "touch /tmp/go");
+  const ended = await finished(client, running);
+  expect(ended.status).toMatchObject({ phase: "Succeeded", attempt: 1, assignedPod: old.name });
 
-    await untilGone(client, pods, old);
-    const artifactInputs = (ended.status?.artifactRefs ?? []).map((ref) => ({ ref, path: "file" }));
-    const next = await client.of(runs).create(bashRun(namespace, "next", "grep kept file", { artifactInputs }));
-    expect((await finished(client, next)).status).toMatchObject({ phase: "Succeeded" });
-  },
-);
+  await untilGone(client, pods, old);
+  const artifactInputs = (ended.status?.artifactRefs ?? []).map((ref) => ({ ref, path: "file" }));
+  const next = await client.of(runs).create(bashRun(namespace, "next", "grep kept file", { artifactInputs }));
+  expect((await finished(client, next)).status).toMatchObject({ phase: "Succeeded" });
+});

@@ -1,7 +1,10 @@
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
 
-/** `npm run chaos`, `soak`, `test:upgrade` and `test:lifecycle`: each takes minutes, and has the cluster of this machine to itself. */
+/**
+ * Configuration for `npm run chaos`, `soak`, `test:upgrade` and `test:lifecycle`. Each takes minutes and needs exclusive use of
+ * this machine's cluster.
+ */
 export default defineConfig({
   root: fileURLToPath(new URL("../../..", import.meta.url)),
   test: {

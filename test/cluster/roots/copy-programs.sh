@@ -1,5 +1,7 @@
 #!/bin/sh
-# usage: copy-programs.sh DIRECTORY PROGRAM...: makes a root of these programs and the libraries that they are linked to.
+# usage: copy-programs.sh DIRECTORY PROGRAM...
+#
+# Creates a root with these programs and their linked libraries.
 set -eu
 root=$1
 shift

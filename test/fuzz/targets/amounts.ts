@@ -6,7 +6,7 @@ import { parseTime, timestamp } from "#api/time.ts";
 import { mutatedText } from "../mutate.ts";
 import { defineTarget } from "../target.ts";
 
-/** A fraction of whole numbers, as exact as the text. */
+/** An exact fraction of integers. */
 interface Exact {
   readonly over: bigint;
   readonly under: bigint;
@@ -21,7 +21,7 @@ function decimal(whole: string, fraction: string): Exact {
   return { over: BigInt(`${whole}${fraction}` || "0"), under: 10n ** BigInt(fraction.length) };
 }
 
-/** The whole number that a quantity is, computed without rounding. */
+/** Computes a quantity's integer value without rounding. */
 function exactQuantity(text: string): number | undefined {
   const [, whole = "", fraction = "", exponent = "", suffix = ""] =
     /^\+?(\d*)\.?(\d*)(?:[eE]([+-]?\d{1,2}))?(m|[kMGTP]i?|Ki)?$/.exec(text) ?? [];
@@ -61,7 +61,7 @@ const timeExamples = [
 ];
 const digits = [..."0123456789.+-eEmkKiMhsZT:", "ms", "Gi"];
 
-/** Longer ones are refused, or are more than the judge can count. */
+/** Longer inputs are rejected, or exceed what the oracle can compute. */
 const short = (examples: readonly string[]) => mutatedText(examples, digits).map((text) => text.slice(0, 64));
 
 export interface Amounts {
@@ -104,7 +104,7 @@ export const amounts = (read: Amounts = { wholeNumber, parseDuration, parseTime 
       }
       const ms = read.parseTime(text);
       if (ms === undefined) return "none";
-      // Only times of this century are held to the microsecond.
+      // Only times in this century must be accurate to the microsecond.
       if (ms > 4e12) return kind;
       const printed = timestamp(ms);
       assert.equal(timestamp(read.parseTime(printed) ?? Number.NaN), printed);

@@ -51,7 +51,7 @@ const tokens = [
   ".kruntimes",
 ];
 
-/** Headers get the checksum that they need, so that what is changed in them is looked at. */
+/** Fixes the header checksums, so that mutated headers are actually parsed. */
 function withChecksums(archive: Buffer): Buffer {
   const blocks = Buffer.from(archive);
   for (let at = 0; at + 512 <= blocks.length; at += 512) {

@@ -73,7 +73,7 @@ export const bodies = (read: typeof readBody = readBody) =>
     check({ type, bytes }) {
       try {
         const { value, duplicates } = read("POST", bytes, type);
-        // What is deeper than JSON can be written is refused where it is copied.
+        // Values that are too deep to serialize as JSON are rejected when they are copied.
         if (!bytes.includes("[".repeat(3000)))
           assert.deepEqual(JSON.parse(JSON.stringify(value ?? null)), value ?? null);
         for (const text of duplicates()) assert.notEqual(text, "");

@@ -32,7 +32,7 @@ export const cursors = (decode: Decode = decodeCursor) =>
       if (typeof place === "number") return String(place);
       assert(place.attempt >= 0 && Number.isSafeInteger(place.attempt) && Number.isSafeInteger(place.seq));
       const again = encodeCursor(run, place);
-      // Before the first record nothing was printed, whatever such a cursor says.
+      // Nothing was printed before the first record, whatever such a cursor claims.
       if (again !== startCursor) assert.deepEqual(decode(run, again), place);
       return "a place";
     },

@@ -62,7 +62,7 @@ const tokens = [
 
 const progress = { success: true, failure: false, cancelled: false };
 
-/** What the target needs of the language. */
+/** The parts of the language that the target needs. */
 export interface Language {
   readonly compileTemplate: typeof compileTemplate;
   readonly compileCondition: typeof compileCondition;
@@ -118,7 +118,7 @@ function refused(errors: readonly { readonly message: string }[], text: string):
   return "refused";
 }
 
-/** Everything declared is there, so what is missing can only be a key that was computed, or one inside a value. */
+/** Every declared name has a value, so only a computed key or a key inside a value can be missing. */
 function fault(message: string): string {
   assert.match(message, /\S/);
   assert.doesNotMatch(message, /is not a function|undefined|Cannot read|call stack|\[object/, message);

@@ -65,7 +65,7 @@ export const kubeconfigs = (load: Load = loadClusterAccess) =>
         writeFileSync(file, text);
         const whole = orError(() => load({ file }));
         if (whole instanceof Error) {
-          // Errors of JavaScript itself tell nobody what to correct in the file.
+          // Built-in JavaScript errors do not tell the user what to fix in the file.
           assert(!(whole instanceof TypeError || whole instanceof RangeError), whole.stack);
           assert.notEqual(whole.message, "");
           return "refused";

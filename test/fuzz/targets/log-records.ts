@@ -54,10 +54,10 @@ const tokens = [
   '"],"end":',
 ];
 
-/** How the agent makes lines of what a program prints, and how they are read. */
+/** The agent's encoder for program output, and the matching decoders. */
 export interface Records {
   encode(records: readonly Printable[]): string;
-  /** A reader that takes all of a line as JSON. */
+  /** Decodes a line by parsing all of it as JSON. */
   decode(line: string): readonly LogRecord[];
   read(line: string): readonly RecordLine[];
 }
@@ -90,7 +90,7 @@ export const recordLines = ({ decode, read }: Records = realRecords) =>
     inputs: mutatedText(lines, tokens),
     check(line) {
       const [wholes, quicks] = [decode(line), read(line)];
-      // The quick reader is for lines of the agent; others, like those in which a member stands twice, it may take for something else.
+      // The fast decoder is meant for the agent's lines. It may misread others, such as lines with a duplicate member.
       if (!isWritten(wholes, line)) return "no record";
       assert.equal(quicks.length, wholes.length, "what one reader takes, the other takes");
       for (const [index, whole] of wholes.entries()) {
@@ -108,7 +108,7 @@ export const recordLines = ({ decode, read }: Records = realRecords) =>
     },
   });
 
-/** Whether the fields are such as an agent writes; of the text that is one line the encoder does not ask. */
+/** Reports whether an agent could have written these fields. The encoder does not check that the text is a single line. */
 function hasFields(record: LogRecord): boolean {
   const { attempt, seq, time, stream, message, encoding, end } = record;
   const isCount = (value: unknown) => Number.isSafeInteger(value) && Number(value) >= 1;

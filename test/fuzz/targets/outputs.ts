@@ -28,7 +28,7 @@ const tokens = [
 ];
 const delimiter = "--end-of-value--";
 
-/** The outputs as a file in which each of them is a block. */
+/** Formats the outputs as a file with one block per output. */
 const printed = (outputs: Readonly<Record<string, string>>) =>
   Object.entries(outputs)
     .map(([key, value]) => `${key}<<${delimiter}\n${value}\n${delimiter}\n`)
@@ -68,7 +68,7 @@ export const outputs = (parse: typeof parseOutputs = parseOutputs) =>
         assert(file.includes(value), "a value stands in the file as it is");
       }
       const text = printed(parsed.outputs);
-      // Keys with `<<` in them, or with what would become one, can only be written before a `=`; and delimiters take room.
+      // Keys that contain or would form `<<` can only be written in the `=` form. Delimiters also count towards the size.
       if (Buffer.byteLength(text) > outputLimits.totalBytes || found.some(([key]) => `${key}<`.includes("<<")))
         return "read";
       assert.deepEqual(parse(Buffer.from(text)), parsed);

@@ -87,7 +87,7 @@ export const patches = (patched: Patches = realPatches) =>
       ),
     ),
     check({ kind, current, patch }) {
-      // The server copies what it is sent, and refuses what is nested deeper.
+      // The server copies its input, and rejects deeper nesting.
       if (isDeeper(current, 512) || isDeeper(patch, 512)) return "refused";
       deepFreeze(current);
       deepFreeze(patch);

@@ -90,7 +90,7 @@ const request = fc.constantFrom(...stored).chain(({ resource, object }) =>
   }),
 );
 
-/** One for all inputs: each leaves it as empty as it found it. */
+/** All inputs share one server, and each input leaves it empty. */
 export const server = (): ApiHandler =>
   createApiServer({ crds: platformCrds(), clock: new VirtualClock(), random: seededRandom(1) });
 
@@ -138,7 +138,7 @@ async function outcomeOf(handler: ApiHandler, asked: ApiRequest): Promise<string
     return "answered";
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
-    // A version that the server has not reached yet is waited for, and is a 504 as on the real one.
+    // The server waits for a version that it has not reached yet, and then returns 504 like a real API server.
     const isEarly = error.code === 504 && error.status.reason === "Timeout";
     assert(isEarly || (error.code >= 400 && error.code < 500), `${error.code}: ${error.message}`);
     assert.notEqual(error.message, "");

@@ -54,7 +54,7 @@ export const scripts = (compile: typeof compileScript = compileScript) =>
         return "refused";
       }
       const { variables } = result.script;
-      // What makes a shell stop at the first command that fails.
+      // The option that makes a shell exit at the first failed command.
       const source = result.script.source.replace("set -e; ", "");
       assert(!source.includes("${{"), "no expression is left");
       assert.equal(variables.length, new Set(template.expressions.map((each) => each.source.trim())).size);

@@ -46,7 +46,7 @@ export const labelSelectors = (parse: ParseLabels = parseLabelSelector) =>
     check({ first, second, labels: own }) {
       const [one, two] = [orRefused(() => parse(first)), orRefused(() => parse(second))];
       const both = [`${first},${second}`, `${second},${first}`].map((text) => orRefused(() => parse(text)));
-      // A text without any term selects everything, but is none beside a comma.
+      // An empty selector matches everything, but is invalid next to a comma.
       if (one === undefined || two === undefined || first.trim() === "" || second.trim() === "") {
         if (one === undefined) return "refused";
         return one(own) ? "selected" : "not selected";

@@ -7,7 +7,7 @@ import { defineTarget } from "../target.ts";
 
 const stored = lifecycles.filter(({ persistence }) => persistence !== undefined);
 const time = "2026-01-01T00:00:00.000000Z";
-/** Every field that some chart computes with. */
+/** Every field that a statechart uses. */
 const fields = {
   name: "step",
   attempt: 2,
@@ -29,7 +29,7 @@ const fields = {
   shutdown: "Stop",
 };
 
-/** A status in each state of the chart. */
+/** Returns a status for each state of the statechart. */
 const examplesOf = ({ machine }: Lifecycle) =>
   Object.keys(machine.states).flatMap((phase) => [
     { phase, name: "step" },

@@ -12,7 +12,7 @@ import { mutatedBytes } from "../mutate.ts";
 import { jsonText, mutatedJson } from "../mutate-json.ts";
 import { defineTarget } from "../target.ts";
 
-/** A webhook whose API server has the objects of the examples, and says yes to half of those who ask for a right. */
+/** Creates a webhook whose API server holds the example objects and allows half of the access reviews. */
 export function webhook(): Handler {
   const clock = new VirtualClock();
   const handle = async ({ path }: { path: string }) => {
@@ -55,7 +55,7 @@ const review = (operation: string, kind: string, object: unknown, oldObject?: un
 });
 const reviews = ours.map((object) => review("UPDATE", object.kind, object, object));
 
-/** Reviews that are right but for the objects in them. */
+/** Reviews that are valid except for their objects. */
 const ofMutated = fc
   .constantFrom(...ours)
   .chain((object) => fc.tuple(fc.constant(object), mutatedJson([object]), fc.option(mutatedJson([object]))))

@@ -11,7 +11,7 @@ import { defineTarget } from "../target.ts";
 
 type Values = Record<string, unknown>;
 
-/** The judge: a general library that reads runtime.proto itself. */
+/** The oracle is a general-purpose library that reads runtime.proto directly. */
 const judge = loadSync(fileURLToPath(import.meta.resolve("#runtime/proto/runtime.proto")), {
   longs: Number,
   enums: String,
@@ -26,7 +26,7 @@ function deserialize(name: string, bytes: Buffer): unknown {
   return entry.deserialize(bytes);
 }
 
-/** Without the marks for "absent", in which the two sides differ in spelling only. */
+/** Removes the markers for absent values, which the two sides only represent differently. */
 function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value).toString("hex");
   if (Array.isArray(value)) return value.map(plain);
@@ -37,7 +37,7 @@ function plain(value: unknown): unknown {
 
 const names = Object.keys(schema.messages);
 
-/** A message with a value in every field, and one with odd ones. */
+/** Builds a message with either ordinary or unusual values in every field. */
 function example(name: string, odd: boolean): Values {
   const fields = schema.messages[name] ?? [];
   const seen = new Set<string>();

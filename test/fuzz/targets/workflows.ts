@@ -15,7 +15,7 @@ const actions = [
   { inputs: { a: { type: "string" } }, steps: [{ name: "s", run: "echo ${{ inputs.a }}" }] },
 ];
 
-/** Whether the compiler ever gets to see a spec. */
+/** Reports whether a spec would reach the compiler. */
 const isAllowed = (kind: "Workflow" | "Action", spec: unknown): boolean =>
   isValid(kind, spec) && validateCreate(kind, { metadata: { uid: "uid", name: "a" }, ...{ spec } }).length === 0;
 

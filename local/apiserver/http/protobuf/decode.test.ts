@@ -29,14 +29,14 @@ const object = (apiVersion: string, kind: string, ...fields: Buffer[]) =>
     bytes(4, ""),
   ]);
 
-test("an object is what it would be as JSON", () => {
+test("decodes an object to the equivalent JSON", () => {
   const metadata = bytes(
     1,
     bytes(1, "a"),
-    bytes(2, ""), // Go writes texts that are empty
+    bytes(2, ""), // Go writes empty strings
     bytes(3, "default"),
     number(7, 0),
-    bytes(8), // a time that is none
+    bytes(8), // a zero time
     number(10, 0), // a pointer to zero
     bytes(11, bytes(1, "app"), bytes(2, "ä")),
     bytes(11, bytes(1, "empty")),
@@ -87,7 +87,7 @@ test("an object is what it would be as JSON", () => {
   });
 });
 
-test("numbers, times and ports have their own forms", () => {
+test("decodes the special encodings of numbers, times and ports", () => {
   const service = object(
     "v1",
     "Service",
@@ -115,7 +115,7 @@ test("numbers, times and ports have their own forms", () => {
   expect(decodeProtobuf(service)).not.toHaveProperty("spec.healthCheckNodePort");
 });
 
-test("a kind that is not read in this form is named", () => {
+test("the error names a kind that does not support protobuf", () => {
   const error = expect.objectContaining({ name: UnknownMessageError.name, message: "Pod" });
   expect(() => decodeProtobuf(object("v1", "Pod"))).toThrow(error);
 });
@@ -127,6 +127,6 @@ test.each([
   ["a form that does not exist", Buffer.concat([Buffer.from("k8s\0"), Buffer.from([0x0b])])],
   ["a time beyond all years", object("v1", "Secret", bytes(1, bytes(8, number(1, 2n ** 62n))))],
   ["a number in place of a message", object("v1", "Secret", number(1, 5))],
-])("%s is refused", (_sentence, body) => {
+])("rejects %s", (_sentence, body) => {
   expect(() => decodeProtobuf(body)).toThrow(MalformedMessageError);
 });

@@ -4,10 +4,10 @@ import { MalformedMessageError } from "#kube/wire-reader.ts";
 import { messages } from "./messages.ts";
 import { readFields, type WireField } from "./wire.ts";
 
-/** What Kubernetes puts before a protobuf object. */
+/** The prefix that Kubernetes puts before a protobuf object. */
 const magic = Buffer.from("k8s\0");
 
-/** The kind of an object is not among those that are read. */
+/** Protobuf is not supported for the object's kind. */
 export class UnknownMessageError extends Error {
   override readonly name = "UnknownMessageError";
 }
@@ -107,7 +107,7 @@ function entry(bytes: Buffer, encoding: "utf8" | "base64"): JsonObject {
 /** The range that RFC 3339 can represent, in seconds since the epoch. */
 const years = { first: Date.parse("0000-01-01T00:00:00Z") / 1000, end: Date.UTC(10_000, 0) / 1000 };
 
-/** A time without seconds is none. */
+/** A time without seconds is unset. */
 function decodeTime(bytes: Buffer): string | undefined {
   const seconds = [...readFields(bytes)].find(({ number }) => number === 1)?.value;
   if (seconds === undefined) return undefined;
