@@ -36,6 +36,10 @@ export const annotations = {
   creator: "workflows.kruntimes.io/creator",
   /** On a WorkflowRun, the full name of the user who created the most recently applied WorkflowAction. */
   actor: "workflows.kruntimes.io/actor",
+  /** On a Run or WorkflowRun, the name of the user whose share of a Runtime it uses. Admission sets and protects it. */
+  submitter: "kruntimes.io/submitter",
+  /** On a Run, the group that it belongs to within its submitter's share. Only the controller may set it. */
+  shareGroup: "kruntimes.io/share-group",
   /** On a Runtime Pod, its logical capacity as JSON, e.g. `{"runs":2}`. */
   capacity: "kruntimes.io/capacity",
   /** On a Runtime Pod, the time at which it stopped accepting new work (RFC 3339). */
@@ -54,6 +58,8 @@ export const annotations = {
   deletionCost: "controller.kubernetes.io/pod-deletion-cost",
   /** Specifies whether the cluster autoscaler may evict a Pod in order to move it. */
   safeToEvict: "cluster-autoscaler.kubernetes.io/safe-to-evict",
+  /** Prevents Karpenter from evicting a Pod in order to move it. */
+  doNotDisrupt: "karpenter.sh/do-not-disrupt",
 } as const;
 
 /**
