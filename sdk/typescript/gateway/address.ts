@@ -2,6 +2,7 @@ import { gatewayAddress } from "#api/gateway-api.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Client } from "#kube/resource.ts";
+import { isForbidden } from "#kube/transport.ts";
 import type { GatewayAddress } from "./gateway.ts";
 import { systemCas } from "./system-cas.ts";
 
@@ -16,7 +17,11 @@ export class NoGatewayError extends Error {
 
 /** Returns the gateway address that the cluster publishes. @throws NoGatewayError */
 export async function findGateway(client: Client): Promise<GatewayAddress> {
-  const found = await orNothing(client.of(configMaps).get(gatewayAddress));
+  const found = await orNothing(client.of(configMaps).get(gatewayAddress)).catch((error: unknown) => {
+    // The Role that lets users read the ConfigMap exists only while the gateway is enabled.
+    if (isForbidden(error)) return undefined;
+    throw error;
+  });
   const { url, "ca.crt": ca, trustSystemCAs } = found?.data ?? {};
   if (url !== undefined) return { url, ca: ca && trustSystemCAs === "true" ? `${ca}\n${systemCas()}` : ca };
   const { namespace, name } = gatewayAddress;
