@@ -5,6 +5,7 @@
 import type { StepSpec } from "#api/kinds/job.ts";
 import type { LogItem } from "#api/log-api.ts";
 import type { ApiStatus, KubeObject } from "#api/meta.ts";
+import type { ClientMessage, ServerMessage as SessionMessage } from "#api/session-api.ts";
 
 /** The kinds that can be watched, by plural name. */
 export const watchable = [
@@ -150,6 +151,52 @@ export interface Permissions {
 export interface StartRequest {
   readonly inputs: Readonly<Record<string, string>>;
 }
+
+/** The response of `GET /api/workflows/NAMESPACE/NAME`. */
+export interface WorkflowOutline {
+  /** The jobs in dependency order, each with a few words about what it does. */
+  readonly jobs: readonly (Pick<PlannedJob, "id" | "needs"> & { readonly detail: string })[];
+  /** The next scheduled times, in RFC 3339 format. */
+  readonly upcoming: readonly string[];
+}
+
+/** What the user may do with one Run. This is the response of `GET /api/rights/NAMESPACE/runs/NAME`. */
+export interface RunPermissions {
+  readonly cancel: boolean;
+  /** Connect to a session. */
+  readonly connect: boolean;
+  /** Call a function. */
+  readonly call: boolean;
+}
+
+/** The body of `POST /api/calls/NAMESPACE/FUNCTION`. */
+export interface TestCall {
+  readonly body: string;
+  readonly contentType: string;
+}
+
+/** The outcome of a {@link TestCall}. A stream that fails partway has both a response and a failure. */
+export interface TestCallResult {
+  readonly durationMs: number;
+  readonly response?: {
+    readonly code: number;
+    readonly contentType: string;
+    readonly sizeBytes: number;
+    /** Absent if the body is not UTF-8. */
+    readonly text?: string;
+  };
+  readonly failure?: { readonly message: string; readonly advice?: string; readonly trace?: string };
+}
+
+/** A message of the Session API on the WebSocket `/api/terminal/NAMESPACE/SESSION`. */
+export interface TerminalFrame<T extends ClientMessage | SessionMessage> {
+  readonly message: T;
+  /** The payload in base64. */
+  readonly data?: string;
+}
+
+/** The server sends this once it has connected to the session, or before it closes a terminal's WebSocket for good. */
+export type TerminalNotice = { readonly connected: true } | { readonly error: string };
 
 /** The response to a rejected request: a Status that, for an action, also has the name of the WorkflowAction. */
 export interface Refusal extends ApiStatus {

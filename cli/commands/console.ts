@@ -32,11 +32,11 @@ export const addConsole: AddCommand = (parent, env, end) => {
     )
     .option("--no-browser", "print the link without opening a browser")
     .action(async (flags: Flags) => {
-      await inCluster(await withLocal(flags, env), env, async ({ client, server, namespace }) => {
+      await inCluster(await withLocal(flags, env), env, async ({ client, gateway, server, namespace }) => {
         // Only this command needs a web server.
         const { ownConsole } = await import("#console/server/own-console.ts");
         const { clock, random } = env;
-        const options = { client, server, namespace, clock, random };
+        const options = { client, gateway, server, namespace, clock, random };
         const running = await ownConsole(options, flags.port ?? usualPort, flags.port === undefined).catch(refused);
         env.out.write(`The console for ${server} is available at\n  ${running.link}\nPress Ctrl-C to stop it.\n`);
         if (flags.browser && env.out.isTerminal) env.openInBrowser(running.link);

@@ -3,6 +3,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { rolldown } from "rolldown";
 import { readText } from "../read-file.ts";
+import { xtermWithoutInlineStyles } from "./xterm-plugin.ts";
 
 const web = fileURLToPath(new URL("../web", import.meta.url));
 
@@ -23,6 +24,7 @@ export async function buildPage(): Promise<BuiltPage> {
     cwd: web,
     input: "main.tsx",
     platform: "browser",
+    plugins: [xtermWithoutInlineStyles],
     tsconfig: "tsconfig.json",
     transform: { define: { "process.env.NODE_ENV": '"production"' } },
     onLog(level, log) {

@@ -4,6 +4,8 @@ import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { userOf } from "#sdk/cluster/user.ts";
+import { findGateway, NoGatewayError } from "#sdk/gateway/address.ts";
+import { Gateway } from "#sdk/gateway/gateway.ts";
 import { notLoggedIn, sessionMs, tokenExpiry } from "./login.ts";
 import { reviewMs } from "./rights.ts";
 
@@ -12,6 +14,8 @@ export interface ClusterAccess {
   readonly client: Client;
   /** Aborted just before the client is closed. Anything that still uses the client must stop. */
   readonly closed: AbortSignal;
+  /** Calls `use` with the cluster's gateway, which gets the same user's credentials. @throws NoGatewayError */
+  withGateway<T>(use: (gateway: Gateway) => Promise<T>): Promise<T>;
 }
 
 /** Decides who may use the console, and with which identity. */
@@ -34,7 +38,7 @@ export interface Authenticator {
  * The authenticator of a single-user console. Anyone who has the key, which is part of the link that `krt console` prints, acts as
  * the user who started the console.
  */
-export function ownDoor(client: Client, key: string): Authenticator {
+export function ownDoor(client: Client, key: string, gateway: () => Promise<Gateway> = noGateway): Authenticator {
   const isKey = (text: string) => timingSafeEqual(digest(text), digest(key));
   const closed = new AbortController().signal;
   return {
@@ -47,11 +51,13 @@ export function ownDoor(client: Client, key: string): Authenticator {
     },
     callerOf(secret) {
       if (!isKey(secret)) throw notLoggedIn();
-      return { client, closed };
+      return { client, closed, withGateway: async (use) => use(await gateway()) };
     },
     close() {},
   };
 }
+
+const noGateway = () => Promise.reject(new NoGatewayError("this console was started without a gateway"));
 
 export interface TokenDoorOptions {
   /** Creates a client that authenticates with this token. */
@@ -79,11 +85,21 @@ export function tokenDoor({ connect, clock }: TokenDoorOptions): Authenticator {
         await client.transport.close();
       }
     },
-    callerOf: (token) =>
+    callerOf(token) {
       // A download may outlast its token until its next review.
-      clients.get(token, ({ closeAfter }) =>
+      const { client, closed } = clients.get(token, ({ closeAfter }) =>
         closeAfter(Math.min(sessionMs, tokenExpiry(token) + reviewMs - clock.now())),
-      ),
+      );
+      const credentials = async () => ({ headers: { authorization: `Bearer ${token}` } });
+      return {
+        client,
+        closed,
+        async withGateway(use) {
+          const gateway = new Gateway(await findGateway(client), credentials, clock);
+          return use(gateway).finally(() => gateway.close());
+        },
+      };
+    },
     close() {
       void clients.close();
     },

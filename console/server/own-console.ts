@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import type { Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
+import type { Gateway } from "#sdk/gateway/gateway.ts";
 import { page } from "../assets/page.ts";
 import { assetsOf } from "./assets.ts";
 import { ownDoor } from "./door.ts";
@@ -11,6 +12,8 @@ import type { Introduction } from "./session-routes.ts";
 export interface OwnConsoleOptions extends Introduction {
   /** A client with the permissions of the user who starts the console. */
   readonly client: Client;
+  /** Returns the cluster's gateway, with the same user's credentials. Without it, the console cannot call functions. */
+  readonly gateway?: () => Promise<Gateway>;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -33,7 +36,7 @@ export async function ownConsole(options: OwnConsoleOptions, port: number, orOth
       ...options,
       port: on,
       host: "127.0.0.1",
-      door: ownDoor(options.client, key),
+      door: ownDoor(options.client, key, options.gateway),
       key: randomBytes(32),
       singleSignOn: undefined,
       assets,

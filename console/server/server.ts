@@ -16,13 +16,16 @@ import { LoginCookies } from "./login-cookies.ts";
 import { addObjectRoutes } from "./object-routes.ts";
 import { requireIntent, requireLocalHost, requireSameOrigin, securityHeaders } from "./page-rules.ts";
 import { addReportRoutes } from "./report-routes.ts";
+import { addRunRoutes } from "./run-routes.ts";
 import { addSessionRoutes, type Introduction } from "./session-routes.ts";
 import { SharedWatches } from "./shared-watches.ts";
 import type { SingleSignOn } from "./single-sign-on.ts";
 import { addSingleSignOnRoutes } from "./single-sign-on-routes.ts";
 import { serveSockets } from "./sockets.ts";
 import { addStartRoutes } from "./start-routes.ts";
+import { TerminalRelay } from "./terminal-relay.ts";
 import { UserLimits } from "./user-limits.ts";
+import { addWorkflowRoutes } from "./workflow-routes.ts";
 
 declare module "fastify" {
   interface FastifyContextConfig {
@@ -109,6 +112,8 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
   addObjectRoutes(app, callerOf);
   addActionRoutes(app, callerOf, options);
   addStartRoutes(app, callerOf);
+  addWorkflowRoutes(app, callerOf, clock);
+  addRunRoutes(app, callerOf, options);
   addArtifactRoutes(app, callerOf, { ...options, limits });
   addReportRoutes(app, callerOf, { ...options, limits });
 
@@ -116,13 +121,15 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
   const watches = new SharedWatches(options);
   await app.listen({ port: options.port, host: options.host });
   const sockets = serveSockets(app.server, {
-    path: "/api/live",
+    path: /^\/api\/(live|terminal\/[a-z0-9-]{1,63}\/[a-z0-9][a-z0-9.-]{0,252})$/,
     protect,
     async open(request) {
       if (!secure) requireLocalHost(request.headers);
       requireSameOrigin(request.headers);
       const caller = await callerOf(request);
       limits.hold("stream", caller, request.socket);
+      const [, , kind, namespace = "", name = ""] = request.url?.split("?")[0]?.split("/") ?? [];
+      if (kind === "terminal") return (page) => new TerminalRelay(page, { namespace, name }, { caller, clock });
       return (page) => new Live(page, { caller, watches, probe, clock, random: options.random, logger });
     },
   });

@@ -8,7 +8,7 @@ import { type Conversation, serveSockets } from "./sockets.ts";
 
 async function connect(begin: (page: Page) => Conversation): Promise<WebSocket> {
   const server = createServer().listen(0, "127.0.0.1");
-  const sockets = serveSockets(server, { path: "/", open: async () => begin });
+  const sockets = serveSockets(server, { path: /^\/$/, open: async () => begin });
   await once(server, "listening");
   const socket = new WebSocket(`ws://127.0.0.1:${(server.address() as AddressInfo).port}/`, {
     perMessageDeflate: false,

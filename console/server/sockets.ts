@@ -5,7 +5,7 @@ import { closeReason } from "#kube/web-socket.ts";
 import type { ProtectConnection } from "#process/server-limits.ts";
 import type { Page } from "./live.ts";
 
-/** The maximum size of a message from a page, in bytes. Pages send only requests, never data. */
+/** The maximum size of a message from a page, in bytes. Pages split the input of a terminal into smaller messages. */
 const maxMessageBytes = 64 * 1024;
 
 /** A page is considered slow when more than this many bytes are buffered. */
@@ -25,7 +25,8 @@ export interface Conversation {
 }
 
 export interface SocketOptions {
-  readonly path: string;
+  /** Matches the paths that accept WebSockets. */
+  readonly path: RegExp;
   /** Accepts a page's connection. Rejects with an error whose `code` is the HTTP status to respond with. */
   readonly open: (request: IncomingMessage) => Promise<(page: Page) => Conversation>;
   /** Called for each accepted page. */
@@ -47,7 +48,7 @@ export function serveSockets(server: Server, { path, open, protect }: SocketOpti
   });
   const accept = async (request: IncomingMessage, connection: Duplex, head: Buffer) => {
     connection.on("error", () => connection.destroy());
-    if (request.url?.split("?")[0] !== path) return refuse(connection, 404);
+    if (!path.test(request.url?.split("?")[0] ?? "")) return refuse(connection, 404);
     try {
       const begin = await open(request);
       // This response never ends, so the protection lasts as long as the connection.

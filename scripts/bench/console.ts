@@ -59,7 +59,7 @@ const running = await ownConsole(options, 0, true);
 const browser = await startChromium();
 const views = [
   { path: "/ns/default/runs", first: ".phase", whole: `text=${values.runs} of ${values.runs}` },
-  { path: "/ns/default/workflowruns/large", first: ".job", whole: `.instances a:nth-child(${values.instances})` },
+  { path: "/ns/default/workflowruns/large", first: ".job", whole: `.instances > :nth-child(${values.instances})` },
 ];
 for (const { path, first, whole } of views) {
   const page = await (await browser.newContext()).newPage();

@@ -103,6 +103,11 @@ function guarded(transport: Transport, token: string, tokens: Tokens): Transport
       check(request);
       return transport.stream<T>(request);
     },
+    async openSocket(request) {
+      check({ method: "GET", path: request.path });
+      if (transport.openSocket === undefined) throw new TypeError("this transport does not support WebSockets");
+      return transport.openSocket(request);
+    },
     close: async () => {},
   };
 }

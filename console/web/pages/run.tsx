@@ -2,11 +2,19 @@ import { useLocation } from "preact-iso";
 import { timelineOf } from "#api/history/timeline.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
+import { isTerminal } from "#api/runs.ts";
+import type { RunPermissions } from "#console/protocol.ts";
+import { pathTo } from "../browser/api.ts";
+import { useFetched } from "../live/fetched.ts";
 import { objectPath, runPath, withQuery } from "../model/paths.ts";
+import { CancelRun } from "../parts/cancel-run.tsx";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
+import { FunctionCall } from "../parts/function-call.tsx";
 import { LogView } from "../parts/log-view.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { Phase } from "../parts/phase.tsx";
+import { SessionFiles } from "../parts/session-files.tsx";
+import { SessionTerminal } from "../parts/session-terminal.tsx";
 import { Ago, Duration } from "../parts/time.tsx";
 import { Artifacts, Outputs } from "../parts/values.tsx";
 import { Why } from "../parts/why.tsx";
@@ -14,6 +22,8 @@ import { Why } from "../parts/why.tsx";
 /** The live page of one Run. */
 export function RunPage({ namespace, name }: { readonly namespace: string; readonly name: string }) {
   const { query, url, route } = useLocation();
+  const permissionsPath = pathTo("rights", namespace, "runs", name);
+  const may = useFetched<RunPermissions>([permissionsPath]).get(permissionsPath)?.value;
   return (
     <ObjectPage<Run> resource="runs" namespace={namespace} name={name}>
       {(run) => {
@@ -22,7 +32,10 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
         const state = status?.phase ?? "Pending";
         return (
           <>
-            <h1>{name}</h1>
+            <div class="head">
+              <h1>{name}</h1>
+              {may?.cancel && <CancelRun key={metadata.uid} run={run} />}
+            </div>
             <p class="facts">
               <Phase phase={state} />
               <Duration of={status} />
@@ -43,6 +56,7 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
               </span>
             </p>
             <Why of={status} />
+            {may !== undefined && <Tools key={metadata.uid} run={run} may={may} />}
             <Outputs of={status?.outputs} />
             <Artifacts
               resource="runs"
@@ -72,5 +86,25 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
         );
       }}
     </ObjectPage>
+  );
+}
+
+/** The terminal and files of a session, or the test call of a function. */
+function Tools({ run: { metadata, spec, status }, may }: { readonly run: Run; readonly may: RunPermissions }) {
+  const target = { namespace: metadata.namespace ?? "", name: metadata.name };
+  const isReady = status?.phase === "Ready";
+  const denied = (what: string) =>
+    isTerminal(status?.phase) ? null : <p class="dim">Ask your cluster administrator for {what}.</p>;
+  if (spec.mode?.function !== undefined) {
+    if (!may.call) return denied("the verb call on runs.kruntimes.io to test this function");
+    return isReady ? <FunctionCall {...target} /> : null;
+  }
+  if (spec.mode?.session === undefined) return null;
+  if (!may.connect) return denied("get and create on runs.sessions.kruntimes.io/session to work in this session");
+  return (
+    <>
+      <SessionTerminal {...target} isReady={isReady} />
+      {isReady && <SessionFiles {...target} />}
+    </>
   );
 }

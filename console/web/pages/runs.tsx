@@ -1,8 +1,9 @@
+import { useLocation } from "preact-iso";
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
 import { runPhases } from "#api/run-phases.ts";
 import { objectPath, runPath } from "../model/paths.ts";
-import { ObjectList } from "../parts/object-list.tsx";
+import { LinkedFilter, ObjectList } from "../parts/object-list.tsx";
 import { Phase } from "../parts/phase.tsx";
 import type { Column } from "../parts/table.tsx";
 import { Ago, Duration } from "../parts/time.tsx";
@@ -16,6 +17,7 @@ export const runColumns: readonly Column<Run>[] = [
   },
   {
     title: "Runtime",
+    wide: true,
     cell: ({ metadata, spec }) => <a href={objectPath("runtimes", metadata.namespace, spec.runtime)}>{spec.runtime}</a>,
   },
   {
@@ -26,11 +28,12 @@ export const runColumns: readonly Column<Run>[] = [
       return owner === undefined ? null : <a href={runPath(namespace, owner, all?.[labels.job])}>{owner}</a>;
     },
   },
-  { title: "Duration", cell: ({ status }) => <Duration of={status} /> },
+  { title: "Duration", wide: true, cell: ({ status }) => <Duration of={status} /> },
   { title: "Created", cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
 ];
 
 export function Runs({ namespace }: { readonly namespace?: string }) {
+  const { workflowRun } = useLocation().query;
   return (
     <ObjectList<Run>
       resource="runs"
@@ -44,11 +47,15 @@ export function Runs({ namespace }: { readonly namespace?: string }) {
         status?.reason,
         metadata.labels?.[labels.workflowRun],
       ]}
+      hasDates
+      matches={({ metadata }) => !workflowRun || metadata.labels?.[labels.workflowRun] === workflowRun}
       empty={
         <>
           No Runs found. Create one with <code>krt run -- echo hello</code>.
         </>
       }
-    />
+    >
+      <LinkedFilter parameter="workflowRun" label="Workflow run" />
+    </ObjectList>
   );
 }

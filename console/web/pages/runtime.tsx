@@ -104,7 +104,7 @@ function Work({ namespace, name, slots }: RuntimePageProps & { readonly slots: n
 const queueColumns: readonly Column<Run>[] = [
   ...runColumns.slice(0, 2),
   { title: "Reason for waiting", cell: ({ status }) => status?.message ?? status?.reason },
-  ...runColumns.slice(-1),
+  { title: "Created", wide: true, cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
 ];
 
 function stateOf({ metadata, status }: Pod): string {

@@ -1,20 +1,22 @@
+import { useMemo } from "preact/hooks";
+import { useLocation } from "preact-iso";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { annotations } from "#api/labels.ts";
 import { workflowRunPhases } from "#api/workflow-phases.ts";
+import type { Permissions } from "#console/protocol.ts";
+import { pathTo } from "../browser/api.ts";
+import { useFetched } from "../live/fetched.ts";
+import { useObjects } from "../live/objects.ts";
+import { hasInput, parentUid, type WaitingGate, waitingGates } from "../model/list-filters.ts";
 import { listPath, objectPath, runPath } from "../model/paths.ts";
-import { ObjectList } from "../parts/object-list.tsx";
+import { runOutcome } from "../model/phases.ts";
+import { FilteredList, LinkedFilter, useSetFilter } from "../parts/object-list.tsx";
 import { Phase } from "../parts/phase.tsx";
 import type { Column } from "../parts/table.tsx";
 import { Ago, Duration } from "../parts/time.tsx";
 
-const columns: readonly Column<WorkflowRun>[] = [
-  { title: "Phase", cell: ({ status }) => <Phase phase={status?.phase ?? "Pending"} /> },
-  {
-    title: "Name",
-    main: true,
-    cell: ({ metadata: { namespace = "", name } }) => <a href={runPath(namespace, name)}>{name}</a>,
-  },
-  { title: "Waiting for", wide: true, cell: (run) => <Gates run={run} /> },
+export const workflowRunColumns = (gates: ReturnType<typeof waitingGates>): readonly Column<WorkflowRun>[] => [
+  { title: "Phase", cell: ({ status }) => <Phase phase={runOutcome(status)} /> },
+  { title: "Name", main: true, cell: (run) => <Name run={run} gates={gates.get(run.metadata.uid) ?? []} /> },
   {
     title: "Workflow",
     wide: true,
@@ -26,47 +28,89 @@ const columns: readonly Column<WorkflowRun>[] = [
       ),
   },
   { title: "Jobs", wide: true, cell: ({ status }) => status?.progress },
-  { title: "Duration", cell: ({ status }) => <Duration of={status} /> },
+  { title: "Duration", wide: true, cell: ({ status }) => <Duration of={status} /> },
   { title: "Started", cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
 ];
 
-/** Lists the waiting gates, each with a link to answer it. They are the only part of a run's jobs that lists contain. */
-function Gates({ run: { metadata, status } }: { readonly run: WorkflowRun }) {
-  const gates = Object.entries(status?.jobs ?? {}).flatMap(([job, { steps = [] }]) =>
-    steps.map((step) => ({ job, step })),
-  );
+/** A waiting gate appears below the name, where it is also visible on a phone. */
+function Name({ run, gates }: { readonly run: WorkflowRun; readonly gates: readonly WaitingGate[] }) {
+  const { namespace = "", name } = run.metadata;
+  const title = run.status?.displayName;
+  const [gate] = gates;
+  // The page of a run also shows the gates of the Workflows that it calls.
+  const gatePath = gate?.run === run ? runPath(namespace, name, gate.job, gate.step) : runPath(namespace, name);
   return (
     <>
-      {gates.slice(0, 1).map(({ job, step }) => (
-        <a key={job} class="waits" href={runPath(metadata.namespace ?? "", metadata.name, job, step.name)}>
-          {step.message ?? `${job}/${step.name}`}
+      <a href={runPath(namespace, name)}>{title ?? name}</a>
+      {title !== undefined && <small> {name}</small>}
+      {gate !== undefined && (
+        <a class="waits" href={gatePath}>
+          {gates.length > 1 ? `${gates.length} gates` : "Gate"}: {gate.message ?? `${gate.job}/${gate.step}`}
         </a>
-      ))}
-      {gates.length > 1 && <small> and {gates.length - 1} more</small>}
+      )}
     </>
   );
 }
 
+const outcomes = [...workflowRunPhases, "Stopped", "Terminated"];
+
 export function WorkflowRuns({ namespace }: { readonly namespace?: string }) {
+  const { workflow = "", input = "", waiting } = useLocation().query;
+  const setFilter = useSetFilter();
+  const list = useObjects<WorkflowRun>({ resource: "workflowruns", ...(namespace && { namespace }) });
+  const gates = useMemo(() => waitingGates([...list.objects.values()]), [list.objects]);
+
+  const isForMe = waiting === "me";
+  // A called run is left out, because its caller shows the same gates.
+  const needsResume = (run: WorkflowRun) =>
+    (gates.has(run.metadata.uid) || run.status?.phase === "Suspended") && (workflow !== "" || !parentUid(run));
+  const permissionsPath = ({ metadata }: WorkflowRun) => pathTo("rights", metadata.namespace ?? "");
+  const candidates = isForMe ? [...list.objects.values()].filter(needsResume) : [];
+  const permissions = useFetched<Permissions>([...new Set(candidates.map(permissionsPath))]);
+  // A run stays in the list unless the user is known to lack the permission, so that a failed check never hides a gate.
+  const mayResume = (run: WorkflowRun) => permissions.get(permissionsPath(run))?.value?.act !== false;
   return (
-    <ObjectList<WorkflowRun>
+    <FilteredList<WorkflowRun>
       resource="workflowruns"
       namespace={namespace}
-      columns={columns}
-      phases={workflowRunPhases}
-      phaseOf={({ status }) => status?.phase ?? "Pending"}
-      wordsOf={({ metadata: { annotations: all }, spec, status }) => [
-        ...Object.values(status?.jobs ?? {}).flatMap(({ steps = [] }) => steps.map(({ message }) => message)),
+      list={list}
+      columns={workflowRunColumns(gates)}
+      phases={outcomes}
+      phaseOf={({ status }) => runOutcome(status)}
+      wordsOf={({ metadata, spec, status }) => [
+        status?.displayName,
         spec.workflowRef?.name,
-        all?.[annotations.creator],
-        all?.[annotations.actor],
+        ...(gates.get(metadata.uid) ?? []).map(({ message }) => message),
       ]}
+      hasDates
+      matches={(run) =>
+        (workflow === "" || run.spec.workflowRef?.name === workflow) &&
+        (input === "" || hasInput(run, input)) &&
+        (!isForMe || (needsResume(run) && mayResume(run)))
+      }
       empty={
         <>
           No workflow runs found. Start a <a href={listPath(namespace, "workflows")}>Workflow</a>, or run{" "}
           <code>krt workflow run -f FILE</code>.
         </>
       }
-    />
+    >
+      <input
+        type="text"
+        placeholder="Input: name=value"
+        aria-label="Input"
+        value={input}
+        onInput={({ currentTarget }) => setFilter({ input: currentTarget.value })}
+      />
+      <label>
+        <input
+          type="checkbox"
+          checked={isForMe}
+          onChange={({ currentTarget }) => setFilter({ waiting: currentTarget.checked ? "me" : "" })}
+        />
+        Waiting for me
+      </label>
+      <LinkedFilter parameter="workflow" label="Workflow" />
+    </FilteredList>
   );
 }

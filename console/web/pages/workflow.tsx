@@ -1,111 +1,121 @@
-import { useState } from "preact/hooks";
-import { useLocation } from "preact-iso";
-import { errorMessage } from "#api/error-message.ts";
+import { useMemo, useRef } from "preact/hooks";
 import type { Workflow } from "#api/kinds/workflow.ts";
-import type { StartRequest } from "#console/protocol.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { WorkflowOutline } from "#console/protocol.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
-import { ask, pathTo } from "../browser/api.ts";
-import { usePermissions } from "../live/rights.ts";
-import { listPath, runPath, withQuery } from "../model/paths.ts";
+import { pathTo } from "../browser/api.ts";
+import { useFetched } from "../live/fetched.ts";
+import { useObjects } from "../live/objects.ts";
+import { newestFirst, waitingGates } from "../model/list-filters.ts";
+import { listPath, withQuery } from "../model/paths.ts";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
-import { Field } from "../parts/field.tsx";
+import { ErrorMessage } from "../parts/error-message.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
+import { Scheduled } from "../parts/scheduled.tsx";
+import { StartForm } from "../parts/start-form.tsx";
+import { Table } from "../parts/table.tsx";
+import { WorkflowGraph } from "../parts/workflow-graph.tsx";
+import { workflowRunColumns } from "./workflow-runs.tsx";
 
 interface WorkflowPageProps {
   readonly namespace: string;
   readonly name: string;
 }
 
-/** One Workflow, with a form that starts it. */
+const recentCount = 10;
+
+/** One Workflow, with its jobs, its recent runs, its schedule and a form that starts it. */
 export function WorkflowPage({ namespace, name }: WorkflowPageProps) {
   return (
     <ObjectPage<Workflow> resource="workflows" namespace={namespace} name={name}>
-      {({ metadata, spec }) => (
-        <>
-          <h1>{name}</h1>
-          <p class="facts">
-            <span>{Object.keys(spec.jobs).join(", ")}</span>
-            <a href={withQuery(listPath(namespace, "workflowruns"), { q: name })}>View runs</a>
-          </p>
-          <Start key={metadata.uid} namespace={namespace} name={name} inputs={plainTriggers(spec).inputs} />
-          <DetailTabs
-            resource="workflows"
-            namespace={namespace}
-            name={name}
-            version={metadata.resourceVersion}
-            charts={[]}
-            commands={[
-              `krt workflow run ${name} -n ${namespace} --follow`,
-              `kubectl get workflow ${name} -n ${namespace} -o yaml`,
-            ]}
-          />
-        </>
-      )}
+      {(workflow) => <WorkflowDetails key={workflow.metadata.uid} workflow={workflow} />}
     </ObjectPage>
   );
 }
 
-type Inputs = NonNullable<Workflow["spec"]["inputs"]>;
-
-function Start({ namespace, name, inputs = {} }: WorkflowPageProps & { readonly inputs: Inputs | undefined }) {
-  const { route } = useLocation();
-  const { start } = usePermissions(namespace);
-  const [state, setState] = useState<{ readonly busy: boolean; readonly error?: string }>({ busy: false });
-  const submit = async (event: SubmitEvent) => {
-    event.preventDefault();
-    const given = new FormData(event.currentTarget as HTMLFormElement);
-    const texts = Object.entries(inputs).map(([input, { type }]) => {
-      const value = given.get(input);
-      return [input, type === "boolean" ? String(value !== null) : String(value ?? "")] as const;
-    });
-    const request: StartRequest = { inputs: Object.fromEntries(texts.filter(([, text]) => text !== "")) };
-    setState({ busy: true });
-    try {
-      const started = await ask<{ name: string }>("POST", pathTo("start", namespace, name), request);
-      route(runPath(namespace, started.name));
-    } catch (error) {
-      setState({ busy: false, error: errorMessage(error) });
-    }
-  };
-  if (!start) return <p class="dim">You do not have permission to create WorkflowRuns in {namespace}.</p>;
+function WorkflowDetails({ workflow: { metadata, spec, status } }: { readonly workflow: Workflow }) {
+  const { namespace = "", name, resourceVersion } = metadata;
+  // The status changes at each scheduled time, so the version also keeps the next times current.
+  const path = `${pathTo("workflows", namespace, name)}?version=${resourceVersion}`;
+  const fetched = useFetched<WorkflowOutline>([path]).get(path);
+  const outline = useRef<WorkflowOutline>(undefined);
+  outline.current = fetched?.value ?? outline.current;
+  const graph = outline.current && <WorkflowGraph jobs={outline.current.jobs} />;
+  // A large graph goes last, so that it does not push the runs and the form out of view.
+  const isLarge = Object.keys(spec.jobs).length > 8;
+  const invalid = status?.conditions?.find(({ type, status: value }) => type === "Valid" && value === "False");
   return (
-    <form class="card fields start" onSubmit={submit} aria-label={`Start ${name}`}>
-      {Object.entries(inputs).map(([input, spec]) => (
-        <Input key={input} name={input} spec={spec} />
-      ))}
-      {state.error !== undefined && (
-        <p class="notice bad" role="alert">
-          {state.error}
+    <>
+      <h1>{name}</h1>
+      {invalid !== undefined && (
+        <p class="notice bad">
+          <strong>This Workflow is invalid.</strong> {invalid.message}
         </p>
       )}
-      <div class="buttons">
-        <button type="submit" class="primary" disabled={state.busy}>
-          Run {name}
-        </button>
+      {fetched?.error !== undefined && <p class="notice bad">Could not load the jobs: {fetched.error}</p>}
+      {!isLarge && graph}
+      <div class="workflow-body">
+        <RecentRuns namespace={namespace} name={name} />
+        <div>
+          <h2>Start a run</h2>
+          <StartForm namespace={namespace} name={name} inputs={plainTriggers(spec).inputs} />
+          {status?.schedule !== undefined && <Schedule text={status.schedule} times={outline.current?.upcoming} />}
+        </div>
       </div>
-    </form>
+      {isLarge && graph}
+      <DetailTabs
+        resource="workflows"
+        namespace={namespace}
+        name={name}
+        version={resourceVersion}
+        charts={[]}
+        commands={[
+          `krt workflow run ${name} -n ${namespace} --follow`,
+          `kubectl get workflow ${name} -n ${namespace} -o yaml`,
+        ]}
+      />
+    </>
   );
 }
 
-function Input({ name, spec }: { readonly name: string; readonly spec: Inputs[string] }) {
-  const { type = "string", description, options, required = false, default: preset } = spec;
-  const text = preset === undefined || preset === null ? "" : String(preset);
-  if (type !== "boolean") {
-    return (
-      <Field
-        name={name}
-        description={description}
-        options={options}
-        preset={text}
-        required={required && text === ""}
-        isNumber={type === "number"}
-      />
-    );
-  }
+function RecentRuns({ namespace, name }: WorkflowPageProps) {
+  const { objects, synced, error } = useObjects<WorkflowRun>({ resource: "workflowruns", namespace });
+  const all = useMemo(() => [...objects.values()], [objects]);
+  const gates = useMemo(() => waitingGates(all), [all]);
+  const runs = all.filter(({ spec }) => spec.workflowRef?.name === name).sort(newestFirst);
   return (
-    <label class="check">
-      <input type="checkbox" name={name} defaultChecked={text === "true"} /> {name}{" "}
-      {description !== undefined && <small>{description}</small>}
-    </label>
+    <section aria-label="Recent runs">
+      <div class="head">
+        <h2>Recent runs</h2>
+        <a href={withQuery(listPath(namespace, "workflowruns"), { workflow: name })}>View all runs</a>
+      </div>
+      {error === undefined ? (
+        <Table
+          columns={workflowRunColumns(gates).filter(({ title }) => title !== "Workflow")}
+          rows={synced ? runs.slice(0, recentCount) : []}
+          isComplete={synced}
+          empty={synced ? "This Workflow has no runs." : "Loading…"}
+        />
+      ) : (
+        <ErrorMessage error={error} />
+      )}
+    </section>
+  );
+}
+
+function Schedule({ text, times }: { readonly text: string; readonly times: readonly string[] | undefined }) {
+  return (
+    <section class="schedule" aria-label="Schedule">
+      <h2>Next scheduled runs</h2>
+      <code>{text}</code>
+      {times?.length === 0 && <p class="dim">No runs are scheduled.</p>}
+      <ol>
+        {times?.map((time) => (
+          <li key={time}>
+            <Scheduled time={time} />
+          </li>
+        ))}
+      </ol>
+    </section>
   );
 }

@@ -2,6 +2,7 @@ import type { Workflow } from "#api/kinds/workflow.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { objectPath } from "../model/paths.ts";
 import { ObjectList } from "../parts/object-list.tsx";
+import { Scheduled } from "../parts/scheduled.tsx";
 import type { Column } from "../parts/table.tsx";
 import { Ago } from "../parts/time.tsx";
 
@@ -11,9 +12,11 @@ const columns: readonly Column<Workflow>[] = [
     main: true,
     cell: ({ metadata: { namespace, name } }) => <a href={objectPath("workflows", namespace, name)}>{name}</a>,
   },
-  { title: "Jobs", cell: ({ spec }) => Object.keys(spec.jobs).length },
+  { title: "Jobs", wide: true, cell: ({ spec }) => Object.keys(spec.jobs).length },
   { title: "Inputs", wide: true, cell: ({ spec }) => Object.keys(plainTriggers(spec).inputs).join(", ") },
-  { title: "Created", cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
+  { title: "Schedule", wide: true, cell: ({ status }) => status?.schedule },
+  { title: "Next run", cell: ({ status }) => status?.nextScheduleTime && <Scheduled time={status.nextScheduleTime} /> },
+  { title: "Created", wide: true, cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
 ];
 
 export function Workflows({ namespace }: { readonly namespace?: string }) {

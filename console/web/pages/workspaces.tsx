@@ -15,7 +15,7 @@ const columns: readonly Column<PersistentWorkspace>[] = [
       <a href={objectPath("persistentworkspaces", namespace, name)}>{name}</a>
     ),
   },
-  { title: "Used by", cell: ({ status }) => `${status?.activeRuns ?? 0} Runs` },
+  { title: "Used by", wide: true, cell: ({ status }) => `${status?.activeRuns ?? 0} Runs` },
   { title: "Pod", wide: true, cell: ({ status }) => status?.boundPod },
   { title: "Created", cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
 ];

@@ -18,7 +18,10 @@ export function Field({ name, description, options, preset, required = false, is
       <label for={id}>
         {name} {description !== undefined && <small>{description}</small>}
       </label>
-      {options === undefined ? (
+      {options === undefined && preset.includes("\n") ? (
+        // An input would silently remove the line breaks.
+        <textarea id={id} name={name} rows={4} defaultValue={preset} required={required} />
+      ) : options === undefined ? (
         <input
           id={id}
           name={name}

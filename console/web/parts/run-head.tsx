@@ -51,7 +51,7 @@ export function RunHead({ run, inputs, mayAct, isExplained, onAction }: Props) {
           <span>
             started <Ago time={status?.startTime ?? metadata.creationTimestamp} />
           </span>
-          <a href={withQuery(listPath(namespace, "runs"), { q: name })}>view all Runs</a>
+          <a href={withQuery(listPath(namespace, "runs"), { workflowRun: name })}>view all Runs</a>
           {actor !== undefined && <span>last action by {actor}</span>}
         </p>
         <Inputs inputs={inputs} />

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { KubeObject } from "#api/meta.ts";
+import { useTableFocus } from "../browser/table-focus.ts";
 
 export interface Column<T> {
   readonly title: string;
@@ -14,6 +15,8 @@ export interface Column<T> {
 interface Props<T> {
   readonly columns: readonly Column<T>[];
   readonly rows: readonly T[];
+  /** False while rows are still arriving. Default: true. */
+  readonly isComplete?: boolean;
   readonly empty: ComponentChildren;
 }
 
@@ -21,8 +24,14 @@ interface Props<T> {
 const rowHeight = 44;
 const spare = 15;
 
-/** A table of any length. Only the visible rows are rendered. */
-export function Table<T extends KubeObject>({ columns, rows, empty }: Props<T>) {
+/** A table of Kubernetes objects. */
+export function Table<T extends KubeObject>(props: Props<T>) {
+  return <Rows {...props} keyOf={({ metadata }) => metadata.uid ?? metadata.name} />;
+}
+
+/** A table of any length. Only the visible rows and the row that has the Tab stop are rendered. */
+export function Rows<T>(props: Props<T> & { readonly keyOf: (row: T, index: number) => string }) {
+  const { columns, rows, keyOf, isComplete = true, empty } = props;
   const body = useRef<HTMLTableSectionElement>(null);
   const [range, setRange] = useState({ first: 0, last: 60 });
   useEffect(() => {
@@ -42,11 +51,15 @@ export function Table<T extends KubeObject>({ columns, rows, empty }: Props<T>) 
       removeEventListener("resize", look);
     };
   }, []);
+  const keys = rows.map(keyOf);
+  const { active, ...handlers } = useTableFocus(body, keys, isComplete);
   if (rows.length === 0) return <p class="dim empty">{empty}</p>;
-  const shown = rows.slice(range.first, range.last);
-  const below = Math.max(0, rows.length - range.last);
+  const visible = Array.from({ length: range.last - range.first }, (_, offset) => range.first + offset);
+  const shown = [...new Set([...visible, active])].filter((index) => index < rows.length).sort((a, b) => a - b);
+  const gap = (key: string, count: number) =>
+    count > 0 ? [<Gap key={key} rows={count} columns={columns.length} />] : [];
   return (
-    <table aria-rowcount={rows.length + 1}>
+    <table class="rows" aria-rowcount={rows.length + 1}>
       <thead>
         <tr>
           {columns.map(({ title, wide }) => (
@@ -56,27 +69,25 @@ export function Table<T extends KubeObject>({ columns, rows, empty }: Props<T>) 
           ))}
         </tr>
       </thead>
-      <tbody ref={body}>
-        {range.first > 0 && <Gap rows={Math.min(range.first, rows.length)} columns={columns.length} />}
-        {shown.map((row, index) => (
-          <tr key={row.metadata.uid ?? row.metadata.name} aria-rowindex={range.first + index + 2}>
-            {columns.map(({ title, cell, main, wide }) =>
-              main ? (
-                <th key={title} scope="row">
-                  {cell(row)}
-                </th>
-              ) : (
-                <td key={title} class={wide ? "wide" : ""}>
-                  {cell(row)}
-                </td>
-              ),
-            )}
-          </tr>
-        ))}
-        {below > 0 && <Gap rows={below} columns={columns.length} />}
+      <tbody ref={body} {...handlers}>
+        {[
+          ...shown.flatMap((index, at) => [
+            ...gap(at === 0 ? "above" : "between", index - (shown[at - 1] ?? -1) - 1),
+            <tr key={keys[index]} data-key={keys[index]} aria-rowindex={index + 2}>
+              {columns.map((column) => (
+                <Cell key={column.title} column={column} row={rows[index] as T} />
+              ))}
+            </tr>,
+          ]),
+          ...gap("below", rows.length - (shown.at(-1) ?? -1) - 1),
+        ]}
       </tbody>
     </table>
   );
+}
+
+function Cell<T>({ column: { cell, main, wide }, row }: { readonly column: Column<T>; readonly row: T }) {
+  return main ? <th scope="row">{cell(row)}</th> : <td class={wide ? "wide" : ""}>{cell(row)}</td>;
 }
 
 /** A spacer for the rows that are not rendered. */

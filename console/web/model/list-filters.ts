@@ -1,0 +1,66 @@
+/** The rules by which lists are filtered and sorted. */
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { KubeObject } from "#api/meta.ts";
+import { valueText } from "./titles.ts";
+
+/** Sorts the newest objects first. Creation times have whole seconds, so the name keeps the order of a burst stable. */
+export function newestFirst({ metadata: a }: KubeObject, { metadata: b }: KubeObject): number {
+  const [timeA = "", timeB = ""] = [a.creationTimestamp, b.creationTimestamp];
+  if (timeA !== timeB) return timeA < timeB ? 1 : -1;
+  return a.name < b.name ? -1 : Number(a.name > b.name);
+}
+
+/**
+ * Returns the start and the exclusive end of a range of days in the local time zone, in milliseconds since the epoch.
+ *
+ * @param from the first day as `2026-01-31`, or an empty string for no limit
+ * @param to the last day, in the same format
+ * @returns an error message if the range is invalid
+ */
+export function dayRange(from: string, to: string): readonly [start: number, end: number] | string {
+  const start = from === "" ? Number.NEGATIVE_INFINITY : Date.parse(`${from}T00:00`);
+  const end = to === "" ? Number.POSITIVE_INFINITY : Date.parse(`${to}T24:00`);
+  if (Number.isNaN(start) || Number.isNaN(end)) {
+    return `"${Number.isNaN(start) ? from : to}" is not a date. Use the format YYYY-MM-DD.`;
+  }
+  return start < end ? [start, end] : "The From date is after the To date.";
+}
+
+/** Whether a run was given an input. `name=value` must match exactly. Other text matches a part of any name or value. */
+export function hasInput({ spec, status }: WorkflowRun, filter: string): boolean {
+  const inputs = Object.entries(status?.inputs ?? spec.inputs ?? {});
+  const [, name, value] = /^([\w-]+)=(.*)$/s.exec(filter) ?? [];
+  if (name !== undefined) return inputs.some(([key, given]) => key === name && valueText(given) === value);
+  return inputs.some(([key, given]) => `${key}\n${valueText(given)}`.toLowerCase().includes(filter.toLowerCase()));
+}
+
+export interface WaitingGate {
+  /** The run that contains the gate. */
+  readonly run: WorkflowRun;
+  readonly job: string;
+  readonly step: string;
+  readonly message: string | undefined;
+}
+
+/** Returns the waiting gates by the UID of a run, including the gates in the Workflows that the run calls. */
+export function waitingGates(runs: readonly WorkflowRun[]): ReadonlyMap<string | undefined, readonly WaitingGate[]> {
+  const parents = new Map(runs.map((run) => [run.metadata.uid, parentUid(run)]));
+  const found = new Map<string | undefined, WaitingGate[]>();
+  for (const run of runs) {
+    const gates = Object.entries(run.status?.jobs ?? {}).flatMap(([job, { steps = [] }]) =>
+      steps.flatMap(({ name, phase, message }) => (phase === "Suspended" ? [{ run, job, step: name, message }] : [])),
+    );
+    if (gates.length === 0) continue;
+    // Users can write owner references, so they may form a cycle. A Set visits each run only once.
+    const family = new Set([run.metadata.uid]);
+    for (const uid of family) {
+      found.set(uid, [...(found.get(uid) ?? []), ...gates]);
+      family.add(parents.get(uid) ?? uid);
+    }
+  }
+  return found;
+}
+
+/** Returns the UID of the run that called this run. */
+export const parentUid = ({ metadata }: WorkflowRun): string | undefined =>
+  metadata.ownerReferences?.find(({ kind, controller }) => controller === true && kind === "WorkflowRun")?.uid;

@@ -1,0 +1,93 @@
+import { useState } from "preact/hooks";
+import { useLocation } from "preact-iso";
+import { errorMessage } from "#api/error-message.ts";
+import type { Workflow } from "#api/kinds/workflow.ts";
+import type { Permissions, StartRequest } from "#console/protocol.ts";
+import { truthWords } from "#workflows/yaml-words.ts";
+import { ask, pathTo } from "../browser/api.ts";
+import { useFetched } from "../live/fetched.ts";
+import { runPath } from "../model/paths.ts";
+import { Field } from "./field.tsx";
+
+type Inputs = NonNullable<Workflow["spec"]["inputs"]>;
+
+interface Props {
+  readonly namespace: string;
+  readonly name: string;
+  readonly inputs: Inputs;
+}
+
+/** A form that starts a Workflow with exactly the values that it shows. */
+export function StartForm({ namespace, name, inputs }: Props) {
+  const { route } = useLocation();
+  const permissionsPath = pathTo("rights", namespace);
+  const permissions = useFetched<Permissions>([permissionsPath]).get(permissionsPath);
+  const [state, setState] = useState<{ readonly busy: boolean; readonly error?: string }>({ busy: false });
+  const submit = async (event: SubmitEvent) => {
+    event.preventDefault();
+    const given = new FormData(event.currentTarget as HTMLFormElement);
+    const texts = Object.entries(inputs).map(([input, { type }]) => {
+      const value = given.get(input);
+      return [input, type === "boolean" ? String(value !== null) : String(value ?? "")] as const;
+    });
+    // Omitting an input would select its default, so an emptied field is sent as an empty string.
+    const sent = texts.filter(([input, text]) => text !== "" || presetOf(inputs[input]) !== "");
+    const request: StartRequest = { inputs: Object.fromEntries(sent) };
+    setState({ busy: true });
+    try {
+      const started = await ask<{ name: string }>("POST", pathTo("start", namespace, name), request);
+      route(runPath(namespace, started.name));
+    } catch (error) {
+      setState({ busy: false, error: errorMessage(error) });
+    }
+  };
+  if (permissions === undefined) return null;
+  if (permissions.value?.start === false) {
+    return <p class="dim">You do not have permission to create WorkflowRuns in {namespace}.</p>;
+  }
+  return (
+    <form class="card fields start" onSubmit={submit} aria-label={`Start ${name}`}>
+      {Object.entries(inputs).map(([input, spec]) => (
+        <Input key={input} name={input} spec={spec} />
+      ))}
+      {state.error !== undefined && (
+        <p class="notice bad" role="alert">
+          {state.error}
+        </p>
+      )}
+      <div class="buttons">
+        <button type="submit" class="primary" disabled={state.busy}>
+          Run {name}
+        </button>
+      </div>
+    </form>
+  );
+}
+
+const presetOf = (spec: Inputs[string] | undefined) => String(spec?.default ?? "");
+
+function Input({ name, spec }: { readonly name: string; readonly spec: Inputs[string] }) {
+  const { type = "string", description, options, required = false } = spec;
+  const text = presetOf(spec);
+  if (type !== "boolean") {
+    // A choice cannot be empty, and a number can be empty only if it has no default to fall back on.
+    const needsValue = required || type === "choice" || (type === "number" && text !== "");
+    return (
+      <Field
+        name={name}
+        description={description}
+        options={options}
+        preset={text}
+        required={needsValue}
+        isNumber={type === "number"}
+      />
+    );
+  }
+  const isChecked = text === "true" || truthWords.get("true")?.includes(text.toLowerCase()) === true;
+  return (
+    <label class="check">
+      <input type="checkbox" name={name} defaultChecked={isChecked} /> {name}{" "}
+      {description !== undefined && <small>{description}</small>}
+    </label>
+  );
+}
