@@ -13,7 +13,12 @@ test.each(modes)("the cache keeps everything that scheduling reads of a Run with
   const run: Run = {
     apiVersion: "kruntimes.io/v1alpha1",
     kind: "Run",
-    metadata: { name: "a", namespace: "default", uid: "1", annotations: { note: "long" } },
+    metadata: {
+      name: "a",
+      namespace: "default",
+      uid: "1",
+      annotations: { note: "long", "kruntimes.io/submitter": "alice", "kruntimes.io/share-group": "g" },
+    },
     spec: { runtime: "bash", mode, source: { inline: "true" }, env: [{ name: "A", value: "1" }] },
   };
   expect(workloadOf(trimRun(run), 0)).toEqual(workloadOf(run, 0));

@@ -1,7 +1,7 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { labels } from "#api/labels.ts";
+import { annotations, labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { unfinishedRuns } from "#api/runs.ts";
 import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
@@ -60,12 +60,13 @@ export function objectsOf(caches: Caches): Objects {
 
 export function trimRun(run: Run): Run {
   const { source, env = [], artifactInputs: _inputs, mode, ...spec } = run.spec;
-  const { annotations: _annotations, ...metadata } = run.metadata;
+  const { annotations: all = {}, ...metadata } = run.metadata;
+  const share = Object.entries(all).filter(([key]) => key === annotations.submitter || key === annotations.shareGroup);
   const credentialsSecretName = source?.credentialsSecretName;
   const references = env.filter(({ valueFrom }) => valueFrom !== undefined);
   return {
     ...run,
-    metadata,
+    metadata: share.length > 0 ? { ...metadata, annotations: Object.fromEntries(share) } : metadata,
     spec: {
       ...spec,
       // The mode of a task holds its arguments, and a Run without a mode counts as a task.

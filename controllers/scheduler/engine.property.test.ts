@@ -36,7 +36,11 @@ const pick = fc.nat();
 const step = fc.oneof(
   {
     weight: 6,
-    arbitrary: fc.record({ kind: fc.constant("create" as const), shape: fc.nat({ max: shapes.length - 1 }) }),
+    arbitrary: fc.record({
+      kind: fc.constant("create" as const),
+      shape: fc.nat({ max: shapes.length - 1 }),
+      share: fc.constantFrom<RunOptions>({}, { submitter: "a" }, { submitter: "a", group: "g" }),
+    }),
   },
   { weight: 6, arbitrary: fc.record({ kind: fc.constantFrom("claim" as const, "end" as const), pick }) },
   {
@@ -108,7 +112,9 @@ function act(cluster: FakeCluster, one: Step, number: number): void {
   };
   switch (one.kind) {
     case "create":
-      cluster.runs.set(makeRun(`r${number}`, { ...shapes[one.shape], created: number, version: cluster.version() }));
+      cluster.runs.set(
+        makeRun(`r${number}`, { ...shapes[one.shape], ...one.share, created: number, version: cluster.version() }),
+      );
       return;
     case "claim":
       move(["Scheduled"], one.pick, (status) => ({

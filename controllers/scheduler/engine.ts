@@ -271,8 +271,8 @@ export class Engine implements Waker {
       return undefined;
     }
     this.#busy.add(run.uid);
+    this.#queue.notePlaced(entry, key, maxOvertaken);
     this.#unqueue(run.uid);
-    this.#queue.noteOvertaking(run, key, maxOvertaken);
     this.#apply(this.#ledger.assume(run, key, (object.status?.assignmentEpoch ?? 0) + 1));
     return { run, intent: { kind: "assign", pod: view.name, podUID: view.uid } };
   }
@@ -306,7 +306,7 @@ export class Engine implements Waker {
     this.#queue.block(entry, waiting);
     this.#reports.blocked(cls, waiting, this.#times.monotonic());
     this.#reviewHolds(cls);
-    if (entry.overtaken < maxOvertaken || waiting.hopeless) return;
+    if (!entry.starved || waiting.hopeless) return;
     const held = this.#ledger.heldBy(run.uid);
     if (held === undefined && waiting.holdable !== undefined) this.#ledger.hold(run, waiting.holdable);
   }

@@ -98,12 +98,13 @@ test("a Run that was overtaken as often as the limit allows is tried again", () 
   const big = queue.next();
   if (big === undefined) throw new Error("nothing to try");
   queue.block(big, waiting("capacity"));
-  const older = makeWorkload("older", { created: 0 });
-  const younger = makeWorkload("younger", { created: 2 });
-  queue.noteOvertaking(older, "p", 2);
-  queue.noteOvertaking(younger, "p", 2);
+  const older = queue.add(makeWorkload("older", { created: 0 }), 0);
+  const younger = queue.add(makeWorkload("younger", { created: 2 }), 0);
+  queue.block(older, waiting("pods"));
+  queue.notePlaced(older, "p", 2);
+  queue.notePlaced(younger, "p", 2);
   expect([big.overtaken, queue.next()]).toEqual([1, undefined]);
-  queue.noteOvertaking(younger, "p", 2);
+  queue.notePlaced(younger, "p", 2);
   expect([big.overtaken, queue.next()]).toEqual([2, big]);
 });
 

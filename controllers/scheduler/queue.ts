@@ -2,6 +2,7 @@ import type { Waiting } from "./explain.ts";
 import { PoolQueue } from "./pool-queue.ts";
 import { Ring } from "./ring.ts";
 import type { Entry } from "./run-class.ts";
+import { Shares } from "./shares.ts";
 import type { Topic } from "./topics.ts";
 import type { Workload } from "./workload.ts";
 
@@ -12,14 +13,16 @@ interface Namespace {
 }
 
 /**
- * All Pending Runs that can be scheduled as soon as there is capacity. Within a pool, Runs are ordered by priority and
- * then by age. Namespaces, and the pools within a namespace, take turns, so one long queue does not delay the others.
+ * All Pending Runs that can be scheduled as soon as there is capacity. Within a pool, Runs are ordered by priority, then
+ * by whose turn it is (see `shares.ts`), and then by age. Namespaces, and the pools within a namespace, also take turns, so one
+ * long queue does not delay the others.
  *
  * A blocked Run is only reconsidered after an event that could unblock it (see `topics.ts`).
  */
 export class Queue {
   readonly #entries = new Map<string, Entry>();
   readonly #pools = new Map<string, PoolQueue>();
+  readonly #shares = new Shares();
   /** The namespaces and pools that may have a Run to try. One that has none is dropped when its turn comes. */
   readonly #turns = new Ring<Namespace>();
   readonly #namespaces = new Map<string, Namespace>();
@@ -39,8 +42,10 @@ export class Queue {
   add(run: Workload, now: number): Entry {
     const old = this.#entries.get(run.uid);
     if (old?.run === run) return old;
+    const share = this.#shares.join(run); // before the old entry leaves, so that the share keeps its turn
     if (old !== undefined) this.remove(run.uid);
-    const entry: Entry = { run, since: old?.since ?? now, overtaken: old?.overtaken ?? 0, cls: undefined };
+    const { since = now, overtaken = 0, starved = false } = old ?? {};
+    const entry: Entry = { run, share, since, overtaken, starved, cls: undefined };
     this.#entries.set(run.uid, entry);
     const pool = this.#poolOf(run);
     pool.add(entry);
@@ -53,6 +58,7 @@ export class Queue {
     const entry = this.#entries.get(runUID);
     if (entry === undefined) return undefined;
     this.#entries.delete(runUID);
+    this.#shares.leave(entry.share);
     const pool = this.#pools.get(entry.run.pool);
     pool?.remove(entry);
     if (pool?.empty) this.#drop(entry.run.namespace, pool);
@@ -127,12 +133,17 @@ export class Queue {
     return woken;
   }
 
-  /** See {@link PoolQueue.noteOvertaking}. */
-  noteOvertaking(placed: Workload, podKey: string, limit: number): void {
-    const pool = this.#pools.get(placed.pool);
+  /**
+   * Records that a Run was assigned to a Pod, which ends the turn of its share. Call this before the Run is removed.
+   * @param limit see {@link PoolQueue.noteOvertaking}
+   */
+  notePlaced(placed: Entry, podKey: string, limit: number): void {
+    const pool = this.#pools.get(placed.run.pool);
     if (pool === undefined) return;
     pool.noteOvertaking(placed, podKey, limit);
-    this.#giveTurn(placed.namespace, pool);
+    this.#shares.advance(placed.share);
+    pool.reorder();
+    this.#giveTurn(placed.run.namespace, pool);
   }
 
   #poolOf(run: Workload): PoolQueue {

@@ -1,15 +1,19 @@
 import { stableJson } from "#api/json.ts";
-import { Heap } from "#kube/heap.ts";
 import type { Waiting } from "./explain.ts";
-import { isBefore, type Workload } from "./workload.ts";
+import { FairOrder } from "./fair-order.ts";
+import type { Share } from "./shares.ts";
+import { isBefore, outranks, type Workload } from "./workload.ts";
 
 /** A Pending Run in the queue. */
 export interface Entry {
   readonly run: Workload;
+  readonly share: Share;
   /** The monotonic time at which the Run started waiting. */
   readonly since: number;
   /** The number of later Runs that were scheduled while no Pod had capacity for this Run. */
   overtaken: number;
+  /** Whether the Run has been overtaken so often that a Pod may be reserved for it. */
+  starved: boolean;
   /** Undefined once it has left the queue. */
   cls: RunClass | undefined;
 }
@@ -31,7 +35,9 @@ export class RunClass {
   reason: Waiting["reason"] | undefined;
   reasonSince = 0;
   readonly #members = new Set<Entry>();
-  readonly #heap = new Heap<Entry>((a, b) => isBefore(a.run, b.run));
+  readonly #order = new FairOrder<Entry>();
+  /** Only the first Run of a class can become starved, so this set is small. */
+  readonly #starved = new Set<Entry>();
 
   constructor(key: string) {
     this.key = key;
@@ -51,25 +57,39 @@ export class RunClass {
     return this.#members;
   }
 
-  /** Returns the next Run. Removed Runs stay in the heap, and are skipped here. */
+  /** Whether the first Run can change when a turn advances. */
+  get mixed(): boolean {
+    return this.#order.mixed;
+  }
+
+  /**
+   * Returns the next Run. A starved Run stays first when its turn passes, because the other Runs could not use the Pod that is
+   * reserved for it.
+   */
   head(): Entry | undefined {
-    for (let top = this.#heap.peek(); top !== undefined; top = this.#heap.peek()) {
-      if (this.#members.has(top)) return top;
-      this.#heap.pop();
-    }
-    return undefined;
+    const first = this.#order.first();
+    let starved: Entry | undefined;
+    for (const entry of this.#starved) if (starved === undefined || isBefore(entry.run, starved.run)) starved = entry;
+    return first === undefined || starved === undefined || outranks(first.run, starved.run) ? first : starved;
   }
 
   add(entry: Entry): void {
     entry.cls = this;
     this.#members.add(entry);
-    this.#heap.push(entry);
+    this.#order.add(entry);
+    if (entry.starved) this.#starved.add(entry);
   }
 
   remove(entry: Entry): void {
     if (!this.#members.delete(entry)) return;
     entry.cls = undefined;
-    if (this.#heap.size > 2 * this.size + 64) this.#heap.retain((one) => this.#members.has(one));
+    this.#order.delete(entry);
+    this.#starved.delete(entry);
+  }
+
+  markStarved(entry: Entry): void {
+    entry.starved = true;
+    this.#starved.add(entry);
   }
 }
 

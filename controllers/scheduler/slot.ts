@@ -1,6 +1,6 @@
 import type { Amounts } from "#api/quantity.ts";
 import type { PodView } from "./pod-view.ts";
-import { isBefore, type Workload } from "./workload.ts";
+import { outranks, type Workload } from "./workload.ts";
 
 /** A Pod's capacity and the Runs that are charged to it. Only the ledger modifies it. */
 export interface Slot {
@@ -14,7 +14,7 @@ export interface Slot {
   readonly runs: Map<string, Workload>;
   /** How many of `runs` need the Pod exclusively. */
   exclusive: number;
-  /** The waiting Run for which the Pod is reserved. Runs that are behind it in the queue cannot use the Pod. */
+  /** The waiting Run for which the Pod is reserved. Only Runs that outrank it can also use the Pod. */
   heldFor: Workload | undefined;
   /** The Pod failed to claim a Run in time and has claimed none since. It is chosen only if no other Pod fits. */
   unresponsive: boolean;
@@ -62,7 +62,7 @@ export function fits(slot: Slot, run: Workload): boolean {
 /** Whether the Pod has enough free capacity for the Run and is not reserved for an earlier Run. */
 export function canUse(slot: Slot, run: Workload): boolean {
   const { heldFor } = slot;
-  return fits(slot, run) && (heldFor === undefined || heldFor.uid === run.uid || isBefore(run, heldFor));
+  return fits(slot, run) && (heldFor === undefined || heldFor.uid === run.uid || outranks(run, heldFor));
 }
 
 /**

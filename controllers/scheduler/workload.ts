@@ -1,4 +1,5 @@
 import type { Run, RunAffinityTerm } from "#api/kinds/run.ts";
+import { annotations } from "#api/labels.ts";
 import type { Amounts } from "#api/quantity.ts";
 import { referenceKey, referencesOf } from "#api/references.ts";
 import { modeOf, requestsOf } from "#api/runs.ts";
@@ -36,6 +37,10 @@ export interface Workload {
   readonly interactive: boolean;
   readonly workspace: string | undefined;
   readonly priority: number;
+  /** The user whose share of the pool the Run uses. Runs without a recorded submitter have an empty string. */
+  readonly submitter: string;
+  /** An opaque name that divides the submitter's share. It is empty for the Runs that the submitter created directly. */
+  readonly group: string;
   /** The creation time, in milliseconds since the epoch. */
   readonly createdAt: number;
   /** The order in which this scheduler first observed the Run. Creation times have a resolution of only one second. */
@@ -73,6 +78,8 @@ export function workloadOf(run: Run, arrival: number): Workload {
     interactive: modeOf(run.spec) !== "task",
     workspace: run.spec.workspace?.name,
     priority: run.spec.priority ?? 0,
+    submitter: run.metadata.annotations?.[annotations.submitter] ?? "",
+    group: run.metadata.annotations?.[annotations.shareGroup] ?? "",
     createdAt: parseTime(creationTimestamp) ?? 0,
     arrival,
     affinity: affinityOf(run),
@@ -95,11 +102,17 @@ function affinityOf(run: Run): Affinity {
   };
 }
 
-/** Whether `a` is scheduled before `b`. Higher priority comes first, and then the older Run. */
+/** Orders the Runs of one share. Higher priority comes first, and then the older Run. */
 export function isBefore(a: Workload, b: Workload): boolean {
   if (a.priority !== b.priority) return a.priority > b.priority;
   if (a.createdAt !== b.createdAt) return a.createdAt < b.createdAt;
   return a.arrival < b.arrival;
+}
+
+/** Whether `a` comes before `b` no matter whose turn it is, because it has a higher priority or is older in the same share. */
+export function outranks(a: Workload, b: Workload): boolean {
+  if (a.priority !== b.priority) return a.priority > b.priority;
+  return a.submitter === b.submitter && a.group === b.group && isBefore(a, b);
 }
 
 /**

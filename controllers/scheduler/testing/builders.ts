@@ -14,6 +14,8 @@ export interface RunOptions {
   readonly namespace?: string;
   readonly runtime?: string;
   readonly labels?: Labels;
+  readonly submitter?: string;
+  readonly group?: string;
   readonly requests?: Record<string, number | string>;
   readonly spec?: Partial<RunSpec>;
   readonly status?: Partial<RunStatus>;
@@ -25,7 +27,11 @@ export interface RunOptions {
 
 /** A Run whose UID is `uid-NAME`. */
 export function makeRun(name: string, options: RunOptions = {}): Run {
-  const { requests, status, labels: own } = options;
+  const { requests, status, labels: own, submitter, group } = options;
+  const share = {
+    ...(submitter !== undefined && { [annotations.submitter]: submitter }),
+    ...(group !== undefined && { [annotations.shareGroup]: group }),
+  };
   return {
     metadata: {
       name,
@@ -33,6 +39,7 @@ export function makeRun(name: string, options: RunOptions = {}): Run {
       uid: `uid-${name}`,
       resourceVersion: options.version ?? "1",
       creationTimestamp: new Date(Date.UTC(2026, 0, 1) + (options.created ?? 0) * 1000).toISOString(),
+      ...(Object.keys(share).length > 0 && { annotations: share }),
       ...(own === undefined ? {} : { labels: { ...own } }),
       ...(options.deleting ? { deletionTimestamp: "2026-01-01T00:01:00Z" } : {}),
     },

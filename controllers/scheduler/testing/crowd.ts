@@ -21,6 +21,7 @@ const team = (i: number, { pods }: CrowdSize) => ({ team: `t${i % (2 * pods)}` }
 export const shapes: Readonly<Record<string, Shape>> = {
   "plain Runs": () => ({}),
   "Runs of three sizes and two priorities": (i) => ({ requests: { runs: 1 + (i % 3) }, spec: { priority: i % 2 } }),
+  "Runs of 500 submitters with four groups each": (i) => ({ submitter: `u${i % 500}`, group: `g${i % 2000}` }),
   "cohorts of five by required affinity": (i, size) => ({ labels: team(i, size), spec: requires(team(i, size)) }),
   "spread by required anti-affinity": (i, size) => ({
     labels: team(i, size),
