@@ -138,12 +138,13 @@ export function answerTo({ uid, review }: Question, verdict: Verdict): string {
 }
 
 /** The answer that admits, with these operations of a JSON Patch. */
-export function patchingAnswer({ uid }: Question, patch: readonly object[]): string {
+export function patchingAnswer({ uid }: Question, patch: readonly object[], warnings: readonly string[]): string {
   const change = patch.length > 0 && {
     patchType: "JSONPatch",
     patch: Buffer.from(JSON.stringify(patch)).toString("base64"),
   };
-  return JSON.stringify({ apiVersion, kind: "AdmissionReview", response: { uid, allowed: true, ...change } });
+  const response = { uid, allowed: true, ...change, ...(warnings.length > 0 && { warnings }) };
+  return JSON.stringify({ apiVersion, kind: "AdmissionReview", response });
 }
 
 function warningsOf(verdict: Verdict): { warnings?: readonly string[] } {

@@ -13,7 +13,7 @@ import { shutdownSignal } from "#process/signals.ts";
 import { parseFlags } from "./flags.ts";
 import { createHandler } from "./handler.ts";
 import { liveLookups } from "./lookups.ts";
-import { trim } from "./managed-fields.ts";
+import { mutatingRoutes } from "./mutate.ts";
 
 /** An API server sends at most 3 MiB of object, and for an update the one before as well. */
 const maxBodyBytes = 8 * 1024 * 1024;
@@ -53,7 +53,7 @@ export async function main(args: readonly string[]): Promise<void> {
     maxBodyBytes,
     bodyRoomBytes,
     connections,
-    routes: { "POST /validate": (request) => handler.handle(request), "POST /trim": trim },
+    routes: { "POST /validate": (request) => handler.handle(request), ...mutatingRoutes(flags.controller) },
   });
   const probes = await serveHttp({
     port: flags.probePort,

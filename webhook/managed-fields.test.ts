@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
-import { trim } from "./managed-fields.ts";
+import { mutatingRoutes } from "./mutate.ts";
+
+const trim = mutatingRoutes("controller")["POST /trim"];
 
 const written = { manager: "kubectl-create", operation: "Update" };
 const applied = { manager: "kubectl", operation: "Apply" };

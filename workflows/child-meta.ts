@@ -1,5 +1,5 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { labels } from "#api/labels.ts";
+import { annotations, labels } from "#api/labels.ts";
 import type { NewMeta } from "#api/meta.ts";
 import { labelValue } from "#api/names.ts";
 import { workflowRuns } from "#api/resources.ts";
@@ -44,6 +44,18 @@ export function childMeta(name: string, component: string, child: Belonging): Ne
       [labels.managedBy]: "kruntimes",
     },
     ownerReferences: [reference],
+  };
+}
+
+/**
+ * Returns the annotations that charge a child to the share of the user who created the WorkflowRun. All Runs of a WorkflowRun
+ * form one group, including the Runs of the Workflows that it calls.
+ */
+export function shareAnnotations({ metadata }: WorkflowRun): Record<string, string> {
+  const submitter = metadata.annotations?.[annotations.submitter];
+  return {
+    ...(submitter !== undefined && { [annotations.submitter]: submitter }),
+    [annotations.shareGroup]: metadata.annotations?.[annotations.shareGroup] || metadata.uid,
   };
 }
 

@@ -6,7 +6,7 @@ import type { New } from "#api/meta.ts";
 import { childRunName } from "#api/names.ts";
 import { runs } from "#api/resources.ts";
 import type { CannotStartReason } from "#machines/step-status.ts";
-import { childMeta } from "./child-meta.ts";
+import { childMeta, shareAnnotations } from "./child-meta.ts";
 import { type Env, scriptVariables } from "./env.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";
 import { formatErrors } from "./field-error.ts";
@@ -72,7 +72,10 @@ export function childRun(input: ChildRunInput): ChildRunResult {
   const run: New<Run> = {
     apiVersion,
     kind: runs.kind,
-    metadata: childMeta(childRunNameOf(input), "workflow-step", { owner, job, jobAttempt, runtime, step: name }),
+    metadata: {
+      ...childMeta(childRunNameOf(input), "workflow-step", { owner, job, jobAttempt, runtime, step: name }),
+      annotations: shareAnnotations(owner),
+    },
     spec: {
       runtime,
       source: { inline: withProgram(compiled.script.source, shell, input.language) },

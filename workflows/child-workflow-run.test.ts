@@ -17,3 +17,12 @@ test("it has the same name each time, and another one where that is taken", () =
   expect(made({}, { collision: 1 }).metadata.name).not.toBe(name);
   expect(made({}, { jobAttempt: 2 }).metadata.name).not.toBe(name);
 });
+
+test("a called Workflow keeps the submitter and the share group of the outermost WorkflowRun", () => {
+  const annotations = { "kruntimes.io/submitter": "alice", note: "not copied" };
+  const child = made({}, { owner: { ...owner, metadata: { ...owner.metadata, annotations } } });
+  const grandchild = made({}, { owner: { ...child, metadata: { ...child.metadata, uid: "2" } } });
+  for (const { metadata } of [child, grandchild]) {
+    expect(metadata.annotations).toEqual({ "kruntimes.io/submitter": "alice", "kruntimes.io/share-group": "1" });
+  }
+});

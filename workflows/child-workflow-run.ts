@@ -3,7 +3,7 @@ import { apiVersion } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { childWorkflowRunName } from "#api/names.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { childMeta } from "./child-meta.ts";
+import { childMeta, shareAnnotations } from "./child-meta.ts";
 
 export interface ChildWorkflowRunInput {
   readonly owner: WorkflowRun;
@@ -25,7 +25,10 @@ export function childWorkflowRun(input: ChildWorkflowRunInput): New<WorkflowRun>
   return {
     apiVersion,
     kind: workflowRuns.kind,
-    metadata: childMeta(childWorkflowRunNameOf(input), "workflow-job", { owner, job, jobAttempt }),
+    metadata: {
+      ...childMeta(childWorkflowRunNameOf(input), "workflow-job", { owner, job, jobAttempt }),
+      annotations: shareAnnotations(owner),
+    },
     spec: {
       workflowRef: { name: workflow },
       ...(Object.keys(inputs).length === 0 ? {} : { inputs: { ...inputs } }),

@@ -74,9 +74,11 @@ webhooks:
     matchConditions:
       {{- toYaml .matchConditions | nindent 6 }}
 {{- end }}
-{{- /* The API server's client certificate is configured separately for mutating and validating webhooks. */}}
-{{- if ternary (not .Values.webhook.clientCAConfigMap) .Values.webhook.trimRuns (kindIs "invalid" .Values.webhook.trimRuns) }}
-{{- $_ := set $service "path" "/trim" }}
+{{- if include "kruntimes.webhook.mutates" . }}
+{{- $trims := or (kindIs "invalid" .Values.webhook.trimRuns) .Values.webhook.trimRuns }}
+{{- $controller := include "kruntimes.username" (dict "root" . "component" "controller") }}
+{{- $unrecorded := printf "request.userInfo.username != '%s'" $controller }}
+{{- if $trims }}{{ $unrecorded = printf "%s && request.resource.resource != 'runs'" $unrecorded }}{{ end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
@@ -89,7 +91,29 @@ metadata:
     cert-manager.io/inject-ca-from: {{ .Release.Namespace }}/{{ $name }}-webhook
   {{- end }}
 webhooks:
-  # This webhook only improves performance.
+  {{- $_ := set $service "path" "/submitter" }}
+  # Without these webhooks, objects are still valid, but their Runs use the share for unknown submitters.
+  - name: submitter.kruntimes.io
+    admissionReviewVersions: [v1]
+    sideEffects: None
+    timeoutSeconds: 1
+    failurePolicy: Ignore
+    clientConfig:
+      {{- toYaml $client | nindent 6 }}
+    rules:
+      - apiGroups: [kruntimes.io]
+        apiVersions: [v1alpha1]
+        scope: Namespaced
+        operations: [CREATE, UPDATE]
+        resources: [runs, workflowruns]
+    matchConditions:
+      - name: needs-recording
+        expression: >-
+          request.operation == 'CREATE' ? ({{ $unrecorded }}) :
+          !({{ include "kruntimes.keepsShare" . }})
+  {{- if $trims }}
+  {{- $_ := set $service "path" "/trim" }}
+  # This webhook also records the submitter of a new Run.
   - name: trim-runs.kruntimes.io
     admissionReviewVersions: [v1]
     sideEffects: None
@@ -103,5 +127,6 @@ webhooks:
         scope: Namespaced
         operations: [CREATE]
         resources: [runs]
+  {{- end }}
 {{- end }}
 {{- end }}

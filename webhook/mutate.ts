@@ -1,0 +1,36 @@
+import type { HttpAnswer, HttpRequest } from "#process/http-server.ts";
+import { MalformedReviewError, patchingAnswer, readReview } from "./admission-review.ts";
+import { trimManagedFields } from "./managed-fields.ts";
+import type { Review } from "./review.ts";
+import { type Mutation, recordSubmitter } from "./submitter.ts";
+
+type Route = (request: Pick<HttpRequest, "body">) => HttpAnswer;
+
+/**
+ * Returns the routes of the mutating webhooks, which never reject an object. `/trim` also records the submitter, so that
+ * creating a Run needs only one call.
+ *
+ * @param controller the user name of the controller
+ */
+export function mutatingRoutes(controller: string): Record<"POST /submitter" | "POST /trim", Route> {
+  return {
+    "POST /submitter": route((review) => recordSubmitter(review, controller)),
+    "POST /trim": route((review) => {
+      const { patch, warnings } = recordSubmitter(review, controller);
+      return { patch: [...trimManagedFields(review), ...patch], warnings };
+    }),
+  };
+}
+
+function route(mutate: (review: Review) => Mutation): Route {
+  return ({ body }) => {
+    try {
+      const question = readReview(body);
+      const { patch, warnings } = question.review ? mutate(question.review) : { patch: [], warnings: [] };
+      return { status: 200, type: "application/json", body: patchingAnswer(question, patch, warnings) };
+    } catch (error) {
+      if (error instanceof MalformedReviewError) return { status: 400, body: `${error.message}\n` };
+      throw error;
+    }
+  };
+}

@@ -1,0 +1,71 @@
+import { expect, test } from "vitest";
+import { applyJsonPatch, parseJsonPatch } from "#apiserver/patch/json-patch.ts";
+import { mutatingRoutes } from "./mutate.ts";
+
+const routes = mutatingRoutes("controller");
+const submitter = "kruntimes.io/submitter";
+const group = "kruntimes.io/share-group";
+
+interface Request {
+  readonly user?: string;
+  readonly kind?: string;
+  readonly old?: object;
+  readonly route?: keyof typeof routes;
+}
+
+/** Returns the metadata after the webhook's patch, and the webhook's warnings. */
+function admit(
+  metadata: object | null,
+  { user = "alice", kind = "Run", old, route = "POST /submitter" }: Request = {},
+) {
+  const request = {
+    uid: "u",
+    kind: { group: "kruntimes.io", kind },
+    operation: old ? "UPDATE" : "CREATE",
+    userInfo: { username: user },
+    object: { metadata },
+    oldObject: old && { metadata: old },
+  };
+  const { body } = routes[route]({
+    body: JSON.stringify({ apiVersion: "admission.k8s.io/v1", kind: "AdmissionReview", request }),
+  });
+  const { allowed, patch, warnings } = JSON.parse(body).response;
+  expect(allowed).toBe(true);
+  const operations = parseJsonPatch(patch === undefined ? [] : JSON.parse(atob(patch)));
+  return { ...Object(applyJsonPatch({ metadata }, operations)), warnings };
+}
+
+test.each(["Run", "WorkflowRun"])("a new %s records the user who created it", (kind) => {
+  expect(admit({}, { kind })).toEqual({ metadata: { annotations: { [submitter]: "alice" } } });
+});
+
+test("one call removes managedFields and records the submitter", () => {
+  const metadata = { managedFields: [{ operation: "Update" }], annotations: { note: "kept" } };
+  expect(admit(metadata, { route: "POST /trim" })).toEqual({
+    metadata: { annotations: { note: "kept", [submitter]: "alice" } },
+  });
+});
+
+test("a user cannot choose a submitter or a group, and gets a warning for each", () => {
+  expect(admit({ annotations: { [submitter]: "bob", [group]: "extra" } })).toEqual({
+    metadata: { annotations: { [submitter]: "alice" } },
+    warnings: [expect.stringContaining(submitter), expect.stringContaining(group)],
+  });
+});
+
+test("the controller passes on the share of a WorkflowRun", () => {
+  const metadata = { annotations: { [submitter]: "bob", [group]: "uid" } };
+  expect(admit(metadata, { user: "controller" })).toEqual({ metadata });
+});
+
+test("an update cannot remove, change or add the annotations", () => {
+  const old = { annotations: { [submitter]: "bob", [group]: "uid" } };
+  expect(admit({}, { old })).toEqual({ metadata: old });
+  expect(admit({ annotations: { [submitter]: "alice", [group]: "other" } }, { old }).metadata).toEqual(old);
+  expect(admit(old, { old: {} }).metadata).toEqual({ annotations: {} });
+});
+
+test("other kinds and objects without metadata are not changed", () => {
+  expect(admit({}, { kind: "Runtime" })).toEqual({ metadata: {} });
+  expect(admit(null)).toEqual({ metadata: null });
+});

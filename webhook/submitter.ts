@@ -1,0 +1,48 @@
+/**
+ * Records who created a Run or a WorkflowRun, so that the scheduler can share slots fairly. This webhook may be skipped when it is
+ * unavailable, so it is the chart's submitter policy that rejects forged values.
+ */
+import { annotations } from "#api/labels.ts";
+import type { KubeObject } from "#api/meta.ts";
+import type { Review } from "./review.ts";
+
+/** Changes to an object, as the operations of a JSON Patch, and warnings for the client. */
+export interface Mutation {
+  readonly patch: readonly object[];
+  readonly warnings: readonly string[];
+}
+
+/** Returns the changes that give an object the correct share annotations. */
+export function recordSubmitter(review: Review, controller: string): Mutation {
+  const wanted = wantedAnnotations(review, controller);
+  const { metadata }: { readonly metadata?: unknown } = review.object;
+  if (wanted === undefined || typeof metadata !== "object" || metadata === null) return { patch: [], warnings: [] };
+  const given = annotationsOf(review.object);
+  const wrong = [annotations.submitter, annotations.shareGroup].filter((key) => given?.[key] !== wanted[key]);
+  const changes = wrong.map((key) => {
+    const path = `/metadata/annotations/${key.replace("/", "~1")}`;
+    return wanted[key] === undefined ? { op: "remove", path } : { op: "add", path, value: wanted[key] };
+  });
+  const needsMap = given === undefined && changes.length > 0;
+  return {
+    patch: needsMap ? [{ op: "add", path: "/metadata/annotations", value: {} }, ...changes] : changes,
+    warnings: wrong
+      .filter((key) => given?.[key] !== undefined)
+      .map((key) => `metadata.annotations[${key}] is set by kruntimes, so your value was not used`),
+  };
+}
+
+type Annotations = Readonly<Record<string, unknown>>;
+
+/** Returns undefined if the object needs no changes. */
+function wantedAnnotations({ kind, oldObject, requester }: Review, controller: string): Annotations | undefined {
+  if (kind !== "Run" && kind !== "WorkflowRun") return undefined;
+  // Restoring the old values lets `kubectl replace` work with a manifest that does not have them.
+  if (oldObject !== undefined) return annotationsOf(oldObject) ?? {};
+  // The controller copies the annotations from a WorkflowRun to its children.
+  if (requester === undefined || requester.username === controller) return undefined;
+  return { [annotations.submitter]: requester.username };
+}
+
+/** Mutation happens before schema validation, so the metadata may be missing. */
+const annotationsOf = (object: KubeObject): Annotations | undefined => Object(object.metadata).annotations ?? undefined;
