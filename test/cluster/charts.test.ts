@@ -367,12 +367,13 @@ test("installation fails before changing anything if cert-manager is required bu
 });
 
 test.each([
-  [{}, true],
-  [{ trimRuns: false }, false],
-  [{ clientCAConfigMap: "ca" }, false],
-  [{ clientCAConfigMap: "ca", trimRuns: true }, true],
-])("with the values %j of the webhook, Runs are trimmed: %s", async (webhook, isTrimmed) => {
+  [{}, ["/submitter", "/trim"]],
+  [{ trimRuns: false }, ["/submitter"]],
+  [{ clientCAConfigMap: "ca" }, []],
+  [{ clientCAConfigMap: "ca", trimRuns: true }, ["/submitter", "/trim"]],
+])("with the webhook values %j, the mutating webhooks are %j", async (webhook, paths) => {
   const { code, stdout } = await render("kruntimes", { webhook });
   expect(code).toBe(0);
-  expect(stdout.includes("kind: MutatingWebhookConfiguration")).toBe(isTrimmed);
+  expect(stdout.includes("kind: MutatingWebhookConfiguration")).toBe(paths.length > 0);
+  expect(stdout.match(/(?<=path: )\/(submitter|trim)$/gm) ?? []).toEqual(paths);
 });
