@@ -62,9 +62,11 @@ export const ActionSpec = Type.Object(
 export type ActionSpec = Static<typeof ActionSpec>;
 
 const ObservedSchedule = Type.Object({
-  cron: Type.String({ description: "The cron line of the entry.", maxLength: 256 }),
-  hash: Type.String({ description: "Hash of the whole entry, which changes when you edit the entry.", maxLength: 64 }),
-  since: Time("When the entry was added or last edited. Only later times start a run."),
+  cron: Type.String({ description: "Cron expression of the schedule entry.", maxLength: 256 }),
+  hash: Type.String({ description: "Hash of the schedule entry, which is used to detect edits.", maxLength: 64 }),
+  since: Time(
+    "Time at which the schedule entry was added or last edited. Scheduled times before this time do not start a run.",
+  ),
 });
 export type ObservedSchedule = Static<typeof ObservedSchedule>;
 
@@ -73,6 +75,15 @@ export const WorkflowStatus = Type.Object(
     observedGeneration: ObservedGeneration(),
     jobs: Type.Optional(Type.Integer({ description: "Number of jobs.", minimum: 0 })),
     lastScheduleTime: Type.Optional(Time("Most recent time in `on.schedule` for which a run was started.")),
+    nextScheduleTime: Type.Optional(
+      Time("Next time in `on.schedule`. Absent if the Workflow is invalid or all of its entries are suspended."),
+    ),
+    schedule: Type.Optional(
+      Type.String({
+        description: "Summary of `on.schedule` for display: the cron line, time zone and suspension of each entry.",
+        maxLength: 1024,
+      }),
+    ),
     schedules: Type.Optional(
       AtomicList(ObservedSchedule, {
         description: "The entries of `on.schedule` that the controller has observed.",

@@ -8,10 +8,10 @@ const oddSpace = String.raw`[\u00A0\u2000-\u200B\u202F\u2060\u3000]`;
 const loneCr = /\r(?!\n)/;
 const suspicious = new RegExp(`${oddSpace}|${loneCr.source}|\`\`\`|~~~|: +\\*[ /]`);
 
-/** An odd space that takes the place of indentation, or of the space after a dash, a key or a colon. */
+/** Matches an unusual space character in indentation, or after a dash, a key or a colon. */
 const inKey = new RegExp(String.raw`^(?:-|[\w./-]+:|[\w./-]+(?=${oddSpace}+:))?(?=${oddSpace})`);
 const beforeValue = new RegExp(`^(?=${oddSpace})`);
-/** Indentation that contains one turns a key into a continuation of the previous line's value. */
+/** Such a space in the indentation turns a key into a continuation of the previous line's value. */
 const inIndentation = new RegExp(String.raw`^[^]*?\n *(?=${oddSpace}[^\S\n]*(?:- |[\w./-]+:))`);
 
 /** Returns the first such problem. Scripts and quoted strings may contain any of these characters. */
@@ -38,12 +38,12 @@ function firstFinding(text: string): Finding | undefined {
     const withNext = text.slice(offset, offset + token.length + 1);
     const cr = isContent ? -1 : withNext.search(loneCr);
     if (cr >= 0 && cr < token.length) {
-      const message = "this line ends with a carriage return (CR) alone";
+      const message = "this line ends with a carriage return (CR) that is not followed by a line feed (LF)";
       return { offset: offset + cr, message, advice: "Save the file with LF or CRLF line endings." };
     }
     // The most common mistake in a cron line. YAML reads it as an alias.
     if (type === "alias" && /^\*(\/\d|$)/.test(token)) {
-      const advice = 'Put quotes around it, as in cron: "*/5 * * * *".';
+      const advice = 'Put quotes around the value, as in cron: "*/5 * * * *".';
       return { offset, message: "a value that starts with * needs quotes in YAML", advice };
     }
     const finding = type === "plain" && !isContent ? inPlainScalar(withNext, isValue) : undefined;
@@ -68,6 +68,6 @@ function inPlainScalar(scalar: string, isValue: boolean): Finding | undefined {
   return {
     offset: before.length,
     message: `found ${name} (U+${code}), which YAML does not treat as whitespace`,
-    advice: "Replace each one with an ordinary space, or put quotes around a value that needs it.",
+    advice: "Replace the character with an ordinary space. If it is part of a value, put quotes around the value.",
   };
 }

@@ -29,7 +29,7 @@ test("a WorkflowAction cannot be run", async () => {
   const asks =
     "apiVersion: kruntimes.io/v1alpha1\nkind: WorkflowAction\nmetadata: {name: a}\nspec: {workflowRef: {name: ci-1}, action: Stop}\n";
   expect(await problemsOf(() => planOf(manifestsOf(joined(runtime, workflow, asks))))).toEqual([
-    "f.yaml:18:1: a WorkflowAction cannot be run, because it only acts on an existing WorkflowRun. Create it with kubectl, or use a command such as `krt workflow stop` or `krt workflow resume`.",
+    "f.yaml:18:1: a WorkflowAction cannot be run; it is a request to control an existing WorkflowRun. Create it with kubectl, or use a command such as `krt workflow stop` or `krt workflow resume`.",
   ]);
 });
 
@@ -48,7 +48,7 @@ test("referenced objects are created first, and otherwise the file order is kept
   });
 });
 
-test("every Workflow is executed once when nothing else asks for an execution", () => {
+test("every Workflow is executed once if the files request no other execution", () => {
   const other = workflow.replace("name: ci", "name: nightly, namespace: default");
   const { executions } = planOf(manifestsOf(joined(runtime, workflow, other)));
   expect(executions.map(({ object }) => object)).toEqual([
@@ -70,7 +70,7 @@ test("a called Workflow is not executed separately, unless it is selected", () =
   expect(() => started(["deplo"])).toThrow('Workflow "deplo" not found in the files');
 });
 
-test("a Workflow of the same name in another namespace is not the one that is used", () => {
+test("a Workflow with the same name in another namespace is not used", () => {
   const other = deploy.replace("name: deploy", "name: deploy, namespace: other");
   const there = runtime.replace("name: bash", "name: bash, namespace: other");
   expect(plan(runtime, there, deploy, other, ship).executions).toEqual(["WorkflowRun deploy-", "WorkflowRun ship-"]);

@@ -63,7 +63,10 @@ const unreadable: Record<string, { path: string; want: string[] }> = {
   },
   "a file in another encoding": {
     path: "latin1.yaml",
-    want: ["krt: latin1.yaml is not valid UTF-8, or UTF-16 with a byte order mark", "     Save it as UTF-8."],
+    want: [
+      "krt: latin1.yaml has an unsupported text encoding",
+      "     Save it as UTF-8. UTF-16 is supported only with a byte order mark.",
+    ],
   },
 };
 
@@ -90,7 +93,7 @@ test.each([
   ["in UTF-16", utf16("le")],
   ["in UTF-16, the other way round", utf16("be")],
   ["with Windows line ends", Buffer.from(text.replaceAll("\n", "\r\n"))],
-])("a manifest %s reads as a clean one", async (_, bytes) => {
+])("a manifest %s parses the same as a clean one", async (_, bytes) => {
   const files = { ...fakeFiles({ "s.yaml": "" }), read: async () => bytes };
   const [manifest] = await readManifests(["s.yaml"], undefined, files);
   expect(manifest?.object).toMatchObject({ kind: "Secret", stringData: { a: "ü" } });

@@ -21,10 +21,10 @@ export interface ReadOptions {
 }
 
 /**
- * Reads the objects of files, of the files in directories, and of standard input (`-`), in the order given.
+ * Reads objects from files, directories and standard input (`-`), in the order given.
  *
- * @param namespace given on the command line; objects that name none get it, or `fallback`
- * @throws ManifestError naming every problem; CliError when a file cannot be read.
+ * @param namespace the namespace from the command line. Objects without a namespace get this one, or else `fallback`.
+ * @throws ManifestError that lists every problem, or CliError if a file cannot be read
  */
 export async function readManifests(
   paths: readonly string[],
@@ -127,7 +127,9 @@ async function readPath(path: string, files: InputFiles): Promise<[file: string,
 function decode(name: string, bytes: Uint8Array): string {
   const text = decodeText(bytes);
   if (text !== undefined) return text;
-  throw new CliError(`${name} is not valid UTF-8, or UTF-16 with a byte order mark`, { advice: "Save it as UTF-8." });
+  throw new CliError(`${name} has an unsupported text encoding`, {
+    advice: "Save it as UTF-8. UTF-16 is supported only with a byte order mark.",
+  });
 }
 
 function unreadable(path: string, error: unknown): CliError {

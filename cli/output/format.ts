@@ -7,7 +7,7 @@ import { printable } from "#sdk/text.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { compilePath, compileTemplate } from "./json-path.ts";
-import { tableLines } from "./table.ts";
+import { fittedTableLines } from "./table.ts";
 
 /** How objects are shown. */
 export type Format =
@@ -17,11 +17,11 @@ export type Format =
 
 const names = ["json", "yaml", "wide", "name", "jsonpath=..."];
 
-/** What `-o` takes, for the help. */
+/** The help text for `-o`. */
 export const formatHelp = "output format: json, yaml, wide, name or jsonpath=TEMPLATE (default: a table)";
 
 /**
- * Reads the value of `-o`.
+ * Parses the value of `-o`.
  * @throws CliError
  */
 export function parseFormat(text: string | undefined): Format {
@@ -39,13 +39,15 @@ export interface ShowOptions {
   readonly format: Format;
   /** Milliseconds since the epoch. */
   readonly now: number;
-  /** Whether objects are of several namespaces. */
+  /** Whether the objects come from several namespaces. */
   readonly allNamespaces?: boolean;
   /** Whether the user requested a list. If so, data formats print a List, even for a single object. */
   readonly list: boolean;
+  /** The maximum length of a table's lines. */
+  readonly width?: number | undefined;
 }
 
-/** The objects in the format, with the line end. */
+/** Formats the objects, with a trailing newline. */
 export async function show(objects: readonly KubeObject[], options: ShowOptions): Promise<string> {
   const { format, resource } = options;
   switch (format.as) {
@@ -70,10 +72,10 @@ function data(objects: readonly KubeObject[], { resource, list }: ShowOptions): 
   return list || typed.length !== 1 ? { apiVersion: "v1", kind: "List", metadata: {}, items: typed } : typed[0];
 }
 
-/** The columns of `kubectl get`. */
+/** Formats a table with the columns of `kubectl get`. */
 async function table(
   objects: readonly KubeObject[],
-  { resource, now, allNamespaces = false }: ShowOptions,
+  { resource, now, allNamespaces = false, width }: ShowOptions,
   wide: boolean,
 ): Promise<string[]> {
   // Loaded lazily, because the columns are defined with the schemas, which need a large library.
@@ -86,7 +88,7 @@ async function table(
     object.metadata.name,
     ...columns.map(({ read }) => read(object, now)),
   ]);
-  return tableLines(headers, rows);
+  return fittedTableLines(headers, rows, width);
 }
 
 function readerOf({ name, type, jsonPath }: Column) {

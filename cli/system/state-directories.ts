@@ -24,7 +24,7 @@ export const systemStateDirectories: StateDirectories = {
         });
       }
     }
-    throw new CliError("the path of the temporary directory is too long for sockets", {
+    throw new CliError("the path of the temporary directory is too long for Unix sockets", {
       advice: `Set TMPDIR to a directory with a path of at most ${maxStatePath - 11} bytes.`,
       exitCode: exitCodes.platform,
     });
@@ -35,7 +35,7 @@ export const systemStateDirectories: StateDirectories = {
       try {
         rmSync(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 20 });
       } catch {
-        // Processes of Pods that are just ending may still write into it.
+        // Processes of terminating Pods may still be writing to the directory.
         process.stderr.write(`krt: ${path} could not be removed\n`);
       }
     };

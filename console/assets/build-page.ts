@@ -6,14 +6,14 @@ import { readText } from "../read-file.ts";
 
 const web = fileURLToPath(new URL("../web", import.meta.url));
 
-/** Files that are taken as they are. */
+/** Files that are copied unchanged. */
 const otherFiles = ["style.css", "icon.svg"];
 
 /** The page, ready to be served. */
 export interface BuiltPage {
-  /** Texts by their path in the URL, e.g. `/index.html`. */
+  /** File contents by URL path, e.g. `/index.html`. */
   readonly files: readonly (readonly [path: string, text: string])[];
-  /** Paths of all modules that are in it. */
+  /** The paths of all bundled modules. */
   readonly modules: readonly string[];
 }
 
@@ -38,9 +38,7 @@ export async function buildPage(): Promise<BuiltPage> {
   await build.close();
   const scripts = output.filter((one) => one.type === "chunk");
   const entry = scripts.find(({ isEntry }) => isEntry)?.fileName ?? "";
-  const [index = "", ...texts] = await Promise.all(
-    ["index.html", ...otherFiles].map((name) => readText(join(web, name))),
-  );
+  const [index = "", ...texts] = await Promise.all(["index.html", ...otherFiles].map(readWithImports));
   const others = otherFiles.map((name, at) => {
     const text = texts[at] ?? "";
     return { name, text, path: `/assets/${name.replace(".", `-${digest(text)}.`)}` };
@@ -59,5 +57,11 @@ export async function buildPage(): Promise<BuiltPage> {
   };
 }
 
-/** Browsers keep files for ever: their names change with what they hold. */
+/** Reads a file, and replaces each CSS `@import` in it with the file that the import names. */
+async function readWithImports(name: string): Promise<string> {
+  const parts = (await readText(join(web, name))).split(/^@import "(.+)";$/m);
+  return (await Promise.all(parts.map((part, at) => (at % 2 === 1 ? readText(join(web, part)) : part)))).join("");
+}
+
+/** Browsers cache these files forever, so their names change with their contents. */
 const digest = (text: string) => createHash("sha256").update(text).digest("hex").slice(0, 8);

@@ -9,11 +9,13 @@ import { addActionRoutes } from "./action-routes.ts";
 import { addArtifactRoutes } from "./artifact-routes.ts";
 import type { Assets } from "./assets.ts";
 import { authenticator } from "./authentication.ts";
+import { ClusterProbe } from "./cluster-probe.ts";
 import type { Authenticator } from "./door.ts";
 import { Live, statusOf } from "./live.ts";
 import { LoginCookies } from "./login-cookies.ts";
 import { addObjectRoutes } from "./object-routes.ts";
 import { requireIntent, requireLocalHost, requireSameOrigin, securityHeaders } from "./page-rules.ts";
+import { addReportRoutes } from "./report-routes.ts";
 import { addSessionRoutes, type Introduction } from "./session-routes.ts";
 import { SharedWatches } from "./shared-watches.ts";
 import type { SingleSignOn } from "./single-sign-on.ts";
@@ -30,15 +32,15 @@ declare module "fastify" {
 }
 
 export interface ConsoleOptions extends Introduction {
-  /** 0 takes a free one. */
+  /** 0 picks a free port. */
   readonly port: number;
   readonly host: string;
   readonly door: Authenticator;
-  /** Encrypts who is logged in; 32 bytes. */
+  /** The 32-byte key that encrypts logins. */
   readonly key: Uint8Array;
   /** Serves over TLS. Without it only this machine is served. */
   readonly tls?: KeyPair;
-  /** Another way to log in than to paste a token. */
+  /** An alternative to logging in by pasting a token. */
   readonly singleSignOn: SingleSignOn | undefined;
   readonly assets: Assets;
   readonly clock: Clock;
@@ -48,17 +50,17 @@ export interface ConsoleOptions extends Introduction {
 
 export interface Console {
   readonly port: number;
-  /** Open pages, and upstream watches for all of them. */
+  /** Returns the number of open pages and the number of upstream watches that serve them. */
   readonly stats: () => { readonly pages: number; readonly watches: number };
-  /** New connections are made with this pair. */
+  /** Uses this key pair for new connections. */
   useKeyPair(pair: KeyPair): void;
   close(): Promise<void>;
 }
 
-/** As much as a person types: the inputs of a Workflow. */
+/** Enough for anything that a user types, such as the inputs of a Workflow. */
 const maxBodyBytes = 256 * 1024;
 
-/** Each page has one that stays, and a few for its files. */
+/** Each page has one long-lived connection, and a few more for its files. */
 const maxConnections = 2000;
 
 /** Serves the console's page and its API. Every request to the cluster uses the viewer's permissions. */
@@ -70,7 +72,7 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
     forceCloseConnections: true,
     bodyLimit: maxBodyBytes,
     exposeHeadRoutes: false,
-    // The longest name of an object; the default is 100.
+    // The maximum length of an object's name. The default is 100.
     routerOptions: { maxParamLength: 253 },
     keepAliveTimeout: keepAliveMs,
     requestTimeout: serverTimeouts.requestTimeout,
@@ -108,7 +110,9 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
   addActionRoutes(app, callerOf, options);
   addStartRoutes(app, callerOf);
   addArtifactRoutes(app, callerOf, { ...options, limits });
+  addReportRoutes(app, callerOf, { ...options, limits });
 
+  const probe = new ClusterProbe(clock);
   const watches = new SharedWatches(options);
   await app.listen({ port: options.port, host: options.host });
   const sockets = serveSockets(app.server, {
@@ -119,7 +123,7 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
       requireSameOrigin(request.headers);
       const caller = await callerOf(request);
       limits.hold("stream", caller, request.socket);
-      return (page) => new Live(page, { caller, watches, clock, random: options.random, logger });
+      return (page) => new Live(page, { caller, watches, probe, clock, random: options.random, logger });
     },
   });
   return {
@@ -147,7 +151,7 @@ function refusalOf(error: unknown): Refusal {
   return statusOf(error);
 }
 
-/** Files of the page; every other path is a view of it. */
+/** Serves the page's files. Any other path is a client-side route of the page. */
 function servePage(request: FastifyRequest, reply: FastifyReply, assets: Assets): FastifyReply {
   const path = request.url.split("?")[0] ?? "/";
   const file = assets.get(path);

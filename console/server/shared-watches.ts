@@ -9,13 +9,13 @@ import { type Holder, Relay } from "./relay.ts";
 import { permissionsFor, resourceOf, shown } from "./resources.ts";
 import { requirePermissions, reviewPeriodically } from "./rights.ts";
 
-/** Changes within this time are told together, in milliseconds. */
+/** Changes within this many milliseconds are sent together. */
 const gatherMs = 50;
 
-/** Objects in one message; a page of the API server has as many. */
+/** The maximum number of objects in one message. It matches the page size of lists from the API server. */
 const pageSize = 500;
 
-/** A watch that nobody looks at is kept so long for whoever comes back, in milliseconds. */
+/** How long a watch without viewers stays open in case a viewer returns, in milliseconds. */
 const lingerMs = 10_000;
 
 export type Changes = Omit<ServerMessage, "id">;
@@ -36,14 +36,14 @@ export class SharedWatches {
   }
 
   /**
-   * Tells a caller of a selection until it is cancelled.
+   * Subscribes a caller to a selection until the subscription is cancelled.
    *
-   * @param tell called with what there is, then with each change; after an `error` with nothing more
-   * @throws StatusError when the caller may not look
+   * @param tell called with the existing objects and then with each change, but never after an `error`
+   * @throws StatusError if the caller lacks permission to watch the selection
    */
   async join(client: Client, selection: Selection, onChanges: (changes: Changes) => void): Promise<Cancel> {
     await requirePermissions(client, permissionsFor(selection));
-    const key = JSON.stringify(selection, Object.keys(selection).sort());
+    const key = selectionKey(selection);
     const existing = this.#watches.get(key);
     if (existing !== undefined) return existing.add(client, onChanges);
     const watch = new SharedWatch(selection, this.#deps, () => this.#watches.delete(key));
@@ -53,7 +53,12 @@ export class SharedWatches {
     return leave;
   }
 
-  /** Upstream watches that are open. */
+  /** Whether the watch of a selection has lost its connection to the API server and is waiting to reconnect. */
+  isInterrupted(selection: Selection): boolean {
+    return this.#watches.get(selectionKey(selection))?.isInterrupted ?? false;
+  }
+
+  /** The number of open upstream watches. */
   get size(): number {
     return this.#watches.size;
   }
@@ -63,6 +68,8 @@ export class SharedWatches {
   }
 }
 
+const selectionKey = (selection: Selection) => JSON.stringify(selection, Object.keys(selection).sort());
+
 class SharedWatch {
   readonly #selection: Selection;
   readonly #deps: Deps;
@@ -71,7 +78,7 @@ class SharedWatch {
   readonly #ending = new AbortController();
   readonly #informer: Informer<KubeObject>;
   readonly #viewers = new Set<Viewer>();
-  /** The last one who looked: with their rights the watch is kept for a moment. */
+  /** The last viewer, whose permissions keep the watch open for a short time. */
   #last: Holder | undefined;
   #parting: Cancel = () => {};
 
@@ -79,15 +86,20 @@ class SharedWatch {
     this.#selection = selection;
     this.#deps = deps;
     this.#onEnd = onEnd;
-    const { resource, namespace, name, labelSelector, fieldSelector } = selection;
+    const { resource, namespace, name, labelSelector, fieldSelector, detail } = selection;
     const fields = [name && `metadata.name=${name}`, fieldSelector].filter(Boolean).join(",");
     this.#informer = createInformer(createClient(this.#relay), resourceOf(resource), {
       ...deps,
       namespace,
       labelSelector,
       fieldSelector: fields || undefined,
-      transform: (object) => (name === undefined ? shown(resource, object) : object),
+      transform: (object) => (name === undefined && detail !== "full" ? shown(resource, object) : object),
     });
+  }
+
+  get isInterrupted(): boolean {
+    const { watching, failures } = this.#informer.stats();
+    return !watching && failures > 0;
   }
 
   /** Call this after adding the first viewer, whose permissions the first list needs. */
@@ -138,7 +150,7 @@ class SharedWatch {
   }
 }
 
-/** Tells one caller what is in the cache and what changes there, gathered. */
+/** Sends one caller the contents of the cache and then its changes, in batches. */
 class Viewer {
   readonly #onChanges: (changes: Changes) => void;
   readonly #informer: Informer<KubeObject>;

@@ -4,13 +4,13 @@ import { type Fields, text } from "./merge.ts";
 /** The characters allowed in a header name (RFC 9110, token), except `%`, which starts an escape. */
 const plain = /[!#$&'*+.^_`|~0-9A-Za-z-]/;
 
-/** Headers for `as`, `as-uid`, `as-groups` and `as-user-extra` of a user. */
+/** Returns the headers for a user's `as`, `as-uid`, `as-groups` and `as-user-extra`. */
 export function impersonationHeaders(user: Fields): Record<string, string | string[]> {
   const name = text(user.as);
   if (name === undefined) {
     if (["as-uid", "as-groups", "as-user-extra"].some((field) => field in user)) {
       throw new Error(
-        "the kubeconfig user sets as-uid, as-groups or as-user-extra without as; set as to the user to impersonate",
+        "the kubeconfig user sets as-uid, as-groups or as-user-extra without the field as; add that field with the name of the user to impersonate",
       );
     }
     return {};
@@ -30,7 +30,7 @@ export function impersonationHeaders(user: Fields): Record<string, string | stri
 
 const texts = (value: unknown): string[] => (Array.isArray(value) ? value.map(String) : []);
 
-/** As `headerKeyEscape` of client-go: the API server reads `%` escapes in these names. */
+/** Matches client-go's `headerKeyEscape`. The API server decodes `%` escapes in these names. */
 function escaped(key: string): string {
   return [...Buffer.from(key.toLowerCase())]
     .map((byte) => {

@@ -135,8 +135,8 @@ export class RunLog {
     if (this.#isWithheld) await this.#reportWithheld();
     else if (summary.length > 0) {
       // What the masker holds back may be a secret that was cut off.
-      const lines = Buffer.from(this.#streams.stdout.masker.push(summary)).toString().split("\n");
-      await this.system(`summary:\n${lines.filter((line) => line.trim() !== "").join("\n")}`);
+      const markdown = Buffer.from(this.#streams.stdout.masker.push(summary)).toString();
+      await this.system(`summary:\n${markdown.trimEnd()}`);
     }
     const notice = this.#limiter.end();
     if (notice !== undefined) await this.system(notice);
@@ -171,7 +171,9 @@ export class RunLog {
   async #reportWithheld(): Promise<void> {
     if (this.#isWithheldReported) return;
     this.#isWithheldReported = true;
-    await this.system("the limit for ::add-mask:: values was exceeded, so the rest of the output is hidden");
+    await this.system(
+      "the limit for ::add-mask:: values was exceeded; the rest of the output is hidden because it could contain unmasked secrets",
+    );
   }
 
   async #send(stream: "stdout" | "stderr", pieces: readonly Piece[], time: number): Promise<void> {

@@ -233,7 +233,7 @@ test("a name may have its kind before it, and a word that is a kind is told as o
   expect((await krt("logs", "run.kruntimes.io/called")).out).toBe("said\n");
   expect(await krt("describe", "runs")).toMatchObject({
     code: 5,
-    err: 'krt: Run "runs" not found in namespace default\n     To list Runs, run `krt list`. To select one, give only its name, without the kind.\n',
+    err: 'krt: Run "runs" not found in namespace default\n     To list Runs, run `krt list`. To select a single object, specify its name without the kind.\n',
   });
   expect((await krt("delete", "run/called")).out).toBe("Run called deleted\n");
 });
@@ -468,7 +468,7 @@ test("what happens in Workflows that jobs use, and in Actions, is followed, draw
   expect(lines((await krt("logs", "wfr/nested")).out)).toEqual(outputs);
   expect(lines((await krt("logs", "-f", "wfr/nested")).out)).toEqual(outputs);
   expect((await krt("workflow", "retry", "nested")).err).toMatch(
-    /\n {5}To rerun a job that succeeded, use krt workflow retry nested --restart-successful --node-field-selector job=JOB\.\n$/,
+    /\n {5}To rerun a job that succeeded, use krt workflow retry nested --job JOB\.\n$/,
   );
 });
 

@@ -4,13 +4,13 @@ import { canUse, couldFit, fits } from "../slot.ts";
 const reason = "InsufficientCapacity";
 const tooSmall: Verdict = { reason, message: "too small", lasting: true };
 const isolated: Verdict = { reason, message: "used exclusively by another Run" };
-const notEmpty: Verdict = { reason, message: "not empty as isolation: Pod requires" };
+const notEmpty: Verdict = { reason, message: "already in use (isolation: Pod requires an empty Pod)" };
 const full: Verdict = { reason, message: "full" };
 const held: Verdict = { reason, message: "reserved for a Run that has waited longer" };
 
 /**
- * The whole vector of requests must fit beside what is there, one with `isolation: Pod` needs the Pod for itself, and a Pod that is kept free for
- * a waiting Run is open only to those before it in order.
+ * All of the Run's requests must fit in the Pod's free capacity. A Run with `isolation: Pod` needs an empty Pod. A Pod that is
+ * reserved for a waiting Run accepts only Runs that are ahead of it in the queue.
  */
 export const capacity: Filter = {
   name: "capacity",

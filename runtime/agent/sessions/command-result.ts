@@ -2,12 +2,16 @@
 import { constants } from "node:os";
 import { errorMessage } from "#api/error-message.ts";
 import type { SessionFailure } from "#api/session-api.ts";
+import type { StopCause } from "#machines/session-operation.ts";
 import { AttemptOverError, type ExecutionExit, InvalidExecuteRequestError } from "#runtime/executor-client.ts";
 import type { OperationEvent } from "./operation.ts";
 
 export function startFailureOf(error: unknown): { reason: SessionFailure; message: string } {
   if (error instanceof AttemptOverError) {
-    return { reason: "AlreadyDone", message: "a command with this id has already run, and was not run again" };
+    return {
+      reason: "AlreadyDone",
+      message: "the command was skipped, because a command with the same id has already run",
+    };
   }
   const message = errorMessage(error);
   return { reason: error instanceof InvalidExecuteRequestError ? "Invalid" : "Lost", message };
@@ -37,7 +41,7 @@ export function lastEventOf(exit: ExecutionExit, seq: number): OperationEvent {
 }
 
 /** The last event of a command that left the queue without running. */
-export function dequeuedEvent(cause: "cancelled" | "timed-out"): OperationEvent {
+export function dequeuedEvent(cause: StopCause): OperationEvent {
   if (cause === "cancelled") {
     return { type: "failed", seq: 1, reason: "Cancelled", message: "the command was cancelled before it started" };
   }
