@@ -1,0 +1,74 @@
+/** `actions/upload-artifact`. The agent stores each directory in `KRUNTIME_ARTIFACTS_DIR` when the step ends. */
+import { copyFileSync, existsSync, mkdirSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import { basename, dirname, join, relative } from "node:path";
+import { checkArtifactName } from "#api/paths.ts";
+import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
+import { parsePatterns, searchRoots } from "../../runner/glob-patterns.ts";
+import { StepError } from "../../runner/step-error.ts";
+import { glob } from "../../runner/system/glob.ts";
+import { isFile, isInside } from "../files.ts";
+import { booleanInput, choiceInput, majorVersion, requiredInput } from "../inputs.ts";
+import { artifactId } from "./artifact-id.ts";
+
+export const uploadArtifact: BuiltInAction = {
+  async main(context) {
+    const patterns = requiredInput(context, "path");
+    const ifNone = choiceInput(context, "if-no-files-found", ["warn", "error", "ignore"]);
+    const excludeHidden = !booleanInput(context, "include-hidden-files");
+    const matches = glob(patterns, { ...context.directories, excludeHidden });
+    const files = matches.map(({ path }) => path).filter(isFile);
+    if (files.length === 0) {
+      const message = `no files match the path "${patterns}", so no artifact was uploaded`;
+      if (ifNone === "error") throw new StepError(message);
+      return ifNone === "warn" ? context.warning(message) : context.log(message);
+    }
+    const name = artifactName(context, files);
+    const target = prepareTarget(context, name);
+    const root = rootOf(searchRoots(parsePatterns(patterns, context.directories)));
+    for (const file of files) {
+      const copy = join(target, relative(root, file));
+      mkdirSync(dirname(copy), { recursive: true });
+      copyFileSync(file, copy);
+      const { atime, mtime } = statSync(file);
+      utimesSync(copy, atime, mtime);
+    }
+    context.log(`Uploading the artifact "${name}" with ${files.length} ${files.length === 1 ? "file" : "files"}`);
+    context.setOutput("artifact-id", artifactId(name));
+  },
+};
+
+function artifactName(context: BuiltInContext, files: readonly string[]): string {
+  const isArchive = booleanInput(context, "archive", true);
+  if (!isArchive && files.length > 1) {
+    throw new StepError(`"archive: false" requires a single file, but the path matches ${files.length} files.`);
+  }
+  const name = isArchive ? context.input("name") || "artifact" : basename(files[0] ?? "");
+  const violation = checkArtifactName(name);
+  if (violation !== undefined) throw new StepError(`invalid artifact name: ${violation.message}. ${violation.advice}`);
+  return name;
+}
+
+/** Returns the directory to fill. Since version 4 of the action, a name can be used again only with `overwrite`. */
+function prepareTarget(context: BuiltInContext, name: string): string {
+  const { KRUNTIME_ARTIFACTS_DIR: directory } = context.env();
+  if (!directory) throw new StepError("the Runtime cannot store artifacts. Set spec.artifactStore in the Runtime.");
+  const target = join(directory, name);
+  const marker = join(context.directories.job, "uploaded-artifacts", name);
+  if (booleanInput(context, "overwrite")) {
+    rmSync(target, { recursive: true, force: true });
+  } else if (existsSync(marker) && (majorVersion(context) ?? 4) >= 4) {
+    throw new StepError(
+      `the job has already uploaded an artifact named "${name}". Use another name, or set "overwrite: true".`,
+    );
+  }
+  mkdirSync(dirname(marker), { recursive: true });
+  writeFileSync(marker, "");
+  return target;
+}
+
+/** As on GitHub, paths in the artifact start from the directory that all patterns have in common before their first wildcard. */
+function rootOf(searchPaths: readonly string[]): string {
+  let root = searchPaths[0] ?? "/";
+  while (isFile(root) || !searchPaths.every((path) => isInside(path, root))) root = dirname(root);
+  return root;
+}

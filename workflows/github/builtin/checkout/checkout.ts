@@ -1,0 +1,195 @@
+/** `actions/checkout`. `RUNNER_SOURCE` is the URL of the workflow's repository or, in a local run, the user's working tree. */
+import { existsSync, mkdirSync, realpathSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { BuiltInAction, BuiltInContext, ExecOptions } from "../../runner/built-in.ts";
+import { StepError } from "../../runner/step-error.ts";
+import { isDirectory, isInside, namesIn } from "../files.ts";
+import { outputOf, run } from "../programs.ts";
+import { writeCredentials } from "./credentials.ts";
+import { type CheckoutOptions, readOptions } from "./options.ts";
+import { branchOf, candidatesFor, isCommitId, type Target, trackingRef, withoutCredentials } from "./refs.ts";
+import { copyChanges, copyDirectory, inspectWorkingTree, type WorkingTree } from "./working-tree.ts";
+
+interface Checkout {
+  readonly context: BuiltInContext;
+  readonly options: CheckoutOptions;
+  /** Only set if the source is a directory. */
+  readonly tree: WorkingTree | undefined;
+  /** Runs Git in the target directory, and returns its output. */
+  git(args: readonly string[], options?: ExecOptions): Promise<string>;
+}
+
+export const checkout: BuiltInAction = {
+  async main(context) {
+    const options = readOptions(context);
+    const { source, directory } = options;
+    if (options.setSafeDirectory) {
+      const file = join(context.directories.home, ".gitconfig");
+      await run(context, "git", ["config", "--file", file, "--add", "safe.directory", "*"]);
+    }
+    const tree = isDirectory(source) ? await inspectWorkingTree(context, source) : undefined;
+    const credentials = writeCredentials(context, options.serverUrl);
+    const config = credentials === undefined ? [] : ["-c", `include.path=${credentials}`];
+    const env = { GIT_TERMINAL_PROMPT: "0" };
+    const git: Checkout["git"] = (args, more) =>
+      run(context, "git", [...config, ...args], { cwd: directory, env, capture: true, ...more });
+    try {
+      await checkOut({ context, options, tree, git });
+      if (credentials && options.persistCredentials) await git(["config", "include.path", credentials]);
+    } finally {
+      if (credentials && !options.persistCredentials) rmSync(dirname(credentials), { recursive: true });
+    }
+  },
+};
+
+async function checkOut(checkout: Checkout): Promise<void> {
+  const { context, options, tree, git } = checkout;
+  await prepareRepository(checkout);
+  if (tree !== undefined && tree.commit === undefined && options.ref === "") {
+    copyDirectory(context, tree.directory, options.directory);
+    context.log(`Copied ${tree.directory}, which has no commits`);
+    return;
+  }
+  const target = await resolveTarget(checkout);
+  const commit = await fetchCommit(checkout, target);
+  const branch = branchOf(target.ref);
+  await setSparsePatterns(checkout);
+  await git(["checkout", "--quiet", "--force", ...(branch ? ["-B", branch] : ["--detach"]), commit]);
+  if (branch) {
+    await git(["config", `branch.${branch}.remote`, "origin"]);
+    await git(["config", `branch.${branch}.merge`, target.ref]);
+  }
+  context.log(`Checked out ${target.ref || "commit"} at ${commit}`);
+  if (tree !== undefined && options.ref === "") {
+    const count = await copyChanges(context, tree, options.directory, await sparseExclusions(checkout));
+    if (count > 0) context.log(`Applied uncommitted changes to ${count} ${count === 1 ? "file" : "files"}`);
+  }
+  if (options.submodules !== "false") {
+    const recursive = options.submodules === "recursive" ? ["--recursive"] : [];
+    await git(["submodule", "update", "--init", "--force", ...recursive], { capture: false });
+  }
+  context.setOutput("ref", context.input("ref") || target.ref);
+  context.setOutput("commit", commit);
+}
+
+/** As on GitHub, an earlier checkout of the same repository is reused, and any other content of the directory is deleted. */
+async function prepareRepository({ context, options, tree, git }: Checkout): Promise<void> {
+  const { directory, clean } = options;
+  if (tree !== undefined && isInside(realpathSync(tree.directory), directory)) {
+    throw new StepError(`cannot check out ${tree.directory} into itself. Set the input "path" to another directory.`);
+  }
+  const origin = withoutCredentials(tree?.origin ?? options.source);
+  mkdirSync(directory, { recursive: true });
+  const ask = (...args: string[]) => outputOf(context, "git", args, { cwd: directory });
+  const isReused = existsSync(join(directory, ".git")) && (await ask("config", "remote.origin.url")) === origin;
+  if (clean) {
+    const kept = [...Object.values(context.directories), join(context.directories.workspace, ".krt-artifacts")];
+    for (const name of namesIn(directory)) {
+      const path = join(directory, name);
+      if ((isReused && name === ".git") || kept.some((other) => isInside(other, path))) continue;
+      rmSync(path, { recursive: true, force: true });
+    }
+  }
+  await git(["init", "--quiet"]);
+  await git(["config", "remote.origin.url", origin]);
+  await git(["config", "remote.origin.fetch", "+refs/heads/*:refs/remotes/origin/*"]);
+  await git(["config", "gc.auto", "0"]);
+}
+
+async function resolveTarget({ context, options, tree, git }: Checkout): Promise<Target> {
+  const { ref, source } = options;
+  if (isCommitId(ref)) return { revision: ref, ref: "" };
+  if (ref === "" && tree !== undefined) return { revision: "HEAD", ref: tree.ref };
+  const { GITHUB_SHA = "", GITHUB_REF = "" } = options.isOwnRepository ? context.env() : {};
+  if (ref === "" && isCommitId(GITHUB_SHA)) return { revision: GITHUB_SHA, ref: GITHUB_REF };
+  const name = ref || GITHUB_REF || "HEAD";
+  if (name === "HEAD") {
+    const head = await git(["ls-remote", "--symref", "--", source, "HEAD"]);
+    return { revision: "HEAD", ref: /^ref: (\S+)\tHEAD$/m.exec(head)?.[1] ?? "" };
+  }
+  const candidates = candidatesFor(name, tree !== undefined);
+  const listed = await git(["ls-remote", "--", source, ...candidates.map(({ revision }) => revision)]);
+  const target = candidates.find(({ revision }) => listed.includes(`\t${revision}\n`));
+  if (target !== undefined) return target;
+  throw new StepError(
+    `the ref "${name}" does not exist in ${withoutCredentials(source)}. Use a branch, a tag or a full commit ID.`,
+  );
+}
+
+async function fetchCommit(checkout: Checkout, target: Target): Promise<string> {
+  const { context, options, tree, git } = checkout;
+  const { depth, directory } = options;
+  const remote = await remoteArguments(checkout);
+  const fetch = (flags: readonly string[], ...refspecs: string[]) =>
+    git([
+      "fetch",
+      "--quiet",
+      "--no-tags",
+      "--no-recurse-submodules",
+      "--update-shallow",
+      ...flags,
+      ...remote,
+      ...refspecs,
+    ]);
+  const tags = "+refs/tags/*:refs/tags/*";
+  if (depth > 0) {
+    await fetch([`--depth=${depth}`], target.revision, ...(options.fetchTags ? [tags] : []));
+  } else {
+    if (tree?.isShallow) {
+      context.warning(
+        `fetch-depth is 0, but ${tree.directory} is a shallow clone, so the job has only part of the history. Run "git fetch --unshallow" there.`,
+      );
+    }
+    const deepen = existsSync(join(directory, ".git/shallow")) ? ["--unshallow"] : [];
+    // The user's local branches come second, so that they override the remote-tracking branches.
+    if (tree) await fetch([], "+refs/remotes/origin/*:refs/remotes/origin/*", "^refs/remotes/origin/HEAD");
+    await fetch(deepen, target.revision, "+refs/heads/*:refs/remotes/origin/*", tags);
+  }
+  const [fetched = "", commit = ""] = (await git(["rev-parse", "FETCH_HEAD", "FETCH_HEAD^{commit}"])).split("\n");
+  const tracking = trackingRef(target.ref);
+  if (tracking) await git(["update-ref", tracking, fetched]);
+  return commit;
+}
+
+/**
+ * A partial clone cannot serve the objects that it does not have. The job's repository therefore becomes a partial clone too, which asks
+ * the user's clone for a missing object first, and then `origin`.
+ */
+async function remoteArguments({ options, tree, git }: Checkout): Promise<string[]> {
+  const filter = tree?.filter ?? options.filter;
+  if (filter === "") return ["--", options.source];
+  const settings = {
+    "remote.source.url": options.source,
+    "remote.source.promisor": "true",
+    "remote.source.skipFetchAll": "true",
+    ...(tree && {
+      "remote.source.uploadpack":
+        "git -c uploadpack.allowFilter=true -c uploadpack.allowAnySHA1InWant=true upload-pack",
+    }),
+  };
+  for (const setting of Object.entries(settings)) await git(["config", ...setting]);
+  if (tree?.filter) {
+    // To leave out the commits that the job already has, the user's clone would read trees that it might not have.
+    await git(["config", "fetch.negotiationAlgorithm", "noop"]);
+    // Git asks the remotes in the order of the configuration file, except that it asks this one last.
+    await git(["config", "core.repositoryformatversion", "1"]);
+    await git(["config", "extensions.partialClone", "origin"]);
+  }
+  return [`--filter=${filter}`, "--", "source"];
+}
+
+async function setSparsePatterns({ options, git }: Checkout): Promise<void> {
+  const { sparsePatterns, coneMode, directory } = options;
+  if (sparsePatterns.length > 0) {
+    await git(["sparse-checkout", "set", coneMode ? "--cone" : "--no-cone", "--stdin"], {
+      input: sparsePatterns.join("\n"),
+    });
+  } else if (existsSync(join(directory, ".git/info/sparse-checkout"))) {
+    await git(["sparse-checkout", "disable"]);
+  }
+}
+
+async function sparseExclusions({ options, git }: Checkout): Promise<Set<string>> {
+  const entries = options.sparsePatterns.length > 0 ? (await git(["ls-files", "-z", "-t"])).split("\0") : [];
+  return new Set(entries.filter((entry) => entry.startsWith("S ")).map((entry) => entry.slice(2)));
+}
