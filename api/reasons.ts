@@ -179,6 +179,10 @@ const workflow = {
     "The job or step was skipped because its `if` condition was false.",
     "If it should have run, correct the condition.",
   ],
+  LeftOut: [
+    "A job of a GitHub workflow was skipped because no machine matches its `runs-on` labels, or because `--job` or `--matrix` did not select it.",
+    "To run the job on this machine anyway, add `--platform LABEL=this-machine`.",
+  ],
   InstanceFailed: [
     "Another matrix instance failed, so fail-fast cancelled this instance.",
     "Check the instance that failed. To let the other instances continue, set fail-fast: false.",

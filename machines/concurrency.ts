@@ -33,7 +33,7 @@ export const concurrencyMachine = setup({
 }).createMachine({
   id: "concurrency",
   description:
-    "In a concurrency group, at most one run or job is in progress and at most one is pending. Each member leaves the group when it finishes.",
+    "In a concurrency group, at most one run or job is in progress. By default, at most one is pending. Each member leaves the group when it finishes.",
   context: { status: { group: "", joinTime: "" } },
   initial: "Pending",
   states: {

@@ -32,6 +32,7 @@ export type JobCancelReason = (typeof jobCancelReasons)[number];
 export const jobSkipReasons = [
   "ConditionNotMet",
   "NeedsNotSucceeded",
+  "LeftOut",
   ...jobCancelReasons,
 ] as const satisfies readonly Reason[];
 export type JobSkipReason = (typeof jobSkipReasons)[number];

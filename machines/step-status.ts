@@ -23,6 +23,7 @@ export const skipReasons = [
   "ConditionNotMet",
   "StepFailed",
   "NeedsNotSucceeded",
+  "LeftOut",
   "WorkspaceLost",
   "Timeout",
   "TimedOut",
@@ -50,6 +51,7 @@ export interface RunEnd {
   readonly completionTime?: string;
   /** The outputs that the Run wrote, whether or not it succeeded. */
   readonly outputs?: Outputs;
+  readonly warnings?: readonly string[];
   readonly now: number;
 }
 
@@ -136,9 +138,15 @@ export function skip(fields: StepFields, why: { reason: SkipReason; message: str
   return { ...fields, reason: why.reason, message: clip(why.message), completionTime: timestamp(why.now) };
 }
 
+/** Skips a step whose Run found that there was nothing to do. */
+export function skipLate(fields: StepFields, why: { message: string; now: number }): StepFields {
+  const { startTime: _, ...rest } = fields;
+  return skip(rest, { ...why, reason: "ConditionNotMet" });
+}
+
 function ended(fields: StepFields, end: RunEnd): StepFields {
   const startTime = end.startTime ?? fields.startTime;
-  const { outputs = {} } = end;
+  const { outputs = {}, warnings = [] } = end;
   return {
     ...silent(fields),
     ...(startTime !== undefined && { startTime }),
@@ -146,6 +154,7 @@ function ended(fields: StepFields, end: RunEnd): StepFields {
     ...(end.attempt !== undefined && end.attempt > 1 && { attempt: end.attempt }),
     ...(end.exitCode !== undefined && { exitCode: end.exitCode }),
     ...(Object.keys(outputs).length > 0 && { outputs }),
+    ...(warnings.length > 0 && { warnings: [...warnings] }),
   };
 }
 

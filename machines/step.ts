@@ -24,6 +24,8 @@ export type StepEvent =
   /** `continued` is true if `continue-on-error` prevents the failure from failing the job. */
   | ({ type: "CHILD_FAILED"; reason: moves.RunFailedReason; message: string; continued?: boolean } & moves.RunEnd)
   | ({ type: "CHILD_CANCELLED"; message: string } & moves.RunEnd)
+  /** The Run succeeded, and reported that the step's condition was false. */
+  | { type: "CHILD_SKIPPED"; message: string; now: number }
   | AbsenceEvent<{ runName: string }>
   /** The Run was never claimed, and its workspace was replaced. `runName` is the name of the replacement Run. */
   | { type: "REPLACE"; runName: string; message: string; now: number }
@@ -116,6 +118,12 @@ export const stepMachine = setup({
           description: "A user or another program cancelled the step's Run.",
           meta: { writer: "controller", reason: "Cancelled" },
         },
+        CHILD_SKIPPED: {
+          target: "Skipped",
+          actions: write(moves.skipLate),
+          description: "The Run of a GitHub step evaluated the step's condition, and the condition was false.",
+          meta: { writer: "controller", reason: "ConditionNotMet" },
+        },
         REPLACE: [
           {
             guard: "hasNamesLeft",
@@ -159,6 +167,12 @@ export const stepMachine = setup({
           actions: write(moves.cancel),
           description: "The Run has terminated as requested.",
           meta: { writer: "controller", reason: "Cancelled" },
+        },
+        CHILD_SKIPPED: {
+          target: "Skipped",
+          actions: write(moves.skipLate),
+          description: "The Run of a GitHub step evaluated the step's condition, and the condition was false.",
+          meta: { writer: "controller", reason: "ConditionNotMet" },
         },
         CHILD_MISSING: {
           target: "Cancelled",

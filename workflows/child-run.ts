@@ -1,5 +1,5 @@
 import { formatDuration } from "#api/duration.ts";
-import type { Run, RunArtifactInput } from "#api/kinds/run.ts";
+import type { Run, RunArtifactInput, RunSpec } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { apiVersion, workflowSecrets } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
@@ -49,7 +49,7 @@ export type ChildRunResult =
  * attempts: they are in its status, and the files of the job are where they were.
  */
 export function childRun(input: ChildRunInput): ChildRunResult {
-  const { owner, job, runtime, step, parent, jobAttempt, values, env } = input;
+  const { runtime, step, values, env } = input;
   const { run: text, shell, directory: written } = scriptOf(step);
   const language = shell ?? languageOf(text.text, input.language);
   if (language === undefined) {
@@ -63,30 +63,40 @@ export function childRun(input: ChildRunInput): ChildRunResult {
   }
   const { variables } = environment;
   const inputs = input.artifactInputs ?? [];
-  const name = parent === undefined ? step.name : parent;
   const directory = written && evaluateTemplate(written, values);
   if (directory?.ok === false)
     return { ok: false, reason: "ExpressionFailed", message: `working-directory: ${directory.message}` };
   const ownEnv = [...(input.ownAbove ?? []), ...step.env.keys()];
   const shared = { maskedSecret: workflowSecrets, ...(ownEnv.length > 0 && { ownEnv }) };
-  const run: New<Run> = {
+  const run = stepRun(input, {
+    source: { inline: withProgram(compiled.script.source, shell, input.language) },
+    mode: { task: { shared, ...(directory?.value && { workingDir: directory.value }) } },
+    ...(inputs.length === 0 ? {} : { artifactInputs: [...inputs] }),
+    ...(variables.length === 0 ? {} : { env: variables }),
+  });
+  return { ok: true, run };
+}
+
+/** The part of a Run's spec that depends on the kind of step. */
+export type StepRunSpec = Omit<RunSpec, "runtime" | "workspace">;
+
+/** Builds the child Run of a step of any kind. */
+export function stepRun(input: Omit<ChildRunInput, "language" | "values" | "env">, spec: StepRunSpec): New<Run> {
+  const { owner, job, runtime, step, parent = step.name, jobAttempt } = input;
+  return {
     apiVersion,
     kind: runs.kind,
-    metadata: childMeta(childRunNameOf(input), "workflow-step", { owner, job, jobAttempt, runtime, step: name }),
+    metadata: childMeta(childRunNameOf(input), "workflow-step", { owner, job, jobAttempt, runtime, step: parent }),
     spec: {
       runtime,
-      source: { inline: withProgram(compiled.script.source, shell, input.language) },
-      mode: { task: { shared, ...(directory?.value && { workingDir: directory.value }) } },
+      ...spec,
       workspace: { name: input.workspace, kind: "PersistentWorkspace", apiGroup: apiVersion },
-      ...(inputs.length === 0 ? {} : { artifactInputs: [...inputs] }),
-      ...(variables.length === 0 ? {} : { env: variables }),
       ...(step.timeout === undefined ? {} : { timeout: step.timeout }),
       ...(step.retry === undefined
         ? {}
         : { retryPolicy: { maxAttempts: step.retry.attempts, backoff: formatDuration(step.retry.backoffMs) } }),
     },
   };
-  return { ok: true, run };
 }
 
 const programs: Readonly<Record<Shell, string>> = {

@@ -1,9 +1,11 @@
+import type { GithubCaller } from "#api/kinds/github.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { apiVersion } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { childWorkflowRunName } from "#api/names.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { childMeta } from "./child-meta.ts";
+import type { InputValue } from "./inputs.ts";
 
 export interface ChildWorkflowRunInput {
   readonly owner: WorkflowRun;
@@ -16,12 +18,13 @@ export interface ChildWorkflowRunInput {
   /** Name of the Workflow. */
   readonly workflow: string;
   /** Values that the job hands over, by name. */
-  readonly inputs: Readonly<Record<string, string>>;
+  readonly inputs: Readonly<Record<string, InputValue>>;
+  readonly caller?: GithubCaller | undefined;
 }
 
 /** The WorkflowRun of a job that uses a Workflow. Its template comes from the frozen copy of its owner, and it ends with its job. */
 export function childWorkflowRun(input: ChildWorkflowRunInput): New<WorkflowRun> {
-  const { owner, job, jobAttempt, workflow, inputs } = input;
+  const { owner, job, jobAttempt, workflow, inputs, caller } = input;
   return {
     apiVersion,
     kind: workflowRuns.kind,
@@ -29,6 +32,7 @@ export function childWorkflowRun(input: ChildWorkflowRunInput): New<WorkflowRun>
     spec: {
       workflowRef: { name: workflow },
       ...(Object.keys(inputs).length === 0 ? {} : { inputs: { ...inputs } }),
+      ...(caller !== undefined && { caller }),
     },
   };
 }

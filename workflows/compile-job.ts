@@ -7,11 +7,12 @@ import { compileEnv, compileTexts } from "./compile-texts.ts";
 import type { NeededJob } from "./expressions/contexts.ts";
 import { jobScopes } from "./expressions/scopes.ts";
 import { type FieldError, under } from "./field-error.ts";
-import type { JobGraph } from "./graph.ts";
+import { ancestorsOf } from "./graph.ts";
 import type { Workflow } from "./jobs/kind.ts";
 import { compileJobWork } from "./jobs/kinds.ts";
 import type { PlainJob } from "./plain/model.ts";
 import type { JobPlan } from "./plan.ts";
+import { onlyImported } from "./steps/github.ts";
 import type { Uses } from "./uses.ts";
 
 type Result<Plan> = { readonly plan: Plan; readonly errors: readonly FieldError[] };
@@ -53,6 +54,7 @@ export function* compileJob(id: string, job: PlainJob, workflow: Workflow): Work
     work,
   };
   const errors = [
+    ...(job.github === undefined ? [] : [onlyImported(under(path, "github"))]),
     ...(strategy?.errors ?? []),
     ...commonErrors,
     ...groupErrors,
@@ -68,11 +70,4 @@ export function neededJob(id: string, job: PlainJob | undefined, uses: Uses): Ne
   if (job?.uses === undefined) return { id, outputs: Object.keys(job?.outputs ?? {}) };
   const used = uses.workflow(job.uses);
   return { id, outputs: used.kind === "plan" ? [...used.plan.outputs.keys()] : undefined };
-}
-
-/** All jobs that it waits for, nearest first. */
-function ancestorsOf(id: string, { needs }: JobGraph): string[] {
-  const found = new Set(needs.get(id));
-  for (const one of found) for (const next of needs.get(one) ?? []) found.add(next);
-  return [...found];
 }

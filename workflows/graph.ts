@@ -121,3 +121,10 @@ function sort(
   }
   return order;
 }
+
+/** All jobs that it waits for, nearest first. */
+export function ancestorsOf(id: string, { needs }: JobGraph): string[] {
+  const found = new Set(needs.get(id));
+  for (const one of found) for (const next of needs.get(one) ?? []) found.add(next);
+  return [...found];
+}

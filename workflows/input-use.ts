@@ -8,13 +8,18 @@ import { stepKind } from "./steps/kinds.ts";
 
 /** Whether anything of a job but its matrix uses one of these inputs; variables of the workflow are part of every job with steps. */
 export function usesInputs(plan: Pick<WorkflowPlan, "env">, job: JobPlan, names: ReadonlySet<string>): boolean {
+  // Any step of a GitHub job can read the inputs from the event file.
+  if (job.github !== undefined) return names.size > 0;
   const inherited = jobKind(job.work).inheritsEnv ? inEnv(plan.env) : [];
   return anyUses([...inherited, ...inJob(job)], names);
 }
 
 /** Whether the outputs of the workflow use one of these inputs. */
-export function outputsUseInputs({ outputs }: Pick<WorkflowPlan, "outputs">, names: ReadonlySet<string>): boolean {
-  return anyUses(inEnv(outputs), names);
+export function outputsUseInputs(
+  { outputs, github }: Pick<WorkflowPlan, "outputs" | "github">,
+  names: ReadonlySet<string>,
+): boolean {
+  return github !== undefined || anyUses(inEnv(outputs), names);
 }
 
 /** Whether the matrix of a job uses one of these inputs. */

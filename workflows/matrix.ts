@@ -1,8 +1,10 @@
+import { errorMessage } from "#api/error-message.ts";
 import { toData } from "./expressions/data.ts";
 import { isEqual } from "./expressions/equal.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
 import { same } from "./expressions/shape.ts";
 import { evaluateValueTemplate } from "./expressions/value.ts";
+import { evaluateJson } from "./github/expression.ts";
 import type { JobPlan, MatrixInstance, MatrixPlan, WorkflowPlan } from "./plan.ts";
 
 /** Most instances of a job, as on GitHub. */
@@ -25,6 +27,13 @@ export type Instances =
  */
 export function instancesOf(job: string, matrix: MatrixPlan, values: ContextValues): Instances {
   if (matrix.kind === "static") return { ok: true, instances: matrix.instances };
+  if (matrix.kind === "github") {
+    try {
+      return expandMatrix(job, evaluateJson(matrix.value, { contexts: values }));
+    } catch (error) {
+      return failed(errorMessage(error));
+    }
+  }
   const result = evaluateValueTemplate(matrix.value, values);
   return result.ok ? expandMatrix(job, result.value) : failed(result.message);
 }

@@ -1,7 +1,10 @@
 import type { FieldError } from "#api/field-error.ts";
+import type { WorkflowGithub } from "#api/kinds/github.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { Condition, Template } from "./expressions/compile.ts";
 import type { ValueTemplate } from "./expressions/value.ts";
+import type { JobForm, WorkflowForm } from "./github/plan/forms.ts";
+import type { ListedStep } from "./github/plan/job-steps.ts";
 import type { InputPlan } from "./inputs.ts";
 import type { ArtifactReference } from "./references.ts";
 import type { Language } from "./script/language.ts";
@@ -24,6 +27,8 @@ export interface RetryPlan {
 export interface ConcurrencyPlan {
   readonly group: Template;
   readonly cancelInProgress: Flag;
+  /** Evaluates to `single` or `max`. */
+  readonly queue?: Template;
 }
 
 /** Programs that `shell` can name. */
@@ -65,6 +70,12 @@ export interface ActionWork {
   readonly with: ReadonlyMap<string, Template>;
 }
 
+/** A step of a GitHub workflow, which the step runner executes in a child Run. */
+export interface GithubWork {
+  readonly kind: "github";
+  readonly step: ListedStep;
+}
+
 /** A step of a job or an Action. In an Action its work is always a script, and it takes no artifacts. */
 export interface StepPlan {
   readonly name: string;
@@ -82,7 +93,7 @@ export interface StepPlan {
   readonly continueOnError: Flag;
   readonly retry?: RetryPlan;
   readonly artifacts: readonly ArtifactReference[];
-  readonly work: ScriptWork | GateWork | ActionWork;
+  readonly work: ScriptWork | GateWork | ActionWork | GithubWork;
 }
 
 /** One combination of the values of a matrix. */
@@ -98,7 +109,8 @@ export interface MatrixInstance {
 /** The instances of a job, or the value that they follow from once the needs of the job have ended. */
 export type MatrixPlan =
   | { readonly kind: "static"; readonly instances: readonly MatrixInstance[] }
-  | { readonly kind: "dynamic"; readonly value: ValueTemplate };
+  | { readonly kind: "dynamic"; readonly value: ValueTemplate }
+  | { readonly kind: "github"; readonly value: unknown };
 
 /** Several instances of a job. */
 export interface StrategyPlan {
@@ -125,6 +137,8 @@ export interface WorkflowWork {
   /** Name of the Workflow. */
   readonly workflow: string;
   readonly with: ReadonlyMap<string, Template>;
+  /** The inputs that the Workflow declares. Only set for a GitHub job. */
+  readonly inputs?: ReadonlyMap<string, InputPlan>;
 }
 
 export interface JobPlan {
@@ -149,7 +163,11 @@ export interface JobPlan {
   readonly strategy?: StrategyPlan;
   readonly concurrency?: ConcurrencyPlan;
   readonly work: StepsWork | WorkflowWork;
+  /** The keys of a GitHub job that are evaluated when the job or its steps run. */
+  readonly github?: JobForm;
 }
+
+export type GithubPlan = Omit<WorkflowGithub, "workflow"> & { readonly workflow: WorkflowForm };
 
 /** A workflow that compiled: plain data and parsed expressions. Keep it as long as the spec that it came from. */
 export interface WorkflowPlan {
@@ -164,6 +182,8 @@ export interface WorkflowPlan {
   readonly runName?: Template;
   /** Declared outputs by name, over `jobs`. */
   readonly outputs: ReadonlyMap<string, Template>;
+  /** Only set for a GitHub workflow. */
+  readonly github?: GithubPlan;
 }
 
 /** An Action that compiled. */

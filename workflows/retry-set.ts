@@ -135,7 +135,7 @@ function isOpen(status: JobStatus | undefined): boolean {
     case "Failed":
       return status.continued !== true;
     case "Skipped":
-      return status.reason !== "ConditionNotMet";
+      return status.reason !== "ConditionNotMet" && status.reason !== "LeftOut";
     default:
       return true;
   }

@@ -43,7 +43,11 @@ export function writtenRuntime(job: unknown): string | undefined {
 export function runtimeName(runsOn: Template, values: ContextValues, isImage = false): Evaluated {
   const result = evaluateTemplate(runsOn, values);
   if (!result.ok) return result;
-  const value = runtimeFor(result.value, isImage);
+  return checkRuntimeName(runtimeFor(result.value, isImage), result.value);
+}
+
+/** @param written the label or image from which the name was derived */
+export function checkRuntimeName(value: string, written = value): Evaluated {
   if (label.test(value) && value.length <= 63) return { ok: true, value };
-  return { ok: false, message: `"${result.value.slice(0, 80)}" is not a valid Runtime name` };
+  return { ok: false, message: `"${written.slice(0, 80)}" is not a valid Runtime name` };
 }

@@ -2,8 +2,10 @@ import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run
 import { hasEnded } from "#api/workflow-phases.ts";
 import { whyBad } from "#machines/workflow-run-status.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
+import { type GithubValues, githubValues } from "./github/plan/run-values.ts";
+import { limitsOf } from "./github/plan/strategy.ts";
 import type { InputValue } from "./inputs.ts";
-import type { JobPlan } from "./plan.ts";
+import type { JobPlan, WorkflowPlan } from "./plan.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>> | undefined;
 
@@ -32,13 +34,14 @@ export function resultOf(member: Pick<JobStatus | StepStatus, "phase" | "continu
 }
 
 /** What every expression of a WorkflowRun can see. */
-export interface RunValues {
+export interface RunValues extends Partial<GithubValues> {
   readonly inputs: Readonly<Record<string, InputValue>>;
   readonly run: Readonly<Record<string, unknown>>;
 }
 
 /** @param inputs from `inputValues` */
-export function runValues(run: WorkflowRun, inputs: RunValues["inputs"]): RunValues {
+export function runValues(run: WorkflowRun, inputs: RunValues["inputs"], plan?: WorkflowPlan): RunValues {
+  if (plan?.github !== undefined) return { ...githubValues(run, inputs, plan, plan.github), run: {} };
   const { name, namespace = "", uid } = run.metadata;
   const workflow = run.spec.workflowRef?.name ?? "";
   const { phase, attempt = 1, reason = "", message = "" } = run.status ?? {};
@@ -77,10 +80,10 @@ export interface Instance {
  * @param jobs `status.jobs` of the WorkflowRun
  */
 export function headValues(job: JobPlan, jobs: Jobs, run: RunValues, instance?: Instance): ContextValues {
-  const needs = jobValues(job.needs, jobs);
+  const needs = jobValues(job.needs, jobs, run);
   const known = { ...run, run: withFailure(run.run, jobs), needs, jobs: needs };
-  if (instance === undefined) return known;
-  const { failFast = true, maxParallel = instance.total } = job.strategy ?? {};
+  if (instance === undefined) return job.github === undefined ? known : { ...known, strategy: withoutMatrix };
+  const { failFast, maxParallel = instance.total } = limitsOf(job, known);
   const strategy = {
     "fail-fast": failFast,
     "job-index": instance.index,
@@ -90,12 +93,21 @@ export function headValues(job: JobPlan, jobs: Jobs, run: RunValues, instance?: 
   return { ...known, matrix: instance.values, strategy };
 }
 
+/** The `strategy` context of a GitHub job that has no matrix. */
+const withoutMatrix = { "fail-fast": true, "job-index": 0, "job-total": 1, "max-parallel": 1 };
+
 /** Results and outputs of jobs that have ended. */
-export function jobValues(ids: readonly string[], jobs: Jobs): Readonly<Record<string, unknown>> {
+export function jobValues(
+  ids: readonly string[],
+  jobs: Jobs,
+  { githubRun }: RunValues,
+): Readonly<Record<string, unknown>> {
   const members = ids.flatMap((id) => {
     const status = memberOf(jobs, id);
     const result = status && resultOf(status);
-    return result === undefined ? [] : [[id, { outputs: status?.outputs ?? {}, result }] as const];
+    return result === undefined
+      ? []
+      : [[githubRun?.idOf(id) ?? id, { outputs: status?.outputs ?? {}, result }] as const];
   });
   return Object.fromEntries(members);
 }

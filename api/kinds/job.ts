@@ -1,5 +1,5 @@
 import { type Static, Type } from "@sinclair/typebox";
-import { AnyValue, AtomicList, Duration, Enum, MapOf, WorkingPath } from "../schema.ts";
+import { AnyValue, AtomicList, Duration, Enum, MapOf, Opaque, WorkingPath } from "../schema.ts";
 
 /** The pattern for job IDs and step names. */
 export const identifierPattern = "^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$";
@@ -77,7 +77,7 @@ export const Concurrency = () =>
   Type.Optional(
     AnyValue({
       description:
-        "Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress}`.",
+        "Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress, queue}`.",
     }),
   );
 
@@ -168,11 +168,14 @@ export const StepSpec = Type.Object(
       ),
     ),
     "timeout-minutes": Minutes(),
+    github: Type.Optional(
+      Opaque({ description: "The step as it is written in a GitHub workflow. Requires `spec.github`." }),
+    ),
   },
   {
     "x-kubernetes-validations": [
       {
-        rule: "(has(self.run) ? 1 : 0) + (has(self.uses) ? 1 : 0) + (has(self.suspend) ? 1 : 0) == 1",
+        rule: "(has(self.run) ? 1 : 0) + (has(self.uses) ? 1 : 0) + (has(self.suspend) ? 1 : 0) + (has(self.github) ? 1 : 0) == 1",
         message: "exactly one of run, uses and suspend must be set",
       },
     ],
@@ -254,6 +257,11 @@ export const JobSpec = Type.Object(
     defaults: Defaults(),
     secrets: foreign(),
     "timeout-minutes": Minutes(),
+    github: Type.Optional(
+      Opaque({
+        description: "The other keys of the job, as they are written in a GitHub workflow. Requires `spec.github`.",
+      }),
+    ),
   },
   {
     "x-kubernetes-validations": [

@@ -16,6 +16,7 @@ import {
 } from "../schema.ts";
 import { jobPhases, stepPhases, workflowRunPhases } from "../workflow-phases.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
+import { GithubCaller } from "./github.ts";
 import { HistoryFields } from "./history.ts";
 import { Jobs } from "./job.ts";
 
@@ -32,6 +33,7 @@ export const WorkflowRunSpec = Type.Object(
     ),
     inputs: Type.Optional(Opaque({ description: "Values for the Workflow's inputs, by name.", maxProperties: 64 })),
     jobs: Type.Optional(Jobs("Jobs to run, by ID. This is an alternative to `workflowRef`.")),
+    caller: Type.Optional(GithubCaller),
     parallelism: Type.Optional(
       Type.Integer({ description: "Maximum number of jobs that run at the same time.", minimum: 1, maximum: 256 }),
     ),
@@ -65,7 +67,7 @@ export const WorkflowRunSpec = Type.Object(
         message: "inputs requires workflowRef",
         fieldPath: ".inputs",
       },
-      ...immutable("workflowRef", "inputs", "jobs", "parallelism", "timeout"),
+      ...immutable("workflowRef", "inputs", "jobs", "caller", "parallelism", "timeout"),
     ],
   },
 );
@@ -118,6 +120,12 @@ const nestedStep = {
 
 export const StepStatus = Type.Object({
   ...nestedStep,
+  warnings: Type.Optional(
+    AtomicList(Type.String({ maxLength: 512 }), {
+      description: "How the step behaved differently than it would on GitHub, for example by using another toolchain.",
+      maxItems: 8,
+    }),
+  ),
   gate: Type.Optional(
     Type.Object(
       { deadline: Type.Optional(Time("Time at which the gate resumes automatically.")) },
@@ -244,6 +252,11 @@ export const ConcurrencyStatus = Type.Object({
   }),
   cancelInProgress: Type.Optional(
     Type.Boolean({ description: "If true, the run or job that is already in progress in the group is cancelled." }),
+  ),
+  queue: Type.Optional(
+    Enum(["max"], {
+      description: "If set, the run or job waits behind other pending members instead of replacing them.",
+    }),
   ),
   joinTime: Time("Time at which the run or job joined the group."),
   message: message(),

@@ -1,6 +1,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import type { Resource } from "../meta.ts";
 import { AnyValue, AtomicList, Conditions, ObservedGeneration, Time } from "../schema.ts";
+import { WorkflowGithub } from "./github.ts";
 import { Concurrency, Defaults, Env, foreign, Inputs, Jobs, Outputs, StepSpec } from "./job.ts";
 
 export const WorkflowSpec = Type.Object(
@@ -36,6 +37,7 @@ export const WorkflowSpec = Type.Object(
     permissions: foreign(),
     concurrency: Concurrency(),
     defaults: Defaults(),
+    github: Type.Optional(WorkflowGithub),
   },
   { description: "A template for WorkflowRuns." },
 );

@@ -9,7 +9,7 @@ import { forbidden } from "./rule.ts";
  * name, and compare only the shared keys of free-form maps.
  */
 const fields: Partial<Record<Kind, readonly string[]>> = {
-  WorkflowRun: ["jobs", "inputs"],
+  WorkflowRun: ["jobs", "inputs", "caller"],
   WorkflowAction: ["retry"],
 };
 

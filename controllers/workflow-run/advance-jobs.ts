@@ -5,13 +5,14 @@ import { isBad } from "#machines/derive.ts";
 import { newJob } from "#machines/job.ts";
 import { jobMatrixMachine, jobMatrixStatus, restoreJobMatrix } from "#machines/job-matrix.ts";
 import { settle } from "#machines/lib/settle.ts";
+import { limitsOf } from "#workflows/github/plan/strategy.ts";
 import { instanceKey, instancesOf } from "#workflows/matrix.ts";
 import type { JobPlan, StrategyPlan, WorkflowPlan } from "#workflows/plan.ts";
-import { type Instance, memberOf, runValues } from "#workflows/values.ts";
+import { type Instance, memberOf } from "#workflows/values.ts";
 import { Budget } from "./budget.ts";
 import { type GroupMemberships, hasTurn, whySuperseded } from "./concurrency/memberships.ts";
 import { newInstance } from "./instances.ts";
-import { headOf, inputsOf, type JobContext } from "./job-context.ts";
+import { headOf, type JobContext, valuesOf } from "./job-context.ts";
 import { jobMovers, type MoverEffect } from "./job-movers.ts";
 import { observeMatrix } from "./observe-matrix.ts";
 import { type Ending, endingOf, observeNeeds } from "./observe-needs.ts";
@@ -70,11 +71,14 @@ export function* advanceJobs(
 }
 
 /**
- * Whether the job failed on its own. A failed instance does not count if it was kept by a Retry of other instances in its
- * matrix.
+ * Whether an instance triggers fail-fast. An instance that a Retry has kept does not. Nor does a superseded instance,
+ * because GitHub treats it as cancelled.
  */
 const isFailure = ({ seen }: Pass, job: JobStatus): boolean =>
-  job.phase === "Failed" && isBad(job) && (job.opened?.runAttempt ?? 1) === (seen.run.status?.attempt ?? 1);
+  job.phase === "Failed" &&
+  job.reason !== "Superseded" &&
+  isBad(job) &&
+  (job.opened?.runAttempt ?? 1) === (seen.run.status?.attempt ?? 1);
 
 /** Whether a job occupies a slot under `spec.parallelism`. */
 const isAtWork = ({ phase, instances }: JobStatus): boolean =>
@@ -133,7 +137,7 @@ const contextOf = ({ seen, plan, jobs, ending, isSuspended, now }: Pass, job: Jo
   plan,
   job,
   jobs,
-  values: runValues(seen.run, inputsOf(seen)),
+  values: valuesOf(seen),
   isSuspended,
   isStopping: ending?.cleansUp === true,
   isTerminating: ending?.reason === "Terminated",
@@ -145,7 +149,7 @@ function* advanceMatrix(pass: Pass, job: JobPlan, strategy: StrategyPlan): Work<
   const moved = advanceGroup(pass, job, strategy);
   const { instances = 0, phase } = memberOf(pass.jobs, job.id) ?? newJob();
   if (phase !== "Running") return moved;
-  const isMoved = yield* advanceInstances(pass, job, strategy, instances);
+  const isMoved = yield* advanceInstances(pass, job, instances);
   return (isMoved && advanceGroup(pass, job, strategy)) || isMoved || moved;
 }
 
@@ -186,8 +190,8 @@ function instancesIn(jobs: Readonly<Record<string, JobStatus>>, id: string, coun
   });
 }
 
-function* advanceInstances(pass: Pass, job: JobPlan, strategy: StrategyPlan, total: number): Work<boolean> {
-  const { maxParallel = total, failFast } = strategy;
+function* advanceInstances(pass: Pass, job: JobPlan, total: number): Work<boolean> {
+  const { maxParallel = total, failFast } = limitsOf(job, headOf(contextOf(pass, job)));
   let isMoved = false;
   const before = instancesIn(pass.jobs, job.id, total);
   // An instance that is waiting in its concurrency group counts. Otherwise instances would displace each other in the group.

@@ -18,7 +18,7 @@ export function advanceSteps(
   job: JobStatus,
   { stored, ending, budget, isAboutToEnd }: JobPassContext,
 ): AdvancedSteps {
-  const isLate = context.now >= (jobDeadline(context.job, job) ?? Number.POSITIVE_INFINITY);
+  const isLate = context.now >= (jobDeadline(context, job) ?? Number.POSITIVE_INFINITY);
   const chain: Chain = {
     context,
     job,

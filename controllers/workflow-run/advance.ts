@@ -13,12 +13,11 @@ import {
   workflowRunMachine,
   workflowRunStatus,
 } from "#machines/workflow-run.ts";
-import { runValues } from "#workflows/values.ts";
 import { drain } from "./actions/drain.ts";
 import { advanceJobs, type EffectOfJob, type Pass } from "./advance-jobs.ts";
 import { Budget, shortMessage } from "./budget.ts";
 import { GroupMemberships, hasTurn, whySuperseded } from "./concurrency/memberships.ts";
-import { inputsOf } from "./job-context.ts";
+import { valuesOf } from "./job-context.ts";
 import type { Ending } from "./observe-needs.ts";
 import { observeRun, withOutputs } from "./observe-run.ts";
 import type { Seen } from "./seen.ts";
@@ -112,7 +111,7 @@ function* advanceMembers(
   if (superseded !== undefined && !isStopping) return { type: "STOP", message: superseded, now };
   const memberships = new GroupMemberships(status, seen.turns);
   if (plan.concurrency !== undefined && !isStopping)
-    memberships.join(undefined, plan.concurrency, { ...runValues(seen.run, inputsOf(seen)) }, now);
+    memberships.join(undefined, plan.concurrency, { ...valuesOf(seen) }, now);
   const mayWork = plan.concurrency === undefined || hasTurn(memberships.of());
   const ending = endingOf(status, mayWork);
   const jobs =

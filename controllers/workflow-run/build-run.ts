@@ -1,10 +1,11 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { resolveArtifacts } from "#workflows/artifacts.ts";
-import { type ChildRunResult, childRun, childRunNameOf } from "#workflows/child-run.ts";
+import { type ChildRunResult, childRun, childRunNameOf, stepRun } from "#workflows/child-run.ts";
 import type { StepPlan } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { headOf, type JobContext, runtimeNameOf, workspaceNameOf } from "./job-context.ts";
 import { ownValues, type StepListContext, stepEnv } from "./steps/context.ts";
+import { githubRunSpec } from "./steps/github.ts";
 
 /** The first step of an Action that runs gets the artifacts for all of its steps, because files stay in the workspace. */
 const isFirstToRun = ({ parent, steps }: StepListContext, step: StepPlan) =>
@@ -40,6 +41,20 @@ export function buildRun(
   const { parent } = stepList;
   const runtime = runtimeNameOf(context);
   if (!runtime.ok) return { ok: false, reason: "ExpressionFailed", message: `runs-on: ${runtime.message}` };
+  const child = {
+    owner: seen.run,
+    job: job.id,
+    runtime: runtime.value,
+    step,
+    parent: parent?.name,
+    jobAttempt: status.attempt ?? 1,
+    collision,
+    workspace: workspaceNameOf(context, status),
+  };
+  if (step.work.kind === "github") {
+    const built = githubRunSpec(context, status, step.work, runtime.value);
+    return built.ok ? { ok: true, run: stepRun(child, built.spec) } : built;
+  }
   const artifacts = resolveArtifacts(job, jobs, headOf(context));
   if (!artifacts.ok) return artifacts;
   const [inherited, env, values] = [stepList.inherited(), stepEnv(stepList, step), ownValues(stepList, step)];
@@ -50,14 +65,7 @@ export function buildRun(
   }
   const found = seen.runtimeOf(runtime.value);
   return childRun({
-    owner: seen.run,
-    job: job.id,
-    runtime: runtime.value,
-    step,
-    parent: parent?.name,
-    jobAttempt: status.attempt ?? 1,
-    collision,
-    workspace: workspaceNameOf(context, status),
+    ...child,
     language: found && runtimeLanguage(found.spec),
     values: values.values,
     env: { ...inherited.env, ...env.env },

@@ -209,6 +209,7 @@ export function createWorkflowRunController(
       ...(holder !== undefined && { heldBy: holder.metadata.name }),
       waitingBelow: () => [...family.below(run)].filter(waitsForResume).map(({ metadata }) => metadata.name),
       children: await find(run, ownChildren, namedChildren(run), informers.workflowRuns, workflowRunClient),
+      relatives: () => family.relativesOf(run),
       runtimeOf: (name) => informers.runtimes.get(`${run.metadata.namespace}/${name}`),
       turns: turnsOf(run),
       refused: memory.refused,

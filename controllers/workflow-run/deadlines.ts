@@ -1,8 +1,8 @@
 import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
-import { planOf } from "#workflows/matrix.ts";
 import { stepsOf } from "#workflows/plan.ts";
 import { cleanupDeadline } from "./cleanup.ts";
+import { jobContext } from "./job-context.ts";
 import { jobDeadline } from "./observe-job.ts";
 import { timeoutDeadline } from "./observe-run.ts";
 import type { Seen } from "./seen.ts";
@@ -22,16 +22,18 @@ export function deadlines(seen: Seen, status: WorkflowRunStatus, now: number): n
   return times.filter((time) => time !== undefined);
 }
 
-function jobTimes({ source }: Seen, id: string, job: JobStatus, now: number): (number | undefined)[] {
+function jobTimes(seen: Seen, id: string, job: JobStatus, now: number): (number | undefined)[] {
   // An attempt that is already due is waiting for a slot or a Resume, so it needs no timer. Neither does a job that is past its
   // cleanup deadline and is waiting for its steps to end.
   const next = job.phase === "Queued" ? parseTime(job.nextAttemptTime) : cleanupDeadline(job);
   if (next !== undefined && next > now) return [next];
-  const plan = source.kind === "plan" && source.compiled.ok ? planOf(source.compiled.plan, id) : undefined;
-  if (plan === undefined || (job.phase !== "Running" && job.phase !== "Suspended")) return [];
-  const steps = stepsOf(plan).map((step, index) => {
+  if (job.phase !== "Running" && job.phase !== "Suspended") return [];
+  const { source } = seen;
+  const context = source.kind === "plan" && source.compiled.ok && jobContext(seen, source.compiled.plan, id, now);
+  if (!context) return [];
+  const steps = stepsOf(context.job).map((step, index) => {
     const stepStatus = job.steps?.[index];
     return stepStatus && moverOf(step).deadline(step, stepStatus);
   });
-  return [jobDeadline(plan, job), ...steps];
+  return [jobDeadline(context, job), ...steps];
 }

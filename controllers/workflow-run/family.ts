@@ -27,11 +27,25 @@ export interface Family {
    * Returns a run's unfinished descendants. They end when their job must end, and start nothing while an ancestor is suspended.
    */
   below(run: WorkflowRun): Iterable<WorkflowRun>;
+  /** The other runs that belong to the current attempt of the same top-level run. */
+  relativesOf(run: WorkflowRun): WorkflowRun[];
 }
 
 /** @returns the relationships between WorkflowRuns, according to the caches */
 export function familyOf({ workflowRuns: cache }: Pick<Informers, "workflowRuns">): Family {
-  return { parentOf, holderOf: (run) => holderOf(run, 1), below: (run) => below(run, 1) };
+  return { parentOf, holderOf: (run) => holderOf(run, 1), below: (run) => below(run, 1), relativesOf };
+
+  function relativesOf(run: WorkflowRun): WorkflowRun[] {
+    let root = run;
+    for (let level = 1; level < maxLevels; level++) root = parentOf(root) ?? root;
+    return withCalled(root, 1).filter(({ metadata }) => metadata.uid !== run.metadata.uid);
+  }
+
+  function withCalled(run: WorkflowRun, level: number): WorkflowRun[] {
+    const children = level >= maxLevels ? [] : cache.byIndex("owner", run.metadata.uid);
+    const current = children.filter((child) => jobIn(run, child)?.workflowRunName === child.metadata.name);
+    return [run, ...current.flatMap((child) => withCalled(child, level + 1))];
+  }
 
   function parentOf(run: WorkflowRun): WorkflowRun | undefined {
     const owner = ownerOf(run);

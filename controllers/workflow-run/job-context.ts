@@ -1,11 +1,14 @@
+import { errorMessage } from "#api/error-message.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { ConcurrencyStatus, JobStatus } from "#api/kinds/workflow-run.ts";
 import { childWorkspaceName } from "#workflows/child-workspace.ts";
 import { type EnvResult, evaluateEnv } from "#workflows/env.ts";
 import type { ContextValues, Evaluated } from "#workflows/expressions/evaluate.ts";
+import { type Placement, placementOf } from "#workflows/github/plan/placement.ts";
+import { timeoutOf } from "#workflows/github/plan/strategy.ts";
 import { planOf } from "#workflows/matrix.ts";
 import { chainOf, type JobPlan, type WorkflowPlan } from "#workflows/plan.ts";
-import { runtimeName } from "#workflows/runtime-name.ts";
+import { checkRuntimeName, runtimeName } from "#workflows/runtime-name.ts";
 import { headValues, type Instance, memberOf, type RunValues, runValues } from "#workflows/values.ts";
 import type { Found, Seen } from "./seen.ts";
 
@@ -39,7 +42,7 @@ export interface JobContext {
 export function jobContext(seen: Seen, plan: WorkflowPlan, id: string, now: number): JobContext | undefined {
   const job = planOf(plan, id);
   const jobs = seen.run.status?.jobs ?? {};
-  const values = runValues(seen.run, inputsOf(seen));
+  const values = valuesOf(seen);
   const idle = { isSuspended: false, isStopping: false, isTerminating: false };
   if (job === undefined || job.id === id) return job && { seen, plan, job, jobs, values, ...idle, now };
   const index = Number(id.slice(job.id.length + 1));
@@ -48,8 +51,12 @@ export function jobContext(seen: Seen, plan: WorkflowPlan, id: string, now: numb
   return { seen, plan, job: { ...job, id }, instance, jobs, values, ...idle, now };
 }
 
-/** Returns the `inputs` context. */
-export const inputsOf = ({ source }: Seen): RunValues["inputs"] => (source.kind === "plan" ? source.inputs : {});
+/** Returns the contexts that are the same for all jobs of a run. */
+export function valuesOf({ run, source }: Pick<Seen, "run" | "source">): RunValues {
+  return source.kind === "plan" && source.compiled.ok
+    ? runValues(run, source.inputs, source.compiled.plan)
+    : runValues(run, {});
+}
 
 /** Returns the values that the job's own fields can use. */
 export function headOf({ job, jobs, values, instance }: JobContext): ContextValues {
@@ -60,9 +67,29 @@ export function headOf({ job, jobs, values, instance }: JobContext): ContextValu
 export function runtimeNameOf(context: JobContext): Evaluated {
   const work = chainOf(context.job);
   if (work === undefined) return { ok: false, message: "it has no steps" };
+  const placement = work.runsOn.text === "" ? placementIn(context) : undefined;
+  if (placement !== undefined) return placement.ok ? checkRuntimeName(placement.runtime ?? "") : placement;
   if (work.runsOn.expressions.length === 0) return { ok: true, value: work.runsOn.text };
   return runtimeName(work.runsOn, headOf(context), work.isImage);
 }
+
+/** Evaluates `runs-on` and `container` of a GitHub job that has steps. Returns undefined for any other job. */
+export function placementIn(
+  context: JobContext,
+): ({ readonly ok: true } & Placement) | { readonly ok: false; readonly message: string } | undefined {
+  const { job, values } = context;
+  const work = chainOf(job);
+  if (job.github === undefined || values.githubRun === undefined || work === undefined) return undefined;
+  try {
+    const placement = placementOf(job.github, values.githubRun.settings, { contexts: headOf(context) });
+    return { ok: true, ...placement, runtime: work.runsOn.text || placement.runtime };
+  } catch (error) {
+    return { ok: false, message: errorMessage(error) };
+  }
+}
+
+/** Returns the timeout of the job, in milliseconds. */
+export const jobTimeoutMs = (context: JobContext): number | undefined => timeoutOf(context.job, () => headOf(context));
 
 /** Returns the variables of the workflow and the job. */
 export function envOf(context: JobContext): EnvResult {

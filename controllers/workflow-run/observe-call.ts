@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { New } from "#api/meta.ts";
 import { timestamp } from "#api/time.ts";
@@ -5,8 +6,9 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import { instanceFailedReasons } from "#machines/job-matrix.ts";
 import type { JobWorkflowEvent } from "#machines/job-workflow.ts";
 import { notSucceeded } from "#machines/lib/text.ts";
-import { childWorkflowRun, childWorkflowRunNameOf } from "#workflows/child-workflow-run.ts";
+import { type ChildWorkflowRunInput, childWorkflowRun, childWorkflowRunNameOf } from "#workflows/child-workflow-run.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
+import { callArguments } from "#workflows/github/plan/call.ts";
 import { callOf } from "#workflows/plan.ts";
 import { type Budget, bytesOf, jobBytes } from "./budget.ts";
 import { nextAttempt, passedOver } from "./failure.ts";
@@ -53,11 +55,17 @@ function observeWaiting(context: JobContext, ending: Ending | undefined): JobWor
 }
 
 type Given =
-  | { readonly ok: true; readonly inputs: Readonly<Record<string, string>> }
+  | ({ readonly ok: true } & Pick<ChildWorkflowRunInput, "inputs" | "caller">)
   | { readonly ok: false; readonly message: string };
 
 /** Returns the values that the job passes to the Workflow. */
 function inputsOf(context: JobContext): Given {
+  const { githubRun } = context.values;
+  try {
+    if (githubRun !== undefined) return { ok: true, ...callArguments(context.job, githubRun, headOf(context)) };
+  } catch (error) {
+    return { ok: false, message: `with: ${errorMessage(error)}` };
+  }
   const inputs: [string, string][] = [];
   for (const [name, template] of callOf(context.job)?.with ?? []) {
     const result = evaluateTemplate(template, headOf(context));
@@ -83,6 +91,7 @@ export function buildCall(
     collision,
     workflow,
     inputs: given.inputs,
+    caller: given.caller,
   });
 }
 

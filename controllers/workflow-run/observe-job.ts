@@ -10,7 +10,15 @@ import { stepsOf } from "#workflows/plan.ts";
 import { type Budget, stepBytes, stepCount } from "./budget.ts";
 import { courseOf } from "./cleanup.ts";
 import { nextAttempt, passedOver } from "./failure.ts";
-import { headOf, type JobContext, runtimeNameOf, whyGone, workspaceNameOf, workspaceOf } from "./job-context.ts";
+import {
+  headOf,
+  type JobContext,
+  jobTimeoutMs,
+  runtimeNameOf,
+  whyGone,
+  workspaceNameOf,
+  workspaceOf,
+} from "./job-context.ts";
 import { type Ending, type JobPassContext, observeNeeds } from "./observe-needs.ts";
 import { jobStepList } from "./steps/context.ts";
 import { neverClaimed } from "./steps/observe-script.ts";
@@ -122,7 +130,8 @@ function observeStopping(
 }
 
 /** Returns the time at which a job times out, or undefined if the job has no timeout or is not running. */
-export function jobDeadline({ timeoutMs }: JobContext["job"], job: JobStatus): number | undefined {
+export function jobDeadline(context: JobContext, job: JobStatus): number | undefined {
+  const timeoutMs = jobTimeoutMs(context);
   const start = parseTime(job.startTime);
   return (job.phase !== "Running" && job.phase !== "Suspended") || timeoutMs === undefined || start === undefined
     ? undefined
@@ -131,9 +140,9 @@ export function jobDeadline({ timeoutMs }: JobContext["job"], job: JobStatus): n
 
 function observeTimeout(context: JobContext, job: JobStatus): JobEvent | undefined {
   const { now } = context;
-  const deadline = jobDeadline(context.job, job);
+  const deadline = jobDeadline(context, job);
   if (deadline === undefined || now < deadline) return undefined;
-  const message = `the job took longer than ${formatDuration(context.job.timeoutMs ?? 0)}`;
+  const message = `the job took longer than ${formatDuration(jobTimeoutMs(context) ?? 0)}`;
   return { type: "TIME_OUT", message, now };
 }
 

@@ -9,6 +9,7 @@ import { type Budget, bytesOf, jobBytes, outputsTooLarge, stepBytes, stepCount }
 import { passedOver } from "./failure.ts";
 import { stillFormer } from "./instances.ts";
 import { headOf, type JobContext } from "./job-context.ts";
+import { whyLeftOut } from "./left-out.ts";
 import { type Ending, type JobPassContext, observeNeeds } from "./observe-needs.ts";
 
 /**
@@ -51,6 +52,11 @@ function observeWaiting(
     return { type: "CANNOT_START", reason: "ExpressionFailed", message, ...passedOver(context), now };
   }
   const { instances } = known;
+  const leftOut = instances.map(({ index, values }) =>
+    whyLeftOut({ ...context, instance: { job: job.id, index, total: instances.length, values } }),
+  );
+  const [message] = leftOut;
+  if (message !== undefined && !leftOut.includes(undefined)) return { type: "SKIP", reason: "LeftOut", message, now };
   // Reserve space for all instances at once, because a matrix is useless if some instances cannot be listed.
   const values = instances.reduce((sum, each) => sum + bytesOf(each.values), 0);
   const size = values + instances.length * (jobBytes + stepBytes * stepCount(job));

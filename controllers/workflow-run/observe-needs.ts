@@ -7,6 +7,7 @@ import type { Budget } from "./budget.ts";
 import { whySuperseded } from "./concurrency/memberships.ts";
 import { asks, notMet, progressOfNeeds, unsuccessful } from "./conditions.ts";
 import { headOf, type JobContext } from "./job-context.ts";
+import { whyLeftOut, whyNotSelected } from "./left-out.ts";
 
 /** Why the whole run must end, while it is ending. */
 export interface Ending {
@@ -55,6 +56,8 @@ export type Unready =
 export function observeNeeds(context: JobContext, ending: Ending | undefined): "wait" | "ready" | Unready {
   const { job, jobs, now } = context;
   if (ending !== undefined) return { type: "SKIP", ...ending, now };
+  const notSelected = whyNotSelected(context);
+  if (notSelected !== undefined) return { type: "SKIP", reason: "LeftOut", message: notSelected, now };
   const superseded = whySuperseded(context.membership);
   if (superseded !== undefined) {
     return {
@@ -83,5 +86,7 @@ export function observeNeeds(context: JobContext, ending: Ending | undefined): "
     progressOfNeeds(job, jobs, context.isStopping),
   );
   if (!asked.ok) return { type: "CANNOT_START", reason: "ExpressionFailed", message: `if: ${asked.message}`, now };
-  return asked.holds ? "ready" : { type: "SKIP", reason: "ConditionNotMet", message: notMet(job.if), now };
+  if (!asked.holds) return { type: "SKIP", reason: "ConditionNotMet", message: notMet(job.if), now };
+  const leftOut = whyLeftOut(context);
+  return leftOut === undefined ? "ready" : { type: "SKIP", reason: "LeftOut", message: leftOut, now };
 }

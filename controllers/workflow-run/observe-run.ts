@@ -6,8 +6,9 @@ import type { WorkflowRunEvent } from "#machines/workflow-run.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { formatErrors } from "#workflows/field-error.ts";
 import { evaluateOutputs, knownOutputs } from "#workflows/outputs.ts";
-import { jobValues, runValues } from "#workflows/values.ts";
+import { jobValues } from "#workflows/values.ts";
 import { isNeededBy, jobIn } from "./family.ts";
+import { valuesOf } from "./job-context.ts";
 import type { Seen } from "./seen.ts";
 
 /** Returns the next event for a WorkflowRun, given the job statuses in `status`. */
@@ -19,17 +20,16 @@ export function observeRun(seen: Seen, status: WorkflowRunStatus, now: number): 
 /** Adds the run's available outputs to an event that may end the run unsuccessfully. */
 export function withOutputs(
   event: WorkflowRunEvent,
-  { run, source }: Seen,
+  seen: Seen,
   { jobs }: Pick<WorkflowRunStatus, "jobs">,
 ): WorkflowRunEvent {
   const { type } = event;
+  const { source } = seen;
   const mayEnd = type === "JOB_FAILED" || type === "JOBS_ENDED" || type === "TERMINATE" || type === "TIME_OUT";
   if (!mayEnd || jobs === undefined || source.kind !== "plan" || !source.compiled.ok) return event;
   const { outputs, order } = source.compiled.plan;
-  return {
-    ...event,
-    outputs: knownOutputs(outputs, { ...runValues(run, source.inputs), jobs: jobValues(order, jobs) }),
-  };
+  const values = valuesOf(seen);
+  return { ...event, outputs: knownOutputs(outputs, { ...values, jobs: jobValues(order, jobs, values) }) };
 }
 
 function observePhase(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
@@ -61,8 +61,8 @@ function observeSum({ run, source }: Seen, status: WorkflowRunStatus, now: numbe
   const event = workflowRunEvent(status, now);
   if (event?.type !== "JOBS_SUCCEEDED" || source.kind !== "plan" || !source.compiled.ok) return event;
   const { plan } = source.compiled;
-  const values = { ...runValues(run, source.inputs), jobs: jobValues(plan.order, status.jobs) };
-  const result = evaluateOutputs(plan.outputs, values);
+  const values = valuesOf({ run, source });
+  const result = evaluateOutputs(plan.outputs, { ...values, jobs: jobValues(plan.order, status.jobs, values) });
   if (result.ok) return { ...event, outputs: result.outputs };
   return { type: "OUTPUTS_FAILED", reason: result.reason, message: result.message, now };
 }
@@ -99,7 +99,7 @@ function observePending({ run, source }: Seen, now: number): WorkflowRunEvent | 
       if (!compiled.ok)
         return { type: "INVALID", reason: "InvalidWorkflow", message: formatErrors(compiled.errors), now };
       const { order: jobs, runName } = compiled.plan;
-      const name = runName && evaluateTemplate(runName, { ...runValues(run, source.inputs) });
+      const name = runName && evaluateTemplate(runName, { ...valuesOf({ run, source }) });
       if (name?.ok === false)
         return { type: "INVALID", reason: "InvalidWorkflow", message: `run-name: ${name.message}`, now };
       return {

@@ -57,6 +57,8 @@ export interface Seen {
   waitingBelow(): readonly string[];
   /** The WorkflowRuns of jobs that use Workflows, by name, as for Runs. */
   readonly children: ReadonlyMap<string, Found<WorkflowRun>>;
+  /** The other runs that belong to the current attempt of the same top-level run. */
+  relatives?(): readonly WorkflowRun[];
   runtimeOf(name: string): Runtime | undefined;
   /** The API server's responses for rejected children, by name. */
   readonly refused: ReadonlyMap<string, string>;

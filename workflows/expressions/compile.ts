@@ -16,6 +16,8 @@ export interface Expression extends Span {
   readonly references: ReadonlyMap<Expr, Reference>;
   /** It is `secrets.NAME`, and its tree says nothing. */
   readonly secret?: SecretReference;
+  /** Set if the expression follows GitHub's rules. `github-step` is a step's `if`, which the step runner evaluates again. */
+  readonly dialect?: "github" | "github-step";
 }
 
 /** A text with its expressions, in order. What stands between them is literal. */

@@ -11,6 +11,8 @@ import {
 import { TokenType } from "@actions/expressions/lexer";
 import { errorMessage } from "#api/error-message.ts";
 import { listOf } from "../field-error.ts";
+import { evaluateTree } from "../github/expression.ts";
+import { mayHold } from "../github/plan/early.ts";
 import type { Condition, Expression, Template } from "./compile.ts";
 import { fromData, isStructured, toData } from "./data.ts";
 import { isEqual } from "./equal.ts";
@@ -44,6 +46,8 @@ class MissingValue extends Error {
 export function evaluateExpression(expression: Expression, values: ContextValues, text: string): Evaluated {
   const failed = (error: unknown): Evaluated => ({ ok: false, message: errorAt(expression, text, error) });
   try {
+    if (expression.dialect !== undefined)
+      return { ok: true, value: evaluateTree(expression.tree, { contexts: values }).coerceString() };
     const result = new StrictEvaluator(expression, values).evaluate();
     if (isStructured(result)) return failed("the value is an object or a list; wrap it in toJSON(...)");
     // Only some combinations of a matrix have the member.
@@ -101,6 +105,9 @@ export function evaluateCondition(condition: Condition, values: ContextValues, p
   if (progress !== undefined && !condition.asksStatus && !progress.success) return { ok: true, holds: false };
   const { expression, text } = condition;
   try {
+    const scope = { contexts: values, ...(progress && { progress }) };
+    if (expression.dialect === "github-step") return { ok: true, holds: mayHold(expression.tree, scope) };
+    if (expression.dialect === "github") return { ok: true, holds: isTruthy(evaluateTree(expression.tree, scope)) };
     const known = progress === undefined ? functions : withStatus(progress);
     return { ok: true, holds: isTruthy(new LenientEvaluator(expression, values, known).evaluate()) };
   } catch (error) {

@@ -93,6 +93,8 @@ export interface StepRequest {
   readonly origin?: { readonly repository: string; readonly ref: string };
   /** The job's `runs-on` labels. */
   readonly labels: readonly string[];
+  /** The step belongs to a kruntimes workflow, in which the other steps are plain scripts that share files through the agent. */
+  readonly native?: boolean;
   /** Only set for a step that can download artifacts. */
   readonly artifacts?: readonly AvailableArtifact[];
 }

@@ -17,12 +17,8 @@ export function nameSteps(
     .sort((a, b) => Number(steps[a]?.id === undefined) - Number(steps[b]?.id === undefined));
   const names = given.map((name = "") => name);
   for (const index of order.filter((at) => given[at] === undefined)) {
-    const { id, name, uses, run } = steps[index] ?? {};
-    const said = [id, name, typeof uses === "string" ? uses.replace(/@.*/, "").replace(/^.*\//, "") : undefined, run];
-    const wanted = nameFrom(
-      String(said.find((text) => typeof text === "string" && text !== "") ?? "").split("\n")[0] ?? "",
-      `step-${index + 1}`,
-    );
+    const { id } = steps[index] ?? {};
+    const wanted = wantedName(steps[index] ?? {}, index);
     let free = wanted;
     for (let more = 2; taken.has(key(free)); more++) free = `${wanted}-${more}`;
     taken.add(key(free));
@@ -30,6 +26,13 @@ export function nameSteps(
     if (typeof id === "string") byId.set(id.toLowerCase(), free);
   }
   return { names, byId };
+}
+
+/** Derives the name of a step from its ID, its name, its action or the first line of its script. */
+export function wantedName({ id, name, uses, run }: Map_, index: number): string {
+  const action = typeof uses === "string" ? uses.replace(/@.*/, "").replace(/^.*\//, "") : undefined;
+  const text = [id, name, action, run].find((each) => typeof each === "string" && each !== "") ?? "";
+  return nameFrom(String(text).split("\n")[0] ?? "", `step-${index + 1}`);
 }
 
 /** As object names have it: case makes no difference, and `_` is `-`. */

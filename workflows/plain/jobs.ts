@@ -4,10 +4,11 @@ import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { forbidden } from "#api/validation/rule.ts";
 import { type FieldError, under } from "../field-error.ts";
 import { listed, membersOf } from "../github/model.ts";
+import { listSteps } from "../github/plan/job-steps.ts";
 import { serviceStep } from "../github/services.ts";
 import { Uploads } from "../github/uploads.ts";
 import { buildGraph } from "../graph.ts";
-import { closed, hasForm, type PlainJob } from "./model.ts";
+import { closed, hasForm, type PlainJob, type PlainStep } from "./model.ts";
 import { type NormalizeContext, plainSteps, plainTimeout } from "./steps.ts";
 
 const env = Type.Optional(Type.Record(Type.String(), Type.Unknown()));
@@ -59,6 +60,7 @@ function plainJob({ steps, needs: written = [], ...job }: JobSpec, around: Norma
     }
     return head;
   }
+  if (job.github !== undefined) return { ...head, steps: githubSteps({ ...job, steps }) };
   const container = typeof job.container === "string" ? { image: job.container } : job.container;
   const inside = container !== undefined && hasForm(Container, container, at("container")) ? container : undefined;
   const services = membersOf(job.services).flatMap(([id, service]) =>
@@ -69,6 +71,18 @@ function plainJob({ steps, needs: written = [], ...job }: JobSpec, around: Norma
     ...(inside && { "runs-on": inside.image, env: { ...inside.env, ...job.env } }),
     steps: [...services, ...plainSteps(steps, around)],
   };
+}
+
+/** Lists the steps of a GitHub job, including the steps that kruntimes adds. */
+function githubSteps(job: JobSpec): PlainStep[] {
+  return listSteps(job).map((step) => {
+    const { name, phase } = step;
+    if (!("index" in step))
+      return { name, github: {}, origin: [], title: phase === "setup" ? "Set up job" : "Complete job" };
+    const written = job.steps?.[step.index]?.name ?? step.key;
+    const title = phase === "main" ? written : `${phase === "pre" ? "Pre" : "Post"} ${written}`;
+    return { name, github: step.form, origin: ["steps", step.index], title };
+  });
 }
 
 /** Ids of jobs that admission has taken, each after those that it needs. */

@@ -10,6 +10,8 @@ export interface PlainStep extends StepSpec {
   readonly name: string;
   /** Where it is written, from its job or Action. */
   readonly origin: readonly PathSegment[];
+  /** The name to display, if the step is not written in the workflow. */
+  readonly title?: string;
 }
 
 export interface PlainJob extends JobSpec {

@@ -4,19 +4,21 @@ import { foreignErrors, listOf } from "../field-error.ts";
 import { noScript, type StepPlan } from "../plan.ts";
 import { actionStep } from "./action.ts";
 import { gateStep } from "./gate.ts";
+import { githubStep } from "./github.ts";
 import type { CompiledWork, StepCompileContext, StepKind } from "./kind.ts";
 import { scriptStep } from "./script.ts";
 
 type Work = StepPlan["work"];
 
 /** All kinds of steps, by the field of the step that says which one it is. */
-const byField = { run: scriptStep, uses: actionStep, suspend: gateStep } as const;
+const byField = { run: scriptStep, uses: actionStep, suspend: gateStep, github: githubStep } as const;
 const fields = Object.keys(byField) as (keyof typeof byField)[];
 
 const byWork: { readonly [Kind in Work["kind"]]: StepKind<Extract<Work, { kind: Kind }>> } = {
   run: scriptStep,
   action: actionStep,
   gate: gateStep,
+  github: githubStep,
 };
 
 /** The kind of a step that compiled. */

@@ -15,6 +15,9 @@ interface Member extends ConcurrencyStatus {
 /** The events that are due for a run's stored group memberships, by job. The key `undefined` is the run itself. */
 export type Turns = ReadonlyMap<string | undefined, ConcurrencyEvent | undefined>;
 
+/** The number of members that can wait in a group with `queue: max`, as on GitHub. */
+const maxQueued = 100;
+
 const idOf = ({ run, job, joinTime }: Member) => `${run.metadata.uid}/${job}/${joinTime}`;
 const nameOf = ({ run, job }: Member) => `${job === undefined ? "" : `job ${job} of `}WorkflowRun ${run.metadata.name}`;
 
@@ -79,8 +82,17 @@ export function createGroups(
     promised.set(key, idOf(first));
     const isFirst = idOf(first) === idOf(own);
     const later = members.findLast(
-      (one) => idOf(one) !== idOf(own) && byAge(own, one) < 0 && (one.cancelInProgress || !(isFirst || one === first)),
+      (one) =>
+        idOf(one) !== idOf(own) &&
+        byAge(own, one) < 0 &&
+        (one.cancelInProgress || !(isFirst || one === first || one.queue === "max")),
     );
+    const ahead = members.filter((one) => one !== first && byAge(one, own) < 0 && idOf(one) !== idOf(own));
+    if (!isFirst && own.queue === "max" && ahead.length >= maxQueued)
+      return {
+        type: "SUPERSEDE",
+        message: `${maxQueued} runs and jobs are already waiting in ${where}, which is the limit`,
+      };
     if (later !== undefined) return { type: "SUPERSEDE", message: `superseded by ${nameOf(later)} in ${where}` };
     return isFirst ? { type: "PROCEED" } : { type: "WAIT", message: `${nameOf(first)} is in progress in ${where}` };
   }

@@ -4,6 +4,7 @@ import { timestamp } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { concurrencyMachine, concurrencyStatus, restoreConcurrency } from "#machines/concurrency.ts";
 import { step } from "#machines/lib/settle.ts";
+import { queueConflict } from "#workflows/compile-concurrency.ts";
 import { type ContextValues, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import type { ConcurrencyPlan } from "#workflows/plan.ts";
 import { holds } from "../conditions.ts";
@@ -46,7 +47,26 @@ export class GroupMemberships {
       return;
     }
     const cancelInProgress = holds(plan.cancelInProgress, () => ({ ok: true, values }));
-    this.#all.set(job, { ...base, phase: "Pending", group, ...(cancelInProgress && { cancelInProgress }) });
+    const queue = plan.queue && evaluateTemplate(plan.queue, values);
+    const queues = queue?.ok === true && queue.value === "max";
+    const problem =
+      queue?.ok === false
+        ? queue.message
+        : queue !== undefined && !["single", "max", ""].includes(queue.value)
+          ? "queue must be single or max"
+          : queues && cancelInProgress && queueConflict;
+    this.#all.set(
+      job,
+      problem
+        ? { ...base, phase: "Cancelled", group: "", message: `concurrency: ${problem}` }
+        : {
+            ...base,
+            phase: "Pending",
+            group,
+            ...(cancelInProgress && { cancelInProgress }),
+            ...(queues && { queue: "max" }),
+          },
+    );
   }
 
   /** Returns the memberships, except those of finished jobs. */

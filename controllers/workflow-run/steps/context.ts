@@ -63,7 +63,7 @@ function jobValues({ job, instance }: JobContext, status: JobStatus) {
 }
 
 /** Returns the result that the job would have if it ended now. */
-function resultSoFar({ phase, reason, steps = [] }: JobStatus): Result {
+export function resultSoFar({ phase, reason, steps = [] }: JobStatus): Exclude<Result, "skipped"> {
   if (phase === "Stopping") return isCancelReason(reason) ? "cancelled" : "failure";
   return steps.some(isBad) ? "failure" : "success";
 }

@@ -8,6 +8,7 @@ type Work = StepPlan["work"];
 
 const movers: { readonly [Kind in Work["kind"]]: StepMover<Extract<Work, { kind: Kind }>> } = {
   run: scriptMover,
+  github: scriptMover,
   gate: gateMover,
   action: actionMover,
 };

@@ -8,12 +8,13 @@ import { cannotStartReasons, hasNamesLeft, type RunEnd } from "#machines/step-st
 import type { StepPlan } from "#workflows/plan.ts";
 import { type Budget, bytesOf } from "../budget.ts";
 import { buildRun, runNameOf } from "../build-run.ts";
-import { holds } from "../conditions.ts";
+import { holds, notMet } from "../conditions.ts";
 import { type JobContext, whyGone, workspaceOf } from "../job-context.ts";
 import { messageOf } from "../waiting.ts";
 import { firstSeen, observeAbsence, sightingDelayMs } from "../work/observe-child.ts";
 import { cannotStart } from "./chain.ts";
 import { ownValues, type StepListContext } from "./context.ts";
+import { reportOf } from "./github.ts";
 
 /** A script step, and the inputs for its decisions. */
 export interface StepContext {
@@ -102,21 +103,26 @@ function observeEnd(run: Run, input: StepContext): StepEvent | undefined {
   const { job, budget } = input;
   const { now } = input.context;
   const status = run.status ?? { phase: "Pending" };
+  if (!["Succeeded", "Failed", "Timeout", "Cancelled"].includes(status.phase)) return undefined;
+  const report = reportOf(input.context, input.plan, run);
+  const { warnings = [] } = report;
   const end: RunEnd = {
     now,
+    ...(warnings.length > 0 && budget.take(bytesOf(warnings)) && { warnings }),
     ...(status.exitCode === undefined ? {} : { exitCode: status.exitCode }),
     ...(status.attempt === undefined ? {} : { attempt: status.attempt }),
     ...(status.startTime === undefined ? {} : { startTime: status.startTime }),
     ...(status.completionTime === undefined ? {} : { completionTime: status.completionTime }),
   };
   const failed = (reason: Exclude<RunFailureReason, "Cancelled">, left: Left): StepEvent => {
-    const continued = passesOver(input);
+    const continued = report.continued || passesOver(input);
     return { type: "CHILD_FAILED", reason, ...(continued && { continued }), ...end, ...left };
   };
-  const { outputs } = status;
+  const outputs = status.outputs && report.outputs;
   switch (status.phase) {
     case "Succeeded": {
-      const size = bytesOf([status.outputs, status.artifactRefs]);
+      if (report.skipped) return { type: "CHILD_SKIPPED", message: whySkipped(input.plan), now };
+      const size = bytesOf([outputs, status.artifactRefs]);
       if (!budget.take(size)) {
         const text = `the outputs and artifacts of Run ${run.metadata.name} would exceed the size limit of the WorkflowRun's status`;
         return failed("OutputsTooLarge", { message: text });
@@ -130,12 +136,14 @@ function observeEnd(run: Run, input: StepContext): StepEvent | undefined {
     }
     case "Failed":
     case "Timeout":
-      return failed(failureOf(status.reason), leftBy(run, input));
-    case "Cancelled":
-      return { type: "CHILD_CANCELLED", ...end, ...leftBy(run, input) };
+      return failed(failureOf(status.reason), leftBy(run, outputs, report.error, input));
     default:
-      return undefined;
+      return { type: "CHILD_CANCELLED", ...end, ...leftBy(run, outputs, undefined, input) };
   }
+}
+
+function whySkipped({ work, if: condition }: StepPlan): string {
+  return work.kind === "github" && work.step.phase !== "main" ? "the action had nothing to do" : notMet(condition);
 }
 
 interface Left {
@@ -147,11 +155,10 @@ interface Left {
  * Returns the message and outputs of an unsuccessful Run. Outputs that do not fit are mentioned in the message, but do not
  * change the reason.
  */
-function leftBy(run: Run, input: StepContext): Left {
+function leftBy(run: Run, outputs: Left["outputs"], error: string | undefined, input: StepContext): Left {
   const { budget } = input;
   const { metadata, status } = run;
-  const message = budget.fit(wordsOf(run, input) ?? `Run ${metadata.name} ended as ${status?.phase}`);
-  const { outputs } = status ?? {};
+  const message = budget.fit(error ?? wordsOf(run, input) ?? `Run ${metadata.name} ended as ${status?.phase}`);
   if (outputs === undefined) return { message };
   if (budget.takeOutputs(outputs)) return { outputs, message };
   return {

@@ -2,14 +2,14 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { restoreStep, stepMachine, stepStatus } from "#machines/step.ts";
-import type { ScriptWork, StepPlan } from "#workflows/plan.ts";
+import type { GithubWork, ScriptWork, StepPlan } from "#workflows/plan.ts";
 import type { JobContext } from "../job-context.ts";
 import { type AdvancedStep, type Chain, hasTurn, jobWith, refusal, type StepMover, stepCourse } from "./chain.ts";
 import type { StepListContext } from "./context.ts";
 import { observeRun, observeTurn, type StepContext } from "./observe-script.ts";
 
-/** Advances a script step, which is one child Run. */
-export const scriptMover: StepMover<ScriptWork> = { advance: advanceRun, deadline: () => undefined };
+/** Advances a script step or a GitHub step, which is one child Run. */
+export const scriptMover: StepMover<ScriptWork | GithubWork> = { advance: advanceRun, deadline: () => undefined };
 
 function advanceRun(chain: Chain, stepList: StepListContext, plan: StepPlan, old: StepStatus): AdvancedStep {
   const { context, budget, stored } = chain;

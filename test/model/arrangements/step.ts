@@ -2,6 +2,7 @@ import type { AnyMachineSnapshot } from "xstate";
 import type { StepStatus, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { runs } from "#api/resources.ts";
 import { newStep, restoreStep, type StepEvent } from "#machines/step.ts";
+import { resultOutput } from "#workflows/github/contract.ts";
 import { arranged, byItself, type Scene } from "./arranged.ts";
 import { namespace } from "./pool.ts";
 import { job, step, type WorkflowFixture, WorkflowStage } from "./workflow-stage.ts";
@@ -15,6 +16,7 @@ const start: StepEvent = { type: "START", runName, now };
 const succeeded: StepEvent = { type: "CHILD_SUCCEEDED", exitCode: 0, now };
 const failed: StepEvent = { type: "CHILD_FAILED", reason: "ExitNonZero", message, exitCode: 3, now };
 const runCancelled: StepEvent = { type: "CHILD_CANCELLED", message, now };
+const skipped: StepEvent = { type: "CHILD_SKIPPED", message, now };
 const missing: StepEvent = { type: "CHILD_MISSING", now };
 const taken: StepEvent = { type: "NAME_TAKEN", runName: "ci-build-test-5e6f7a8b", message, now };
 const refused: StepEvent = { type: "CHILD_REFUSED", message, now };
@@ -121,6 +123,20 @@ export const stepArrangements = arranged<StepStage, StepEvent>({
         event === cancel && snapshot.value === "Stopping" ? { type: "CANCEL" } : undefined,
     }),
     scene({
+      name: "a GitHub step that its Run skips",
+      step: "set-up-job",
+      spec: { workflowRef: { name: "github" }, timeout },
+      workflows: {
+        github: {
+          github: {},
+          jobs: { build: job([{ id: "test", github: { step: { run: "true" } } }], { github: {} }) },
+        },
+      },
+      hasNeighbours: true,
+      events: ({ value }) =>
+        ({ Waiting: [start], Running: [skipped, cancel], Stopping: [skipped] })[String(value)] ?? [],
+    }),
+    scene({
       name: "a step after another one",
       step: "package",
       spec: two,
@@ -155,6 +171,8 @@ export const stepArrangements = arranged<StepStage, StepEvent>({
       else await stage.setRun("build", stage.subjectStep, { phase: "Pending", reason, ...(says && { message: says }) });
     },
     CHILD_SUCCEEDED: (stage) => stage.succeed("build", stage.subjectStep),
+    CHILD_SKIPPED: (stage) =>
+      stage.succeed("build", stage.subjectStep, { outputs: { [resultOutput]: '{"skipped":true}' } }),
     CHILD_FAILED: (stage) => stage.fail("build", stage.subjectStep),
     CHILD_CANCELLED: (stage) => stage.cancelled("build", stage.subjectStep),
     async CHILD_MISSING(stage) {

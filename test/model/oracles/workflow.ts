@@ -36,7 +36,7 @@ export const stepOracle: Oracle = {
   heeds: {
     Waiting: always("START", "CANNOT_START", "SKIP"),
     Running: {
-      ...always("CHILD_SUCCEEDED", "CHILD_FAILED", "CHILD_CANCELLED", "CHILD_MISSING"),
+      ...always("CHILD_SUCCEEDED", "CHILD_FAILED", "CHILD_CANCELLED", "CHILD_SKIPPED", "CHILD_MISSING"),
       ...always("NAME_TAKEN", "CHILD_REFUSED", "REPLACE", "CANCEL"),
       CHILD_SEEN: (before, event) =>
         !has(before, "startTime") ||
@@ -44,7 +44,7 @@ export const stepOracle: Oracle = {
         !saysSame(before.message, field(event, "message")) ||
         number(field(event, "attempt") ?? before.attempt) !== number(before.attempt),
     },
-    Stopping: always("CHILD_SUCCEEDED", "CHILD_FAILED", "CHILD_CANCELLED", "CHILD_MISSING", "CANCEL"),
+    Stopping: always("CHILD_SUCCEEDED", "CHILD_FAILED", "CHILD_CANCELLED", "CHILD_SKIPPED", "CHILD_MISSING", "CANCEL"),
   },
   leadsTo: {
     START: ["Running"],
@@ -53,6 +53,7 @@ export const stepOracle: Oracle = {
     CHILD_SEEN: ["stays"],
     CHILD_SUCCEEDED: ["Succeeded"],
     CHILD_FAILED: ["Failed"],
+    CHILD_SKIPPED: ["Skipped"],
     CHILD_CANCELLED: ({ before }) => [before.phase === "Stopping" ? "Cancelled" : "Failed"],
     CHILD_MISSING: ({ before }) =>
       before.phase === "Stopping" ? ["Cancelled"] : [has(before, "startTime") ? "Failed" : "Running"],
@@ -77,7 +78,8 @@ export const stepOracle: Oracle = {
         !(effects.includes("createRun") && has(before, "startTime")) || move.event.type === "REPLACE",
       "at most 100 names are tried": Number(after.collision ?? 0) <= 100,
       "the number of names tried never falls": Number(after.collision ?? 0) >= Number(before.collision ?? 0),
-      "a step that never ran has no Run": after.phase !== "Skipped" || !has(after, "runName"),
+      "a skipped step only has a Run if that Run skipped it":
+        after.phase !== "Skipped" || has(after, "runName") === (move.event.type === "CHILD_SKIPPED"),
       "an end without success has a reason":
         !ends.includes(after.phase) || after.phase === "Succeeded" || has(after, "reason"),
       "outputs are told with the end": tellsOutputs(move),

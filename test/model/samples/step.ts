@@ -34,6 +34,7 @@ export const stepSamples: Samples<StepEvent> = {
     { type: "CHILD_FAILED", reason: "ExitNonZero", message, continued: true, now: at(9) },
   ],
   CHILD_CANCELLED: [{ type: "CHILD_CANCELLED", outputs: { tests: "failed" }, message, completionTime, now: at(9) }],
+  CHILD_SKIPPED: [{ type: "CHILD_SKIPPED", message, now: at(9) }],
   CHILD_MISSING: [{ type: "CHILD_MISSING", now: at(9) }],
   NAME_TAKEN: [{ type: "NAME_TAKEN", runName: "ci-build-test-5e6f7a8b", message, now: at(2) }],
   CHILD_REFUSED: [{ type: "CHILD_REFUSED", message, now: at(2) }],

@@ -127,7 +127,7 @@ spec:
                   items:
                     type: object
                     x-kubernetes-validations:
-                      - rule: "(has(self.run) ? 1 : 0) + (has(self.uses) ? 1 : 0) + (has(self.suspend) ? 1 : 0) == 1"
+                      - rule: "(has(self.run) ? 1 : 0) + (has(self.uses) ? 1 : 0) + (has(self.suspend) ? 1 : 0) + (has(self.github) ? 1 : 0) == 1"
                         message: exactly one of run, uses and suspend must be set
                     properties:
                       id:
@@ -264,6 +264,10 @@ spec:
                         type: number
                         minimum: 0
                         maximum: 525600
+                      github:
+                        description: The step as it is written in a GitHub workflow. Requires `spec.github`.
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
                       args:
                         description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true

@@ -105,6 +105,10 @@ spec:
                   message: jobs cannot be changed; create a new object instead
                   fieldPath: .jobs
                   reason: FieldValueForbidden
+                - rule: has(self.caller) == has(oldSelf.caller) && (!has(self.caller) || self.caller == oldSelf.caller)
+                  message: caller cannot be changed; create a new object instead
+                  fieldPath: .caller
+                  reason: FieldValueForbidden
                 - rule: has(self.parallelism) == has(oldSelf.parallelism) && (!has(self.parallelism) || self.parallelism == oldSelf.parallelism)
                   message: parallelism cannot be changed; create a new object instead
                   fieldPath: .parallelism
@@ -214,7 +218,7 @@ spec:
                         items:
                           type: object
                           x-kubernetes-validations:
-                            - rule: "(has(self.run) ? 1 : 0) + (has(self.uses) ? 1 : 0) + (has(self.suspend) ? 1 : 0) == 1"
+                            - rule: "(has(self.run) ? 1 : 0) + (has(self.uses) ? 1 : 0) + (has(self.suspend) ? 1 : 0) + (has(self.github) ? 1 : 0) == 1"
                               message: exactly one of run, uses and suspend must be set
                           properties:
                             id:
@@ -351,6 +355,10 @@ spec:
                               type: number
                               minimum: 0
                               maximum: 525600
+                            github:
+                              description: The step as it is written in a GitHub workflow. Requires `spec.github`.
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             args:
                               description: Not supported. An object that sets this field is rejected.
                               x-kubernetes-preserve-unknown-fields: true
@@ -385,7 +393,7 @@ spec:
                         description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
                       concurrency:
-                        description: Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress}`.
+                        description: Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress, queue}`.
                         x-kubernetes-preserve-unknown-fields: true
                       environment:
                         description: Not supported. An object that sets this field is rejected.
@@ -416,6 +424,118 @@ spec:
                         type: number
                         minimum: 0
                         maximum: 525600
+                      github:
+                        description: The other keys of the job, as they are written in a GitHub workflow. Requires `spec.github`.
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                caller:
+                  description: What a GitHub workflow inherits from the job that calls it. The controller sets this field.
+                  type: object
+                  required:
+                    - settings
+                  properties:
+                    settings:
+                      description: Settings of a run, which also apply to the workflows that it calls.
+                      type: object
+                      properties:
+                        context:
+                          description: The `github` context, including the event.
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                        vars:
+                          description: The `vars` context.
+                          type: object
+                          maxProperties: 128
+                          additionalProperties:
+                            type: string
+                            maxLength: 32768
+                        env:
+                          description: Environment variables for all steps. The workflow's `env` overrides them.
+                          type: object
+                          maxProperties: 128
+                          additionalProperties:
+                            type: string
+                            maxLength: 32768
+                        runner:
+                          description: Environment variables that configure the step runner, such as `RUNNER_SOURCE`.
+                          type: object
+                          maxProperties: 128
+                          additionalProperties:
+                            type: string
+                            maxLength: 32768
+                        platforms:
+                          description: Names of Runtimes, by `runs-on` label. Other labels select the Runtime with a matching name.
+                          type: object
+                          maxProperties: 128
+                          additionalProperties:
+                            type: string
+                            maxLength: 32768
+                        machine:
+                          description: The only machine of a local run. Jobs whose labels do not match it are left out.
+                          type: object
+                          required:
+                            - runtime
+                            - os
+                            - arch
+                          properties:
+                            runtime:
+                              description: Name of the machine's Runtime.
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              minLength: 1
+                              maxLength: 63
+                            os:
+                              description: Operating system of the machine.
+                              type: string
+                              enum:
+                                - linux
+                                - macos
+                                - windows
+                            arch:
+                              description: Processor architecture of the machine, such as `x64` or `arm64`.
+                              type: string
+                              maxLength: 63
+                        matrix:
+                          description: Matrix values to run, by key. Instances with other values are left out.
+                          type: object
+                          maxProperties: 64
+                          additionalProperties:
+                            type: array
+                            maxItems: 256
+                            x-kubernetes-list-type: atomic
+                            items:
+                              type: string
+                              maxLength: 1024
+                    secrets:
+                      description: How the calling jobs pass their secrets, starting with the outermost job.
+                      type: array
+                      maxItems: 16
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: object
+                        required:
+                          - values
+                          - contexts
+                        properties:
+                          values:
+                            description: The `secrets` of the calling job, as unevaluated expressions.
+                            type: object
+                            maxProperties: 128
+                            additionalProperties:
+                              type: string
+                              maxLength: 32768
+                          contexts:
+                            description: The contexts that the expressions read, except `secrets`.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                    literalInputs:
+                      description: Inputs whose values are written in the calling workflow's file.
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        maxLength: 1024
                 parallelism:
                   description: Maximum number of jobs that run at the same time.
                   type: integer
@@ -508,6 +628,11 @@ spec:
                       cancelInProgress:
                         description: If true, the run or job that is already in progress in the group is cancelled.
                         type: boolean
+                      queue:
+                        description: If set, the run or job waits behind other pending members instead of replacing them.
+                        type: string
+                        enum:
+                          - max
                       joinTime:
                         description: Time at which the run or job joined the group.
                         type: string
@@ -1005,6 +1130,14 @@ spec:
                               description: Time at which the step finished.
                               type: string
                               format: date-time
+                            warnings:
+                              description: How the step behaved differently than it would on GitHub, for example by using another toolchain.
+                              type: array
+                              maxItems: 8
+                              x-kubernetes-list-type: atomic
+                              items:
+                                type: string
+                                maxLength: 512
                             gate:
                               description: State of the gate, if the step is a gate.
                               type: object

@@ -216,7 +216,7 @@ spec:
                         items:
                           type: object
                           x-kubernetes-validations:
-                            - rule: "(has(self.run) ? 1 : 0) + (has(self.uses) ? 1 : 0) + (has(self.suspend) ? 1 : 0) == 1"
+                            - rule: "(has(self.run) ? 1 : 0) + (has(self.uses) ? 1 : 0) + (has(self.suspend) ? 1 : 0) + (has(self.github) ? 1 : 0) == 1"
                               message: exactly one of run, uses and suspend must be set
                           properties:
                             id:
@@ -353,6 +353,10 @@ spec:
                               type: number
                               minimum: 0
                               maximum: 525600
+                            github:
+                              description: The step as it is written in a GitHub workflow. Requires `spec.github`.
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
                             args:
                               description: Not supported. An object that sets this field is rejected.
                               x-kubernetes-preserve-unknown-fields: true
@@ -387,7 +391,7 @@ spec:
                         description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
                       concurrency:
-                        description: Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress}`.
+                        description: Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress, queue}`.
                         x-kubernetes-preserve-unknown-fields: true
                       environment:
                         description: Not supported. An object that sets this field is rejected.
@@ -418,6 +422,10 @@ spec:
                         type: number
                         minimum: 0
                         maximum: 525600
+                      github:
+                        description: The other keys of the job, as they are written in a GitHub workflow. Requires `spec.github`.
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
                 "on":
                   description: Triggers of the Workflow. kruntimes reads `schedule`, and the inputs of `workflow_dispatch` and `workflow_call`.
                   x-kubernetes-preserve-unknown-fields: true
@@ -439,7 +447,7 @@ spec:
                   description: Not supported. An object that sets this field is rejected.
                   x-kubernetes-preserve-unknown-fields: true
                 concurrency:
-                  description: Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress}`.
+                  description: Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress, queue}`.
                   x-kubernetes-preserve-unknown-fields: true
                 defaults:
                   description: Default settings, which individual steps can override.
@@ -459,6 +467,135 @@ spec:
                           description: Directory in which scripts run, relative to the job's directory. Can contain expressions.
                           type: string
                           maxLength: 1024
+                github:
+                  description: Marks a Workflow that krt imported from GitHub Actions. Its jobs, steps and expressions follow GitHub's rules.
+                  type: object
+                  properties:
+                    workflow:
+                      description: The `run-name`, `env`, `defaults` and `concurrency` keys of the workflow file.
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    events:
+                      description: Events that trigger the workflow on GitHub.
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        maxLength: 1024
+                    origin:
+                      description: Where the workflow file comes from, if it is in another repository.
+                      type: object
+                      required:
+                        - repository
+                        - ref
+                      properties:
+                        repository:
+                          description: Repository, as `OWNER/NAME`.
+                          type: string
+                          maxLength: 1024
+                        ref:
+                          description: Branch, tag or commit.
+                          type: string
+                          maxLength: 1024
+                    inputDefaults:
+                      description: Defaults of inputs that contain expressions, by input.
+                      type: object
+                      maxProperties: 128
+                      additionalProperties:
+                        type: string
+                        maxLength: 32768
+                    overrides:
+                      description: Inputs that override a member of `github` or `vars`, with the path of that member.
+                      type: object
+                      maxProperties: 64
+                      additionalProperties:
+                        type: array
+                        maxItems: 256
+                        x-kubernetes-list-type: atomic
+                        items:
+                          type: string
+                          maxLength: 1024
+                    onlyJobs:
+                      description: IDs of the jobs to run. If set, all other jobs are left out.
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        maxLength: 1024
+                    settings:
+                      description: Settings of a run, which also apply to the workflows that it calls.
+                      type: object
+                      properties:
+                        context:
+                          description: The `github` context, including the event.
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                        vars:
+                          description: The `vars` context.
+                          type: object
+                          maxProperties: 128
+                          additionalProperties:
+                            type: string
+                            maxLength: 32768
+                        env:
+                          description: Environment variables for all steps. The workflow's `env` overrides them.
+                          type: object
+                          maxProperties: 128
+                          additionalProperties:
+                            type: string
+                            maxLength: 32768
+                        runner:
+                          description: Environment variables that configure the step runner, such as `RUNNER_SOURCE`.
+                          type: object
+                          maxProperties: 128
+                          additionalProperties:
+                            type: string
+                            maxLength: 32768
+                        platforms:
+                          description: Names of Runtimes, by `runs-on` label. Other labels select the Runtime with a matching name.
+                          type: object
+                          maxProperties: 128
+                          additionalProperties:
+                            type: string
+                            maxLength: 32768
+                        machine:
+                          description: The only machine of a local run. Jobs whose labels do not match it are left out.
+                          type: object
+                          required:
+                            - runtime
+                            - os
+                            - arch
+                          properties:
+                            runtime:
+                              description: Name of the machine's Runtime.
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              minLength: 1
+                              maxLength: 63
+                            os:
+                              description: Operating system of the machine.
+                              type: string
+                              enum:
+                                - linux
+                                - macos
+                                - windows
+                            arch:
+                              description: Processor architecture of the machine, such as `x64` or `arm64`.
+                              type: string
+                              maxLength: 63
+                        matrix:
+                          description: Matrix values to run, by key. Instances with other values are left out.
+                          type: object
+                          maxProperties: 64
+                          additionalProperties:
+                            type: array
+                            maxItems: 256
+                            x-kubernetes-list-type: atomic
+                            items:
+                              type: string
+                              maxLength: 1024
             status:
               description: Observed state of the Workflow, including whether it is valid.
               type: object

@@ -1,0 +1,74 @@
+import { builtinInfo } from "../builtin/catalog.ts";
+import type { GithubStep } from "../contract.ts";
+import type { ActionDefinition } from "./model.ts";
+import { type Origin, originOf, resolveAction } from "./references.ts";
+
+/** What a step does, including the steps of the composite actions that it uses. */
+export interface StepFacts {
+  readonly pre: boolean;
+  readonly post: boolean;
+  readonly downloads: boolean;
+  /** Why the step may fail when it is reached. */
+  readonly obstacle?: { readonly message: string; readonly advice: string } | undefined;
+}
+
+export interface ActionSources {
+  /** Returns the definition of an action by its full name, or undefined if it could not be read. */
+  action(uses: string): ActionDefinition | undefined;
+  /** Returns whether a program is installed where the jobs run. Omit this function if that is not known. */
+  hasProgram?: ((name: string) => boolean) | undefined;
+}
+
+const nothing: StepFacts = { pre: false, post: false, downloads: false };
+
+/** The nesting limit of the step runner, and of GitHub's runner. */
+const maxDepth = 10;
+
+/** Returns a function that inspects steps. It inspects each action only once, however often the action is used. */
+export function stepInspector({ action, hasProgram }: ActionSources): (step: GithubStep, origin?: Origin) => StepFacts {
+  const known = new Map<string, StepFacts & { readonly depth: number }>();
+  const failing = (message: string, advice: string) => ({ ...nothing, depth: 0, obstacle: { message, advice } });
+  const tooDeep = failing(
+    `composite actions are nested more than ${maxDepth} levels deep`,
+    "Check that no action uses itself.",
+  );
+
+  function ofStep({ uses, shell, if: condition }: GithubStep, origin?: Origin): StepFacts & { depth: number } {
+    if (uses !== undefined) {
+      const name = resolveAction(uses, origin);
+      if (!known.has(name)) known.set(name, tooDeep).set(name, ofAction(name));
+      return known.get(name) ?? tooDeep;
+    }
+    const [program = ""] = shell?.trim().split(/\s/) ?? [];
+    // A step that tests for Windows is skipped elsewhere.
+    const isMissing =
+      /^(pwsh|powershell|cmd)$/.test(program) && hasProgram?.(program) === false && !/windows/i.test(String(condition));
+    return isMissing
+      ? failing(`the shell ${program} is not installed`, "Install it, or use bash.")
+      : { ...nothing, depth: 0 };
+  }
+
+  function ofAction(uses: string): StepFacts & { depth: number } {
+    const builtin = builtinInfo(uses);
+    if (builtin !== undefined) return { pre: false, post: builtin.post, downloads: builtin.downloads, depth: 0 };
+    const definition = uses.startsWith("docker://") ? undefined : action(uses);
+    if (uses.startsWith("docker://") || definition?.using === "docker")
+      return failing(`${uses} is a container action, which kruntimes cannot run`, "Replace it with a script.");
+    if (definition === undefined) {
+      const advice = "Check the name, unless an earlier step creates the action.";
+      return { ...failing(`could not read the action ${uses}`, advice), post: true, downloads: true };
+    }
+    const inner = definition.steps.map((step) => ofStep(step, originOf(uses)));
+    const depth = definition.using === "composite" ? 1 + Math.max(0, ...inner.map((step) => step.depth)) : 0;
+    return {
+      // As on GitHub, an action in the workspace has no pre script, because it does not exist before the checkout.
+      pre: !uses.startsWith("./") && definition.hasPre,
+      post: definition.hasPost || inner.some(({ post }) => post),
+      downloads: inner.some(({ downloads }) => downloads),
+      obstacle: depth > maxDepth ? tooDeep.obstacle : inner.find(({ obstacle }) => obstacle)?.obstacle,
+      depth,
+    };
+  }
+
+  return ofStep;
+}

@@ -1,0 +1,119 @@
+/** Validates a workflow with GitHub's parser. */
+import { FeatureFlags } from "@actions/expressions/features";
+import { convertConcurrency } from "@actions/workflow-parser/model/converter/concurrency";
+import { convertOn } from "@actions/workflow-parser/model/converter/events";
+import { handleTemplateTokenErrors } from "@actions/workflow-parser/model/converter/handle-errors";
+import { convertJobs } from "@actions/workflow-parser/model/converter/jobs";
+import { JSONObjectReader } from "@actions/workflow-parser/templates/json-object-reader";
+import type { ObjectReader } from "@actions/workflow-parser/templates/object-reader";
+import { TemplateSchema } from "@actions/workflow-parser/templates/schema/index";
+import { TemplateContext, TemplateValidationErrors } from "@actions/workflow-parser/templates/template-context";
+import { readTemplate } from "@actions/workflow-parser/templates/template-reader";
+import {
+  BooleanToken,
+  LiteralToken,
+  MappingToken,
+  NullToken,
+  NumberToken,
+  SequenceToken,
+  StringToken,
+  type TemplateToken,
+} from "@actions/workflow-parser/templates/tokens/index";
+import { NoOperationTraceWriter } from "@actions/workflow-parser/templates/trace-writer";
+// The package does not export its schema, and its entry point imports the schema in a way that Node.js rejects.
+import definitions from "../../../node_modules/@actions/workflow-parser/dist/workflow-v1.0.min.json" with {
+  type: "json",
+};
+import { error, type Finding } from "./model.ts";
+import { nodesOf, type YamlNode } from "./yaml.ts";
+
+const maxErrors = 50;
+
+let schema: TemplateSchema | undefined;
+
+const converters: Readonly<Record<string, (context: TemplateContext, token: TemplateToken) => unknown>> = {
+  on: convertOn,
+  jobs: convertJobs,
+  concurrency: convertConcurrency,
+};
+
+export function githubErrors(root: YamlNode): Finding[] {
+  schema ??= TemplateSchema.load(new JSONObjectReader(undefined, JSON.stringify(definitions)));
+  const context = new TemplateContext(
+    new TemplateValidationErrors(maxErrors, 500),
+    schema,
+    new NoOperationTraceWriter(),
+  );
+  context.state.featureFlags = new FeatureFlags({ all: true });
+  const nodes = nodesOf(root);
+  const workflow = readTemplate(context, "workflow-root", new TreeReader(root, nodes), undefined);
+  if (context.errors.count === 0 && workflow instanceof MappingToken) {
+    for (const { key, value } of workflow)
+      handleTemplateTokenErrors(value, context, undefined, () => converters[key.toString()]?.(context, value));
+  }
+  return context.errors
+    .getErrors()
+    .filter(({ rawMessage }) => !isAboutValidExpression(rawMessage))
+    .map(({ rawMessage, range }) => {
+      const { path, position } = nodes[(range?.start.line ?? 1) - 1] ?? root;
+      return { ...error(path, plain(rawMessage), adviceFor(path)), ...position };
+    });
+}
+
+/** The converters expect literals in some places where the schema, and GitHub itself, allow an expression. */
+const isAboutValidExpression = (message: string): boolean =>
+  /^Unexpected type '(Basic|Insert)ExpressionToken'/.test(message);
+
+const plain = (message: string): string =>
+  message.replace(/^[A-Z](?=[a-z ])/, (first) => first.toLowerCase()).replace(/\.$/, "");
+
+const adviceFor = (path: string): string =>
+  path.endsWith("[<<]")
+    ? "GitHub does not support merge keys. Use an alias as the whole value."
+    : "GitHub rejects this too. See the workflow syntax for GitHub Actions.";
+
+type Event = TemplateToken | "end";
+
+/** Presents a tree to GitHub's parser. The line of each token is the number of its node, so that an error leads back to the field. */
+class TreeReader implements ObjectReader {
+  readonly #events: readonly Event[];
+  #next = 0;
+
+  constructor(root: YamlNode, nodes: readonly YamlNode[]) {
+    const numbers = new Map(nodes.map((node, index) => [node, index + 1]));
+    const eventsOf = (node: YamlNode): Event[] => {
+      const start = { line: numbers.get(node) ?? 1, column: 1 };
+      const range = { start, end: start };
+      if (node.kind === "list")
+        return [new SequenceToken(undefined, range, undefined), ...node.items.flatMap(eventsOf), "end"];
+      if (node.kind === "map") {
+        const members = node.members.flatMap(({ key, value }) => [...eventsOf(key), ...eventsOf(value)]);
+        return [new MappingToken(undefined, range, undefined), ...members, "end"];
+      }
+      const { value } = node;
+      if (typeof value === "string") return [new StringToken(undefined, range, value, undefined)];
+      if (typeof value === "number") return [new NumberToken(undefined, range, value, undefined)];
+      return [
+        value === null
+          ? new NullToken(undefined, range, undefined)
+          : new BooleanToken(undefined, range, value, undefined),
+      ];
+    };
+    this.#events = eventsOf(root);
+  }
+
+  #take<T extends Event>(matches: (event: Event | undefined) => event is T): T | undefined {
+    const event = this.#events[this.#next];
+    if (!matches(event)) return undefined;
+    this.#next++;
+    return event;
+  }
+
+  allowLiteral = () => this.#take((event) => event instanceof LiteralToken);
+  allowSequenceStart = () => this.#take((event) => event instanceof SequenceToken);
+  allowMappingStart = () => this.#take((event) => event instanceof MappingToken);
+  allowSequenceEnd = () => this.#take((event) => event === "end") !== undefined;
+  allowMappingEnd = this.allowSequenceEnd;
+  validateStart(): void {}
+  validateEnd(): void {}
+}

@@ -1,0 +1,72 @@
+import type { GithubSettings } from "#api/kinds/github.ts";
+import { under } from "../../field-error.ts";
+import { expandMatrix } from "../../matrix.ts";
+import { expressionsIn, usageOf } from "../expression.ts";
+import { isMap } from "../model.ts";
+import { evaluateEarly } from "../plan/early.ts";
+import { excludedByFilter, noMachine, type Placement, placementOf } from "../plan/placement.ts";
+import { type GithubJob, type Problem, warning } from "./model.ts";
+
+export interface KnownPlacements {
+  /** The Runtimes that the file determines. */
+  readonly runtimes: readonly string[];
+  /** No instance of the job has a machine. */
+  readonly isLeftOut: boolean;
+  /** The Runtime of the job, if it does not depend on any expression. */
+  readonly fixed?: string | undefined;
+  readonly warnings: readonly Problem[];
+}
+
+/** Predicts where a job runs, with the same code that the controller uses. */
+export function knownPlacements(job: GithubJob, path: string, settings: GithubSettings): KnownPlacements {
+  const image = isMap(job.container) ? job.container.image : job.container;
+  const trees = expressionsIn([job["runs-on"], image]);
+  const instances = trees.length === 0 ? [{}] : knownInstances(job, settings);
+  const isKnown = readsOnly(trees, ["matrix", "github", "vars"]) && instances !== undefined;
+  const placements = (isKnown ? instances : []).flatMap((matrix): Placement[] => {
+    try {
+      return [placementOf(job, settings, { contexts: { matrix, github: settings.context, vars: settings.vars } })];
+    } catch {
+      // The job reports the error when it starts.
+      return [];
+    }
+  });
+  const runtimes = [...new Set(placements.flatMap(({ runtime }) => runtime || []))];
+  const at = under(path, "runs-on");
+  const warnings = placements.flatMap(({ labels, runtime, warnings: differences }) =>
+    runtime === undefined
+      ? [
+          warning(
+            at,
+            `the job is left out: ${noMachine(labels)}`,
+            `To run it here anyway, add --platform ${labels[0]}=this-machine.`,
+          ),
+        ]
+      : differences.map((message) => warning(at, message, "Check that the job works on this machine.")),
+  );
+  return {
+    runtimes: isKnown || settings.machine === undefined ? runtimes : [settings.machine.runtime],
+    isLeftOut: placements.length > 0 && runtimes.length === 0,
+    fixed: trees.length === 0 ? runtimes[0] : undefined,
+    warnings: [...new Map(warnings.map((each) => [each.message, each])).values()],
+  };
+}
+
+const readsOnly = (trees: ReturnType<typeof expressionsIn>, contexts: readonly string[]): boolean =>
+  trees.every((tree) => usageOf(tree).paths.every(([context = ""]) => contexts.includes(context)));
+
+function knownInstances(
+  { strategy }: GithubJob,
+  settings: GithubSettings,
+): Readonly<Record<string, unknown>>[] | undefined {
+  const matrix = typeof strategy === "object" ? strategy.matrix : strategy;
+  if (matrix === undefined) return [{}];
+  if (typeof strategy === "string" || !readsOnly(expressionsIn(matrix), ["github", "vars"])) return undefined;
+  const expanded = expandMatrix(
+    "",
+    evaluateEarly(matrix, { contexts: { github: settings.context, vars: settings.vars } }),
+  );
+  return expanded.ok
+    ? expanded.instances.map(({ values }) => values).filter((each) => !excludedByFilter(each, settings))
+    : undefined;
+}

@@ -1,0 +1,72 @@
+/** Warnings about the parts of a workflow that kruntimes runs differently than GitHub does. */
+import { under } from "../../field-error.ts";
+import { builtinInfo } from "../builtin/catalog.ts";
+import type { GithubStep, Scalar } from "../contract.ts";
+import { expressionsIn, spansOf, wholeExpression } from "../expression.ts";
+import { isMap, membersOf } from "../model.ts";
+import { readsUnnamedSecrets } from "../plan/secrets.ts";
+import type { StepFacts } from "./actions.ts";
+import { type GithubJob, type Problem, warning } from "./model.ts";
+
+const unusedJobKeys = {
+  environment: [
+    "the approvals, variables and secrets of an environment do not apply",
+    "Pass them with --var and --secret.",
+  ],
+  snapshot: ["kruntimes does not create an image of the runner", "Build the image of a Runtime instead."],
+  "cancel-timeout-minutes": ["a cancelled job always has five minutes to clean up", "No change is needed."],
+} as const;
+
+export function jobWarnings(job: GithubJob, path: string): Problem[] {
+  const { steps: _, ...head } = job;
+  const unused = (value: unknown, at: string, used: readonly string[]) =>
+    membersOf(value)
+      .filter(([key]) => !used.includes(key))
+      .map(([key]) =>
+        warning(under(at, key), `${key} has no effect`, "Configure it in the Pod template of the Runtime."),
+      );
+  const services = membersOf(job.services).flatMap(([id, service]) => {
+    const at = under(path, "services", id);
+    const hostName = warning(at, `the service has no host name "${id}"`, "Connect to localhost.");
+    return [
+      ...unused(service, at, ["image", "env", "ports", "options"]),
+      ...(job.container === undefined ? [] : [hostName]),
+    ];
+  });
+  return [
+    ...Object.entries(unusedJobKeys).flatMap(([key, [message, advice]]) =>
+      key in job ? [warning(under(path, key), message, advice)] : [],
+    ),
+    ...unused(job.container, under(path, "container"), ["image", "env"]),
+    ...services,
+    ...expressionWarnings(head, path),
+  ];
+}
+
+export function stepWarnings(step: GithubStep, path: string, { obstacle }: StepFacts): Problem[] {
+  const inputs = builtinInfo(step.uses ?? "")?.warnings(isMap(step.with) ? step.with : {}) ?? [];
+  const field = under(path, step.uses === undefined ? "shell" : "uses");
+  return [
+    ...(obstacle === undefined
+      ? []
+      : [warning(field, `this step fails if it is reached: ${obstacle.message}`, obstacle.advice)]),
+    ...inputs.map(({ input, message }) =>
+      warning(under(path, "with", input), message, "Check that the job works without it."),
+    ),
+    ...expressionWarnings(step, path),
+  ];
+}
+
+export function expressionWarnings(value: { readonly if?: Scalar }, path: string): Problem[] {
+  const condition = String(value.if ?? "");
+  const isString = spansOf(condition).length > 0 && wholeExpression(condition) === undefined;
+  const alwaysTrue =
+    "as on GitHub, text or a line break around ${{ }} makes this condition a string, which is always true";
+  const unnamed = "a step only receives the secrets that it names, so this expression does not see the others";
+  return [
+    ...(isString ? [warning(under(path, "if"), alwaysTrue, "Remove ${{ and }}.")] : []),
+    ...(expressionsIn(value).some(readsUnnamedSecrets)
+      ? [warning(path, unnamed, "Refer to each secret as secrets.NAME.")]
+      : []),
+  ];
+}

@@ -1,0 +1,62 @@
+/** Looks up the artifacts that a step can download, at the time when the step starts. */
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import { type RunArtifactInput, RunSpec } from "#api/kinds/run.ts";
+import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { boundOf } from "#api/schema.ts";
+import { type StoreOwner, unreadable } from "../../artifacts.ts";
+import { fitsPattern } from "../../references.ts";
+import type { AvailableArtifact } from "../contract.ts";
+
+const maxInputs = boundOf(RunSpec.properties.artifactInputs);
+
+/** Returns the artifacts of some jobs, oldest first. If several jobs have used the same name, the job that started last wins. */
+export function artifactsOf(jobs: Iterable<JobStatus>): ArtifactRef[] {
+  const ordered = [...jobs].toSorted((a, b) => (a.startTime ?? "").localeCompare(b.startTime ?? ""));
+  const byName = new Map(ordered.flatMap(({ artifacts = {} }) => Object.entries(artifacts)));
+  return [...byName.values()];
+}
+
+/** The inputs of `actions/download-artifact`, as far as they are known before the step starts. */
+export interface ArtifactQuery {
+  readonly name?: string | undefined;
+  readonly pattern?: string | undefined;
+}
+
+/** Returns a superset of the artifacts that a query selects. The action makes the exact selection. */
+function matching(artifacts: readonly ArtifactRef[], { name, pattern }: ArtifactQuery): readonly ArtifactRef[] {
+  if (name) return artifacts.filter((ref) => ref.name === name);
+  if (!pattern || /[!(\\]/.test(pattern)) return artifacts;
+  const widened = pattern.replace(/[{[].*[}\]]/s, "*");
+  return artifacts.filter((ref) => fitsPattern(ref.name, widened));
+}
+
+export type StagedArtifacts =
+  | { readonly ok: true; readonly available: AvailableArtifact[]; readonly inputs: RunArtifactInput[] }
+  | { readonly ok: false; readonly reason: "ArtifactStoreMismatch"; readonly message: string };
+
+/** @param query undefined if the step may download any artifact, or none */
+export function stageArtifacts(
+  artifacts: readonly ArtifactRef[],
+  query: ArtifactQuery | undefined,
+  runtime: StoreOwner,
+): StagedArtifacts {
+  const wanted = matching(artifacts, { name: query?.name?.trim(), pattern: query?.pattern?.trim() });
+  for (const ref of query === undefined ? [] : wanted) {
+    const why = unreadable(ref, runtime);
+    if (why !== undefined)
+      return {
+        ok: false,
+        reason: "ArtifactStoreMismatch",
+        message: `the step needs artifact "${ref.name}", but ${why}`,
+      };
+  }
+  const inputs = wanted
+    .filter((ref) => unreadable(ref, runtime) === undefined)
+    .slice(0, maxInputs)
+    .map((ref, index) => ({ ref, path: `.krt-artifacts/${index}` }));
+  const available = artifacts.map(({ name }) => {
+    const path = inputs.find(({ ref }) => ref.name === name)?.path;
+    return { name, ...(path !== undefined && { path }) };
+  });
+  return { ok: true, available, inputs };
+}

@@ -1,0 +1,199 @@
+/** Compiles a stored GitHub workflow. krt has validated the file, so the errors here are about a Workflow that was edited later. */
+import type { WorkflowGithub } from "#api/kinds/github.ts";
+import type { JobSpec } from "#api/kinds/job.ts";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { forbidden, invalid, required } from "#api/validation/rule.ts";
+import type { Work } from "#api/work.ts";
+import { type FieldError, under } from "../../field-error.ts";
+import { ancestorsOf, buildGraph } from "../../graph.ts";
+import { checkIdentifiers } from "../../identifiers.ts";
+import { compileInputs } from "../../inputs.ts";
+import { plainJobs } from "../../plain/jobs.ts";
+import { hasForm } from "../../plain/model.ts";
+import { plainTriggers } from "../../plain/triggers.ts";
+import type { Compiled, ConcurrencyPlan, JobPlan, StepPlan, Where, WorkflowPlan } from "../../plan.ts";
+import { scheduleErrors } from "../../schedule.ts";
+import { checkUsedName } from "../../used-name.ts";
+import { type Uses, useErrors } from "../../uses.ts";
+import type { Scalar } from "../contract.ts";
+import { expressionsIn, GithubExpressionError } from "../expression.ts";
+import { isKnownEarly } from "./early.ts";
+import { JobForm, StepForm, WorkflowForm } from "./forms.ts";
+import { completeStep, type ListedStep, listSteps, maxWrittenSteps, setupStep } from "./job-steps.ts";
+import { strategyOf } from "./strategy.ts";
+import { conditionOf, flagOf, templateOf } from "./templates.ts";
+
+type Errors = FieldError[];
+
+export function* compileGithub(
+  spec: WorkflowSpec,
+  github: WorkflowGithub,
+  { path }: Where,
+  uses: Uses,
+): Work<Compiled<WorkflowPlan>> {
+  const errors = unusedFields(spec, ["env", "defaults", "concurrency", "run-name"], path, "github.workflow");
+  const jobsPath = under(path, "jobs");
+  const jobs = plainJobs(spec, jobsPath, errors);
+  const on = plainTriggers(spec, path, errors);
+  yield* uses.prepare(spec.jobs);
+  const { graph, errors: graphErrors } = buildGraph(jobs, jobsPath);
+  const { inputs, errors: inputErrors } = compileInputs(on.inputs, under(path, "inputs"));
+  const ids = graph.order.map((id) => [id, under(jobsPath, id)] as const);
+  errors.push(...graphErrors, ...inputErrors, ...checkIdentifiers("job", ids));
+  errors.push(...on.schedule.flatMap((one, at) => scheduleErrors(one, inputs, under(path, "on", "schedule", at))));
+  const plans = new Map<string, JobPlan>();
+  for (const [id, at] of ids) {
+    const job = spec.jobs[id] ?? {};
+    const body = yield* compileJob(job, at, uses, errors);
+    const links = { needs: graph.needs.get(id) ?? [], dependents: graph.dependents.get(id) ?? [] };
+    if (body !== undefined) plans.set(id, { id, path: at, ...links, ancestors: ancestorsOf(id, graph), ...body });
+  }
+  const { workflow = {} } = github;
+  const at = under(path, "github", "workflow");
+  if (!hasForm(WorkflowForm, workflow, { path: at, errors })) return { ok: false, errors };
+  const head = checked(at, errors, () => {
+    expressionsIn([workflow, github.inputDefaults]);
+    const { name } = spec;
+    const runName = workflow["run-name"]?.trim()
+      ? templateOf(workflow["run-name"])
+      : name && { text: name, expressions: [] };
+    return { ...(runName && { runName }), ...concurrencyOf(workflow) };
+  });
+  const outputs = checked(under(path, "outputs"), errors, () =>
+    Object.entries(on.outputs).map(([name, { value }]) => [name, templateOf(value)] as const),
+  );
+  if (errors.length > 0) return { ok: false, errors };
+  const plan = { order: graph.order, jobs: plans, env: new Map(), inputs, outputs: new Map(outputs), ...head };
+  return { ok: true, plan: { ...plan, github: { ...github, workflow } } };
+}
+
+type JobBody = Omit<JobPlan, "id" | "path" | "needs" | "ancestors" | "dependents">;
+
+function* compileJob(job: JobSpec, path: string, uses: Uses, errors: Errors): Work<JobBody | undefined> {
+  const known = ["name", "needs", "if", "runs-on", "uses", "steps", "github"];
+  const others = Object.keys(job).filter((key) => !known.includes(key));
+  errors.push(...unusedFields(job, others, path, "the job's github field"));
+  const { github: form } = job;
+  const at = under(path, "github");
+  if (!hasForm(JobForm, form, { path: at, errors })) return undefined;
+  const work =
+    job.uses === undefined ? yield* compileSteps(job, path, errors) : compileCall(job.uses, path, uses, errors);
+  const condition = checked(under(path, "if"), errors, () =>
+    job.if === undefined ? {} : { if: conditionOf(job.if as Scalar) },
+  );
+  return checked(at, errors, () => {
+    expressionsIn(form);
+    const output = (name: string) => `\${{ steps['${completeStep}'].outputs['${name.replaceAll("'", "''")}'] }}`;
+    return {
+      ...condition,
+      ...concurrencyOf(form),
+      ...strategyOf(form),
+      env: new Map(),
+      outputs: new Map(Object.keys(form.outputs ?? {}).map((name) => [name, templateOf(output(name))])),
+      continueOnError: flagOf(form["continue-on-error"]),
+      work,
+      github: form,
+    };
+  });
+}
+
+function compileCall(workflow: string, path: string, uses: Uses, errors: Errors): JobPlan["work"] {
+  const at = under(path, "uses");
+  const invalidName = checkUsedName("Workflow", workflow, at);
+  const used = invalidName.length > 0 ? undefined : uses.workflow(workflow);
+  errors.push(...(used === undefined ? invalidName : useErrors(used, at)));
+  return { kind: "workflow", workflow, with: new Map(), ...(used?.kind === "plan" && { inputs: used.plan.inputs }) };
+}
+
+function* compileSteps(job: JobSpec, path: string, errors: Errors): Work<JobPlan["work"]> {
+  const written = job.steps ?? [];
+  if (written.length > maxWrittenSteps) {
+    const message = `there are ${written.length} steps, but the limit is ${maxWrittenSteps}`;
+    errors.push(invalid(under(path, "steps"), message, "Split the job."));
+  }
+  for (const [index, step] of written.entries()) {
+    const at = under(path, "steps", index);
+    const others = Object.keys(step).filter((key) => !["id", "name", "github"].includes(key));
+    errors.push(...unusedFields(step, others, at, "the step's github.step"));
+    if (step.id === undefined) errors.push(required(under(at, "id"), "the step has no ID", "Give it a unique ID."));
+    hasForm(StepForm, step.github, { path: under(at, "github"), errors });
+  }
+  const listed = listSteps(job).map((step) => ({
+    step,
+    at: "index" in step ? under(path, "steps", step.index) : path,
+  }));
+  errors.push(
+    ...checkIdentifiers(
+      "step",
+      listed.map(({ step, at }) => [step.name, at]),
+    ),
+  );
+  const steps: StepPlan[] = [];
+  for (const [index, { step, at }] of listed.entries()) {
+    const conditions = checked(under(at, "github"), errors, () => conditionsOf(step)) ?? { continueOnError: false };
+    const work = { kind: "github" as const, step };
+    steps.push({ name: step.name, index, path: at, env: new Map(), artifacts: [], work, ...conditions });
+    yield;
+  }
+  return { kind: "steps", runsOn: { text: job["runs-on"] ?? "", expressions: [] }, steps };
+}
+
+/** The controller only skips a step that is certain to be skipped. The step runner makes the final decision. */
+function conditionsOf(listed: ListedStep): Pick<StepPlan, "if" | "continueOnError"> {
+  const after = (step: string, test: string) => ({
+    if: { ...conditionOf(`steps['${step}'].outcome ${test}`), asksStatus: true },
+    continueOnError: false,
+  });
+  switch (listed.phase) {
+    case "setup":
+      return { continueOnError: false };
+    case "pre":
+    case "complete":
+      return after(setupStep, "== 'success'");
+    case "post":
+      return after(listed.key, "!= 'skipped'");
+    case "main": {
+      const { if: condition, ...step } = listed.form.step;
+      expressionsIn(step);
+      const flag = flagOf(step["continue-on-error"]);
+      return {
+        ...(condition !== undefined && { if: conditionOf(condition, "github-step") }),
+        continueOnError: typeof flag === "boolean" || isKnownEarly(flag.expression.tree) ? flag : false,
+      };
+    }
+  }
+}
+
+function concurrencyOf({ concurrency }: Pick<JobForm, "concurrency">): { concurrency?: ConcurrencyPlan } {
+  if (concurrency === undefined) return {};
+  const { group, queue, ...rest } = typeof concurrency === "string" ? { group: concurrency } : concurrency;
+  return {
+    concurrency: {
+      group: templateOf(group),
+      cancelInProgress: flagOf(rest["cancel-in-progress"]),
+      ...(queue !== undefined && { queue: templateOf(queue) }),
+    },
+  };
+}
+
+/** Turns an invalid expression into an error for the field. */
+function checked<T>(path: string, errors: Errors, compile: () => T): T | undefined {
+  try {
+    return compile();
+  } catch (error) {
+    if (!(error instanceof GithubExpressionError)) throw error;
+    errors.push(invalid(path, error.message, "Correct the expression."));
+    return undefined;
+  }
+}
+
+const unusedFields = (spec: object, fields: readonly string[], path: string, instead: string): Errors =>
+  fields
+    .filter((field) => Reflect.get(spec, field) !== undefined)
+    .map((field) =>
+      forbidden(
+        under(path, field),
+        `a Workflow that was imported from GitHub cannot have ${field} here`,
+        `Remove it, or use the corresponding GitHub key in ${instead}.`,
+      ),
+    );

@@ -1,0 +1,42 @@
+import { Check } from "@sinclair/typebox/value";
+import { JobSpec } from "#api/kinds/job.ts";
+import { boundOf } from "#api/schema.ts";
+import { builtinInfo } from "../builtin/catalog.ts";
+import { membersOf } from "../model.ts";
+import { fitted } from "../step-names.ts";
+import { StepForm } from "./forms.ts";
+
+export const setupStep = "set-up-job";
+export const completeStep = "complete-job";
+
+const maxSteps = boundOf(JobSpec.properties.steps);
+
+/** The maximum number of steps that a job in a workflow file can have. */
+export const maxWrittenSteps = maxSteps - 2;
+
+/** A step in the status of a GitHub job. `index` and `key` identify the step of the file that it belongs to. */
+export type ListedStep = { readonly name: string } & (
+  | { readonly phase: "setup" | "complete" }
+  | { readonly phase: "pre" | "main" | "post"; readonly index: number; readonly key: string; readonly form: StepForm }
+);
+
+/** Lists the steps of a GitHub job in the order in which they run. Invalid steps are omitted. */
+export function listSteps({ steps = [], github }: Pick<JobSpec, "steps" | "github">): ListedStep[] {
+  const main = steps.flatMap(({ id: key = "", github: form }, index) =>
+    Check(StepForm, form) ? [{ name: key, phase: "main" as const, index, key, form }] : [],
+  );
+  const hooks = (phase: "pre" | "post") =>
+    main.filter(({ form }) => form[phase]).map((step) => ({ ...step, phase, name: hookName(phase, step.key) }));
+  const [pre, post] = [hooks("pre"), hooks("post").reverse()];
+  // Without their own steps, pre scripts run with the main step, and post scripts run in the last step.
+  const fits = main.length + pre.length + post.length <= maxWrittenSteps;
+  const mayLeavePost = main.some(({ form: { step } }) => step.uses !== undefined && !builtinInfo(step.uses));
+  const needsLastStep = !fits || mayLeavePost || membersOf(github?.outputs).length > 0;
+  return [
+    { name: setupStep, phase: "setup" },
+    ...(fits ? [...pre, ...main, ...post] : main),
+    ...(needsLastStep ? [{ name: completeStep, phase: "complete" as const }] : []),
+  ];
+}
+
+export const hookName = (phase: "pre" | "post", key: string): string => fitted(`${phase}-${key}`);

@@ -1,0 +1,129 @@
+/** Builds the request that the step runner receives for one step of a GitHub job. */
+import type { StepStatus } from "#api/kinds/workflow-run.ts";
+import type { ContextValues } from "../../expressions/evaluate.ts";
+import { type JobPlan, type StepPlan, stepsOf } from "../../plan.ts";
+import { outcomeOf, resultOf } from "../../values.ts";
+import { builtinInfo } from "../builtin/catalog.ts";
+import type { Json, JsonObject, Mapping, StepRequest, StepTask } from "../contract.ts";
+import { type EvaluationScope, wholeExpression } from "../expression.ts";
+import { isMap, minutes } from "../model.ts";
+import type { ArtifactQuery } from "./artifacts.ts";
+import { evaluateEarly } from "./early.ts";
+import type { JobForm } from "./forms.ts";
+import type { ListedStep } from "./job-steps.ts";
+import { placementOf } from "./placement.ts";
+import { writtenValues } from "./provenance.ts";
+import type { GithubValues } from "./run-values.ts";
+import { secretsIn, traceSecrets } from "./secrets.ts";
+
+/** A step that is ready for the step runner. */
+export interface RunnerCall {
+  readonly request: StepRequest;
+  /** The keys of the workflow Secret that the Run receives. */
+  readonly secretKeys: readonly string[];
+  readonly timeout?: string | undefined;
+  /** Set if the step can download artifacts. `query` is set if the step is `actions/download-artifact` itself. */
+  readonly downloads?: { readonly query?: ArtifactQuery };
+}
+
+export interface GithubStepInput {
+  readonly job: JobPlan;
+  /** The ID of the stored job, without the index of a matrix instance. */
+  readonly jobId: string;
+  readonly step: ListedStep;
+  readonly run: GithubValues["githubRun"];
+  /** The contexts of the job. */
+  readonly contexts: ContextValues;
+  readonly statuses: readonly StepStatus[];
+  readonly jobStatus: StepRequest["jobStatus"];
+}
+
+/** @throws Error if an expression is invalid, or the step exceeds a limit */
+export function githubCall({
+  job,
+  jobId,
+  step,
+  run,
+  contexts: values,
+  statuses,
+  jobStatus,
+}: GithubStepInput): RunnerCall {
+  const { plan, settings } = run;
+  const form = job.github ?? {};
+  const object = (value: unknown) => (isMap(value) ? value : {}) as JsonObject;
+  const contexts = {
+    github: { ...object(values.github), job: run.idOf(jobId) },
+    inputs: object(values.inputs),
+    vars: object(values.vars),
+    needs: object(values.needs),
+    matrix: values.matrix === undefined ? null : object(values.matrix),
+    strategy: object(values.strategy),
+  };
+  const scope = { contexts };
+  const { task, ...rest } = taskOf(step, form, scope);
+  const env = [escaped(settings.env), plan.workflow.env, containerEnv(form, scope), form.env].filter(
+    (layer) => layer !== undefined,
+  );
+  const defaults = { ...plan.workflow.defaults?.run, ...form.defaults?.run };
+  const shared = { github: contexts.github, vars: contexts.vars };
+  const { sources: secrets, keys } = traceSecrets(secretsIn([task, env, defaults], scope), run.secrets, shared);
+  const request: StepRequest = {
+    version: 1,
+    task,
+    contexts,
+    literal: writtenValues(job, contexts.matrix, run.literalInputs),
+    env,
+    defaults,
+    jobStatus,
+    steps: resultsOf(stepsOf(job), statuses),
+    secrets,
+    ...(plan.origin !== undefined && { origin: plan.origin }),
+    labels: placementOf(form, settings, scope).labels,
+  };
+  return { request, secretKeys: keys, ...rest };
+}
+
+function taskOf(
+  listed: ListedStep,
+  { services, outputs = {} }: JobForm,
+  scope: EvaluationScope,
+): { task: StepTask } & Pick<RunnerCall, "timeout" | "downloads"> {
+  if (!("form" in listed)) {
+    if (listed.phase === "complete") return { task: { phase: "complete", outputs } };
+    return { task: { phase: "setup", ...(services !== undefined && { services: services as Json }) } };
+  }
+  const { phase, key, form } = listed;
+  const { "timeout-minutes": limit, ...withoutLimit } = form.step;
+  const timeout = minutes(evaluateEarly(limit, scope));
+  const task = { phase, key, step: timeout === undefined ? form.step : withoutLimit };
+  if (phase !== "main" || !form.downloads) return { task, timeout };
+  const { uses = "", with: inputs } = form.step;
+  if (builtinInfo(uses) === undefined || typeof inputs === "string" || inputs?.["artifact-ids"])
+    return { task, timeout, downloads: {} };
+  const [name, pattern] = [inputs?.name, inputs?.pattern].map((value) => evaluateEarly(value, scope));
+  const query = name === undefined ? {} : { name: String(name ?? ""), pattern: String(pattern ?? "") };
+  return { task, timeout, downloads: { query } };
+}
+
+/** The values of `--env` are data, so `${{` in them must not start an expression. */
+function escaped(env: Readonly<Record<string, string>> = {}): Mapping | undefined {
+  const entries = Object.entries(env).map(([name, value]) => [name, value.replaceAll("${{", () => "${{ '${{' }}")]);
+  return entries.length === 0 ? undefined : Object.fromEntries(entries);
+}
+
+function containerEnv({ container }: JobForm, scope: EvaluationScope): Mapping | undefined {
+  if (isMap(container)) return container.env as Mapping | undefined;
+  const source = typeof container === "string" ? wholeExpression(container) : undefined;
+  const env = `\${{ (${source}).env }}`;
+  return source !== undefined && isMap(evaluateEarly(env, scope)) ? env : undefined;
+}
+
+function resultsOf(plans: readonly StepPlan[], statuses: readonly StepStatus[]): StepRequest["steps"] {
+  const results = plans.flatMap(({ work, index }) => {
+    const status = statuses[index];
+    const id = work.kind === "github" && work.step.phase === "main" ? work.step.form.step.id : undefined;
+    const [outcome, conclusion] = status === undefined ? [] : [outcomeOf(status), resultOf(status)];
+    return id && outcome && conclusion ? [[id, { outcome, conclusion }] as const] : [];
+  });
+  return Object.fromEntries(results);
+}

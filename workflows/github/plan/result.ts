@@ -1,0 +1,37 @@
+import { Type } from "@sinclair/typebox";
+import { Check } from "@sinclair/typebox/value";
+import { clip } from "#api/text.ts";
+import { resultLimits, resultOutput, type StepResult } from "../contract.ts";
+
+const Result = Type.Partial(
+  Type.Object({
+    skipped: Type.Boolean(),
+    continued: Type.Boolean(),
+    error: Type.String(),
+    warnings: Type.Array(Type.String()),
+  }),
+);
+
+type Outputs = Readonly<Record<string, string>>;
+
+/** Separates the step runner's result from the step's outputs. User code can write the result, so an invalid result is ignored. */
+export function readResult({
+  [resultOutput]: text = "{}",
+  ...outputs
+}: Outputs = {}): StepResult & { outputs: Outputs } {
+  const result = parse(text);
+  if (!Check(Result, result)) return { outputs };
+  const { skipped = false, continued = false, error, warnings = [] } = result;
+  return { outputs, skipped, continued, ...(error && { error }), warnings };
+}
+
+export const limitWarnings = (warnings: readonly string[]): string[] =>
+  [...new Set(warnings)].slice(0, resultLimits.warnings).map((warning) => clip(warning, resultLimits.textLength));
+
+function parse(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

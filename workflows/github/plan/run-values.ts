@@ -1,0 +1,104 @@
+/** The contexts that are the same for all jobs of a run of a GitHub workflow. */
+import type { GithubCaller, GithubSettings } from "#api/kinds/github.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { convertInput, type InputValue } from "../../inputs.ts";
+import type { GithubPlan, WorkflowPlan } from "../../plan.ts";
+import { givenInputs } from "../../run-inputs.ts";
+import type { JsonObject } from "../contract.ts";
+import { isMap } from "../model.ts";
+import { evaluateEarly } from "./early.ts";
+
+export interface GithubValues {
+  readonly github: JsonObject;
+  readonly vars: Readonly<Record<string, string>>;
+  readonly inputs: Readonly<Record<string, InputValue>>;
+  /** Not a context: expressions cannot read it. */
+  readonly githubRun: {
+    readonly plan: GithubPlan;
+    /** The settings of the top-level run, with the `github` and `vars` contexts that are in effect. */
+    readonly settings: GithubSettings;
+    readonly secrets: NonNullable<GithubCaller["secrets"]>;
+    /** The inputs whose values are written in a workflow file. */
+    readonly literalInputs: readonly string[];
+    /** The IDs in the workflow file, by the IDs of the stored jobs. */
+    readonly idOf: (job: string) => string;
+  };
+}
+
+type Inputs = GithubValues["inputs"];
+
+/** @param values the values of all declared inputs, including the inputs that override `github` and `vars` */
+export function githubValues(run: WorkflowRun, values: Inputs, workflow: WorkflowPlan, plan: GithubPlan): GithubValues {
+  const { caller } = run.spec;
+  const settings = caller?.settings ?? ownSettings(run, values, workflow, plan);
+  const { context = {}, vars = {} } = settings;
+  const { inputs, literalInputs } = inputsOf(run, values, workflow, plan, { github: context, vars });
+  const hasEventInputs = caller === undefined && Object.keys(inputs).length > 0;
+  const eventInputs = Object.fromEntries(Object.entries(inputs).map(([name, value]) => [name, String(value)]));
+  const github = (hasEventInputs ? withValue(context, ["event", "inputs"], eventInputs) : context) as JsonObject;
+  const idOf = (job: string) => workflow.jobs.get(job)?.github?.id ?? job;
+  const secrets = caller?.secrets ?? [];
+  const githubRun = { plan, settings: { ...settings, context: github }, secrets, literalInputs, idOf };
+  return { github, vars, inputs, githubRun };
+}
+
+/** Applies the inputs that override members of `github` and `vars`. */
+function ownSettings(run: WorkflowRun, values: Inputs, workflow: WorkflowPlan, plan: GithubPlan): GithubSettings {
+  const { settings = {}, overrides = {} } = plan;
+  const attempt = String(run.status?.attempt ?? 1);
+  let contexts: Readonly<Record<string, unknown>> = {
+    github: { run_id: run.metadata.uid, ...settings.context, run_attempt: attempt },
+    vars: settings.vars ?? {},
+  };
+  for (const [input, path] of Object.entries(overrides)) {
+    const value = values[input];
+    if (value === undefined || value === (workflow.inputs.get(input)?.default ?? "")) continue;
+    // Inputs are strings, but the flags in an event are booleans, and the string 'false' would count as true.
+    const isFlag = path[0] === "github" && (value === "true" || value === "false");
+    contexts = withValue(contexts, path, isFlag ? value === "true" : value);
+  }
+  const { github, vars } = contexts;
+  return {
+    ...settings,
+    context: isMap(github) ? github : {},
+    vars: (isMap(vars) ? vars : {}) as Record<string, string>,
+  };
+}
+
+function withValue(object: unknown, [key = "", ...rest]: readonly string[], value: unknown): Record<string, unknown> {
+  const old = isMap(object) ? object : {};
+  const name = Object.keys(old).find((each) => each.toLowerCase() === key.toLowerCase()) ?? key;
+  return { ...old, [name]: rest.length === 0 ? value : withValue(old[name], rest, value) };
+}
+
+function inputsOf(
+  run: WorkflowRun,
+  values: Inputs,
+  workflow: WorkflowPlan,
+  { overrides = {}, inputDefaults = {}, events = [] }: GithubPlan,
+  contexts: { readonly github: Readonly<Record<string, unknown>>; readonly vars: object },
+): { inputs: Inputs; literalInputs: string[] } {
+  const { caller } = run.spec;
+  const { event, event_name: eventName } = contexts.github;
+  const given = givenInputs(run);
+  const fromEvent = caller === undefined && isMap(event) && isMap(event.inputs) ? event.inputs : {};
+  // As on GitHub, an event such as a push has no inputs, so the defaults do not apply.
+  const hasDefaults =
+    caller !== undefined || !events.includes(String(eventName)) || /^workflow_(dispatch|call)$/.test(String(eventName));
+  const inputs: Record<string, InputValue> = {};
+  const literalInputs: string[] = [];
+  for (const [name, input] of workflow.inputs) {
+    const isGiven = Object.hasOwn(given, name);
+    if (Object.hasOwn(overrides, name) || !(isGiven || hasDefaults)) continue;
+    const computed = Object.hasOwn(fromEvent, name)
+      ? fromEvent[name]
+      : Object.hasOwn(inputDefaults, name)
+        ? evaluateEarly(inputDefaults[name], { contexts: { ...contexts, inputs: values } })
+        : undefined;
+    const converted = isGiven || computed === undefined ? undefined : convertInput(computed, input);
+    inputs[name] = converted?.ok ? converted.value : (values[name] ?? "");
+    const isWritten = isGiven ? caller?.literalInputs?.includes(name) : converted === undefined;
+    if (isWritten || input.type !== "string") literalInputs.push(name);
+  }
+  return { inputs, literalInputs };
+}

@@ -1,0 +1,40 @@
+import type { ContextValues } from "../../expressions/evaluate.ts";
+import type { JobPlan, StrategyPlan } from "../../plan.ts";
+import { wholeExpression } from "../expression.ts";
+import { isMap } from "../model.ts";
+import { evaluateEarly } from "./early.ts";
+import type { JobForm } from "./forms.ts";
+
+/** Returns a key of the job's strategy, which can be an expression as a whole. */
+function strategyKey({ strategy }: JobForm, key: "matrix" | "fail-fast" | "max-parallel"): unknown {
+  return typeof strategy === "string" ? `\${{ (${wholeExpression(strategy) ?? "null"})['${key}'] }}` : strategy?.[key];
+}
+
+/** The matrix of a GitHub job is always evaluated when the job is due. */
+export function strategyOf(form: JobForm): { strategy?: StrategyPlan } {
+  const matrix = strategyKey(form, "matrix");
+  if (matrix === undefined || (isMap(matrix) && Object.keys(matrix).length === 0)) return {};
+  return { strategy: { matrix: { kind: "github", value: inOrder(matrix, form.matrixKeys) }, failFast: true } };
+}
+
+function inOrder(matrix: unknown, keys: readonly string[] = []): unknown {
+  if (!isMap(matrix)) return matrix;
+  return Object.fromEntries(Object.entries(matrix).toSorted(([a], [b]) => keys.indexOf(a) - keys.indexOf(b)));
+}
+
+/** Returns `fail-fast` and `max-parallel` of a job in either dialect. */
+export function limitsOf(job: JobPlan, contexts: ContextValues): Omit<StrategyPlan, "matrix"> {
+  const { github, strategy = { failFast: true } } = job;
+  if (github === undefined) return strategy;
+  const maxParallel = Math.floor(Number(evaluateEarly(strategyKey(github, "max-parallel"), { contexts })));
+  const failFast = String(evaluateEarly(strategyKey(github, "fail-fast"), { contexts })) !== "false";
+  return { failFast, ...(maxParallel >= 1 && { maxParallel }) };
+}
+
+/** Returns the job's timeout in milliseconds, in either dialect. */
+export function timeoutOf({ github, timeoutMs }: JobPlan, contexts: () => ContextValues): number | undefined {
+  const written = github?.["timeout-minutes"];
+  if (written === undefined) return timeoutMs;
+  const minutes = Number(evaluateEarly(written, { contexts: contexts() }));
+  return minutes > 0 ? Math.round(minutes * 60_000) : undefined;
+}

@@ -1,0 +1,23 @@
+import { forbidden } from "#api/validation/rule.ts";
+import { under } from "../field-error.ts";
+import type { GithubWork } from "../plan.ts";
+import type { StepKind } from "./kind.ts";
+
+/** A step of a GitHub workflow. github/plan/compile.ts compiles such steps, so they are an error in any other workflow. */
+export const githubStep: StepKind<GithubWork> = {
+  foreign: {},
+  node: "Step",
+  compile: ({ name = "" }, { path }) => ({
+    work: { kind: "github", step: { name, phase: "setup" } },
+    errors: [onlyImported(under(path, "github"))],
+  }),
+  templates: () => [],
+  steps: () => [],
+};
+
+export const onlyImported = (path: string) =>
+  forbidden(
+    path,
+    "this field is only valid in a Workflow that has spec.github",
+    "Use krt workflow import to create the Workflow.",
+  );
