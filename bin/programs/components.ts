@@ -16,6 +16,13 @@ export const components: Readonly<Record<string, (args: readonly string[]) => Pr
     whenParentEnds(() => process.kill(process.pid, "SIGTERM"));
     return (await import("../../runtime/executor/command.ts")).main(args);
   },
+  "github-step": async (args) => {
+    const [{ main }, { containerEnvironment }] = await Promise.all([
+      import("../../workflows/github/runner/system/main.ts"),
+      import("../../runtime/injector/kept-variables.ts"),
+    ]);
+    return main(args, containerEnvironment(process.env));
+  },
   inject: async (args) => (await import("../../runtime/injector/main.ts")).main(args),
 };
 

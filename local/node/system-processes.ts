@@ -1,10 +1,12 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
+import { getCompileCacheDir } from "node:module";
 import type { Clock } from "#kube/ports.ts";
 import { sleep } from "#kube/ports.ts";
 import { killExecutorProcesses } from "#runtime/executor/leftovers.ts";
 import { executorNodeArguments } from "#runtime/executor/node-arguments.ts";
+import { executorVariables } from "./inherited-variables.ts";
 import type { NodeLayout } from "./layout.ts";
 import { followLines } from "./lines.ts";
 import { type Process, type Processes, podMark, type StartRequest } from "./processes.ts";
@@ -35,7 +37,8 @@ export function systemProcesses(entry: readonly string[], layout: NodeLayout, cl
 
 function startProcess(entry: readonly string[], request: StartRequest): Process {
   const [node = "", ...program] = entry;
-  const nodeArguments = request.args[0] === "executor" ? executorNodeArguments : [];
+  const isExecutor = request.args[0] === "executor";
+  const nodeArguments = isExecutor ? executorNodeArguments : [];
   const errors = openSync(request.errorLog, "a", 0o600);
   let child: ChildProcess;
   try {
@@ -46,6 +49,7 @@ function startProcess(entry: readonly string[], request: StartRequest): Process 
       stdio: ["ignore", "pipe", errors, "ipc"],
       env: {
         ...Object.fromEntries(inherited.flatMap((name) => (process.env[name] ? [[name, process.env[name]]] : []))),
+        ...(isExecutor && executorVariables(process.env, entry, getCompileCacheDir())),
         ...request.env,
         [podMark]: request.podUid,
       },

@@ -2,9 +2,9 @@ import type { Span } from "../expressions/template.ts";
 import { Cursor, type Placement, placed, type Refusal, ScriptParseError } from "./placement.ts";
 
 const inCode: Placement = { write: (name) => `process.env["${name}"]` };
-const inTemplate: Placement = { write: (name) => `\${process.env["${name}"]}` };
+export const inTemplate: Placement = { write: (name) => `\${process.env["${name}"]}` };
 
-const inString: Refusal = {
+export const inString: Refusal = {
   message: "an expression cannot appear inside a quoted JavaScript string",
   advice:
     "Remove the quotes, because the value is already a string. To combine it with other text, use a template literal: `text ...`.",

@@ -6,6 +6,8 @@ export type Placement = { readonly write: (variable: string) => string } | Refus
 export interface Refusal {
   readonly message: string;
   readonly advice: string;
+  /** Set if the position is in the program text of another interpreter, such as `bash -c`. */
+  readonly interpreter?: string;
 }
 
 /**

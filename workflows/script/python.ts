@@ -7,7 +7,7 @@ const inCode: Placement = { write: (name) => `__import__("os").environ["${name}"
 /** A comment ends with its line, and the reference has no line break. */
 const inComment = inCode;
 
-const inString: Refusal = {
+export const inString: Refusal = {
   message: "an expression cannot appear inside a Python string",
   advice:
     'Remove the quotes, because the value is already a string. To combine it with other text, use +: "v" + EXPRESSION.',

@@ -14,12 +14,12 @@ export const filled = "\uFFFC";
 
 const startsCommand = new Set(["if", "then", "else", "elif", "do", "while", "until", "!", "{", "time", "coproc"]);
 const prefixes = new Set(["command", "builtin", "exec"]);
-const declares = new Set(["declare", "typeset", "local", "readonly", "export"]);
+export const declares = new Set(["declare", "typeset", "local", "readonly", "export"]);
 const takesNames = new Set(["unset", "read", "getopts", "mapfile", "readarray"]);
 const runsArguments = new Set(["eval", "let", "trap", "compgen"]);
-const tests = new Set(["test", "[", "[["]);
+export const tests = new Set(["test", "[", "[["]);
 
-const assignment = /^[A-Za-z_][A-Za-z0-9_]*(\[[^\]]*\])?\+?=/;
+export const assignment = /^[A-Za-z_][A-Za-z0-9_]*(\[[^\]]*\])?\+?=/;
 const openSubscript = /^[A-Za-z_][A-Za-z0-9_]*\[[^\]]*$/;
 
 const useVariable =
@@ -46,6 +46,20 @@ export class ShellCommand {
   /** Words after the command. */
   get args(): readonly string[] {
     return this.#args;
+  }
+
+  /** Whether the next word belongs to a redirection. */
+  get isRedirected(): boolean {
+    return this.#target !== undefined;
+  }
+
+  copy(): ShellCommand {
+    const copy = new ShellCommand();
+    copy.#prefix.push(...this.#prefix);
+    copy.#args.push(...this.#args);
+    copy.#name = this.#name;
+    copy.#target = this.#target;
+    return copy;
   }
 
   /** The next word is no argument: the file of a redirection, or the text of `<<<`. */
@@ -114,14 +128,15 @@ export const asCommand: Refusal = {
 
 const startRefusal = ({ text }: Word): Refusal | undefined => (text === "" ? asCommand : undefined);
 
-function asCode(reader: string): Refusal {
+export function asCode(reader: string): Refusal {
   return {
+    interpreter: reader,
     message: `${reader} would run the value as code`,
     advice: "Pass the value as data: as an argument after the program text, or in an environment variable.",
   };
 }
 
-function asName(command: string): Refusal {
+export function asName(command: string): Refusal {
   return {
     message: `${command} treats the value as a variable name, which allows command injection`,
     advice: "Use a literal variable name.",

@@ -1,4 +1,4 @@
-import { type Placement, ScriptParseError } from "./placement.ts";
+import { type Placement, type Refusal, ScriptParseError } from "./placement.ts";
 import type { ShellCommand } from "./shell-command.ts";
 import { places, refusals } from "./shell-places.ts";
 import { ignoring, ShellWords } from "./shell-words.ts";
@@ -17,7 +17,11 @@ export interface HereDocument {
 }
 
 /** Where a here-document is announced, and where its text begins and ends. */
-type Extent = Readonly<Record<"offset" | "start" | "end", number>>;
+type Extent = Readonly<Record<"offset" | "start" | "end", number>> & {
+  readonly delimiter: string;
+  /** Set if the command reads the here-document as code. */
+  readonly refusal: Refusal | undefined;
+};
 
 /** Returns the here-document with a quoted delimiter that caused an expression to be rejected. */
 export const inQuotedDocument = (placement: Placement): Extent | undefined =>
@@ -62,7 +66,7 @@ export abstract class ShellDocuments extends ShellWords {
     if (document.quoted) {
       const placement = {
         ...refusals.quotedDocument,
-        document: { offset: document.offset, start: this.at, end: bodyEnd },
+        document: { offset: document.offset, start: this.at, end: bodyEnd, delimiter: document.delimiter, refusal },
       };
       this.placeUntil(bodyEnd, placement);
     } else {

@@ -1,7 +1,9 @@
+import type { Placement } from "./placement.ts";
 import { filled, type ShellCommand, type Word } from "./shell-command.ts";
 import { ShellDocuments } from "./shell-documents.ts";
 import { ShellList } from "./shell-list.ts";
 import { places, refusals } from "./shell-places.ts";
+import type { Site } from "./shell-values.ts";
 import type { WordSink } from "./shell-words.ts";
 
 const calculates = new Set(["-eq", "-ne", "-lt", "-le", "-gt", "-ge"]);
@@ -11,14 +13,38 @@ export class ShellReader extends ShellDocuments {
   /** The lists that are open, the innermost last. */
   readonly #lists: ShellList[] = [];
 
+  /** For each expression, the command that it belongs to. */
+  readonly sites: Site[] = [];
+  /** The number of open lists at the point where the parentheses of an array or a pattern began. */
+  #wordListDepth: number | undefined;
+  /** Whether a here-document or a comment is being read. */
+  #isInText = false;
+
+  protected override readComment(): void {
+    this.#isInText = true;
+    super.readComment();
+    this.#isInText = false;
+  }
+
+  override place(placement: Placement): void {
+    const list = this.#lists.at(-1) ?? new ShellList();
+    const isInList = this.#wordListDepth === this.#lists.length;
+    const kind = isInList ? "list" : list.inPattern || this.#isInText ? "text" : "command";
+    super.place(placement);
+    this.sites.push({ placement, kind, command: list.command.copy(), before: list.word ?? "" });
+  }
+
   readScript(): void {
     this.readList(undefined);
   }
 
   protected override readList(opened: number | undefined): void {
     const list = new ShellList();
+    const wasInText = this.#isInText;
     this.#lists.push(list);
+    this.#isInText = false;
     this.#readCommands(list, opened);
+    this.#isInText = wasInText;
     this.#lists.pop();
   }
 
@@ -66,7 +92,9 @@ export class ShellReader extends ShellDocuments {
     const outer = this.#lists.slice(0, -1);
     if (outer.some(({ documents }) => documents.length > 0))
       this.lost("a here-document begins in the middle of another command");
+    this.#isInText = true;
     for (const document of list.documents.splice(0)) this.readDocument(document);
+    this.#isInText = false;
   }
 
   #readSeparator(list: ShellList): void {
@@ -90,7 +118,10 @@ export class ShellReader extends ShellDocuments {
       list.grow(filled, true);
     } else if (word !== undefined && /[=@?*+!]$/.test(word)) {
       this.at++;
+      const outer = this.#wordListDepth;
+      this.#wordListDepth = this.#lists.length;
       this.#readWords(start, word.endsWith("=") ? "array" : "pattern");
+      this.#wordListDepth = outer;
       list.grow(filled, true);
     } else if (/^\(\s*\)/.test(this.text.slice(start, start + 64))) {
       // `name ()`: a function; its body is a command.

@@ -1,6 +1,7 @@
 import type { Span } from "../expressions/template.ts";
-import { type Placement, placed, type ScriptParseError } from "./placement.ts";
+import { type Placement, placed, ScriptParseError } from "./placement.ts";
 import { ShellReader } from "./shell-reader.ts";
+import type { Site } from "./shell-values.ts";
 
 /**
  * Places expressions in a script for bash or a POSIX shell. A value stands for exactly one word or a part of one, however the
@@ -25,4 +26,16 @@ export function placeInShell(
 ): readonly Placement[] | ScriptParseError {
   const reader = new ShellReader(text, spans, dialect);
   return placed(reader, () => reader.readScript());
+}
+
+/** Like {@link placeInShell}, but also returns what is needed to check each value when it is known. */
+export function sitesInShell(
+  text: string,
+  spans: readonly Span[],
+  dialect: "bash" | "sh",
+): readonly Site[] | ScriptParseError {
+  const reader = new ShellReader(text, spans, dialect);
+  const placements = placed(reader, () => reader.readScript());
+  if (placements instanceof ScriptParseError) return placements;
+  return reader.sites.map((site, index) => ({ ...site, placement: placements[index] ?? site.placement }));
 }

@@ -45,7 +45,7 @@ interface Words {
 }
 
 /** Reads words as a shell does, as far as quotes, backslashes and white space go; or says what in the text only a shell could fill in. */
-function splitWords(text: string): Words | string {
+export function splitWords(text: string): Words | string {
   const words: string[] = [];
   let word: string | undefined;
   let [hasWildcard, hasQuotedWildcard] = [false, false];

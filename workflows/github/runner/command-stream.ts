@@ -10,6 +10,7 @@ export interface CommandEffects {
   saveState(name: string, value: string): void;
   exportVariable(name: string, value: string): void;
   addPath(directory: string): void;
+  mask(value: string): void;
   /** Fails the step when its program has exited. */
   fail(message: string): void;
 }
@@ -65,6 +66,7 @@ export class CommandProcessor {
         this.#effects.addPath(data);
         return "";
       case "add-mask":
+        this.#effects.mask(data);
         // The agent masks the log, and it recognizes only this spelling.
         return formatCommand("add-mask", data);
       case "stop-commands":

@@ -1,0 +1,145 @@
+/** Starts the programs of a step. */
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { accessSync, closeSync, constants, openSync, rmSync, statSync } from "node:fs";
+import { Socket } from "node:net";
+import { constants as os } from "node:os";
+import { resolve } from "node:path";
+import type { Readable } from "node:stream";
+import { StepError } from "../step-error.ts";
+
+export interface ProcessOptions {
+  readonly cwd: string;
+  readonly env: Readonly<Record<string, string>>;
+  readonly input?: string | Uint8Array | undefined;
+  /** Terminates the program. */
+  readonly signal: AbortSignal;
+  /** Starts the program in a new process group, so that `signal` also terminates its children. */
+  readonly ownGroup: boolean;
+  /** A path prefix for named pipes. Without it, the program writes to sockets, which it cannot open as `/dev/stderr`. */
+  readonly pipes?: string;
+  onOutput(stream: "stdout" | "stderr", chunk: Buffer): void;
+}
+
+/** The time between SIGTERM and SIGKILL. The executor allows the runner itself 2 seconds. */
+const killGraceMs = 1500;
+/** How long to wait for more output after a program has exited, if a background process still holds its pipes. */
+const lingerMs = 100;
+
+/** Returns the path of a program, as a shell would find it. */
+export function findProgram(name: string, path: string | undefined, cwd = "/"): string | undefined {
+  const candidates = name.includes("/")
+    ? [name]
+    : (path ?? "").split(":").map((directory) => `${directory || "."}/${name}`);
+  return candidates.map((candidate) => resolve(cwd, candidate)).find(isExecutable);
+}
+
+function isExecutable(path: string): boolean {
+  try {
+    if (!statSync(path, { throwIfNoEntry: false })?.isFile()) return false;
+    accessSync(path, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Resolves to the exit code when the program has exited. Background processes that it started keep running. */
+export async function runProcess(program: string, args: readonly string[], options: ProcessOptions): Promise<number> {
+  const { cwd, env, input, signal, ownGroup } = options;
+  signal.throwIfAborted();
+  checkEnvironment(env);
+  if (!statSync(cwd, { throwIfNoEntry: false })?.isDirectory())
+    throw new StepError(`the working directory ${cwd} does not exist`);
+  const path = findProgram(program, env.PATH, cwd);
+  if (path === undefined) {
+    options.onOutput("stderr", Buffer.from(`${program}: command not found\n`));
+    return 127;
+  }
+  const pipes = options.pipes === undefined ? undefined : openPipes(options.pipes);
+  const outputs = pipes?.map(({ writeEnd }) => writeEnd) ?? (["pipe", "pipe"] as const);
+  const child = spawn(path, args, {
+    cwd,
+    env,
+    detached: ownGroup,
+    stdio: [input === undefined ? "ignore" : "pipe", ...outputs],
+  });
+  for (const { writeEnd } of pipes ?? []) closeSync(writeEnd);
+  // A program can exit without reading its input.
+  child.stdin?.on("error", () => {}).end(input);
+  const streams = (["stdout", "stderr"] as const).map((name, index) => {
+    const pipe = pipes?.[index];
+    const stream = pipe === undefined ? child[name] : new Socket({ fd: pipe.readEnd, readable: true, writable: false });
+    return (stream as Readable).on("data", (chunk: Buffer) => options.onOutput(name, chunk));
+  });
+  const code = await exitOf(child, options);
+  await Promise.all(streams.map((stream, index) => drain(stream, index + 1, env)));
+  return code;
+}
+
+function exitOf(child: ChildProcess, { signal, ownGroup }: ProcessOptions): Promise<number> {
+  let timer: NodeJS.Timeout | undefined;
+  const kill = (name: NodeJS.Signals) => {
+    try {
+      if (child.pid !== undefined) process.kill(ownGroup ? -child.pid : child.pid, name);
+    } catch {
+      // The processes have already exited.
+    }
+  };
+  const terminate = () => {
+    kill("SIGTERM");
+    timer = setTimeout(kill, killGraceMs, "SIGKILL");
+  };
+  signal.addEventListener("abort", terminate);
+  return new Promise<number>((resolveCode, reject) => {
+    child.once("error", (error) => reject(new StepError(`cannot start ${child.spawnfile}: ${error.message}`)));
+    child.once("exit", (code, name) => resolveCode(code ?? 128 + (name === null ? 0 : os.signals[name])));
+  }).finally(() => {
+    clearTimeout(timer);
+    signal.removeEventListener("abort", terminate);
+    if (signal.aborted && ownGroup) kill("SIGKILL");
+  });
+}
+
+/** Reads the rest of a stream. If a background process keeps it open, `cat` takes over, so that the process never gets SIGPIPE. */
+async function drain(stream: Readable, target: number, env: ProcessOptions["env"]): Promise<void> {
+  if (stream.readableEnded || stream.destroyed) return;
+  const hasEnded = await new Promise<boolean>((done) => {
+    // setImmediate lets the event loop read first, in case writing to the log has delayed it beyond the timeout.
+    const timer = setTimeout(() => setImmediate(done, false), lingerMs);
+    stream.once("close", () => {
+      clearTimeout(timer);
+      done(true);
+    });
+  });
+  if (hasEnded) return;
+  spawn(findProgram("cat", process.env.PATH) ?? "/bin/cat", { env, stdio: [stream, target, "ignore"] })
+    .on("error", () => {})
+    .unref();
+  stream.destroy();
+}
+
+/** Node.js cannot create pipes. Returns `undefined` if the image has no `mkfifo`. */
+function openPipes(prefix: string): { readEnd: number; writeEnd: number }[] | undefined {
+  const paths = [`${prefix}-stdout`, `${prefix}-stderr`];
+  if (spawnSync("mkfifo", paths, { stdio: "ignore" }).status !== 0) return undefined;
+  return paths.map((path) => {
+    const readEnd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
+    const writeEnd = openSync(path, constants.O_WRONLY);
+    rmSync(path);
+    return { readEnd, writeEnd };
+  });
+}
+
+/** Linux limits each variable, including its name (execve(2)). */
+const maxVariableBytes = 128 * 1024 - 2;
+
+function checkEnvironment(env: ProcessOptions["env"]): void {
+  for (const [name, value] of Object.entries(env)) {
+    const what = name.startsWith("KRT_EXPR_") ? "a value in the script" : `the variable ${name}`;
+    if (`${name}${value}`.includes("\0"))
+      throw new StepError(`${what} contains a NUL character, which a program cannot receive`);
+    if (Buffer.byteLength(name + value) > maxVariableBytes) {
+      throw new StepError(`${what} is larger than 128 KiB, which is the limit on Linux. Pass it in a file instead.`);
+    }
+  }
+}

@@ -1,0 +1,68 @@
+/** Runs one stage of a JavaScript action or a built-in action. */
+import { resolve } from "node:path";
+import type { BuiltInContext } from "../built-in.ts";
+import type { StepRecord } from "../job-state.ts";
+import { mapValues, stringOf, type Text, trustedText } from "../text.ts";
+import { scriptOf } from "../values/script.ts";
+import type { Action } from "./action-source.ts";
+import type { Invocation } from "./invocation.ts";
+import type { Job } from "./job.ts";
+
+export type Stage = "pre" | "main" | "post";
+
+export interface ActionCall {
+  readonly stage: Stage;
+  readonly inputs: Readonly<Record<string, Text>>;
+  readonly record: StepRecord;
+  readonly signal: AbortSignal;
+}
+
+/** Resolves to the exit code of the action's script. */
+export async function runJavascript(
+  job: Job,
+  invocation: Invocation,
+  { scripts, location }: Action & { readonly kind: "javascript" },
+  { stage, inputs, record }: ActionCall,
+): Promise<number> {
+  const env: Record<string, string> = { PWD: job.directories.workspace };
+  for (const [name, value] of Object.entries(inputs))
+    env[`INPUT_${name.replaceAll(" ", "_").toUpperCase()}`] = stringOf(value);
+  for (const [name, value] of Object.entries(record.saved)) env[`STATE_${name}`] = value;
+  if (location.repository?.toLowerCase() === "actions/github-script" && inputs.script !== undefined) {
+    // This input is code, so it gets the same protection as a script with `shell: node {0}`.
+    const { source, variables } = scriptOf(inputs.script, "node");
+    Object.assign(env, variables, { INPUT_SCRIPT: source });
+  }
+  return (await invocation.exec(job.node, [resolve(location.directory, scripts[stage] ?? "")], { env })).code;
+}
+
+export async function runBuiltIn(
+  job: Job,
+  invocation: Invocation,
+  { implementation, location }: Action & { readonly kind: "built-in" },
+  { stage, inputs, record, signal }: ActionCall,
+): Promise<number> {
+  if (implementation.hasTrustedOutputs) invocation.origin = (_, value) => trustedText(value);
+  const values = Object.fromEntries(
+    Object.entries(mapValues(inputs, stringOf)).map(([name, value]) => [name.toLowerCase(), value]),
+  );
+  const context: BuiltInContext = {
+    ref: location.ref ?? "",
+    inputs: values,
+    input: (name) => values[name.toLowerCase()]?.trim() ?? "",
+    env: () => invocation.environment(),
+    directories: job.directories,
+    artifacts: job.request.artifacts ?? [],
+    state: record.saved,
+    signal,
+    setOutput: (name, value) => invocation.setOutput(name, value),
+    exportVariable: (name, value) => invocation.exportVariable(name, value),
+    addPath: (directory) => invocation.addPath(directory),
+    saveState: (name, value) => invocation.saveState(name, value),
+    log: (text) => job.log(text),
+    warning: (message) => job.warn(message),
+    exec: (program, args, options) => invocation.exec(program, args, options),
+  };
+  await (stage === "post" ? implementation.post?.(context) : implementation.main(context));
+  return 0;
+}

@@ -1,0 +1,134 @@
+/** Carries out one request of the controller. */
+import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import type { GithubStep, StepRequest, StepResult, StepTask } from "../../contract.ts";
+import { evaluateString } from "../../expression.ts";
+import { recordOf } from "../job-state.ts";
+import { outputLimitsText, outputsFile, type SelectedOutputs, selectOutputs } from "../run-outputs.ts";
+import { scopeOf } from "../scope.ts";
+import type { Environment } from "../secrets.ts";
+import { StepError } from "../step-error.ts";
+import { mapValues, stringOf } from "../text.ts";
+import { Job, type Output } from "./job.ts";
+import type { Stage } from "./run-action.ts";
+import { compositeLimits, reportFailure, runStep, type StepEnd } from "./steps.ts";
+import { createPython } from "./toolchains.ts";
+
+interface TaskEnd {
+  readonly code: number;
+  readonly result?: StepResult;
+  readonly outputs?: SelectedOutputs["accepted"];
+}
+
+/** The directory in the workspace where the agent puts the artifacts that a step can download. */
+const stagingDirectory = ".krt-artifacts";
+
+/**
+ * Resolves to the exit code of the Run.
+ *
+ * @param env the environment of the Run
+ * @param signal aborts when the Run is cancelled or times out
+ */
+export async function runTask(
+  request: StepRequest,
+  env: Environment,
+  write: Output,
+  signal: AbortSignal,
+): Promise<number> {
+  const job = new Job(request, env, write);
+  const staged = `${job.directories.job}/${stagingDirectory}`;
+  let end: TaskEnd;
+  try {
+    moveArtifacts(`${job.directories.workspace}/${stagingDirectory}`, staged);
+    end = await perform(job, request.task, signal);
+  } catch (error) {
+    reportFailure(job, error);
+    end = { code: 1 };
+  }
+  rmSync(staged, { recursive: true, force: true });
+  job.save();
+  const { code, outputs = [] } = end;
+  const result = {
+    ...end.result,
+    ...(code !== 0 && job.error !== undefined && { error: job.error }),
+    warnings: job.warnings,
+  };
+  if (env.KRUNTIME_OUTPUTS !== undefined)
+    writeFileSync(env.KRUNTIME_OUTPUTS, outputsFile(outputs, result, job.sensitive));
+  return code;
+}
+
+/** Scripts and `actions/checkout` must not see the artifacts in the workspace. */
+function moveArtifacts(source: string, target: string): void {
+  if (!existsSync(source)) return;
+  rmSync(target, { recursive: true, force: true });
+  mkdirSync(dirname(target), { recursive: true });
+  renameSync(source, target);
+}
+
+async function perform(job: Job, task: StepTask, signal: AbortSignal): Promise<TaskEnd> {
+  const run = (stage: Stage, key: string, step: GithubStep): Promise<StepEnd> =>
+    runStep(stage, step, encodeURIComponent(key), {
+      job,
+      deadline: { signal, hasTimeout: false },
+      budget: { steps: compositeLimits.steps },
+    });
+  switch (task.phase) {
+    case "setup": {
+      if (!job.request.native) createPython(job.directories, job.inherited);
+      // This also reports an invalid `env` of the job before the first step.
+      const scope = scopeOf(job);
+      if (task.services === undefined) return { code: 0 };
+      const [{ servicesOf }, { startService }] = await Promise.all([
+        import("../service-definition.ts"),
+        import("./services.ts"),
+      ]);
+      for (const service of servicesOf(task.services, scope)) await startService(job, service, signal);
+      return { code: 0 };
+    }
+    case "complete": {
+      let code = 0;
+      for (const { key, step } of job.state.actions.toReversed()) {
+        const end = await run("post", key, step);
+        if (end.conclusion !== "success") code ||= end.code;
+      }
+      const scope = scopeOf(job);
+      return {
+        code,
+        outputs: jobOutputs(
+          job,
+          mapValues(task.outputs, (value) => evaluateString(value, scope)),
+        ),
+      };
+    }
+    default: {
+      const { phase, key, step } = task;
+      if (step.uses !== undefined && phase !== "post") {
+        job.state.actions = [...job.state.actions.filter((other) => other.key !== key), { key, step }];
+      }
+      const { outcome, conclusion, code } = await run(phase, key, step);
+      const outputs =
+        phase === "main" ? mapValues(recordOf(job.state, encodeURIComponent(key), step).outputs, stringOf) : {};
+      return {
+        code,
+        result: {
+          ...(outcome === "skipped" && { skipped: true }),
+          ...(code !== 0 && conclusion === "success" && { continued: true }),
+        },
+        outputs: selectOutputs(outputs, job.sensitive).accepted,
+      };
+    }
+  }
+}
+
+function jobOutputs(job: Job, values: Readonly<Record<string, string>>): SelectedOutputs["accepted"] {
+  const { accepted, secret, unfit } = selectOutputs(values, job.sensitive);
+  for (const name of secret)
+    job.warn(`As on GitHub, the job's output "${name}" is not set, because it contains a secret.`);
+  if (unfit.length > 0) {
+    throw new StepError(
+      `the job's output "${unfit[0]}" is too large. A job can have ${outputLimitsText}. Use an artifact instead.`,
+    );
+  }
+  return accepted;
+}

@@ -1,0 +1,83 @@
+/** Keeps what a job installs inside the job, because a Pod or a developer's machine runs many jobs. */
+import { spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import type { JobDirectories } from "../built-in.ts";
+import type { Environment } from "../secrets.ts";
+import { findProgram } from "./process.ts";
+
+const quote = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
+
+function writeScript(path: string, command: readonly string[]): void {
+  writeFileSync(path, `#!/bin/sh\nexec ${command.map(quote).join(" ")} "$@"\n`, { mode: 0o755 });
+}
+
+/**
+ * Returns a program that starts the Node.js that the runner uses. In a Pod, Node.js runs through the loader that the injector brought,
+ * so `process.execPath` is that loader. The script corrects it, because actions use it to start more processes.
+ */
+export function nodeLauncher({ job }: JobDirectories, execPath = process.execPath): string {
+  if (!execPath.endsWith("/lib/ld.so")) return execPath;
+  const [lib, path] = [dirname(execPath), `${job}/node`];
+  if (existsSync(path)) return path;
+  writeFileSync(`${path}.cjs`, `process.execPath = process.argv[0] = ${JSON.stringify(path)};\n`);
+  writeScript(path, [execPath, "--library-path", lib, `${dirname(lib)}/node`, "--require", `${path}.cjs`]);
+  return path;
+}
+
+/**
+ * Creates a virtual environment for the job's default Python, so that `pip install` works without root and changes nothing outside the
+ * job. The packages of the image stay available. An image whose Python is already a virtual environment is left as it is.
+ */
+export function createPython({ job }: JobDirectories, env: Environment): void {
+  const python = findProgram("python3", env.PATH);
+  const directory = `${job}/python`;
+  if (python === undefined || existsSync(directory)) return;
+  const isLocalRun = env.RUNNER_USER_HOME !== undefined;
+  if (!isLocalRun && existsSync(`${dirname(python)}/../pyvenv.cfg`)) return;
+  // Installing pip would take seconds, and the pip of the base installation also works in the virtual environment.
+  const { status } = spawnSync(python, ["-m", "venv", "--without-pip", "--system-site-packages", directory], {
+    stdio: "ignore",
+  });
+  if (status !== 0) rmSync(directory, { recursive: true, force: true });
+  else
+    for (const name of ["pip", "pip3"])
+      writeScript(`${directory}/bin/${name}`, [`${directory}/bin/python`, "-m", "pip"]);
+}
+
+/** Returns the variables that give the job a separate npm prefix, Python and temporary directory. */
+export function toolchainVariables({ job }: JobDirectories, env: Environment): Record<string, string> {
+  const rustup = `${env.RUNNER_USER_HOME}/.rustup`;
+  const hasRustup = env.RUNNER_USER_HOME !== undefined && env.RUSTUP_HOME === undefined && existsSync(rustup);
+  return {
+    TMPDIR: `${job}/tmp`,
+    NPM_CONFIG_PREFIX: `${job}/npm`,
+    // npm reads both spellings, and an image might set this one.
+    ...(env.npm_config_prefix !== undefined && { npm_config_prefix: `${job}/npm` }),
+    ...(existsSync(`${job}/python`) && { PATH: `${job}/python/bin:${env.PATH}` }),
+    ...(hasRustup && { RUSTUP_HOME: rustup }),
+  };
+}
+
+/**
+ * Adds the directories for `npm install -g` and `corepack enable` to a search path. On GitHub, both write next to `node`, so they get
+ * the same precedence here. Corepack writes next to the `corepack` that it finds on the path, so the job gets a link to it.
+ */
+export function withGlobalPackages({ job }: JobDirectories, path: string): string {
+  const own = [`${job}/npm/bin`, `${job}/corepack`];
+  const others = path.split(":").filter((directory) => !own.includes(directory));
+  const node = findProgram("node", others.join(":"));
+  const corepack = findProgram("corepack", others.join(":"));
+  if (corepack !== undefined) link(corepack, `${job}/corepack/corepack`);
+  const at = others.findIndex((directory) =>
+    [node, corepack].some((program) => program && dirname(program) === directory),
+  );
+  return others.toSpliced(at < 0 ? others.length : at, 0, ...own).join(":");
+}
+
+function link(target: string, path: string): void {
+  if (existsSync(path) && readlinkSync(path) === target) return;
+  mkdirSync(dirname(path), { recursive: true });
+  rmSync(path, { force: true });
+  symlinkSync(target, path);
+}

@@ -1,0 +1,130 @@
+/** Values from outside in scripts for bash and sh. */
+import { type Refusal, ScriptParseError } from "../../../script/placement.ts";
+import { sitesInShell } from "../../../script/shell.ts";
+import { asCommand, assignment, declares, filled, tests } from "../../../script/shell-command.ts";
+import { inQuotedDocument } from "../../../script/shell-documents.ts";
+import { programName } from "../../../script/shell-launchers.ts";
+import { places, refusals } from "../../../script/shell-places.ts";
+import { checkValue, namesProgram, roleAt, type Site } from "../../../script/shell-values.ts";
+import { splitWords } from "../../../script/words.ts";
+import { type Draft, isPlainWord, type Script, type Slot } from "./draft.ts";
+
+export function writeShellValues(draft: Draft, dialect: "bash" | "sh"): Script {
+  const sites = sitesInShell(draft.text, draft.slots, dialect);
+  if (sites instanceof ScriptParseError) throw sites;
+  return draft.finish(
+    draft.slots.map((slot, index) => {
+      const code = write(draft, slot, sites[index] as Site);
+      if (typeof code !== "string") throw draft.rejection(slot, code);
+      return { ...slot, code };
+    }),
+  );
+}
+
+type Problem = Pick<Refusal, "message">;
+
+function write(draft: Draft, slot: Slot, site: Site): string | Problem {
+  const { placement, before } = site;
+  const { value } = slot;
+  if (placement === asCommand || namesProgram(site)) {
+    // In `${{ env.JAVA_HOME }}/bin/java`, the value only selects a directory.
+    const isDirectory = isPlainWord(value) && !value.includes("=") && /^"?\/\w/.test(draft.text.slice(slot.end));
+    return isDirectory ? value : { message: "it would run as a command" };
+  }
+  if ("message" in placement) return pasteIfSafe(draft, slot, site, placement);
+  const isAssigned = site.kind === "command" && assignment.test(before);
+  if (isAssigned && /\w\[[^\]]*(\$\(|`)/.test(value) && arithmetic.test(draft.text)) {
+    return { message: "it contains a command that bash would run if the script calculated with the variable" };
+  }
+  if (
+    site.kind === "command" &&
+    site.command.atStart &&
+    !site.command.isRedirected &&
+    !isAssigned &&
+    value.includes("..")
+  ) {
+    return { message: "it would select a program in another directory" };
+  }
+  if (placement !== places.unquoted) return checkValue(site, [value]) ?? placement.write(draft.variable(value));
+  const split = splitWords(value);
+  if (isOneWord(site)) {
+    // On GitHub, the shell removes the quotes of a value such as toJSON('text').
+    const word = typeof split !== "string" && split.words.length === 1 ? (split.words[0] ?? "") : value;
+    return checkValue(site, [word]) ?? wordOf(draft, word, false);
+  }
+  if (typeof split === "string")
+    return { message: "it contains a $, a backtick or a control character outside quotes" };
+  const expands = split.hasWildcard && !split.hasQuotedWildcard;
+  return checkValue(site, split.words) ?? split.words.map((word) => wordOf(draft, word, expands)).join(" ");
+}
+
+const arithmetic = /\(\(|\[\[.*\s-(eq|ne|[lg][te])\s|\b(let|(declare|local|typeset) -i)\s/;
+
+/** The shell splits an unquoted value on GitHub. In these positions, a second word could only change what the command does. */
+function isOneWord(site: Site): boolean {
+  const { kind, command, before } = site;
+  if (kind !== "command") return kind === "text";
+  if (command.isRedirected || command.atStart) return true;
+  const role = roleAt(site);
+  if (role.kind !== "argument") return true;
+  const name = programName(role.words[0] ?? "");
+  return (
+    tests.has(name) ||
+    name === "case" ||
+    (declares.has(name) && before !== "") ||
+    (name === "printf" && role.words.length === 1)
+  );
+}
+
+/** @param expands whether wildcards in the word match file names */
+function wordOf(draft: Draft, word: string, expands: boolean): string {
+  if (word.startsWith("~/")) return `~/${wordOf(draft, word.slice(2), expands)}`;
+  const place = expands && /[*?[]/.test(word) && !/\s/.test(word) ? places.double : places.unquoted;
+  return place.write(draft.variable(word));
+}
+
+/** A variable does not work at this position. The value can still be pasted if it has no effect on the code around it. */
+function pasteIfSafe(draft: Draft, slot: Slot, site: Site, refusal: Refusal): string | Problem {
+  const { value } = slot;
+  const preceding = draft.text.slice(0, slot.start);
+  const line = preceding.slice(preceding.lastIndexOf("\n") + 1);
+  const document = inQuotedDocument(refusal);
+  if (document !== undefined && document.refusal === undefined) {
+    const lines = draft.pasted(document.start, document.end).split("\n");
+    // In $( ), bash also ends a here-document at a line that only begins with the delimiter and continues with a parenthesis.
+    const ends = (one: string) =>
+      one === document.delimiter || (one.startsWith(document.delimiter) && one.includes(")"));
+    const isClosed = lines.some((one) => ends(one.replace(/^\t+/, "")));
+    return isClosed ? { message: "it would end the here-document" } : value;
+  }
+  const problem = document?.refusal ?? refusal;
+  if (!isPlainWord(value)) return problem;
+  if (problem === refusals.backticks)
+    return isArgumentAfter(line.slice(line.lastIndexOf("`") + 1), value) ? value : problem;
+  if (problem === refusals.parameter) return /\$\{\w+(:?[-=+?]|[#%/])[^{}[]*$/.test(line) ? value : problem;
+  if (problem === refusals.calculatedTest) {
+    const isCompared =
+      /\s(==?|!=|-[nzefd])\s+["']?$/.test(line) || /^["']?\s+(==?|!=|=~)\s/.test(draft.text.slice(slot.end));
+    return isCompared ? value : problem;
+  }
+  if (problem.interpreter === undefined) return problem;
+  const code = site.kind === "text" ? line : site.before.slice(site.before.lastIndexOf("\n") + 1);
+  const isShell = /^(\w*sh|su|runuser|script|flock|source|\.|the remote shell)( |$)/.test(problem.interpreter);
+  return (isShell ? isArgumentAfter(code, value) : isInString(code)) ? value : problem;
+}
+
+/** Whether a plain word that follows this part of a shell command is an ordinary argument. */
+function isArgumentAfter(code: string, value: string): boolean {
+  const text = `${code.replaceAll(filled, "$x")}${filled}`;
+  const span = { start: text.length - 1, end: text.length, source: "", sourceStart: 0 };
+  return ["", '"', "'"].some((closing) => {
+    const sites = sitesInShell(text + closing, [span], "bash");
+    const [site] = sites instanceof ScriptParseError ? [] : sites;
+    return site !== undefined && !("message" in site.placement) && checkValue(site, [value]) === undefined;
+  });
+}
+
+/** Whether this part of a line of code ends inside a string literal that cannot interpolate. */
+export function isInString(code: string): boolean {
+  return /^(?:[^"'`\\]|"[^"\\]*"|'[^'\\]*')*(?:"[^"\\${@]*|'[^'\\${]*)$/.test(code);
+}

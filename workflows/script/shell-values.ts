@@ -1,0 +1,77 @@
+/**
+ * Checks a value against its position in a shell script. Quoting keeps the shell from parsing a value, but some commands interpret their
+ * arguments: `printf -v` evaluates an array index, and `env` runs its first word that is not an assignment.
+ */
+import type { Placement, Refusal } from "./placement.ts";
+import { asCode, asName, filled, type ShellCommand, tests } from "./shell-command.ts";
+import { findRunsProgram, isOptionOrAssignment, programName, type Role, roleOfNextWord } from "./shell-launchers.ts";
+import { runsNextWord } from "./shell-programs.ts";
+
+/** The position of an expression in a shell script. */
+export interface Site {
+  readonly placement: Placement;
+  /** `list` is the parentheses of an array. `text` is a here-document, a comment or a pattern of a `case`. */
+  readonly kind: "command" | "list" | "text";
+  /** The words of the command that precede the expression's word. */
+  readonly command: ShellCommand;
+  /** The part of the expression's word that precedes the expression. */
+  readonly before: string;
+}
+
+/** Bash runs the command in a value such as `a[$(command)]` wherever it expects a number or the name of a variable. */
+export const hasCommandInIndex = (value: string): boolean => /\w\[.*[$`]/s.test(value);
+
+/** Returns the role of the expression's word in its command. */
+export const roleAt = ({ command }: Pick<Site, "command">): Role =>
+  roleOfNextWord(command.command === undefined ? [] : [command.command, ...command.args]);
+
+/** Returns whether the value would be the name of the program that a launcher such as `sudo` runs. */
+export const namesProgram = (site: Site): boolean =>
+  site.kind === "command" && !site.command.isRedirected && site.before === "" && roleAt(site).kind === "program";
+
+/**
+ * Returns why a value would become code at its position, or `undefined` if it stays data.
+ *
+ * @param words the value as one word, or the words that it is split into
+ */
+export function checkValue(site: Site, words: readonly string[]): Refusal | undefined {
+  if (site.kind !== "command") return undefined;
+  const command = site.command.copy();
+  for (const [index, word] of words.entries()) {
+    const before = index === 0 ? site.before : "";
+    const problem =
+      (index > 0 ? command.refusal({ text: "", quoted: true }) : undefined) ??
+      (command.isRedirected ? undefined : checkWord(roleAt({ command }), before, before + word));
+    if (problem !== undefined) return problem;
+    command.add({ text: before + word, quoted: true });
+  }
+  return undefined;
+}
+
+function checkWord(role: Role, before: string, word: string): Refusal | undefined {
+  if (role.kind === "operand") return before === "" && word.startsWith("-") ? asOption(role.launcher) : undefined;
+  if (role.kind === "program") {
+    if (before === "") return asProgram(role.launcher);
+    return isOptionOrAssignment(word) && !isOptionOrAssignment(before) ? asOption(role.launcher) : undefined;
+  }
+  const [program = "", ...args] = role.words;
+  const name = programName(program);
+  if (name === "printf" && args.length === 0 && word.startsWith("-v")) return asName("printf -v");
+  // An earlier value or variable might be -v.
+  if (tests.has(name) && args.at(-1)?.includes(filled) && hasCommandInIndex(word)) return asName(`${name} -v`);
+  if (before !== "") return undefined;
+  if (name === "find" && findRunsProgram.test(word)) return asOption("find");
+  const flags = [word, word.slice(0, 2), word.split("=", 1)[0] ?? ""].filter((flag) => flag.startsWith("-"));
+  const interpreter = flags.map((flag) => runsNextWord([...role.words, flag])).find((found) => found !== undefined);
+  return interpreter === undefined ? undefined : asCode(interpreter);
+}
+
+const asProgram = (launcher: string): Refusal => ({
+  message: `${launcher} would run a word of the value as a program`,
+  advice: "Write the program's name in the script, and put the expression in double quotes.",
+});
+
+const asOption = (program: string): Refusal => ({
+  message: `${program} would read the value as an option that can run another program`,
+  advice: "Check the value before you use it, and put the expression in double quotes.",
+});
