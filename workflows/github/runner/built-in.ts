@@ -1,4 +1,5 @@
 /** The interface between the step runner and the actions that kruntimes implements itself. */
+import type { AvailableArtifact } from "../contract.ts";
 
 export interface ExecOptions {
   /** Defaults to the workspace. */
@@ -44,6 +45,8 @@ export interface BuiltInContext {
   /** The environment that a program of this step receives, including `PATH`, `GITHUB_*` and `KRUNTIME_ARTIFACTS_DIR`. */
   env(): Readonly<Record<string, string>>;
   readonly directories: JobDirectories;
+  /** The artifacts that the step can download. The paths are absolute, and the runner deletes the files when the step ends. */
+  readonly artifacts: readonly AvailableArtifact[];
   /** The values that `main` saved with `saveState`. */
   readonly state: Readonly<Record<string, string>>;
   /** Aborts when the step times out or is cancelled. */
@@ -52,6 +55,8 @@ export interface BuiltInContext {
   exportVariable(name: string, value: string): void;
   addPath(directory: string): void;
   saveState(name: string, value: string): void;
+  /** Hides a value in the rest of the job's log. */
+  addMask(value: string): void;
   /** Writes text to the log. Workflow commands in the text have no effect. */
   log(text: string): void;
   /** Writes a warning annotation, which also appears in the summary of the run. */

@@ -56,10 +56,8 @@ const ownGithubMembers = ["workspace", "action_path", "event_path"];
 
 export function scopeOf(job: JobFacts, position: StepPosition = {}): StepScope {
   // The job's env does not depend on the step, so it is evaluated without the step's position.
-  const jobEnv = job.request.env.reduce<Record<string, Text>>(
-    (outer, layer) => ({ ...outer, ...evaluateMapping(layer, "env", scopeWith(job, {}, outer)) }),
-    {},
-  );
+  const jobEnv: Record<string, Text> = {};
+  for (const layer of job.request.env) Object.assign(jobEnv, evaluateMapping(layer, "env", scopeWith(job, {}, jobEnv)));
   return scopeWith(job, position, { ...jobEnv, ...job.state.env, ...position.composite?.env, ...position.env });
 }
 

@@ -60,7 +60,7 @@ async function locate(
     const { repository, ref } = origin;
     const root = `${directories.job}/actions/${repository}/${encodeURIComponent(ref)}`;
     // krt has downloaded the actions of a local run, with the user's Git settings.
-    const cached = `${inherited.RUNNER_ACTION_CACHE}/${repository}/${ref.replaceAll("/", "_")}`;
+    const cached = `${inherited.RUNNER_ACTION_CACHE}/${repository}/${encodeURIComponent(ref)}`;
     const url = `${request.contexts.github.server_url || "https://github.com"}/${repository}`;
     await provide(root, async (target) => {
       if (inherited.RUNNER_ACTION_CACHE !== undefined && existsSync(cached)) copy(cached, target);

@@ -77,7 +77,7 @@ export class Job implements JobFacts {
     this.write("stdout", plainLines(text));
   }
 
-  command(name: "group" | "endgroup" | "warning", data = ""): void {
+  command(name: "add-mask" | "warning", data: string): void {
     this.write("stdout", formatCommand(name, data));
   }
 

@@ -52,13 +52,20 @@ export async function runBuiltIn(
     input: (name) => values[name.toLowerCase()]?.trim() ?? "",
     env: () => invocation.environment(),
     directories: job.directories,
-    artifacts: job.request.artifacts ?? [],
+    // The runner has moved the staging directory from the workspace to the job's directory.
+    artifacts: (job.request.artifacts ?? []).map((one) =>
+      one.path === undefined ? one : { ...one, path: resolve(job.directories.job, one.path) },
+    ),
     state: record.saved,
     signal,
     setOutput: (name, value) => invocation.setOutput(name, value),
     exportVariable: (name, value) => invocation.exportVariable(name, value),
     addPath: (directory) => invocation.addPath(directory),
     saveState: (name, value) => invocation.saveState(name, value),
+    addMask(value) {
+      job.mask(value);
+      job.command("add-mask", value);
+    },
     log: (text) => job.log(text),
     warning: (message) => job.warn(message),
     exec: (program, args, options) => invocation.exec(program, args, options),

@@ -1,6 +1,5 @@
 /** Carries out one request of the controller. */
-import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { dirname } from "node:path";
+import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import type { GithubStep, StepRequest, StepResult, StepTask } from "../../contract.ts";
 import { evaluateString } from "../../expression.ts";
 import { recordOf } from "../job-state.ts";
@@ -62,7 +61,6 @@ export async function runTask(
 function moveArtifacts(source: string, target: string): void {
   if (!existsSync(source)) return;
   rmSync(target, { recursive: true, force: true });
-  mkdirSync(dirname(target), { recursive: true });
   renameSync(source, target);
 }
 
