@@ -3,7 +3,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { Action, ActionSpec, Workflow, WorkflowSpec } from "#api/kinds/workflow.ts";
 import { invalid, tooLong } from "#api/validation/rule.ts";
 import type { FieldError } from "./field-error.ts";
-import { isBuiltIn } from "./github/actions.ts";
+import { builtinInfo } from "./github/builtin/catalog.ts";
 import type { Templates } from "./plan.ts";
 
 type Jobs = Readonly<Record<string, Pick<JobSpec, "uses" | "steps">>>;
@@ -30,7 +30,7 @@ export function usedBy(jobs: Jobs): { readonly workflows: readonly string[]; rea
   const all = Object.values(jobs);
   const workflows = all.flatMap((job) => job.uses ?? []);
   const actions = all.flatMap((job) => (job.steps ?? []).flatMap((step) => step.uses ?? []));
-  return { workflows: [...new Set(workflows)], actions: [...new Set(actions)].filter((name) => !isBuiltIn(name)) };
+  return { workflows: [...new Set(workflows)], actions: [...new Set(actions)].filter((name) => !builtinInfo(name)) };
 }
 
 export type CollectResult = ({ readonly ok: true } & Collected) | { readonly ok: false; readonly errors: FieldError[] };

@@ -36,7 +36,7 @@ export function evaluateEnv(plan: EnvPlan, values: ContextValues, outer: Env = {
 }
 
 /** The secret that an expression hands on: `secrets.NAME`, or `env.NAME` of a variable that is one. */
-function secretOf({ secret, tree, references }: Expression, values: ContextValues): SecretReference | undefined {
+export function secretOf({ secret, tree, references }: Expression, values: ContextValues): SecretReference | undefined {
   const [context, name = ""] = references.get(tree)?.path ?? [];
   const value = context === "env" ? (values.env as Env | undefined)?.[name] : secret;
   return value instanceof SecretReference ? value : undefined;
@@ -50,7 +50,11 @@ export type Variables =
 const maxVariables = boundOf(RunSpec.properties.env);
 
 /** Everything that a script gets as environment: the variables of `env`, and those that stand for its expressions. */
-export function scriptVariables(script: Script, values: ContextValues, env: Env): Variables {
+export function scriptVariables(
+  script: Pick<Script, "text" | "variables">,
+  values: ContextValues,
+  env: Env,
+): Variables {
   const variables: EnvVar[] = [];
   let length = 0;
   const add = (name: string, value: Env[string], what: string): string | undefined => {

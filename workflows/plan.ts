@@ -3,6 +3,7 @@ import type { WorkflowGithub } from "#api/kinds/github.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { Condition, Template } from "./expressions/compile.ts";
 import type { ValueTemplate } from "./expressions/value.ts";
+import type { StepTask } from "./github/contract.ts";
 import type { JobForm, WorkflowForm } from "./github/plan/forms.ts";
 import type { ListedStep } from "./github/plan/job-steps.ts";
 import type { InputPlan } from "./inputs.ts";
@@ -70,6 +71,15 @@ export interface ActionWork {
   readonly with: ReadonlyMap<string, Template>;
 }
 
+/** A built-in action or a service in a kruntimes workflow, which the step runner executes in a child Run. */
+export interface BuiltInWork {
+  readonly kind: "builtIn";
+  /** The expressions in the task follow the rules of kruntimes. */
+  readonly task: StepTask;
+  /** The strings in the task that contain expressions. */
+  readonly templates: ReadonlyMap<string, Template>;
+}
+
 /** A step of a GitHub workflow, which the step runner executes in a child Run. */
 export interface GithubWork {
   readonly kind: "github";
@@ -93,7 +103,7 @@ export interface StepPlan {
   readonly continueOnError: Flag;
   readonly retry?: RetryPlan;
   readonly artifacts: readonly ArtifactReference[];
-  readonly work: ScriptWork | GateWork | ActionWork | GithubWork;
+  readonly work: ScriptWork | GateWork | ActionWork | BuiltInWork | GithubWork;
 }
 
 /** One combination of the values of a matrix. */

@@ -5,7 +5,7 @@ import type { StepPlan } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { headOf, type JobContext, runtimeNameOf, workspaceNameOf } from "./job-context.ts";
 import { ownValues, type StepListContext, stepEnv } from "./steps/context.ts";
-import { githubRunSpec } from "./steps/github.ts";
+import { runnerRunSpec } from "./steps/github.ts";
 
 /** The first step of an Action that runs gets the artifacts for all of its steps, because files stay in the workspace. */
 const isFirstToRun = ({ parent, steps }: StepListContext, step: StepPlan) =>
@@ -51,12 +51,15 @@ export function buildRun(
     collision,
     workspace: workspaceNameOf(context, status),
   };
-  if (step.work.kind === "github") {
-    const built = githubRunSpec(context, status, step.work, runtime.value);
-    return built.ok ? { ok: true, run: stepRun(child, built.spec) } : built;
-  }
   const artifacts = resolveArtifacts(job, jobs, headOf(context));
   if (!artifacts.ok) return artifacts;
+  const listed = isFirstToRun(stepList, step) ? (artifacts.inputs.get((parent ?? step).name) ?? []) : [];
+  if (step.work.kind === "github" || step.work.kind === "builtIn") {
+    const built = runnerRunSpec({ context, status, stepList, step }, step.work, runtime.value);
+    if (!built.ok) return built;
+    const artifactInputs = [...listed, ...(built.spec.artifactInputs ?? [])];
+    return { ok: true, run: stepRun(child, { ...built.spec, ...(artifactInputs.length > 0 && { artifactInputs }) }) };
+  }
   const [inherited, env, values] = [stepList.inherited(), stepEnv(stepList, step), ownValues(stepList, step)];
   const failure = [inherited, env, values].find(({ ok }) => !ok);
   if (!inherited.ok || !env.ok || !values.ok) {
@@ -70,6 +73,6 @@ export function buildRun(
     values: values.values,
     env: { ...inherited.env, ...env.env },
     ownAbove: parent?.env.keys(),
-    artifactInputs: isFirstToRun(stepList, step) ? (artifacts.inputs.get((parent ?? step).name) ?? []) : [],
+    artifactInputs: listed,
   });
 }

@@ -53,10 +53,18 @@ function quoting<T>(source: string, work: () => T): T {
   }
 }
 
+/** GitHub accepts any Unicode space between tokens, such as a no-break space, but the published lexer does not. */
+const plainSpaces = (source: string): string =>
+  source.replace(/'[^']*'|\s/g, (match) => (match.startsWith("'") ? match : " "));
+
 /** Parses the text between `${{` and `}}`. */
 export function parseSource(source: string): Expr {
   return quoting(source, () => {
-    const tree: Expr | undefined = new Parser(new Lexer(source).lex().tokens, contextNames, extraFunctions).parse();
+    const tree: Expr | undefined = new Parser(
+      new Lexer(plainSpaces(source)).lex().tokens,
+      contextNames,
+      extraFunctions,
+    ).parse();
     if (tree === undefined) throw new Error("the expression is empty");
     return tree;
   });

@@ -3,10 +3,9 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { forbidden } from "#api/validation/rule.ts";
 import { type FieldError, under } from "../field-error.ts";
-import { listed, membersOf } from "../github/model.ts";
+import type { Json } from "../github/contract.ts";
+import { listed, membersOf, nameFrom } from "../github/model.ts";
 import { listSteps } from "../github/plan/job-steps.ts";
-import { serviceStep } from "../github/services.ts";
-import { Uploads } from "../github/uploads.ts";
 import { buildGraph } from "../graph.ts";
 import { closed, hasForm, type PlainJob, type PlainStep } from "./model.ts";
 import { type NormalizeContext, plainSteps, plainTimeout } from "./steps.ts";
@@ -37,12 +36,9 @@ export function plainJobs(
   path = "spec.jobs",
   errors: FieldError[] = [],
 ): Record<string, PlainJob> {
-  const uploads = new Uploads(jobs);
   const plain = Object.entries(jobs).map(([id, job]) => {
     const around = { path: under(path, id), errors, defaults: { ...defaults?.run, ...job.defaults?.run } };
-    const one = plainJob(job, { ...around, job: { id, uploads } });
-    const producers = uploads.producersOf(id).filter((other) => !one.needs.includes(other));
-    return [id, { ...one, needs: [...one.needs, ...producers] }];
+    return [id, plainJob(job, { ...around, isInJob: true })];
   });
   return Object.fromEntries(plain);
 }
@@ -64,7 +60,7 @@ function plainJob({ steps, needs: written = [], ...job }: JobSpec, around: Norma
   const container = typeof job.container === "string" ? { image: job.container } : job.container;
   const inside = container !== undefined && hasForm(Container, container, at("container")) ? container : undefined;
   const services = membersOf(job.services).flatMap(([id, service]) =>
-    hasForm(Service, service, at("services", id)) ? [{ ...serviceStep(id, service), origin: ["services", id] }] : [],
+    hasForm(Service, service, at("services", id)) ? [serviceStep(id, service as Json)] : [],
   );
   return {
     ...head,
@@ -72,6 +68,13 @@ function plainJob({ steps, needs: written = [], ...job }: JobSpec, around: Norma
     steps: [...services, ...plainSteps(steps, around)],
   };
 }
+
+/** The step starts a service, and ends when the service is ready. */
+const serviceStep = (id: string, service: Json): PlainStep => ({
+  name: nameFrom(`service-${id}`, "service"),
+  origin: ["services", id],
+  task: { phase: "setup", services: { [id]: service } },
+});
 
 /** Lists the steps of a GitHub job, including the steps that kruntimes adds. */
 function githubSteps(job: JobSpec): PlainStep[] {

@@ -5,6 +5,7 @@ import type { FieldError, PathSegment } from "#api/field-error.ts";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { under } from "../field-error.ts";
+import type { StepTask } from "../github/contract.ts";
 
 export interface PlainStep extends StepSpec {
   readonly name: string;
@@ -12,6 +13,8 @@ export interface PlainStep extends StepSpec {
   readonly origin: readonly PathSegment[];
   /** The name to display, if the step is not written in the workflow. */
   readonly title?: string;
+  /** Set for a built-in action or a service. */
+  readonly task?: StepTask;
 }
 
 export interface PlainJob extends JobSpec {

@@ -49,7 +49,7 @@ test.each([
   ["jobs.a.steps[0].if", { services: { db: { image: "x" } }, steps: [{ run: "x", if: "nothing" }] }, {}],
   ["jobs.a.steps[0].with.lfs", { steps: [{ uses: "actions/checkout@v4", with: { lfs: true, "fetch-depth": 0 } }] }, {}],
   ["jobs.a.steps[0].working-directory", { steps: [{ suspend: {}, "working-directory": "d" }] }, {}],
-  ["jobs.a.concurrency.queue", { concurrency: { group: "g", queue: "max" } }, {}],
+  ["jobs.a.concurrency.queue", { concurrency: { group: "g", queue: "max", "cancel-in-progress": true } }, {}],
   ["concurrency", {}, { concurrency: "${{ matrix.os }}" }],
   ["run-name", {}, { "run-name": "${{ inputs.none }}" }],
   ["on.push", {}, { true: ["workflow_dispatch", "push"] }],

@@ -1,10 +1,9 @@
 import { identifierPattern, type JobSpec, type StepSpec } from "#api/kinds/job.ts";
-import { forbidden, invalid } from "#api/validation/rule.ts";
+import { forbidden } from "#api/validation/rule.ts";
 import { type FieldError, under } from "../field-error.ts";
-import { builtInOf, ignoredInputs } from "../github/actions.ts";
+import { builtinInfo } from "../github/builtin/catalog.ts";
 import { membersOf, minutes } from "../github/model.ts";
 import { nameSteps } from "../github/step-names.ts";
-import { stagedAt, type Uploads } from "../github/uploads.ts";
 import type { PlainStep } from "./model.ts";
 
 export interface NormalizeContext {
@@ -12,13 +11,13 @@ export interface NormalizeContext {
   readonly path: string;
   readonly errors: FieldError[];
   readonly defaults?: NonNullable<JobSpec["defaults"]>["run"];
-  /** Absent in an Action, which uses nothing. */
-  readonly job?: { readonly id: string; readonly uploads: Uploads };
+  /** Not set in an Action, whose steps cannot use other actions. */
+  readonly isInJob?: boolean;
 }
 
 const identifier = new RegExp(identifierPattern);
 
-/** Steps with a name each, their defaults, and scripts for the actions that are built in. */
+/** Steps with a name each, their defaults, and tasks for the built-in actions. */
 export function plainSteps(steps: readonly StepSpec[], around: NormalizeContext): PlainStep[] {
   const given = steps.map(({ id, name = "" }) => id ?? (identifier.test(name) ? name : undefined));
   const { names } = nameSteps(steps, given);
@@ -32,7 +31,7 @@ export function plainSteps(steps: readonly StepSpec[], around: NormalizeContext)
       name: names[index] ?? "",
       origin: ["steps", index],
     };
-    return asScripts(named, around);
+    return withTask(named, around);
   });
   return [...all.map(([step]) => step), ...all.flatMap(([, ...post]) => post).reverse()];
 }
@@ -52,19 +51,32 @@ export function plainTimeout(spec: Pick<StepSpec, "timeout" | "timeout-minutes">
   return { timeout: minutes(written) ?? "0s" };
 }
 
-/** The step, and what its action leaves for the end of the job. */
-function asScripts(step: PlainStep, { path, errors, job }: NormalizeContext): [PlainStep, ...PlainStep[]] {
+/** Inputs that every built-in action accepts, because they only tune speed or storage. */
+const tuning =
+  /^(fetch-depth|fetch-tags|persist-credentials|clean|show-progress|retention-days|compression-level|overwrite|cache|cache-dependency-path|check-latest|distribution|allow-prereleases|path|pattern|merge-multiple)$/;
+
+/** If a step uses a built-in action, returns it as a task for the step runner, followed by its post step. */
+function withTask(step: PlainStep, { path, errors, isInJob }: NormalizeContext): [PlainStep, ...PlainStep[]] {
   const { uses = "", with: inputs, ...rest } = step;
-  const action = builtInOf(uses);
-  if (action === undefined || job === undefined) return [step];
-  const at = under(path, ...step.origin, "with");
+  const action = builtinInfo(uses);
+  if (action === undefined || !isInJob) return [step];
   const given = Object.fromEntries(membersOf(inputs).map(([name, value]) => [name, String(value ?? "")]));
-  for (const name of ignoredInputs(uses, given))
-    errors.push(forbidden(under(at, name), `${uses} does not support this input in kruntimes`, "Remove it."));
-  const { run, env, after, downloads } = action(given, step.name);
-  const taken = downloads ? job.uploads.taken(job.id, given, (...fault) => errors.push(invalid(at, ...fault))) : [];
-  const artifacts = [...(step.artifacts ?? []), ...taken];
-  const main = { ...rest, shell: "bash", run, env: { ...step.env, ...env, ...stagedAt(taken) }, artifacts };
-  const post = after && { ...after, shell: "bash", name: `post-${step.name}`, origin: step.origin };
-  return post === undefined ? [main] : [main, post];
+  for (const { input } of action.warnings(given).filter((each) => !tuning.test(each.input)))
+    errors.push(
+      forbidden(
+        under(path, ...step.origin, "with", input),
+        `${uses} does not support this input in kruntimes`,
+        "Remove it.",
+      ),
+    );
+  // Unlike on GitHub, a checkout fetches the whole history and keeps the files of earlier steps.
+  const defaults = action.name === "actions/checkout" ? { "fetch-depth": "0", clean: "false" } : {};
+  const task = { key: step.name, step: { if: "always()", uses, with: { ...defaults, ...given } } };
+  const main: PlainStep = { ...rest, task: { phase: "main", ...task } };
+  if (action.name !== "actions/cache") return [main];
+  const title = `Post ${step.name}`;
+  return [
+    main,
+    { name: `post-${step.name}`, title, origin: step.origin, task: { phase: "post", key: step.name, step: { uses } } },
+  ];
 }

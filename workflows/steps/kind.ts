@@ -2,6 +2,7 @@ import type { StepSpec } from "#api/kinds/job.ts";
 import type { Template } from "../expressions/compile.ts";
 import type { StepScopes } from "../expressions/scopes.ts";
 import type { FieldError } from "../field-error.ts";
+import type { PlainStep } from "../plain/model.ts";
 import type { StepPlan } from "../plan.ts";
 import type { Language } from "../script/language.ts";
 import type { Uses } from "../uses.ts";
@@ -27,7 +28,7 @@ export interface StepKind<Work> {
   readonly foreign: Readonly<Partial<Record<keyof StepSpec, string>>>;
   /** Its `type` for node field selectors. */
   readonly node: "Step" | "Gate";
-  compile(spec: StepSpec, context: StepCompileContext): CompiledWork<Work>;
+  compile(spec: StepSpec & Pick<PlainStep, "task">, context: StepCompileContext): CompiledWork<Work>;
   /** All texts of it that may have expressions. */
   templates(work: Work): readonly Template[];
   /** Steps that it consists of: the status lists them below it. */

@@ -1,8 +1,10 @@
 import type { StepSpec } from "#api/kinds/job.ts";
 import { invalid, required } from "#api/validation/rule.ts";
 import { foreignErrors, listOf } from "../field-error.ts";
+import type { PlainStep } from "../plain/model.ts";
 import { noScript, type StepPlan } from "../plan.ts";
 import { actionStep } from "./action.ts";
+import { builtInStep } from "./built-in.ts";
 import { gateStep } from "./gate.ts";
 import { githubStep } from "./github.ts";
 import type { CompiledWork, StepCompileContext, StepKind } from "./kind.ts";
@@ -11,7 +13,13 @@ import { scriptStep } from "./script.ts";
 type Work = StepPlan["work"];
 
 /** All kinds of steps, by the field of the step that says which one it is. */
-const byField = { run: scriptStep, uses: actionStep, suspend: gateStep, github: githubStep } as const;
+const byField = {
+  run: scriptStep,
+  uses: actionStep,
+  suspend: gateStep,
+  github: githubStep,
+  task: builtInStep,
+} as const;
 const fields = Object.keys(byField) as (keyof typeof byField)[];
 
 const byWork: { readonly [Kind in Work["kind"]]: StepKind<Extract<Work, { kind: Kind }>> } = {
@@ -19,6 +27,7 @@ const byWork: { readonly [Kind in Work["kind"]]: StepKind<Extract<Work, { kind: 
   action: actionStep,
   gate: gateStep,
   github: githubStep,
+  builtIn: builtInStep,
 };
 
 /** The kind of a step that compiled. */
@@ -27,7 +36,7 @@ export function stepKind<W extends Work>(work: W): StepKind<W> {
 }
 
 /** Compiles what a step does. */
-export function compileWork(spec: StepSpec, context: StepCompileContext): CompiledWork<Work> {
+export function compileWork(spec: StepSpec & Pick<PlainStep, "task">, context: StepCompileContext): CompiledWork<Work> {
   const { path } = context;
   const [field, ...more] = fields.filter((key) => spec[key] !== undefined);
   const advice = "Specify exactly one of run, uses and suspend.";

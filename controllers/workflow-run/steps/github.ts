@@ -1,54 +1,94 @@
 /** The controller's side of the steps that the GitHub step runner executes. */
 import { errorMessage } from "#api/error-message.ts";
 import type { Run } from "#api/kinds/run.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { workflowSecrets } from "#api/labels.ts";
 import type { ChildRunResult, StepRunSpec } from "#workflows/child-run.ts";
+import { scriptVariables } from "#workflows/env.ts";
 import { artifactsOf, stageArtifacts } from "#workflows/github/plan/artifacts.ts";
-import { githubCall } from "#workflows/github/plan/request.ts";
+import { builtInCall } from "#workflows/github/plan/built-in-request.ts";
+import { githubCall, type RunnerCall } from "#workflows/github/plan/request.ts";
 import { limitWarnings, readResult } from "#workflows/github/plan/result.ts";
-import { hasSecrets, runnerSpec } from "#workflows/github/plan/runner-run.ts";
-import { githubToken, secretsIn } from "#workflows/github/plan/secrets.ts";
-import type { GithubWork, StepPlan } from "#workflows/plan.ts";
+import { type RunnerInputs, runnerSpec } from "#workflows/github/plan/runner-run.ts";
+import { githubToken, secretsIn, secretVariable } from "#workflows/github/plan/secrets.ts";
+import type { BuiltInWork, GithubWork, StepPlan } from "#workflows/plan.ts";
 import { headOf, type JobContext, placementIn, runtimeNameOf } from "../job-context.ts";
-import { resultSoFar } from "./context.ts";
+import { ownValues, resultSoFar, type StepListContext, stepEnv } from "./context.ts";
 
-type Failure = Extract<ChildRunResult, { ok: false }>;
+type Built = { readonly ok: true; readonly spec: StepRunSpec } | Extract<ChildRunResult, { ok: false }>;
+
+/** A step, and where it stands in this pass. */
+export interface RunnerStep {
+  readonly context: JobContext;
+  readonly status: JobStatus;
+  readonly stepList: StepListContext;
+  readonly step: StepPlan;
+}
 
 /** Builds the spec of a step's Run from the statuses of this pass. */
-export function githubRunSpec(
-  context: JobContext,
-  status: JobStatus,
-  { step }: GithubWork,
-  runtimeName: string,
-): { readonly ok: true; readonly spec: StepRunSpec } | Failure {
-  const { seen, job, instance, values } = context;
-  const runtime = seen.runtimeOf(runtimeName);
-  const run = values.githubRun;
-  if (runtime === undefined || run === undefined)
+export function runnerRunSpec(input: RunnerStep, work: GithubWork | BuiltInWork, runtimeName: string): Built {
+  const { context, status, step } = input;
+  const runtime = context.seen.runtimeOf(runtimeName);
+  if (runtime === undefined)
     return { ok: false, reason: "RuntimeNotFound", message: `there is no Runtime "${runtimeName}"` };
   try {
-    const call = githubCall({
-      job,
-      jobId: instance?.job ?? job.id,
-      step,
-      run,
-      contexts: headOf(context),
-      statuses: status.steps ?? [],
-      jobStatus: resultSoFar(status),
-    });
+    const { call, ...inputs } =
+      work.kind === "github" ? githubInputs(input, work, runtime) : builtInInputs(input, work);
     const owner = { name: runtimeName, spec: runtime.spec };
     const artifacts =
       call.downloads && stageArtifacts(availableArtifacts(context, status), call.downloads.query, owner);
-    if (artifacts?.ok === false) return artifacts;
-    return { ok: true, spec: runnerSpec(call, runtime, run.settings.runner ?? {}, artifacts) };
+    return artifacts?.ok === false ? artifacts : { ok: true, spec: runnerSpec(call, { ...inputs, artifacts }) };
   } catch (error) {
     return { ok: false, reason: "ExpressionFailed", message: `step "${step.name}": ${errorMessage(error)}` };
   }
 }
 
+const hasSecrets = ({ spec }: Runtime): boolean => spec.secrets?.includes(workflowSecrets) === true;
+
+/** As on GitHub, a secret that does not exist is empty. */
+function githubInputs(
+  { context, status }: RunnerStep,
+  { step }: GithubWork,
+  runtime: Runtime,
+): RunnerInputs & { call: RunnerCall } {
+  const { job, instance, values } = context;
+  const { githubRun: run } = values;
+  if (run === undefined) throw new Error("the step is not part of a GitHub workflow");
+  const call = githubCall({
+    job,
+    jobId: instance?.job ?? job.id,
+    step,
+    run,
+    contexts: headOf(context),
+    statuses: status.steps ?? [],
+    jobStatus: resultSoFar(status),
+  });
+  const variables = Object.entries(run.settings.runner ?? {}).map(([name, value]) => ({ name, value }));
+  const secrets = hasSecrets(runtime) ? call.secretKeys.map((key) => secretVariable(key, true)) : [];
+  return { call, env: [...variables, ...secrets] };
+}
+
+/** The Run of a built-in action has the same variables as the Run of a script. */
+function builtInInputs({ status, stepList, step }: RunnerStep, work: BuiltInWork): RunnerInputs & { call: RunnerCall } {
+  const { values } = succeeded(ownValues(stepList, step));
+  const { env } = succeeded(stepEnv(stepList, step));
+  const { variables } = succeeded(scriptVariables({ text: "", variables: [] }, values, env));
+  const call = builtInCall(work, values, resultSoFar(status));
+  return {
+    call,
+    env: [...variables, ...call.secretKeys.map((key) => secretVariable(key, false))],
+    ownEnv: [...step.env.keys()],
+  };
+}
+
+function succeeded<T extends { readonly ok: true }>(result: T | { readonly ok: false; readonly message: string }): T {
+  if (!result.ok) throw new Error(result.message);
+  return result;
+}
+
 /** As on GitHub, a step can download every artifact of the run, including those of calling and called workflows. */
-export function availableArtifacts({ seen, job, jobs }: JobContext, status: JobStatus) {
+function availableArtifacts({ seen, job, jobs }: JobContext, status: JobStatus) {
   const others = (seen.relatives?.() ?? []).flatMap((run) => Object.values(run.status?.jobs ?? {}));
   return artifactsOf([...others, ...Object.values({ ...jobs, [job.id]: status })]);
 }
@@ -56,9 +96,9 @@ export function availableArtifacts({ seen, job, jobs }: JobContext, status: JobS
 /** Returns what the Run of a step has reported. Only the step runner reports more than outputs. */
 export function reportOf(context: JobContext, { work }: StepPlan, run: Run): ReturnType<typeof readResult> {
   const outputs = run.status?.outputs ?? {};
-  if (work.kind !== "github") return { outputs };
+  if (work.kind !== "github" && work.kind !== "builtIn") return { outputs };
   const result = readResult(outputs);
-  const own = result.skipped ? [] : controllerWarnings(context, work);
+  const own = result.skipped || work.kind !== "github" ? [] : controllerWarnings(context, work);
   return { ...result, warnings: limitWarnings([...own, ...(result.warnings ?? [])]) };
 }
 

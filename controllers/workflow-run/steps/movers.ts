@@ -9,6 +9,7 @@ type Work = StepPlan["work"];
 const movers: { readonly [Kind in Work["kind"]]: StepMover<Extract<Work, { kind: Kind }>> } = {
   run: scriptMover,
   github: scriptMover,
+  builtIn: scriptMover,
   gate: gateMover,
   action: actionMover,
 };

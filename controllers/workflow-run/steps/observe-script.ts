@@ -143,7 +143,7 @@ function observeEnd(run: Run, input: StepContext): StepEvent | undefined {
 }
 
 function whySkipped({ work, if: condition }: StepPlan): string {
-  return work.kind === "github" && work.step.phase !== "main" ? "the action had nothing to do" : notMet(condition);
+  return work.kind === "github" && work.step.phase === "main" ? notMet(condition) : "the action had nothing to do";
 }
 
 interface Left {

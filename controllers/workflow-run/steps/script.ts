@@ -2,14 +2,17 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { restoreStep, stepMachine, stepStatus } from "#machines/step.ts";
-import type { GithubWork, ScriptWork, StepPlan } from "#workflows/plan.ts";
+import type { BuiltInWork, GithubWork, ScriptWork, StepPlan } from "#workflows/plan.ts";
 import type { JobContext } from "../job-context.ts";
 import { type AdvancedStep, type Chain, hasTurn, jobWith, refusal, type StepMover, stepCourse } from "./chain.ts";
 import type { StepListContext } from "./context.ts";
 import { observeRun, observeTurn, type StepContext } from "./observe-script.ts";
 
-/** Advances a script step or a GitHub step, which is one child Run. */
-export const scriptMover: StepMover<ScriptWork | GithubWork> = { advance: advanceRun, deadline: () => undefined };
+/** Advances a step that is one child Run. */
+export const scriptMover: StepMover<ScriptWork | GithubWork | BuiltInWork> = {
+  advance: advanceRun,
+  deadline: () => undefined,
+};
 
 function advanceRun(chain: Chain, stepList: StepListContext, plan: StepPlan, old: StepStatus): AdvancedStep {
   const { context, budget, stored } = chain;

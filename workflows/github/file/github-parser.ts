@@ -37,7 +37,19 @@ const converters: Readonly<Record<string, (context: TemplateContext, token: Temp
   concurrency: convertConcurrency,
 };
 
-export function githubErrors(root: YamlNode): Finding[] {
+export function githubFindings(root: YamlNode): Finding[] {
+  const nodes = nodesOf(root);
+  const errors = validate(root, nodes, "workflow-root");
+  if (errors.length > 0) return errors;
+  // GitHub's editor applies a stricter schema to the triggers, which catches typos that GitHub silently ignores.
+  return validate(root, nodes, "workflow-root-strict").map((finding) => ({
+    ...finding,
+    severity: "warning",
+    advice: "Check the spelling against the events that trigger workflows on GitHub.",
+  }));
+}
+
+function validate(root: YamlNode, nodes: readonly YamlNode[], definition: string): Finding[] {
   schema ??= TemplateSchema.load(new JSONObjectReader(undefined, JSON.stringify(definitions)));
   const context = new TemplateContext(
     new TemplateValidationErrors(maxErrors, 500),
@@ -45,24 +57,23 @@ export function githubErrors(root: YamlNode): Finding[] {
     new NoOperationTraceWriter(),
   );
   context.state.featureFlags = new FeatureFlags({ all: true });
-  const nodes = nodesOf(root);
-  const workflow = readTemplate(context, "workflow-root", new TreeReader(root, nodes), undefined);
+  const workflow = readTemplate(context, definition, new TreeReader(root, nodes), undefined);
   if (context.errors.count === 0 && workflow instanceof MappingToken) {
     for (const { key, value } of workflow)
       handleTemplateTokenErrors(value, context, undefined, () => converters[key.toString()]?.(context, value));
   }
   return context.errors
     .getErrors()
-    .filter(({ rawMessage }) => !isAboutValidExpression(rawMessage))
+    .filter(({ rawMessage }) => !falseAlarm.test(rawMessage))
     .map(({ rawMessage, range }) => {
       const { path, position } = nodes[(range?.start.line ?? 1) - 1] ?? root;
       return { ...error(path, plain(rawMessage), adviceFor(path)), ...position };
     });
 }
 
-/** The converters expect literals in some places where the schema, and GitHub itself, allow an expression. */
-const isAboutValidExpression = (message: string): boolean =>
-  /^Unexpected type '(Basic|Insert)ExpressionToken'/.test(message);
+/** The converters reject expressions, and empty inputs of `workflow_dispatch`, in places where GitHub allows them. */
+const falseAlarm =
+  /^Unexpected type ('(Basic|Insert)ExpressionToken'|'NullToken' .* '(workflow dispatch inputs|input configuration)')/;
 
 const plain = (message: string): string =>
   message.replace(/^[A-Z](?=[a-z ])/, (first) => first.toLowerCase()).replace(/\.$/, "");
@@ -91,7 +102,9 @@ class TreeReader implements ObjectReader {
         return [new MappingToken(undefined, range, undefined), ...members, "end"];
       }
       const { value } = node;
-      if (typeof value === "string") return [new StringToken(undefined, range, value, undefined)];
+      // GitHub accepts any Unicode space in an expression, but the published lexer does not.
+      if (typeof value === "string")
+        return [new StringToken(undefined, range, value.replace(/[^\S\n]/g, " "), undefined)];
       if (typeof value === "number") return [new NumberToken(undefined, range, value, undefined)];
       return [
         value === null

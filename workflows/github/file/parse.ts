@@ -1,5 +1,5 @@
 import { isMap, listed, membersOf } from "../model.ts";
-import { githubErrors } from "./github-parser.ts";
+import { githubFindings } from "./github-parser.ts";
 import type { ActionDefinition, Finding, GithubWorkflow, Position, Problem } from "./model.ts";
 import { ruleErrors } from "./rules.ts";
 import { jsonOf, nodesOf, readYaml, type YamlNode } from "./yaml.ts";
@@ -17,11 +17,11 @@ export function parseWorkflow(text: string): ParsedWorkflow {
   const { root, findings } = readYaml(text);
   const locate = locator(root);
   if (root === undefined) return { findings, locate };
-  const invalid = githubErrors(root);
-  if (invalid.length > 0) return { findings: invalid, locate };
+  const checked = githubFindings(root);
+  if (checked.some(({ severity }) => severity === "error")) return { findings: checked, locate };
   const workflow = modelOf(root);
   const broken = ruleErrors(workflow).map((problem) => located(problem, locate));
-  return broken.length > 0 ? { findings: broken, locate } : { workflow, findings, locate };
+  return broken.length > 0 ? { findings: broken, locate } : { workflow, findings: [...checked, ...findings], locate };
 }
 
 export const located = (problem: Problem, locate: ParsedWorkflow["locate"]): Finding => ({

@@ -32,7 +32,8 @@ function jobErrors(job: GithubJob, path: string): Problem[] {
   for (const { step, path: at } of [{ step: job, path }, ...steps])
     errors.push(...failure(under(at, "if"), () => parseSource(conditionSource(step.if))));
   for (const { step, path: at } of steps) {
-    if (step.uses === undefined || parseReference(step.uses) !== undefined) continue;
+    if (step.uses === undefined || parseReference(step.uses) !== undefined || /^[^/@:]+\/[^@]+@[^@]+$/.test(step.uses))
+      continue;
     const advice = "Use OWNER/REPOSITORY[/PATH]@REF, ./PATH, $/PATH or docker://IMAGE.";
     errors.push(error(under(at, "uses"), `"${step.uses}" is not a valid action`, advice));
   }

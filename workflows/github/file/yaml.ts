@@ -1,5 +1,16 @@
 /** Reads the YAML of a GitHub file into a tree in which aliases are expanded, within limits. */
-import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument, visit } from "yaml";
+import {
+  type Document,
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  LineCounter,
+  type Node,
+  parseDocument,
+  visit,
+  type YAMLError,
+} from "yaml";
 import { fieldPath, type PathSegment } from "#api/field-error.ts";
 import { checkYamlNesting, YamlNestingError } from "#kube/yaml.ts";
 import type { Json, Scalar } from "../contract.ts";
@@ -30,16 +41,19 @@ class InvalidYaml extends Error {
 }
 
 /** @returns no tree if the text has an error */
-export function readYaml(text: string): { readonly root?: YamlNode; readonly findings: readonly Finding[] } {
+export function readYaml(
+  text: string,
+  repairs = 0,
+): { readonly root?: YamlNode; readonly findings: readonly Finding[] } {
   try {
-    return read(text);
+    return read(text, repairs);
   } catch (thrown) {
     if (thrown instanceof InvalidYaml) return { findings: [thrown.finding] };
     throw thrown;
   }
 }
 
-function read(text: string): { root: YamlNode; findings: Finding[] } {
+function read(text: string, repairs: number): { root: YamlNode; findings: readonly Finding[] } {
   const lines = new LineCounter();
   lines.addNewLine(0);
   for (const { index } of text.matchAll(/\n/g)) lines.addNewLine(index + 1);
@@ -60,17 +74,14 @@ function read(text: string): { root: YamlNode; findings: Finding[] } {
   } catch (thrown) {
     throw thrown instanceof YamlNestingError ? invalid(thrown.offset, thrown.message, "Check the brackets.") : thrown;
   }
-  // YAML 1.2, as on GitHub: `on` and `yes` are strings. GitHub's parser reports duplicate keys.
-  const options = {
-    schema: "core",
-    resolveKnownTags: false,
-    uniqueKeys: false,
-    prettyErrors: false,
-    logLevel: "error",
-  } as const;
-  const document = parseDocument(text, options);
-  const [problem] = [...document.errors, ...document.warnings.filter(({ code }) => code === "TAG_RESOLVE_FAILED")];
-  if (problem !== undefined) throw invalid(problem.pos[0], problem.message, "Correct the YAML.");
+  const document = parse(text);
+  const [problem] = errorsIn(document);
+  if (problem !== undefined) {
+    const repaired = repairs < maxRepairs && repairs * text.length < fileLimits.characters && indented(text, problem);
+    const second = repaired ? readYaml(repaired, repairs + 1) : undefined;
+    if (second?.root !== undefined) return { root: second.root, findings: second.findings };
+    throw invalid(problem.pos[0], problem.message, "Correct the YAML.");
+  }
 
   const targets = aliasTargets(document.contents);
   const findings = new Map<number, Finding>();
@@ -114,9 +125,11 @@ function read(text: string): { root: YamlNode; findings: Finding[] } {
       return { ...at, kind: "map", members };
     }
     if (!isScalar(node)) return { ...at, kind: "scalar", value: null };
-    const { value, source, tag, type } = node;
-    if (tag !== undefined && typeof value !== "string" && type !== "PLAIN")
-      throw fail(`a quoted value cannot have the tag ${tag}`, "Remove the quotes or the tag.");
+    const { source, tag = "!", type } = node;
+    const value = tag.endsWith(":float") && /^[-+]?\d+$/.test(source ?? "") ? Number(source) : node.value;
+    // The library returns a string if the tag is unknown or does not match the value.
+    if (!/^!$|:str$/.test(tag) && (typeof value === "string" || type !== "PLAIN"))
+      throw fail(`the value cannot have the tag ${tag}`, "Remove the tag.");
     if (typeof value === "number" && String(value) !== source) {
       const message = `${source} is read as the number ${value}, as on GitHub`;
       findings.set(offset, { ...warning(at.path, message, "Put the value in quotes."), ...at.position });
@@ -124,6 +137,33 @@ function read(text: string): { root: YamlNode; findings: Finding[] } {
     return { ...at, kind: "scalar", value: value as Scalar };
   };
   return { root: expand(document.contents, [], 0), findings: [...findings.values()] };
+}
+
+/** Parses YAML 1.2, as GitHub does: `on` and `yes` are strings. GitHub's parser reports duplicate keys. */
+const parse = (text: string): Document.Parsed =>
+  parseDocument(text, {
+    schema: "core",
+    resolveKnownTags: false,
+    uniqueKeys: false,
+    prettyErrors: false,
+    logLevel: "error",
+  });
+
+/** GitHub allows a comment directly after a bracket or a quote. */
+const errorsIn = ({ errors }: Document.Parsed): YAMLError[] =>
+  errors.filter(({ message }) => !message.startsWith("Comments must be separated"));
+
+const maxRepairs = 20;
+
+/** GitHub allows the lines of a quoted string, or of a list in brackets, to have any indentation. Indents the line that has too little. */
+function indented(text: string, { message, pos: [offset] }: YAMLError): string | undefined {
+  const isQuoted = /^Missing closing .quote/.test(message);
+  if (!isQuoted && !/^Flow .* must be sufficiently indented/.test(message)) return undefined;
+  const start = (isQuoted ? text.indexOf("\n", offset) : text.lastIndexOf("\n", offset)) + 1;
+  const previous = text.slice(text.lastIndexOf("\n", start - 2) + 1, start);
+  return start === 0
+    ? undefined
+    : `${text.slice(0, start)}${" ".repeat(previous.search(/[^ -]/) + 1)}${text.slice(start)}`;
 }
 
 /** Resolves all aliases in one pass. The library searches the whole document for each alias. */

@@ -4,7 +4,7 @@ import type { ContextValues } from "../../expressions/evaluate.ts";
 import { type JobPlan, type StepPlan, stepsOf } from "../../plan.ts";
 import { outcomeOf, resultOf } from "../../values.ts";
 import { builtinInfo } from "../builtin/catalog.ts";
-import type { Json, JsonObject, Mapping, StepRequest, StepTask } from "../contract.ts";
+import type { GithubStep, Json, JsonObject, Mapping, StepRequest, StepTask } from "../contract.ts";
 import { type EvaluationScope, wholeExpression } from "../expression.ts";
 import { isMap, minutes } from "../model.ts";
 import type { ArtifactQuery } from "./artifacts.ts";
@@ -96,13 +96,17 @@ function taskOf(
   const { "timeout-minutes": limit, ...withoutLimit } = form.step;
   const timeout = minutes(evaluateEarly(limit, scope));
   const task = { phase, key, step: timeout === undefined ? form.step : withoutLimit };
-  if (phase !== "main" || !form.downloads) return { task, timeout };
-  const { uses = "", with: inputs } = form.step;
-  if (builtinInfo(uses) === undefined || typeof inputs === "string" || inputs?.["artifact-ids"])
-    return { task, timeout, downloads: {} };
+  return { task, timeout, ...(phase === "main" && form.downloads && { downloads: downloadsOf(form.step, scope) }) };
+}
+
+/** Returns what is known about the artifacts that a step downloads. */
+export function downloadsOf(
+  { uses = "", with: inputs }: GithubStep,
+  scope: EvaluationScope,
+): NonNullable<RunnerCall["downloads"]> {
+  if (builtinInfo(uses) === undefined || typeof inputs === "string" || inputs?.["artifact-ids"]) return {};
   const [name, pattern] = [inputs?.name, inputs?.pattern].map((value) => evaluateEarly(value, scope));
-  const query = name === undefined ? {} : { name: String(name ?? ""), pattern: String(pattern ?? "") };
-  return { task, timeout, downloads: { query } };
+  return { query: name === undefined ? {} : { name: String(name ?? ""), pattern: String(pattern ?? "") } };
 }
 
 /** The values of `--env` are data, so `${{` in them must not start an expression. */
