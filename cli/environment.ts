@@ -29,9 +29,17 @@ export interface InputFiles {
   hasInput(): boolean;
   /** Returns information about the Git repository that contains a file. */
   repositoryOf(path: string): Promise<Repository>;
-  /** Returns the source directory of a GitHub action, `OWNER/REPOSITORY[/PATH]@REF`, or undefined if it cannot be fetched. */
-  actionSource(uses: string, server: string): Promise<string | undefined>;
+  /** Returns the paths in which a working tree differs from a remote branch, or no paths if there is no such branch. */
+  changedFiles(directory: string, since: "upstream" | "default-branch"): Promise<readonly string[]>;
+  /** Downloads a branch, tag or commit of the repository `OWNER/NAME`, unless a recent copy exists. */
+  download(server: string, repository: string, ref: string): Promise<Download>;
+  /** Returns the directory in which {@link download} keeps the repositories of a server. */
+  downloadDirectory(server: string): string;
+  /** Whether a program is on the `PATH`. */
+  hasProgram(name: string): boolean;
 }
+
+export type Download = { readonly directory: string } | { readonly error: string };
 
 /** The Git repository that contains a file. */
 export interface Repository {
@@ -40,6 +48,16 @@ export interface Repository {
   /** The commit, and the branch if one is checked out. */
   readonly sha?: string;
   readonly branch?: string;
+  /** A tag that points at the commit. */
+  readonly tag?: string;
+  readonly commit?: {
+    readonly message: string;
+    readonly author: { readonly name: string; readonly email: string };
+    readonly timestamp: string;
+    readonly parent?: string;
+  };
+  /** The latest commit that is also on the default branch. */
+  readonly baseSha?: string;
   /** The default branch of `origin`, or else main or master if one exists. */
   readonly defaultBranch?: string;
   /** The URL of `origin`. Credentials are removed, because the URL is stored in objects. */

@@ -19,6 +19,7 @@ import { recordText } from "../progress/log-line.ts";
 import { PlainDisplay } from "../progress/plain.ts";
 import { Tails } from "../progress/tails.ts";
 import { lacksOf } from "../progress/waits.ts";
+import { differenceLines } from "../summary/differences.ts";
 import { workflowFailureLines } from "../summary/failures.ts";
 import type { ClusterContext } from "./context.ts";
 import { clusterError } from "./errors.ts";
@@ -78,6 +79,7 @@ export async function followWorkflowRun(
   const { run: ended, used } = whole;
   const height = out.isTerminal && { height: out.rows() };
   const lines = renderTree(ended, { now: clock.now(), color: out.color, used, ...height, ...(order && { order }) });
+  lines.push(...differenceLines([ended], used, out.color));
   out.write(`${out.isTerminal ? "" : "\n"}${lines.map((line) => `${line}\n`).join("")}`);
   if (ended.status?.phase === "Succeeded") return exitCodes.succeeded;
   if (!env.interrupted.aborted) out.write((await failedOutput(whole, cluster)).map((line) => `${line}\n`).join(""));

@@ -66,7 +66,7 @@ const addDeploy: AddCommand = (parent, env, end) => {
     .option("--call-timeout <duration>", "time limit for each call (default: 30s)", duration)
     .option("--idle-timeout <duration>", "stop the function after this long without a call (default: never)", duration)
     .action(async (file: string, flags: DeployFlags) => {
-      const { readScript } = await import("../manifests/read.ts");
+      const { readScript } = await import("../manifests/read-text.ts");
       const run = functionRun(file, await readScript(file, env.files), flags);
       const { name } = run.metadata;
       await inCluster(flags, env, async (cluster) => {

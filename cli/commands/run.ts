@@ -43,7 +43,7 @@ export const addRun: AddCommand = (parent, env, end) => {
       const script =
         flags.file === undefined
           ? undefined
-          : await (await import("../manifests/read.ts")).readScript(flags.file, env.files);
+          : await (await import("../manifests/read-text.ts")).readScript(flags.file, env.files);
       const run = runOf(args, script, flags);
       if (flags.file !== "-" && env.files.hasInput()) env.err.write(noInput);
       end(

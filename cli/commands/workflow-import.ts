@@ -1,9 +1,10 @@
 import { apiVersionOf } from "#kube/builtin.ts";
 import type { Environment } from "../environment.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import { type GithubFlags, withGithubOptions } from "../github/flags.ts";
 import { type AddCommand, withExamples } from "./command.ts";
 
-interface Flags {
+interface Flags extends GithubFlags {
   readonly namespace?: string;
 }
 
@@ -21,19 +22,22 @@ export const addWorkflowImport: AddCommand = (parent, env, end) => {
     .action(async (paths: string[], flags: Flags) => {
       end(await run(paths, flags, env));
     });
-  withExamples(command, env, "workflow import", [
+  withExamples(withGithubOptions(command), env, "workflow import", [
     ["Convert one file", "workflow import .github/workflows/ci.yml > ci.yaml"],
   ]);
 };
 
-async function run(paths: readonly string[], { namespace }: Flags, env: Environment): Promise<ExitCode> {
-  const [{ parseFiles }, { formatProblem }, { stringify }] = await Promise.all([
+async function run(paths: readonly string[], flags: Flags, env: Environment): Promise<ExitCode> {
+  const { namespace } = flags;
+  const [{ parseFiles }, { formatProblems, ManifestError }, { stringify }, { readGithubOptions }] = await Promise.all([
     import("../manifests/read.ts"),
     import("../manifests/problem.ts"),
     import("yaml"),
+    import("../github/options.ts"),
   ]);
-  const { manifests, problems, warnings } = await parseFiles(paths, namespace, env.files, "default", "kept");
-  const notes = [...problems, ...warnings];
+  const options = { target: { kind: "import" }, github: await readGithubOptions(flags, env) } as const;
+  const { manifests, problems, warnings } = await parseFiles(paths, namespace, env.files, "default", options);
+  if (problems.length > 0) throw new ManifestError(problems);
   const documents = manifests.map(({ file, resource, object }) => {
     const { namespace: objectNamespace, ...metadata } = object.metadata;
     const own = {
@@ -42,10 +46,12 @@ async function run(paths: readonly string[], { namespace }: Flags, env: Environm
       ...object,
       metadata: { ...metadata, ...(namespace !== undefined && { namespace: objectNamespace }) },
     };
-    const comments = notes.filter((note) => note.file === file).map((note) => `# ${formatProblem(note)}\n`);
+    const comments = formatProblems(warnings.filter((note) => note.file === file)).map(
+      // A message can quote the file, and a line break would end the comment.
+      (note) => `# ${note.replace(/[\p{Cc}\u2028\u2029]+/gu, " ")}\n`,
+    );
     return `${comments.join("")}${stringify(own, { lineWidth: 0, aliasDuplicateObjects: false })}`;
   });
   env.out.write(documents.join("---\n"));
-  for (const note of problems) env.err.write(`${formatProblem(note)}\n`);
-  return problems.length > 0 ? exitCodes.usage : exitCodes.succeeded;
+  return exitCodes.succeeded;
 }

@@ -1,10 +1,11 @@
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import { type GithubFlags, withGithubOptions } from "../github/flags.ts";
 import { writeAs } from "../output/for-people.ts";
 import { type AddCommand, withExamples } from "./command.ts";
 
-interface Flags {
+interface Flags extends GithubFlags {
   readonly namespace?: string;
   readonly output?: string;
 }
@@ -23,21 +24,24 @@ export const addWorkflowLint: AddCommand = (parent, env, end) => {
     .action(async (paths: string[], flags: Flags) => {
       end(await run(paths, flags, env));
     });
-  withExamples(command, env, "workflow lint", [
+  withExamples(withGithubOptions(command), env, "workflow lint", [
     ["Check one file", "workflow lint ci.yaml"],
+    ["Check the GitHub workflows of a repository", "workflow lint .github/workflows"],
     ["Check a directory and print the results as JSON", "workflow lint deploy/ -o json"],
   ]);
 };
 
-async function run(paths: readonly string[], { namespace, output }: Flags, env: Environment): Promise<ExitCode> {
+async function run(paths: readonly string[], flags: Flags, env: Environment): Promise<ExitCode> {
+  const { namespace, output } = flags;
   if (output !== undefined && output !== "json") {
     throw new CliError(`unsupported output format "${output}" for lint`, { advice: "Use -o json, or omit -o." });
   }
-  const [{ lintFiles }, { findingLines }] = await Promise.all([
+  const [{ lintFiles }, { findingLines }, { readGithubOptions }] = await Promise.all([
     import("../lint/files.ts"),
     import("../lint/report.ts"),
+    import("../github/options.ts"),
   ]);
-  const { findings, objects, line } = await lintFiles(paths, namespace, env);
+  const { findings, objects, line } = await lintFiles(paths, namespace, env, await readGithubOptions(flags, env));
   const errors = findings.filter(({ severity }) => severity === "error").length;
   const warnings = findings.length - errors;
   if (output === "json") writeAs(output, env.out, `${JSON.stringify({ errors, warnings, findings }, null, 2)}\n`);

@@ -7,12 +7,14 @@ import { neededRuntimes, requireRuntimes } from "../cluster/needed-runtimes.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import { firstGithubFlag, type GithubFlags, parallelismOption, withGithubOptions } from "../github/flags.ts";
 import { type Manifest, nameOf } from "../manifests/manifest.ts";
 import { member } from "../manifests/members.ts";
 import { ManifestError } from "../manifests/problem.ts";
 import { type AddCommand, collected, pairs, withExamples } from "./command.ts";
 
-interface Flags extends ClusterFlags {
+interface Flags extends ClusterFlags, GithubFlags {
+  readonly parallelism?: number;
   readonly filename?: readonly string[];
   readonly set?: Readonly<Record<string, string>>;
   readonly workflow?: readonly string[];
@@ -33,11 +35,12 @@ export const addWorkflowRun: AddCommand = (parent, env, end) => {
     .option("--set <name=value>", "set an input of the Workflow (repeatable)", pairs)
     .option("--workflow <name>", "only run this Workflow from the files (repeatable)", collected)
     .option("--name <name>", "name of the WorkflowRun (default: a generated name)")
+    .addOption(parallelismOption())
     .option("--follow", "show progress and step output, and exit with the result of the run")
     .action(async (name: string | undefined, flags: Flags) => {
       end(await inCluster(flags, env, (cluster) => run(name, flags, cluster)));
     });
-  withExamples(withClusterOptions(command), env, "workflow run", [
+  withExamples(withGithubOptions(withClusterOptions(command)), env, "workflow run", [
     [
       "Run a stored Workflow with an input, and follow it until it finishes",
       "workflow run release --set version=1.2 --follow",
@@ -57,6 +60,12 @@ async function run(name: string | undefined, flags: Flags, cluster: ClusterConte
       advice: "Remove --workflow, because you already specified a Workflow by name.",
     });
   }
+  const githubFlag = firstGithubFlag(flags);
+  if (name !== undefined && githubFlag !== undefined) {
+    throw new CliError(`${githubFlag} applies only with --filename`, {
+      advice: "Specify the GitHub workflow file with --filename, or set an input of the stored Workflow with --set.",
+    });
+  }
   if (name !== undefined) return follow([await start(name, flags, cluster)], flags, cluster);
   if (flags.name !== undefined) {
     throw new CliError("--name cannot be combined with --filename", {
@@ -66,7 +75,7 @@ async function run(name: string | undefined, flags: Flags, cluster: ClusterConte
   return follow(await startFiles(paths ?? [], flags, cluster), flags, cluster);
 }
 
-async function start(workflow: string, { set, name }: Flags, cluster: ClusterContext): Promise<string> {
+async function start(workflow: string, { set, name, parallelism }: Flags, cluster: ClusterContext): Promise<string> {
   const { client, namespace } = cluster;
   // Check first, because a WorkflowRun for a missing Workflow would only fail.
   const found = await client.of(workflows).get({ name: workflow, namespace });
@@ -78,7 +87,11 @@ async function start(workflow: string, { set, name }: Flags, cluster: ClusterCon
   const created = await client.of(workflowRuns).create(
     {
       metadata: metadata as WorkflowRun["metadata"],
-      spec: { workflowRef: { name: workflow }, ...(set === undefined ? {} : { inputs }) },
+      spec: {
+        workflowRef: { name: workflow },
+        ...(set === undefined ? {} : { inputs }),
+        ...(parallelism && { parallelism }),
+      },
     },
     { fieldValidation: "Strict" },
   );
@@ -96,17 +109,21 @@ async function jobsOf(workflow: string, { client, namespace }: ClusterContext): 
 
 async function startFiles(paths: readonly string[], flags: Flags, cluster: ClusterContext): Promise<string[]> {
   const { client, namespace, env } = cluster;
-  const [{ withInputs }, { orderedPlan }, { readManifests }, { submit }] = await Promise.all([
-    import("../inputs/set-inputs.ts"),
-    import("../manifests/plan.ts"),
-    import("../manifests/read.ts"),
-    import("../manifests/submit.ts"),
-  ]);
+  const [{ withInputs }, { orderedPlan, withParallelism }, { readManifests }, { submit }, { readGithubOptions }] =
+    await Promise.all([
+      import("../inputs/set-inputs.ts"),
+      import("../manifests/plan.ts"),
+      import("../manifests/read.ts"),
+      import("../manifests/submit.ts"),
+      import("../github/options.ts"),
+    ]);
   const manifests = await readManifests(paths, flags.namespace, env.files, namespace, {
-    machines: "cluster",
+    target: { kind: "cluster" },
+    github: await readGithubOptions(flags, env),
     warn: (line) => env.err.write(`${line}\n`),
   });
-  const plan = withInputs(orderedPlan(manifests, flags.workflow), flags.set ?? {});
+  const plan = withParallelism(withInputs(orderedPlan(manifests, flags.workflow), flags.set ?? {}), flags.parallelism);
+  if (flags.matrix !== undefined) (await import("../github/check-matrix.ts")).checkMatrix(plan, flags.matrix);
   const runs = plan.executions.flatMap(({ kind, manifest }) => (kind === "Run" ? [manifest] : []));
   if (runs.length > 0) {
     throw new ManifestError(

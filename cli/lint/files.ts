@@ -1,4 +1,6 @@
 import type { Environment } from "../environment.ts";
+import type { GithubOptions } from "../github/options.ts";
+import type { Manifest } from "../manifests/manifest.ts";
 import { parseFiles } from "../manifests/read.ts";
 import { type Finding, lint } from "./lint.ts";
 import { ordered } from "./report.ts";
@@ -20,25 +22,27 @@ export interface Linted {
 export async function lintFiles(
   paths: readonly string[],
   namespace: string | undefined,
-  { files, clock, random }: Pick<Environment, "files" | "clock" | "random">,
+  env: Pick<Environment, "files" | "clock" | "random">,
+  github: GithubOptions = {},
 ): Promise<Linted> {
-  const { manifests, problems, warnings } = await parseFiles(paths, namespace, files, "default", {
-    secrets: [],
-    isLint: true,
-  });
-  const broken = [
+  const options = { target: { kind: "lint" }, github } as const;
+  const { manifests, problems, warnings, line } = await parseFiles(paths, namespace, env.files, "default", options);
+  const findings = ordered([
     ...problems.map((problem): Finding => ({ ...problem, severity: "error" })),
     ...warnings.map((problem): Finding => ({ ...problem, severity: "warning" })),
-  ];
+    ...(await lintManifests(manifests, env)),
+  ]);
+  return { findings, objects: manifests.length, line };
+}
+
+/** Validates objects with a temporary API server, which starts nothing. */
+export async function lintManifests(
+  manifests: readonly Manifest[],
+  { clock, random }: Pick<Environment, "clock" | "random">,
+): Promise<Finding[]> {
   const server = validationServer(clock, random);
   try {
-    // The compiler repeats errors that the translation of a GitHub workflow has already reported.
-    const isKnown = ({ file, message }: Finding) =>
-      problems.some((one) => one.file === file && message.includes(one.message.replace(/^\S+: /, ": ")));
-    const validated = (await lint(manifests, server.client)).filter((finding) => !isKnown(finding));
-    const findings = ordered([...broken, ...validated]);
-    const line = (file: string, number: number) => manifests.find((one) => one.file === file)?.line(number) ?? "";
-    return { findings, objects: manifests.length, line };
+    return await lint(manifests, server.client);
   } finally {
     server.close();
   }

@@ -2,15 +2,11 @@ import { errorMessage } from "#api/error-message.ts";
 import type { Environment, LogFile } from "../environment.ts";
 import { CliError, errorLines } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
-import { type Given, withInputs } from "../inputs/set-inputs.ts";
-import { planOf } from "../manifests/plan.ts";
 import { ManifestError } from "../manifests/problem.ts";
-import { readManifests } from "../manifests/read.ts";
-import { onThisMachine } from "../manifests/this-machine.ts";
 import type { View } from "../progress/view.ts";
 import { clusterLog, keptLines } from "./kept.ts";
+import { type PrepareOptions, prepare } from "./prepare.ts";
 import { type RunOptions, runPlan } from "./run-plan.ts";
-import { readSecrets, type SecretFlags, withSecrets } from "./secrets.ts";
 
 /** The number of lines of the cluster's log to show when it fails. */
 const logTail = 20;
@@ -22,27 +18,15 @@ const logTail = 20;
  */
 export async function execute(
   paths: readonly string[],
-  options: RunOptions &
-    SecretFlags & {
-      readonly namespace: string | undefined;
-      readonly keep: boolean;
-      readonly verbose: boolean;
-      /** Inputs of the Workflows. */
-      readonly set: Given;
-      /** The names of the Workflows to run. If empty, the files determine what runs. */
-      readonly workflows: readonly string[];
-    },
+  options: RunOptions & PrepareOptions & { readonly keep: boolean; readonly dryRun?: boolean },
   env: Environment,
 ): Promise<ExitCode> {
-  const secrets = await readSecrets(options, env);
-  const manifests = await readManifests(paths, options.namespace, env.files, undefined, {
-    machines: { secrets: [...secrets.keys()] },
-    warn: (line) => env.err.write(`${line}\n`),
-  });
-  const plan = withInputs(
-    planOf(withSecrets(await onThisMachine(manifests, env.files), secrets), options.workflows),
-    options.set,
-  );
+  const plan = await prepare(paths, options, env);
+  if (options.list || options.dryRun) {
+    const { dryRunLines, listLines } = await import("./preview.ts");
+    env.out.write(lines(options.list ? listLines(plan) : await dryRunLines(plan, env)));
+    return exitCodes.succeeded;
+  }
   const directory = await env.stateDirectories.make();
   const staying = options.keep ? () => {} : env.stateDirectories.removeOnAbruptExit(directory);
   const log = await env.openLogFile(clusterLog(directory), options.verbose);

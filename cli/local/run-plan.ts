@@ -14,6 +14,7 @@ import { LiveDisplay } from "../progress/live.ts";
 import { PlainDisplay } from "../progress/plain.ts";
 import { isSuccess, type View } from "../progress/view.ts";
 import { type Watched, watchExecutions } from "../progress/watch.ts";
+import { differenceLines } from "../summary/differences.ts";
 import { summaryLines } from "../summary/summary.ts";
 import { answerGates } from "./gates.ts";
 import { jobOrders } from "./job-order.ts";
@@ -107,6 +108,7 @@ async function inCluster(
       orderOf,
       ...(out.isTerminal && { height: out.rows() }),
     });
+    summary.push(...differenceLines(view.workflowRuns, view.used, out.color));
     out.write(`\n${summary.map((line) => `${line}\n`).join("")}`);
     return resultOf(end, view, unfinished, options.timeoutMs);
   };

@@ -2,6 +2,7 @@ import { type Command, Option } from "commander";
 import { collected, duration, pairs } from "../commands/command.ts";
 import type { Environment } from "../environment.ts";
 import type { ExitCode } from "../exit-codes.ts";
+import { type GithubFlags, parallelismOption, withGithubOptions } from "../github/flags.ts";
 import type { SecretFlags } from "./secrets.ts";
 
 const examples = `
@@ -15,11 +16,20 @@ Examples:
   Read a manifest from standard input:
     krt local run runtime.yaml - < workflow.yaml
 
+  Run the GitHub workflows that a push to the current branch would trigger:
+    krt local run
+
+  Run one instance of one job of a GitHub workflow:
+    krt local run .github/workflows/ci.yml --job test --matrix node:24
+
 If the files contain WorkflowRuns or Runs, krt runs those. Otherwise, it runs each
 Workflow that is not called by another Workflow. Nothing is left running after
 the command exits.`;
 
-interface Flags extends SecretFlags {
+interface Flags extends SecretFlags, GithubFlags {
+  readonly parallelism?: number;
+  readonly list?: true;
+  readonly dryRun?: true;
   readonly namespace?: string;
   readonly follow?: true;
   readonly keep?: true;
@@ -29,16 +39,17 @@ interface Flags extends SecretFlags {
   readonly timeout: number;
 }
 
-/** `krt local run FILE...` */
+/** `krt local run [FILE...]` */
 export function addRun(local: Command, env: Environment, end: (code: ExitCode) => void): void {
-  local
+  const command = local
     .command("run")
     .summary("run workflows from files in a temporary cluster")
     .description(
       "Starts a cluster in a temporary directory, applies the manifests, runs their workflows, shows the progress, " +
-        "and exits with the result.",
+        "and exits with the result. With no file, runs the workflows in .github/workflows that a push to the current " +
+        "branch would trigger.",
     )
-    .argument("<FILE...>", "YAML or JSON files, directories that contain them, or - for standard input")
+    .argument("[FILE...]", "YAML or JSON files, directories that contain them, or - for standard input")
     .option("-n, --namespace <name>", "namespace for objects that do not specify one (default: default)")
     .option("-f, --follow", "stream the output of the Runs")
     .option("--set <name=value>", "set an input of the Workflows (repeatable)", pairs)
@@ -49,6 +60,9 @@ export function addRun(local: Command, env: Environment, end: (code: ExitCode) =
     )
     .option("--secret-file <file>", "read secrets from a file of NAME=value lines")
     .option("--workflow <name>", "only run this Workflow from the files (repeatable)", collected)
+    .addOption(parallelismOption())
+    .addOption(new Option("-l, --list", "list the jobs instead of running them").conflicts("dryRun"))
+    .option("--dry-run", "validate the files and show which jobs and steps would run, without running them")
     .option("--keep", "keep the cluster's directory, and print the paths of artifacts, workspaces and logs")
     .addOption(
       new Option("--timeout <duration>", "total time limit for all runs, e.g. 90s, 5m, 1h")
@@ -69,4 +83,5 @@ export function addRun(local: Command, env: Environment, end: (code: ExitCode) =
         ),
       );
     });
+  withGithubOptions(command);
 }

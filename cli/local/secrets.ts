@@ -8,7 +8,7 @@ import { secretNamedBy } from "#workflows/expressions/secrets.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import type { Manifest } from "../manifests/manifest.ts";
-import { readScript } from "../manifests/read.ts";
+import { readScript } from "../manifests/read-text.ts";
 import { parseEnvFile } from "./env-file.ts";
 
 export interface SecretFlags {

@@ -1,253 +1,236 @@
-import { type Document, LineCounter, parseDocument, visit } from "yaml";
+/** Reads GitHub workflow files, and the workflows that they call, as Workflows. */
+import { basename, isAbsolute, relative, resolve } from "node:path";
+import type { GithubSettings } from "#api/kinds/github.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflows } from "#api/resources.ts";
 import type { ResourceType } from "#kube/resource.ts";
-import { decodeText } from "#kube/text-file.ts";
-import { checkYamlNesting, YamlNestingError } from "#kube/yaml.ts";
-import { isBuiltIn } from "#workflows/github/actions.ts";
-import { handingOn } from "#workflows/github/called.ts";
-import {
-  type GithubFinding,
-  isMap,
-  type Map_,
-  membersOf,
-  type Surroundings,
-  type WorkflowSpec,
-} from "#workflows/github/model.ts";
-import { isGithubWorkflow, translateWorkflow } from "#workflows/github/workflow.ts";
-import { namedLike } from "#workflows/runtime-name.ts";
+import { type ConvertedWorkflow, convertWorkflow } from "#workflows/github/file/convert.ts";
+import type { Finding, GithubWorkflow } from "#workflows/github/file/model.ts";
+import { type ParsedWorkflow, parseWorkflow } from "#workflows/github/file/parse.ts";
+import { calledWorkflows, type Origin, originOf, parseReference } from "#workflows/github/file/references.ts";
+import { githubToken } from "#workflows/github/plan/secrets.ts";
+import { suggestion } from "../closest.ts";
 import type { InputFiles, Repository } from "../environment.ts";
-import { locate } from "./locate.ts";
+import { CliError } from "../errors.ts";
+import { githubContext } from "../github/context.ts";
+import type { GithubOptions } from "../github/options.ts";
+import { hostingOf } from "../github/payload.ts";
+import { Sources } from "../github/sources.ts";
 import type { Manifest } from "./manifest.ts";
 import { pastedProblem } from "./pasted.ts";
 import type { Problem } from "./problem.ts";
-import { isThisMachine, machineObjects, runnerHere } from "./this-machine.ts";
+import { machine, machineObjects, runnerHere, thisMachine } from "./this-machine.ts";
 
-/**
- * Where the jobs run: on this machine with the named secrets, or on cluster Runtimes that are named after the runner labels. `kept`
- * is for an imported workflow, which runs on a cluster later and uses the latest commit at that time.
- */
-export type Machines = { readonly secrets: readonly string[]; readonly isLint?: boolean } | "cluster" | "kept";
+/** What the workflows are read for. */
+export type Target =
+  /** A run on this machine, which has the secrets with these names. */
+  | { readonly kind: "local"; readonly secrets: readonly string[] }
+  /** `lint` and `list` treat the files as a local run does. An imported workflow runs on a cluster, at a later commit. */
+  | { readonly kind: "lint" | "list" | "cluster" | "import" };
 
-export interface GithubFile {
-  readonly manifests: readonly Manifest[];
-  readonly problems: readonly Problem[];
-  /** Differences from GitHub that do not prevent the workflow from running. */
-  readonly warnings: readonly Problem[];
+interface Reading {
+  readonly namespace: string;
+  readonly target: Target;
+  readonly options: GithubOptions;
+  readonly files: InputFiles;
 }
 
-/** Whether a file may be a workflow of GitHub Actions: these have jobs, and no kind. */
-const mayBeGithub = (text: string) =>
-  /^["']?jobs["']?\s*:/m.test(text) && !/^["']?(apiVersion|kind)["']?\s*:/m.test(text);
+export interface GithubFiles {
+  readonly manifests: Manifest[];
+  readonly problems: Problem[];
+  readonly warnings: Problem[];
+  /** The contents of all workflow files that were read, by the names that the problems use. */
+  readonly texts: Map<string, string>;
+}
 
-/**
- * Reads a GitHub Actions workflow as kruntimes objects. Returns undefined if the file is not such a workflow.
- *
- * @param namespace of the objects
- */
+interface WorkflowFile extends Required<Pick<ParsedWorkflow, "workflow" | "locate">> {
+  /** The name of the file in messages. */
+  readonly file: string;
+  /** The path of the file in its repository. */
+  readonly path: string;
+  readonly origin?: Origin | undefined;
+}
+
+/** What a workflow shares with all workflows that it calls. */
+interface CallTree {
+  readonly settings: GithubSettings;
+  readonly sources: Sources;
+  /** Returns the name for messages of a file in the top-level workflow's repository. */
+  fileName(path: string): string;
+  /** The called workflows by their full names, or why they cannot be called. */
+  readonly called: Map<string, ConvertedWorkflow | string>;
+}
+
+/** GitHub has the same limit. */
+const maxCalledWorkflows = 50;
+
+/** @throws CliError if `--job` names a job that none of the files has */
 export async function readGithub(
-  file: string,
-  text: string,
-  namespace: string,
-  machines: Machines,
-  files: InputFiles,
-): Promise<GithubFile | undefined> {
-  // The manifest reader reports YAML that is nested too deeply.
-  if (!mayBeGithub(text) || !isShallow(text)) return undefined;
-  const pasted = pastedProblem(file, text);
-  if (pasted !== undefined) return { manifests: [], warnings: [], problems: [pasted] };
-  const counter = new LineCounter();
-  // YAML 1.2, as on GitHub: yes, on and 0123 are strings.
-  const document = parseDocument(text, {
-    version: "1.2",
-    prettyErrors: false,
-    lineCounter: counter,
-    logLevel: "error",
-  });
-  const [error] = document.errors;
-  const positionOf = (offset: number) => {
-    const { line, col } = counter.linePos(offset);
-    return { line: Math.max(1, line), column: Math.max(1, col) };
-  };
-  if (error !== undefined) {
-    return { manifests: [], warnings: [], problems: [{ file, ...positionOf(error.pos[0]), message: error.message }] };
+  given: readonly (readonly [file: string, text: string])[],
+  reading: Reading,
+): Promise<GithubFiles> {
+  const reader = new Reader(reading);
+  const parsed = given.flatMap(([file, text]) => reader.parse(file, text) ?? []);
+  const { jobs } = reading.options;
+  const known = [...new Set(parsed.flatMap(({ workflow }) => Object.keys(workflow.jobs)))];
+  const unknown = jobs?.find((id) => !known.includes(id));
+  if (unknown !== undefined && parsed.length === given.length) {
+    const advice = suggestion(unknown, known) ?? `Available jobs: ${known.join(", ")}.`;
+    throw new CliError(`--job: there is no job "${unknown}"`, { advice });
   }
-  const value: unknown = document.toJS();
-  if (!isGithubWorkflow(value)) return undefined;
-  const repository = await files.repositoryOf(file);
-  const context = surroundings(repository, machines);
-  const definitions = await definitionsOf(value, repository, context, files);
-  const translated = translateWorkflow(value, file, context, (uses) => definitions.get(uses));
-  const at = (path: string) => positionOf(locate(document.contents, path));
-  const problem = ({ path, message, advice }: GithubFinding): Problem => ({
-    file,
-    ...at(path),
-    message: `${path}: ${message}`,
-    advice,
-  });
-  const lines = text.split(/\r?\n/);
-  const manifest = (resource: ResourceType<KubeObject>, object: object): Manifest => ({
-    file,
-    resource,
-    object: object as Manifest["object"],
-    at: (path) => at(originOf(path, translated.origins)),
-    scalar: () => undefined,
-    line: (number) => lines[number - 1] ?? "",
-  });
-  const called = await calledBy(value, repository, namespace, machines, files);
-  const specs = called
-    .flatMap((one) => one.manifests.slice(-1))
-    .map(({ object }) => [object.metadata.name, object.spec as WorkflowSpec] as const);
-  const workflow = manifest(workflows as ResourceType<KubeObject>, {
-    metadata: { name: translated.name, namespace },
-    spec: handingOn(translated.spec, new Map(specs)),
-  });
-  const machinesHere =
-    typeof machines === "object"
-      ? translated.runtimes.flatMap((name) => machineObjects(name, namespace, manifest))
-      : [];
-  const { findings } = translated;
-  return {
-    manifests: [...machinesHere, ...called.flatMap((one) => one.manifests), workflow],
-    problems: [
-      ...findings.filter(({ severity }) => severity === "error").map(problem),
-      ...called.flatMap((one) => one.problems),
-    ],
-    warnings: [
-      ...changedNumbers(document).map(({ offset, ...warning }) => ({ file, ...positionOf(offset), ...warning })),
-      ...findings.filter(({ severity }) => severity === "warning").map(problem),
-      ...called.flatMap((one) => one.warnings),
-    ],
-  };
-}
-
-function isShallow(text: string): boolean {
-  try {
-    checkYamlNesting(text);
-    return true;
-  } catch (error) {
-    if (error instanceof YamlNestingError) return false;
-    throw error;
+  for (const one of parsed) {
+    const onlyJobs = jobs?.filter((id) => Object.hasOwn(one.workflow.jobs, id));
+    if (onlyJobs?.length !== 0) await reader.add(one, onlyJobs);
   }
+  return reader.result();
 }
 
-/** Finds numbers that change when they are parsed: Python 3.10 becomes 3.1. */
-function changedNumbers(document: Document) {
-  const found: { offset: number; message: string; advice: string }[] = [];
-  visit(document, {
-    Scalar(_, { value, source, range }) {
-      if (typeof value !== "number" || String(value) === source) return;
-      const message = `${source} is read as the number ${value}, as on GitHub`;
-      found.push({ offset: range?.[0] ?? 0, message, advice: "Put the value in quotes." });
-    },
-  });
-  return found;
-}
+class Reader {
+  readonly #reading: Reading;
+  readonly #isLocal: boolean;
+  readonly #found: Omit<GithubFiles, "manifests"> = { problems: [], warnings: [], texts: new Map() };
+  /** The Workflows, by the absolute paths or full names of their files. */
+  readonly #workflows = new Map<string, Manifest>();
+  readonly #repositories = new Map<string, { readonly repository: Repository; readonly sources: Sources }>();
 
-/** Reads the workflows in the same repository that this workflow's jobs call. */
-async function calledBy(
-  workflow: Map_,
-  { directory }: Repository,
-  namespace: string,
-  machines: Machines,
-  files: InputFiles,
-): Promise<readonly GithubFile[]> {
-  const uses = membersOf(workflow.jobs).flatMap(([, job]) =>
-    isMap(job) && typeof job.uses === "string" ? [job.uses] : [],
-  );
-  const read = [...new Set(uses)].map(async (used) => {
-    if (!used.startsWith("./")) return undefined;
-    const file = `${directory}/${used.slice(2)}`;
-    const bytes = await files.read(file).catch(() => undefined);
-    // Workflows that call each other are read once. The compiler reports the cycle.
-    const others = {
-      ...files,
-      read: (path: string) => (path === file ? Promise.reject(new Error("circular workflow call")) : files.read(path)),
+  constructor(reading: Reading) {
+    this.#reading = reading;
+    this.#isLocal = reading.target.kind !== "cluster" && reading.target.kind !== "import";
+  }
+
+  result(): GithubFiles {
+    const manifests = [...this.#workflows.values()];
+    const [first] = manifests;
+    if (first === undefined || !this.#isLocal) return { ...this.#found, manifests };
+    const runtime = machineObjects(thisMachine, this.#reading.namespace, (resource, object) => ({
+      ...first,
+      resource,
+      object: object as Manifest["object"],
+    }));
+    return { ...this.#found, manifests: [...runtime, ...manifests] };
+  }
+
+  /** Returns undefined if the file has errors. */
+  parse(file: string, text: string): Omit<WorkflowFile, "path"> | undefined {
+    this.#found.texts.set(file, text);
+    const pasted = pastedProblem(file, text);
+    if (pasted !== undefined) {
+      this.#found.problems.push(pasted);
+      return undefined;
+    }
+    const { workflow, findings, locate } = parseWorkflow(text);
+    this.#report(file, findings);
+    return workflow && { file, workflow, locate };
+  }
+
+  /** Adds a workflow that the user has named. */
+  async add(parsed: Omit<WorkflowFile, "path">, onlyJobs: readonly string[] | undefined): Promise<void> {
+    const { file, workflow, locate } = parsed;
+    const { repository, sources } = await this.#repositoryOf(file);
+    const inRepository = relative(repository.directory, file);
+    const path = inRepository.startsWith("..") ? `.github/workflows/${basename(file)}` : inRepository;
+    const fileName = (other: string) => {
+      const absolute = resolve(repository.directory, other);
+      return isAbsolute(file) ? absolute : relative(".", absolute);
     };
-    return bytes && readGithub(file, decodeText(bytes) ?? "", namespace, machines, others);
-  });
-  return (await Promise.all(read)).filter((one) => one !== undefined);
-}
-
-/** Maps a path in the spec to the corresponding path in the GitHub workflow file. */
-function originOf(path: string, origins: ReadonlyMap<string, string>): string {
-  const [from, to] =
-    [...origins].filter(([start]) => path.startsWith(start)).sort(([a], [b]) => b.length - a.length)[0] ?? [];
-  return from === undefined ? path.replace(/^spec\.?/, "") : `${to}${path.slice(from.length)}`;
-}
-
-function surroundings(
-  { directory, sha: today = "", branch = "", origin = "", defaultBranch = "main" }: Repository,
-  machines: Machines,
-): Surroundings {
-  const sha = machines === "kept" ? "" : today;
-  const [, server = "https://github.com", repository = directory.replace(/^.*\//, "")] =
-    /^(https?:\/\/[^/]+)\/(.+?)(?:\.git)?\/?$/.exec(origin.replace(/^git@([^:]+):/, "https://$1/")) ?? [];
-  const [owner = ""] = repository.split("/");
-  const github = {
-    sha,
-    ref: branch === "" ? sha : `refs/heads/${branch}`,
-    ref_name: branch,
-    ref_type: "branch",
-    repository,
-    repository_owner: owner,
-    server_url: server,
-    api_url: server === "https://github.com" ? "https://api.github.com" : `${server}/api/v3`,
-    event_name: "push",
-    run_number: "1",
-    actor: "krt",
-    triggering_actor: "krt",
-    "event.repository.default_branch": defaultBranch,
-    "event.repository.name": repository.replace(/^.*\//, ""),
-    "event.ref": branch === "" ? "" : `refs/heads/${branch}`,
-    "event.head_commit.id": sha,
-  };
-  if (typeof machines === "string") {
-    // GitHub generates this token for each run, and many actions request it without needing it.
-    const hasSecret = (name: string) => name !== "GITHUB_TOKEN";
-    return { github, isLocal: false, runner: { RUNNER_SOURCE: origin || directory }, runtimeOf: namedLike, hasSecret };
+    const { event } = this.#reading.options;
+    if (event !== undefined && !Object.hasOwn(workflow.on, event)) {
+      const message = `on: GitHub does not run this workflow for the event ${event}`;
+      const advice = `The workflow's events are: ${Object.keys(workflow.on).join(", ")}.`;
+      this.#found.warnings.push({ file, ...locate("on"), message, advice });
+    }
+    const tree = { settings: this.#settings(workflow, path, repository), sources, fileName, called: new Map() };
+    tree.called.set(`./${path}`, circular);
+    await this.#convert({ ...parsed, path }, tree, { isCalled: false, onlyJobs });
   }
-  return {
-    github,
-    isLocal: true,
-    isLint: machines.isLint === true,
-    runner: runnerHere(directory),
-    hasSecret: (name) => machines.secrets.includes(name),
-    runtimeOf: (label) => (isThisMachine(label) ? "this-machine" : undefined),
-  };
-}
 
-/** Reads the definitions of the GitHub actions that are not built in, from this repository and from others. */
-async function definitionsOf(
-  workflow: Map_,
-  { directory }: Repository,
-  { github, isLocal }: Surroundings,
-  files: InputFiles,
-): Promise<ReadonlyMap<string, Map_>> {
-  const found = new Map<string, Map_>();
-  const seen = new Set<string>();
-  const open = membersOf(workflow.jobs).flatMap(([, job]) => usedIn(job));
-  for (let uses = open.pop(); uses !== undefined; uses = open.pop()) {
-    if (seen.has(uses) || isBuiltIn(uses) || uses.startsWith("docker://")) continue;
-    seen.add(uses);
-    const place = uses.startsWith("./")
-      ? `${directory}/${uses.slice(2)}`
-      : await files.actionSource(uses, github.server_url ?? "");
-    for (const name of place === undefined ? [] : ["action.yml", "action.yaml"]) {
-      const text = await files.read(`${place}/${name}`).catch(() => undefined);
-      const definition: unknown = text && definitionIn(decodeText(text) ?? "");
-      if (!isMap(definition)) continue;
-      found.set(uses, { ...definition, place: isLocal ? place : uses });
-      open.push(...usedIn(definition.runs));
-      break;
+  async #repositoryOf(file: string): Promise<{ readonly repository: Repository; readonly sources: Sources }> {
+    const { files } = this.#reading;
+    const folder = resolve(file, "..");
+    const known = this.#repositories.get(folder);
+    if (known !== undefined) return known;
+    const repository = await files.repositoryOf(file);
+    const found = { repository, sources: new Sources(repository.directory, hostingOf(repository).server, files) };
+    this.#repositories.set(folder, found);
+    return found;
+  }
+
+  #settings({ on }: GithubWorkflow, path: string, repository: Repository): GithubSettings {
+    const { target, options, files } = this.#reading;
+    const { sha: _, commit: __, baseSha: ___, ...withoutCommit } = repository;
+    const isImport = target.kind === "import";
+    const runsLater = isImport || (target.kind === "cluster" && on.schedule !== undefined);
+    const context = githubContext(on, path, isImport ? withoutCommit : repository, options, runsLater);
+    const { directory, origin } = repository;
+    if (!this.#isLocal) return { ...options.settings, context, runner: { RUNNER_SOURCE: origin ?? directory } };
+    const actionCache = files.downloadDirectory(hostingOf(repository).server);
+    const runner = { ...runnerHere(directory), RUNNER_ACTION_CACHE: actionCache };
+    return { ...options.settings, context, runner, machine };
+  }
+
+  async #convert(
+    parsed: WorkflowFile,
+    tree: CallTree,
+    { isCalled, onlyJobs }: { readonly isCalled: boolean; readonly onlyJobs?: readonly string[] | undefined },
+  ): Promise<ConvertedWorkflow> {
+    const { file, workflow, path, origin } = parsed;
+    const { target, namespace, files } = this.#reading;
+    const errorsBefore = this.#found.problems.length;
+    for (const uses of calledWorkflows(workflow, origin)) await this.#call(uses, tree);
+    if (target.kind !== "list") await tree.sources.readActions(workflow, origin);
+    const converted = convertWorkflow(parsed, {
+      path,
+      origin,
+      onlyJobs,
+      settings: tree.settings,
+      // GitHub does not run the schedule of another repository's workflow for this repository.
+      schedule: target.kind === "lint" ? "check" : this.#isLocal || origin !== undefined ? "warn" : "store",
+      action: tree.sources.action,
+      called: (uses) => tree.called.get(uses) ?? `a workflow can call at most ${maxCalledWorkflows} other workflows`,
+      hasProgram: this.#isLocal ? files.hasProgram : undefined,
+      // Only a local run knows its secrets, but GitHub's own token is missing unless the user provides one.
+      hasSecret: (name) => (target.kind === "local" ? target.secrets.includes(name) : name !== githubToken),
+    });
+    this.#report(file, converted.findings);
+    const key = origin === undefined ? resolve(file) : converted.name;
+    // A file that is both named and called keeps the settings for its own run. A call passes the caller's settings.
+    if (this.#found.problems.length === errorsBefore && !(isCalled && this.#workflows.has(key))) {
+      const object = { metadata: { name: converted.name, namespace }, spec: converted.spec };
+      this.#workflows.set(key, {
+        file,
+        resource: workflows as ResourceType<KubeObject>,
+        object,
+        at: converted.locate,
+        scalar: () => undefined,
+        line: (number) => this.#found.texts.get(file)?.split(/\r?\n/, number)[number - 1] ?? "",
+      });
+    }
+    return converted;
+  }
+
+  async #call(uses: string, tree: CallTree): Promise<void> {
+    if (tree.called.has(uses) || tree.called.size > maxCalledWorkflows) return;
+    // This stays in place while the workflow's own calls are read.
+    tree.called.set(uses, circular);
+    tree.called.set(uses, await this.#readCalled(uses, tree));
+  }
+
+  async #readCalled(uses: string, tree: CallTree): Promise<ConvertedWorkflow | string> {
+    const source = await tree.sources.read(uses);
+    if ("error" in source) return source.error;
+    const [reference, origin] = [parseReference(uses), originOf(uses)];
+    const path = reference !== undefined && "path" in reference ? reference.path : uses;
+    const parsed = this.parse(origin === undefined ? tree.fileName(path) : uses, source.text);
+    if (parsed === undefined) return "that workflow has errors";
+    return this.#convert({ ...parsed, path, origin }, tree, { isCalled: true });
+  }
+
+  #report(file: string, findings: readonly Finding[]): void {
+    for (const { path, line, column, message, advice, severity } of findings) {
+      const problem = { file, line, column, message: path === "" ? message : `${path}: ${message}` };
+      this.#found[severity === "error" ? "problems" : "warnings"].push({ ...problem, advice: advice || undefined });
     }
   }
-  return found;
 }
 
-const definitionIn = (text: string): unknown => isShallow(text) && parseDocument(text, { version: "1.2" }).toJS();
-
-function usedIn(of: unknown): string[] {
-  const steps = isMap(of) && Array.isArray(of.steps) ? of.steps : [];
-  return steps.flatMap((step) => (isMap(step) && typeof step.uses === "string" ? [step.uses] : []));
-}
+const circular = "the workflows call each other in a cycle";

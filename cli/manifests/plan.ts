@@ -1,4 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { suggestion } from "../closest.ts";
@@ -61,6 +62,31 @@ export function orderedPlan(manifests: readonly Manifest[], asked: readonly stri
   if (executions.length === 0) throw nothingToRun(manifests);
   return { definitions, executions };
 }
+
+/** Limits the number of jobs that each WorkflowRun of a plan runs at the same time. @throws CliError if it has none */
+export function withParallelism(plan: Plan, parallelism: number | undefined): Plan {
+  if (parallelism === undefined) return plan;
+  if (plan.executions.every(({ kind }) => kind === "Run")) {
+    throw new CliError("--parallelism applies only to workflows, but the files contain only Runs", {
+      advice: "Remove --parallelism. To limit Runs, set the capacity of their Runtime.",
+    });
+  }
+  const executions = plan.executions.map((execution): Execution => {
+    if (execution.kind === "Run") return execution;
+    return { ...execution, object: { ...execution.object, spec: { ...execution.object.spec, parallelism } } };
+  });
+  return { ...plan, executions };
+}
+
+/** Returns a function that finds the Workflows of a plan by name. The result is not validated. */
+export const workflowFinder =
+  ({ definitions }: Plan, namespace: string | undefined) =>
+  (name: string): WorkflowSpec | undefined =>
+    definitions
+      .filter(isWorkflow)
+      .find(({ object: { metadata } }) => metadata.name === name && metadata.namespace === namespace)?.object.spec as
+      | WorkflowSpec
+      | undefined;
 
 const isWorkflow = ({ resource }: Manifest) => resource.kind === workflows.kind;
 

@@ -3,7 +3,8 @@ import { CliError, errorLines } from "../errors.ts";
 import { fakeFiles } from "../testing/fake-environment.ts";
 import { problemsOf, run, runtime, workflow } from "../testing/manifests.ts";
 import { nameOf } from "./manifest.ts";
-import { readManifests, readScript } from "./read.ts";
+import { readManifests } from "./read.ts";
+import { readScript } from "./read-text.ts";
 
 const files = fakeFiles(
   {

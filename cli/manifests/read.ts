@@ -1,23 +1,29 @@
-import { resolve } from "node:path";
-import { errorMessage } from "#api/error-message.ts";
-import { workflows } from "#api/resources.ts";
-import { decodeText } from "#kube/text-file.ts";
 import type { InputFiles } from "../environment.ts";
 import { CliError } from "../errors.ts";
-import { type Machines, readGithub } from "./github.ts";
+import type { GithubOptions } from "../github/options.ts";
+import { isGithubFile } from "../github/recognize.ts";
+import type { Target } from "./github.ts";
 import { objectsOf } from "./list.ts";
 import { duplicates, type Manifest, toManifest } from "./manifest.ts";
 import { parseManifests } from "./parse.ts";
-import { formatProblem, ManifestError, type Problem } from "./problem.ts";
-
-/** The extensions of the files that are read from a directory. */
-const manifestName = /\.(ya?ml|json)$/i;
+import { formatProblems, ManifestError, type Problem } from "./problem.ts";
+import { readPath } from "./read-text.ts";
 
 export interface ReadOptions {
-  /** Where the jobs of GitHub workflows run. The default is this machine. */
-  readonly machines?: Machines;
+  /** What GitHub workflows are read for. The default is a local run without secrets. */
+  readonly target?: Target;
+  readonly github?: GithubOptions;
   /** Called with one line for each warning. */
   readonly warn?: (line: string) => void;
+}
+
+export interface ParsedFiles {
+  readonly manifests: readonly Manifest[];
+  readonly problems: readonly Problem[];
+  /** Differences from GitHub that do not prevent a workflow from running. */
+  readonly warnings: readonly Problem[];
+  /** Returns a line of a file, counting from 1, or an empty string if it is not available. */
+  line(file: string, number: number): string;
 }
 
 /**
@@ -31,11 +37,12 @@ export async function readManifests(
   namespace: string | undefined,
   files: InputFiles,
   fallback = "default",
-  { machines, warn = () => {} }: ReadOptions = {},
-): Promise<Manifest[]> {
-  const { manifests, problems, warnings } = await parseFiles(paths, namespace, files, fallback, machines);
+  options: ReadOptions = {},
+): Promise<readonly Manifest[]> {
+  const { manifests, problems, warnings } = await parseFiles(paths, namespace, files, fallback, options);
   if (problems.length > 0) throw new ManifestError(problems);
-  for (const warning of warnings) warn(formatProblem(warning));
+  const labeled = warnings.map((warning) => ({ ...warning, message: `warning: ${warning.message}` }));
+  for (const line of formatProblems(labeled)) options.warn?.(line);
   return manifests;
 }
 
@@ -48,21 +55,19 @@ export async function parseFiles(
   namespace: string | undefined,
   files: InputFiles,
   fallback = "default",
-  machines: Machines = { secrets: [] },
-): Promise<{ manifests: Manifest[]; problems: Problem[]; warnings: Problem[] }> {
+  { target = { kind: "local", secrets: [] }, github = {} }: ReadOptions = {},
+): Promise<ParsedFiles> {
   const texts: [file: string, text: string][] = [];
   for (const path of new Set(paths)) texts.push(...(await readPath(path, files)));
+  const githubFiles = texts.filter(([file, text]) => isGithubFile(file, text));
+  if (githubFiles.length === 0 && github.flag !== undefined) {
+    throw new CliError(`${github.flag} applies only to GitHub workflow files, but none was specified`, {
+      advice: `Remove ${github.flag}. To set an input of a Workflow, use --set.`,
+    });
+  }
   const problems: Problem[] = [];
-  const warnings: Problem[] = [];
   const manifests: Manifest[] = [];
-  for (const [file, text] of texts) {
-    const github = await readGithub(file, text, namespace ?? fallback, machines, files);
-    if (github !== undefined) {
-      for (const manifest of github.manifests) if (!isThere(manifest, manifests)) manifests.push(manifest);
-      problems.push(...github.problems);
-      warnings.push(...github.warnings);
-      continue;
-    }
+  for (const [file, text] of texts.filter((entry) => !githubFiles.includes(entry))) {
     const parsed = parseManifests(file, text);
     problems.push(...parsed.problems);
     for (const document of parsed.documents.flatMap(objectsOf)) {
@@ -71,80 +76,18 @@ export async function parseFiles(
       else manifests.push(manifest);
     }
   }
+  const sources = new Map(texts);
+  const warnings: Problem[] = [];
+  if (githubFiles.length > 0) {
+    // GitHub's parser is large, so it is loaded only when it is needed.
+    const { readGithub } = await import("./github.ts");
+    const read = await readGithub(githubFiles, { namespace: namespace ?? fallback, target, options: github, files });
+    manifests.push(...read.manifests);
+    problems.push(...read.problems);
+    warnings.push(...read.warnings);
+    for (const [file, text] of read.texts) sources.set(file, text);
+  }
   problems.push(...duplicates(manifests));
-  return { manifests, problems, warnings };
-}
-
-/** Detects repeats: GitHub workflows share one Runtime, and a called workflow may also be listed on the command line. */
-function isThere({ resource, object, file }: Manifest, all: readonly Manifest[]): boolean {
-  const isSameFile = (other: string) => resolve(other) === resolve(file);
-  return all.some(
-    (one) =>
-      one.resource === resource &&
-      one.object.metadata.name === object.metadata.name &&
-      (resource.kind !== workflows.kind || isSameFile(one.file)),
-  );
-}
-
-/**
- * Reads a script from a file, or from standard input (`-`), and converts its line endings to LF.
- * @throws CliError when it cannot be read
- */
-export async function readScript(path: string, files: InputFiles): Promise<string> {
-  // A CR alone is a line ending only in a file without any LF. Elsewhere it may be part of a string.
-  const unix = (text: string) => text.replaceAll(text.includes("\n") ? "\r\n" : "\r", "\n");
-  if (path === "-") return unix(decode("standard input", await files.readInput()));
-  try {
-    return unix(decode(path, await files.read(path)));
-  } catch (error) {
-    throw error instanceof CliError ? error : unreadable(path, error);
-  }
-}
-
-async function readPath(path: string, files: InputFiles): Promise<[file: string, text: string][]> {
-  if (path === "-") return [["stdin", decode("standard input", await files.readInput())]];
-  try {
-    const names = await files.list(path);
-    if (names === undefined) return [[path, decode(path, await files.read(path))]];
-    const found = names.filter((name) => manifestName.test(name)).sort();
-    if (found.length === 0) {
-      throw new CliError(`no manifests found in directory ${path}`, {
-        advice: "Manifest file names must end in .yaml, .yml or .json. Subdirectories are not searched.",
-      });
-    }
-    const directory = path.replace(/\/+$/, "");
-    return await Promise.all(
-      found.map(async (name): Promise<[string, string]> => {
-        const file = `${directory}/${name}`;
-        return [file, decode(file, await files.read(file))];
-      }),
-    );
-  } catch (error) {
-    throw error instanceof CliError ? error : unreadable(path, error);
-  }
-}
-
-function decode(name: string, bytes: Uint8Array): string {
-  const text = decodeText(bytes);
-  if (text !== undefined) return text;
-  throw new CliError(`${name} has an unsupported text encoding`, {
-    advice: "Save it as UTF-8. UTF-16 is supported only with a byte order mark.",
-  });
-}
-
-function unreadable(path: string, error: unknown): CliError {
-  const { code } = error as { code?: string };
-  switch (code) {
-    case "ENOENT":
-      return new CliError(`file "${path}" not found`, { advice: "Check the path, or use `-` to read standard input." });
-    case "EACCES":
-      return new CliError(`cannot read ${path}: permission denied`, {
-        advice: "Check the permissions of the file.",
-        cause: error,
-      });
-    default: {
-      const why = errorMessage(error);
-      return new CliError(`cannot read ${path}: ${why}`, { cause: error });
-    }
-  }
+  const line = (file: string, number: number) => sources.get(file)?.split(/\r?\n/, number)[number - 1] ?? "";
+  return { manifests, problems, warnings, line };
 }

@@ -1,4 +1,4 @@
-import { isBuiltIn } from "#workflows/github/actions.ts";
+import { builtinInfo } from "#workflows/github/builtin/catalog.ts";
 import { writtenRuntime } from "#workflows/runtime-name.ts";
 import { suggestion } from "../closest.ts";
 import type { Manifest } from "./manifest.ts";
@@ -81,7 +81,7 @@ function ofJobs(spec: unknown): Reference[] {
       { kind: "Workflow", name: member(job, "uses"), path: `spec.jobs[${id}].uses` },
       ...(Array.isArray(steps) ? steps : []).map((step: unknown, index) => ({
         kind: "Action",
-        name: isBuiltIn(String(member(step, "uses"))) ? undefined : member(step, "uses"),
+        name: builtinInfo(String(member(step, "uses"))) ? undefined : member(step, "uses"),
         path: `spec.jobs[${id}].steps[${index}].uses`,
       })),
     ];

@@ -1,29 +1,38 @@
 /** Presents this machine as a GitHub Actions runner. */
 import { jsonEqual } from "#api/json.ts";
+import type { GithubSettings } from "#api/kinds/github.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
-import { isBuiltIn } from "#workflows/github/actions.ts";
+import { builtinInfo } from "#workflows/github/builtin/catalog.ts";
 import { isMap, type Map_ } from "#workflows/github/model.ts";
 import { writtenRuntime } from "#workflows/runtime-name.ts";
 import type { InputFiles } from "../environment.ts";
 import type { Manifest } from "./manifest.ts";
 import { entries, member } from "./members.ts";
 
-const platform =
-  process.platform === "darwin" ? /^macos/i : process.platform === "win32" ? /^windows/i : /^(ubuntu|linux)/i;
+/** The name of the Runtime on which a local run executes the jobs of GitHub workflows. */
+export const thisMachine = "this-machine";
+
+const os = process.platform === "darwin" ? "macos" : process.platform === "win32" ? "windows" : "linux";
+export const machine: NonNullable<GithubSettings["machine"]> = { runtime: thisMachine, os, arch: process.arch };
+
+const platform = { macos: /^macos/i, windows: /^windows/i, linux: /^(ubuntu|linux)/i }[os];
 
 /** Whether a `runs-on` label matches this machine. */
-export const isThisMachine = (label: string): boolean => platform.test(label) || label === "self-hosted";
+const isThisMachine = (label: string): boolean => platform.test(label) || label === "self-hosted";
 
 /** Returns the runner information that built-in actions need. @param directory the path of the working tree */
 export function runnerHere(directory: string): Record<string, string> {
   const home = process.env.HOME;
   return {
     RUNNER_SOURCE: directory,
-    RUNNER_NODE: process.execPath,
-    ...(home !== undefined && { RUNNER_USER_HOME: home, RUNNER_CACHE: `${home}/.cache/kruntimes/actions` }),
+    ...(home !== undefined && {
+      RUNNER_USER_HOME: home,
+      RUNNER_CACHE: `${home}/.cache/kruntimes/actions`,
+      RUNNER_TOOL_CACHE: `${home}/.cache/kruntimes/tools`,
+    }),
   };
 }
 
@@ -39,13 +48,8 @@ export async function onThisMachine(manifests: readonly Manifest[], files: Input
       spec,
     } = manifest.object;
     const jobs = entries(member(spec, "jobs"));
-    for (const [, job] of jobs) {
-      const name = writtenRuntime(job) ?? "";
-      const isThere = all.some(
-        ({ resource, object: { metadata } }) =>
-          resource.kind === runtimes.kind && metadata.name === name && metadata.namespace === namespace,
-      );
-      if (isThere || name === "" || !(isThisMachine(name) || member(job, "container"))) continue;
+    const provide = (name: string) => {
+      if (runtimeNames(all, namespace).includes(name)) return;
       const made = machineObjects(name, namespace, (resource, object) => ({
         ...manifest,
         resource,
@@ -54,6 +58,18 @@ export async function onThisMachine(manifests: readonly Manifest[], files: Input
       }));
       // All of these Runtimes share one store, so that jobs can pass artifacts to each other.
       all.push(...made.filter((one) => !all.some(({ object }) => jsonEqual(object, one.object))));
+    };
+    if (isMap(spec) && isMap(spec.github)) {
+      if (member(spec, "github", "settings", "machine") !== undefined) continue;
+      const hasOwnRuntimes = runtimeNames(manifests, namespace).some((name) => name !== thisMachine);
+      const runner = runnerHere((await files.repositoryOf(manifest.file)).directory);
+      if (!hasOwnRuntimes) provide(thisMachine);
+      all[index] = { ...manifest, object: { ...manifest.object, spec: importedHere(spec, runner, hasOwnRuntimes) } };
+      continue;
+    }
+    for (const [, job] of jobs) {
+      const name = writtenRuntime(job) ?? "";
+      if (name !== "" && (isThisMachine(name) || member(job, "container"))) provide(name);
     }
     if (!isMap(spec) || !jobs.some(([, job]) => usesBuiltIn(job))) continue;
     const runner = Object.entries(runnerHere((await files.repositoryOf(manifest.file)).directory));
@@ -70,8 +86,31 @@ export async function onThisMachine(manifests: readonly Manifest[], files: Input
   return all;
 }
 
+export const runtimeNames = (manifests: readonly Manifest[], namespace: string | undefined): string[] =>
+  manifests
+    .filter(({ resource, object }) => resource.kind === runtimes.kind && object.metadata.namespace === namespace)
+    .map(({ object }) => object.metadata.name);
+
+/** Adapts a Workflow that `krt workflow import` wrote for a cluster. It keeps the repository that it checks out. */
+function importedHere(spec: Map_, runner: Readonly<Record<string, string>>, hasOwnRuntimes: boolean): Map_ {
+  const mapAt = (...path: string[]): Map_ => Object.fromEntries(entries(member(spec, ...path)));
+  const settings = {
+    ...mapAt("github", "settings"),
+    runner: { ...runner, ...mapAt("github", "settings", "runner") },
+    ...(!hasOwnRuntimes && { machine }),
+  };
+  const github = { ...mapAt("github"), settings };
+  if (hasOwnRuntimes) return { ...spec, github };
+  // The labels under `github` select the machine. This field only names the Runtime on a cluster.
+  const jobs = entries(spec.jobs).map(([id, job]) => [
+    id,
+    Object.fromEntries(entries(job).filter(([key]) => key !== "runs-on")),
+  ]);
+  return { ...spec, github, jobs: Object.fromEntries(jobs) };
+}
+
 const usesBuiltIn = (job: unknown): job is Map_ =>
-  isMap(job) && Array.isArray(job.steps) && job.steps.some((step) => isBuiltIn(String(member(step, "uses"))));
+  isMap(job) && Array.isArray(job.steps) && job.steps.some((step) => builtinInfo(String(member(step, "uses"))));
 
 /** Returns a Runtime for this machine, and the claim for its artifacts. */
 export function machineObjects(

@@ -30,7 +30,7 @@ export function systemEnvironment(interrupts: Interrupts): Environment {
       ...systemFiles,
       read: (path) => whileReading(systemFiles.read(path)),
       readInput: () => whileReading(systemFiles.readInput()),
-      actionSource: (...args) => whileReading(systemFiles.actionSource(...args)),
+      download: (...args) => whileReading(systemFiles.download(...args)),
     },
     input: systemInput(process.stdin),
     copies: systemCopies,

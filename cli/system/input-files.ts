@@ -1,12 +1,9 @@
-import { execFile } from "node:child_process";
-import { fstatSync } from "node:fs";
-import { readdir, readFile, rename, rm, stat } from "node:fs/promises";
-import { homedir } from "node:os";
-import { dirname, join, resolve } from "node:path";
-import { promisify } from "node:util";
+import { existsSync, fstatSync } from "node:fs";
+import { readdir, readFile, stat } from "node:fs/promises";
+import { delimiter, join } from "node:path";
 import type { InputFiles } from "../environment.ts";
-
-const execute = promisify(execFile);
+import { download, downloadDirectory } from "./download-repository.ts";
+import { changedFiles, repositoryOf } from "./repository.ts";
 
 export const systemFiles: InputFiles = {
   async list(path) {
@@ -28,52 +25,9 @@ export const systemFiles: InputFiles = {
       return false;
     }
   },
-  async actionSource(uses, server) {
-    const [, repository, path = "", ref] = /^([\w.-]+\/[\w.-]+)((?:\/[\w./-]+)?)@([\w./-]+)$/.exec(uses) ?? [];
-    if (repository === undefined || ref === undefined || uses.includes("..")) return undefined;
-    const directory = join(homedir(), ".cache", "kruntimes", "actions-source", repository, ref.replaceAll("/", "_"));
-    if (await stat(directory).catch(() => undefined)) return `${directory}${path}`;
-    const fetched = `${directory}.${process.pid}`;
-    const git = (...args: string[]) =>
-      execute("git", args, { timeout: 60_000, env: { ...process.env, GIT_TERMINAL_PROMPT: "0" } });
-    try {
-      await git("init", "-q", fetched);
-      await git("-C", fetched, "fetch", "-q", "--depth", "1", "--", `${server}/${repository}`, ref);
-      await git("-C", fetched, "checkout", "-q", "FETCH_HEAD");
-      await rename(fetched, directory);
-      return `${directory}${path}`;
-    } catch {
-      // The network is unavailable, the action does not exist, or another process fetched it first.
-      await rm(fetched, { recursive: true, force: true });
-      return (await stat(directory).catch(() => undefined)) && `${directory}${path}`;
-    }
-  },
-  async repositoryOf(path) {
-    const start = dirname(resolve(path));
-    const git = async (...args: string[]) => {
-      try {
-        const { stdout } = await execute("git", ["-C", start, ...args], { timeout: 10_000 });
-        return stdout.trim() || undefined;
-      } catch {
-        return undefined; // no repository, no commit, no origin, or no git
-      }
-    };
-    const [directory = start, sha, branch, url, named, usual] = await Promise.all([
-      git("rev-parse", "--show-toplevel"),
-      git("rev-parse", "--verify", "-q", "HEAD"),
-      git("symbolic-ref", "-q", "--short", "HEAD"),
-      git("remote", "get-url", "origin"),
-      git("symbolic-ref", "-q", "refs/remotes/origin/HEAD"),
-      git("for-each-ref", "--count=1", "--format=%(refname:short)", "refs/heads/main", "refs/heads/master"),
-    ]);
-    const origin = url?.replace(/^(https?:\/\/)[^/]*@/i, "$1");
-    const defaultBranch = named?.replace("refs/remotes/origin/", "") ?? usual;
-    return {
-      directory,
-      ...(sha && { sha }),
-      ...(branch && { branch }),
-      ...(defaultBranch && { defaultBranch }),
-      ...(origin && { origin }),
-    };
-  },
+  hasProgram: (name) => (process.env.PATH ?? "").split(delimiter).some((each) => existsSync(join(each, name))),
+  repositoryOf,
+  changedFiles,
+  download,
+  downloadDirectory,
 };

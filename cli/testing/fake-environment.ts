@@ -23,7 +23,10 @@ export function fakeFiles(files: Readonly<Record<string, string | Uint8Array>>, 
     readInput: async () => new TextEncoder().encode(input),
     hasInput: () => input !== "",
     repositoryOf: async () => ({ directory: "/src" }),
-    actionSource: async (uses) => `/actions/${uses}`,
+    changedFiles: async () => [],
+    download: async (_, repository, ref) => ({ directory: `/downloads/${repository}@${ref}` }),
+    downloadDirectory: () => "/downloads",
+    hasProgram: () => false,
   };
 }
 

@@ -1,0 +1,155 @@
+/** Predicts what the controller does with each job, with the controller's own rules, assuming that no job fails. */
+import { errorMessage } from "#api/error-message.ts";
+import type { JobSpec } from "#api/kinds/job.ts";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { compileWorkflow } from "#workflows/compile-workflow.ts";
+import {
+  asksStatus,
+  conditionSource,
+  evaluateIf,
+  expressionsIn,
+  parseSource,
+  usageOf,
+} from "#workflows/github/expression.ts";
+import { isMap, listed, type Map_ } from "#workflows/github/model.ts";
+import { callArguments } from "#workflows/github/plan/call.ts";
+import { isKnownEarly, mayHold } from "#workflows/github/plan/early.ts";
+import { excludedByFilter, noMachine, placementOf } from "#workflows/github/plan/placement.ts";
+import { type GithubValues, githubValues } from "#workflows/github/plan/run-values.ts";
+import { instancesOf } from "#workflows/matrix.ts";
+import type { JobPlan } from "#workflows/plan.ts";
+import { inputsOfRun } from "#workflows/run-inputs.ts";
+import { maxLevels } from "#workflows/uses.ts";
+import { member } from "../manifests/members.ts";
+
+/** `may run` means that the answer depends on the outputs or results of other jobs. */
+export type Outcome = "runs" | "may run" | "is skipped" | "is left out" | "fails";
+
+/** The prediction for a job or a matrix instance. */
+export interface Prediction {
+  readonly job: string;
+  /** The values of the instance, or `unknown` if the matrix depends on other jobs. */
+  readonly matrix?: Map_ | "unknown";
+  readonly outcome: Outcome;
+  readonly reason?: string;
+  readonly runtime?: string;
+  readonly steps?: readonly { readonly name: string; readonly isSkipped: boolean }[];
+  /** The jobs of the workflow that this job calls. */
+  readonly called?: readonly Prediction[];
+}
+
+/** Returns the spec of a Workflow in the files. */
+export type FindWorkflow = (name: string) => WorkflowSpec | undefined;
+
+interface Scope {
+  readonly run: WorkflowRun;
+  readonly find: FindWorkflow;
+  readonly level: number;
+  /** The contexts whose values are known only when the workflow runs. */
+  readonly unknown: readonly string[];
+}
+
+type GithubScope = Scope & { readonly values: GithubValues };
+
+/** Returns the jobs in dependency order, or no jobs if the Workflow is invalid. */
+export const predict = (run: WorkflowRun, find: FindWorkflow): Prediction[] =>
+  predictRun({ run, find, level: 1, unknown: ["needs", "strategy"] });
+
+function predictRun(scope: Scope): Prediction[] {
+  const { run, find, level } = scope;
+  const spec = run.spec.workflowRef === undefined ? { jobs: run.spec.jobs ?? {} } : find(run.spec.workflowRef.name);
+  const compiled = spec === undefined || level > maxLevels ? undefined : compileWorkflow(spec);
+  if (spec === undefined || !compiled?.ok) return [];
+  const { plan } = compiled;
+  const inputs = inputsOfRun(plan.inputs, run);
+  const values = plan.github && githubValues(run, inputs.ok ? inputs.values : {}, plan, plan.github);
+  const all: Prediction[] = [];
+  for (const job of plan.order.flatMap((id) => plan.jobs.get(id) ?? [])) {
+    const written = spec.jobs[job.id] ?? {};
+    const needs = job.needs.map((id) => ({ id, outcome: outcomeOf(all.filter((each) => each.job === id)) }));
+    all.push(
+      ...(values ? predictGithub(job, written, needs, { ...scope, values }) : [predictNative(job, written, needs)]),
+    );
+  }
+  return all;
+}
+
+type Needs = readonly { readonly id: string; readonly outcome: Outcome }[];
+
+const outcomeOf = (instances: readonly Prediction[]): Outcome =>
+  (["fails", "runs", "may run"] as const).find((one) => instances.some(({ outcome }) => outcome === one)) ??
+  "is skipped";
+
+function predictNative({ id }: JobPlan, { if: condition, steps = [] }: JobSpec, needs: Needs): Prediction {
+  const isCertain = condition === undefined && needs.every(({ outcome }) => outcome === "runs");
+  const names = steps.map(({ name, id: step, uses }, index) => name ?? step ?? uses ?? `step ${index + 1}`);
+  return { job: id, outcome: isCertain ? "runs" : "may run", steps: names.map((name) => ({ name, isSkipped: false })) };
+}
+
+const isKnown = (trees: ReturnType<typeof expressionsIn>, { unknown }: Scope): boolean =>
+  trees.every(
+    (tree) => isKnownEarly(tree) && usageOf(tree).paths.every(([context = ""]) => !unknown.includes(context)),
+  );
+
+function predictGithub(job: JobPlan, written: JobSpec, needs: Needs, scope: GithubScope): Prediction[] {
+  const { id, strategy, github: form = {} } = job;
+  const { values } = scope;
+  const only = (outcome: Outcome, reason: string): Prediction[] => [{ job: id, outcome, reason }];
+  if (scope.level === 1 && values.githubRun.plan.onlyJobs?.includes(id) === false)
+    return only("is left out", "--job does not select this job");
+  try {
+    const condition = String(written.if ?? "");
+    const tree = parseSource(conditionSource(condition));
+    const missing = needs.find(({ outcome }) => outcome !== "runs" && outcome !== "may run");
+    if (missing && job.if?.asksStatus !== true)
+      return only("is skipped", `it needs ${missing.id}, which ${missing.outcome}`);
+    const isDecided = isKnown([tree], scope) && (!asksStatus(tree) || needs.every(({ outcome }) => outcome === "runs"));
+    if (isDecided && !evaluateIf(condition, { contexts: { ...values } })) return only("is skipped", "its if is false");
+    const outcome = isDecided && needs.every((need) => need.outcome !== "may run") ? "runs" : "may run";
+    if (strategy === undefined) return [predictInstance(job, written, outcome, undefined, scope)];
+    if (!isKnown(expressionsIn(form.strategy), scope)) return [{ job: id, outcome: "may run", matrix: "unknown" }];
+    const matrix = instancesOf(id, strategy.matrix, { ...values });
+    if (!matrix.ok) return only("fails", `matrix: ${matrix.message}`);
+    return matrix.instances.map((instance) => predictInstance(job, written, outcome, instance.values, scope));
+  } catch (error) {
+    return only("fails", errorMessage(error));
+  }
+}
+
+function predictInstance(
+  job: JobPlan,
+  { uses, steps = [] }: JobSpec,
+  outcome: Outcome,
+  matrix: Map_ | undefined,
+  scope: GithubScope,
+): Prediction {
+  const { githubRun } = scope.values;
+  const { github: form = {} } = job;
+  const contexts = { ...scope.values, ...(matrix && { matrix }) };
+  const head = { job: job.id, ...(matrix && { matrix }) };
+  const excluded = excludedByFilter(matrix ?? {}, githubRun.settings);
+  if (excluded !== undefined) return { ...head, outcome: "is left out", reason: excluded };
+  if (uses !== undefined) {
+    const spec = { workflowRef: { name: uses }, ...callArguments(job, githubRun, contexts) };
+    const unknown = ["needs", "strategy", ...(isKnown(expressionsIn(form.with), scope) ? [] : ["inputs"])];
+    return {
+      ...head,
+      outcome,
+      called: predictRun({ ...scope, run: { ...scope.run, spec }, level: scope.level + 1, unknown }),
+    };
+  }
+  const isPlaced = isKnown(expressionsIn([form["runs-on"], form.container]), scope);
+  const placement = isPlaced ? placementOf(form, githubRun.settings, { contexts }) : undefined;
+  if (placement && placement.runtime === undefined)
+    return { ...head, outcome: "is left out", reason: noMachine(placement.labels) };
+  const predicted = steps.map(({ id = "", github }) => {
+    const step = member(github, "step");
+    const tree = parseSource(conditionSource(isMap(step) ? String(step.if ?? "") : ""));
+    const isSkipped =
+      !usageOf(tree).paths.some(([context = ""]) => scope.unknown.includes(context)) && !mayHold(tree, { contexts });
+    const [name = id] = listed(member(step, "name") ?? member(step, "uses") ?? member(step, "run"));
+    return { name: name.trim().replace(/\n.*/s, " ..."), isSkipped };
+  });
+  return { ...head, outcome, steps: predicted, ...(placement?.runtime && { runtime: placement.runtime }) };
+}

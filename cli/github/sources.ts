@@ -1,0 +1,77 @@
+/** Reads the actions and the called workflows that a GitHub workflow uses, from its own repository and from others. */
+import { decodeText } from "#kube/text-file.ts";
+import type { ActionDefinition, GithubWorkflow } from "#workflows/github/file/model.ts";
+import { parseAction } from "#workflows/github/file/parse.ts";
+import { type Origin, originOf, parseReference, usedActions } from "#workflows/github/file/references.ts";
+import type { Download, InputFiles } from "../environment.ts";
+
+/** The maximum number of actions that are read for one repository. Any further actions are read when their steps run. */
+const maxActions = 500;
+
+export type Source = { readonly text: string } | { readonly error: string };
+
+/** Downloads each repository once, and reads each action once. */
+export class Sources {
+  readonly #directory: string;
+  readonly #server: string;
+  readonly #files: InputFiles;
+  readonly #downloads = new Map<string, Promise<Download>>();
+  readonly #actions = new Map<string, ActionDefinition | undefined>();
+
+  /** @param directory the root of the workflow's repository */
+  constructor(directory: string, server: string, files: InputFiles) {
+    this.#directory = directory;
+    this.#server = server;
+    this.#files = files;
+  }
+
+  /** Returns an action that {@link readActions} has read, by its full name. */
+  readonly action = (uses: string): ActionDefinition | undefined => this.#actions.get(uses);
+
+  /** Reads the actions of a workflow, and the actions that those use. */
+  async readActions(file: GithubWorkflow | ActionDefinition, origin: Origin | undefined): Promise<void> {
+    const reading = usedActions(file, origin).map(async (uses) => {
+      if (this.#actions.has(uses) || this.#actions.size >= maxActions) return;
+      this.#actions.set(uses, undefined);
+      const definition = await this.#readAction(uses);
+      this.#actions.set(uses, definition);
+      if (definition !== undefined) await this.readActions(definition, originOf(uses));
+    });
+    await Promise.all(reading);
+  }
+
+  async #readAction(uses: string): Promise<ActionDefinition | undefined> {
+    for (const name of ["action.yml", "action.yaml"]) {
+      const source = await this.read(uses, name);
+      if ("text" in source) return parseAction(source.text);
+    }
+    const hasDockerfile = "text" in (await this.read(uses, "Dockerfile"));
+    return hasDockerfile ? { using: "docker", hasPre: false, hasPost: false, steps: [] } : undefined;
+  }
+
+  /**
+   * @param uses the full name of a workflow or an action
+   * @param name a file in the action's directory
+   */
+  async read(uses: string, name?: string): Promise<Source> {
+    const reference = parseReference(uses);
+    if (reference === undefined || reference.kind === "docker" || reference.path.split("/").includes(".."))
+      return { error: "the name is not valid" };
+    const root = reference.kind === "local" ? { directory: this.#directory } : await this.#download(reference);
+    if ("error" in root) return root;
+    const path = [reference.path.replace(/\/+$/, ""), name].filter(Boolean).join("/");
+    const bytes = await this.#files.read(`${root.directory}/${path}`).catch(() => undefined);
+    const text = bytes && decodeText(bytes);
+    if (text !== undefined) return { text };
+    return {
+      error: bytes === undefined ? `the repository has no readable file ${path}` : `${path} is not valid UTF-8`,
+    };
+  }
+
+  #download({ repository, ref }: Origin): Promise<Download> {
+    const key = `${repository}@${ref}`;
+    const download = this.#downloads.get(key) ?? this.#files.download(this.#server, repository, ref);
+    this.#downloads.set(key, download);
+    return download;
+  }
+}

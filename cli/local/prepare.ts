@@ -1,0 +1,70 @@
+/** Turns the arguments of `krt local run` into a plan. */
+import { workflows } from "#api/resources.ts";
+import type { Environment } from "../environment.ts";
+import { CliError } from "../errors.ts";
+import type { GithubFlags } from "../github/flags.ts";
+import { type GithubOptions, readGithubOptions } from "../github/options.ts";
+import { type Given, withInputs } from "../inputs/set-inputs.ts";
+import type { Manifest } from "../manifests/manifest.ts";
+import { type Plan, planOf, withParallelism } from "../manifests/plan.ts";
+import { readManifests } from "../manifests/read.ts";
+import { onThisMachine, runtimeNames, thisMachine } from "../manifests/this-machine.ts";
+import { readSecrets, type SecretFlags, withSecrets } from "./secrets.ts";
+
+export interface PrepareOptions extends SecretFlags, GithubFlags {
+  readonly namespace: string | undefined;
+  /** Inputs of the Workflows. */
+  readonly set: Given;
+  /** The names of the Workflows to run. If empty, the files determine what runs. */
+  readonly workflows: readonly string[];
+  readonly parallelism?: number;
+  /** The jobs are only listed, so their actions are not downloaded. */
+  readonly list?: boolean;
+}
+
+/** @throws ManifestError or CliError */
+export async function prepare(given: readonly string[], options: PrepareOptions, env: Environment): Promise<Plan> {
+  const secrets = await readSecrets(options, env);
+  const github = await readGithubOptions(options, env);
+  const warn = (line: string) => {
+    if (!options.list) env.err.write(`${line}\n`);
+  };
+  const paths = given.length > 0 ? given : await discover(options, github, env);
+  const manifests = await readManifests(paths, options.namespace, env.files, undefined, {
+    target: options.list ? { kind: "list" } : { kind: "local", secrets: [...secrets.keys()] },
+    github,
+    warn,
+  });
+  checkPlatforms(options, manifests);
+  // An event also triggers a workflow that another workflow calls.
+  const triggered = given.length > 0 ? [] : manifests.filter((one) => isWorkflowIn(paths, one));
+  const asked = options.workflows.length > 0 ? options.workflows : triggered.map(({ object }) => object.metadata.name);
+  const ordered = planOf(withSecrets(await onThisMachine(manifests, env.files), secrets), asked);
+  const plan = withParallelism(withInputs(ordered, options.set), options.parallelism);
+  if (options.matrix !== undefined) (await import("../github/check-matrix.ts")).checkMatrix(plan, options.matrix);
+  return plan;
+}
+
+const isWorkflowIn = (paths: readonly string[], { resource, file }: Manifest): boolean =>
+  resource.kind === workflows.kind && paths.includes(file);
+
+async function discover(options: PrepareOptions, github: GithubOptions, env: Environment): Promise<readonly string[]> {
+  const { discoverWorkflows } = await import("../github/discover.ts");
+  const all = (options.list === true || options.workflows.length > 0) && options.event === undefined;
+  const { paths, notes } = await discoverWorkflows(github, all, env.files);
+  for (const note of notes) env.err.write(`${note}\n`);
+  return paths;
+}
+
+/** A job whose Runtime does not exist would wait until the timeout. */
+function checkPlatforms(
+  { platform = {}, namespace = "default" }: PrepareOptions,
+  manifests: readonly Manifest[],
+): void {
+  const defined = [...runtimeNames(manifests, namespace), "-self-hosted"];
+  const [label, runtime] = Object.entries(platform).find(([, name]) => !defined.includes(name)) ?? [];
+  if (runtime === undefined) return;
+  throw new CliError(`--platform: Runtime ${runtime} is not defined in the files`, {
+    advice: `Include the file that defines it, or use --platform ${label}=${thisMachine}.`,
+  });
+}
