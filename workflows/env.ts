@@ -7,7 +7,8 @@ import { limits } from "./expressions/limits.ts";
 import { SecretReference } from "./expressions/secrets.ts";
 import type { EnvPlan } from "./plan.ts";
 import type { Script } from "./script/compile-script.ts";
-import { encodeWords } from "./script/words.ts";
+import { checkValue } from "./script/shell-values.ts";
+import { encodeWords, splitWords } from "./script/words.ts";
 
 /** Variables by name. */
 export type Env = Readonly<Record<string, string | SecretReference>>;
@@ -77,7 +78,7 @@ export function scriptVariables(
     const error = add(name, value, `variable "${name}"`);
     if (error !== undefined) return { ok: false, message: error };
   }
-  for (const { name, expression, words } of script.variables) {
+  for (const { name, expression, words, sites = [] } of script.variables) {
     const secret = secretOf(expression, values);
     if (secret !== undefined) {
       add(name, secret, name);
@@ -88,6 +89,10 @@ export function scriptVariables(
     const what = `\`${expression.source.trim()}\``;
     const encoded = words === undefined ? result : encodeWords(result.value, words);
     if (!encoded.ok) return { ok: false, message: `${what}: ${encoded.message}` };
+    const split = words === undefined ? undefined : splitWords(result.value);
+    const parts = typeof split === "object" ? split.words : [result.value];
+    const danger = sites.map((site) => checkValue(site, parts)).find((found) => found !== undefined);
+    if (danger !== undefined) return { ok: false, message: `${what}: ${danger.message}. ${danger.advice}` };
     const error = add(name, encoded.value, what);
     if (error !== undefined) return { ok: false, message: error };
   }

@@ -9,8 +9,9 @@ import type { Language } from "./language.ts";
 import { placeInNode } from "./node.ts";
 import { type Placement, type Placer, type Refusal, ScriptParseError } from "./placement.ts";
 import { placeInPython } from "./python.ts";
-import { placeInShell } from "./shell.ts";
+import { placeInShell, sitesInShell } from "./shell.ts";
 import { places } from "./shell-places.ts";
+import { namesProgram, type Site } from "./shell-values.ts";
 import { arrayOf, isWords, type WordsForm } from "./words.ts";
 
 export interface ScriptVariable {
@@ -18,6 +19,8 @@ export interface ScriptVariable {
   readonly expression: Expression;
   /** The value is a list of words, in this form. */
   readonly words?: WordsForm;
+  /** The positions in a shell script that the value must be checked against when it is known. */
+  readonly sites?: readonly Site[];
 }
 
 /**
@@ -104,7 +107,22 @@ function replace(template: Template, language: Language, path: string, taken: It
     return problem === undefined ? [] : [located(path, text, expression.start, problem)];
   });
   if (errors.length > 0) return { ok: false as const, errors };
-  return { ok: true as const, ...substitute(text, expressions, placements, namePrefix(text, taken), language) };
+  const { source, variables } = substitute(text, expressions, placements, namePrefix(text, taken), language);
+  return { ok: true as const, source, variables: withSites(variables, template, language) };
+}
+
+/** In `timeout 60 EXPRESSION`, the author has chosen to let the value name the program, so that position is not checked. */
+function withSites(
+  variables: readonly ScriptVariable[],
+  { text, expressions }: Template,
+  language: Language,
+): readonly ScriptVariable[] {
+  const all = language === "bash" || language === "sh" ? sitesInShell(text, expressions, language) : undefined;
+  if (all === undefined || all instanceof ScriptParseError) return variables;
+  return variables.map((variable) => {
+    const isSame = (index: number) => expressions[index]?.source.trim() === variable.expression.source.trim();
+    return { ...variable, sites: all.filter((site, index) => isSame(index) && !namesProgram(site)) };
+  });
 }
 
 function misplacedWords(expression: Expression, placement: Placement | undefined): Refusal | undefined {
