@@ -6,6 +6,7 @@ import { actions, demo, logs } from "./parts/others.ts";
 import { backlog, idle, taskRuns, workflows } from "./parts/runs.ts";
 import { scheduler } from "./parts/scheduler.ts";
 import { sessions } from "./parts/sessions.ts";
+import { stepRunner } from "./parts/step-runner.ts";
 import { openSite, type Site } from "./site.ts";
 import { Table } from "./table.ts";
 
@@ -21,6 +22,7 @@ const onCluster = {
 const inProcess = {
   scheduler,
   demo,
+  runner: stepRunner,
   stores: async (table: Table, repeats: number) =>
     (await import("./parts/stores.ts")).stores(table, repeats, options.mebibytes),
 };

@@ -18,6 +18,7 @@ import { sessionMessages } from "./targets/session-messages.ts";
 import { statuses } from "./targets/statuses.ts";
 import { webhookBodies } from "./targets/webhook.ts";
 import { wire } from "./targets/wire.ts";
+import { workflowCommands } from "./targets/workflow-commands.ts";
 import { workflowSpecs } from "./targets/workflows.ts";
 
 /** All targets of `npm run fuzz`. */
@@ -33,6 +34,7 @@ export const targets: readonly Target[] = [
   fieldSelectors(),
   affinity(),
   outputs(),
+  workflowCommands(),
   expressions(),
   workflowSpecs(),
   scripts(),

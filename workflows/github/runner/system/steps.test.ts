@@ -88,7 +88,7 @@ describe("composite actions", () => {
   });
 
   test("exponential expansion stops at the limit on steps", async () => {
-    const level = (index: number) => composite(index === 8 ? [] : Array(10).fill({ uses: `./${index + 1}` }));
+    const level = (index: number) => composite(Array(200).fill({ uses: `./${index + 1}` }));
     const files = Object.fromEntries(Array.from({ length: 9 }, (_, index) => [`${index}/action.yml`, level(index)]));
     expect((await testJob({ files }).step({ uses: "./0" })).result.error).toContain("more than 1000 steps");
   });

@@ -1,0 +1,85 @@
+/** The time that the step runner adds to a step of a GitHub workflow, compared with starting the step's program directly. */
+import { execFileSync } from "node:child_process";
+import { mkdir, mkdtempDisposable, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { GithubStep } from "#workflows/github/contract.ts";
+import { launch } from "#workflows/github/runner/launch.ts";
+import { buildApp } from "../../build/app.ts";
+import { percentile } from "../percentiles.ts";
+import type { Table } from "../table.ts";
+
+const samples = 21;
+
+const files = {
+  "script.sh": "echo value\n",
+  "composite/action.yml": "runs: {using: composite, steps: [{shell: bash, run: 'echo value'}]}",
+  "javascript/action.yml": "runs: {using: node24, main: main.js}",
+  "javascript/main.js": 'console.log("value");',
+};
+
+const cases: readonly { name: string; step: GithubStep; direct: readonly [string, ...string[]] }[] = [
+  {
+    name: "a script",
+    step: { if: "inputs.a != ''", run: 'echo "${{ inputs.a }}"' },
+    direct: ["bash", "-e", "script.sh"],
+  },
+  { name: "a composite action", step: { uses: "./composite" }, direct: ["bash", "-e", "script.sh"] },
+  { name: "a JavaScript action", step: { uses: "./javascript" }, direct: [process.execPath, "javascript/main.js"] },
+];
+
+function scriptOf(step: GithubStep): string {
+  const contexts = { github: {}, inputs: { a: "value" }, vars: {}, needs: {}, matrix: null, strategy: {} };
+  return launch({
+    version: 1,
+    task: { phase: "main", key: "step", step },
+    contexts,
+    literal: { matrix: [], inputs: [] },
+    env: [{ A: "${{ runner.os }}" }],
+    defaults: {},
+    jobStatus: "success",
+    steps: {},
+    secrets: {},
+    labels: [],
+  }).source.inline;
+}
+
+/** Runs the compiled runner as a Pod does, without a compile cache. The floor is the start of Node.js with an empty program. */
+export async function stepRunner(table: Table, repeats: number): Promise<void> {
+  await using directory = await mkdtempDisposable(join(tmpdir(), "krt-bench-"));
+  const { path: root } = directory;
+  await buildApp(join(root, "app"));
+  for (const name of ["composite", "javascript"]) await mkdir(join(root, name));
+  for (const [name, content] of Object.entries(files)) await writeFile(join(root, name), content);
+  const env = {
+    PATH: process.env.PATH,
+    HOME: root,
+    KRUNTIME_OUTPUTS: join(root, "outputs"),
+    KRUNTIMES_NODE: process.execPath,
+    KRUNTIMES_PROGRAM: join(root, "app/kruntimes.mjs"),
+  };
+  const time = (program: string, ...args: string[]) => {
+    const start = performance.now();
+    execFileSync(program, args, { cwd: root, env, stdio: ["ignore", "pipe", "inherit"] });
+    return performance.now() - start;
+  };
+  for (const { name, step, direct } of cases) {
+    const script = join(root, "step");
+    await writeFile(script, scriptOf(step), { mode: 0o755 });
+    for (let n = 0; n < repeats; n++) {
+      const times = Array.from({ length: samples }, () => ({
+        added: time(script) - time(...direct),
+        node: time(process.execPath, "-e", ""),
+      }));
+      const median = (key: "added" | "node") =>
+        percentile(
+          times.map((one) => one[key]),
+          0.5,
+        );
+      table.add(`step runner, time added to ${name}, p50 ms`, median("added"), {
+        floor: median("node"),
+        budget: "100 ms",
+      });
+    }
+  }
+}
