@@ -1,31 +1,22 @@
 import { hash8 } from "#api/hash.ts";
 import { type Map_, nameFrom } from "./model.ts";
 
-/** Names of steps by their `id`, and one that is free for each step. @param given names that stand, by position */
-export function nameSteps(
-  steps: readonly Map_[],
-  given: readonly (string | undefined)[] = [],
-): {
-  readonly names: readonly string[];
-  readonly byId: Map<string, string>;
-} {
+/**
+ * Returns a unique name for each step of a kruntimes workflow.
+ *
+ * @param given the names that are already fixed, by position
+ */
+export function nameSteps(steps: readonly Map_[], given: readonly (string | undefined)[]): string[] {
   const taken = new Set(["set-up-job", ...given.map((name = "") => key(name))]);
-  const byId = new Map<string, string>();
-  // Those with an id come first: expressions know them by it.
-  const order = steps
-    .map((_, index) => index)
-    .sort((a, b) => Number(steps[a]?.id === undefined) - Number(steps[b]?.id === undefined));
-  const names = given.map((name = "") => name);
-  for (const index of order.filter((at) => given[at] === undefined)) {
-    const { id } = steps[index] ?? {};
-    const wanted = wantedName(steps[index] ?? {}, index);
+  return steps.map((step, index) => {
+    const fixed = given[index];
+    if (fixed !== undefined) return fixed;
+    const wanted = wantedName(step, index);
     let free = wanted;
     for (let more = 2; taken.has(key(free)); more++) free = `${wanted}-${more}`;
     taken.add(key(free));
-    names[index] = free;
-    if (typeof id === "string") byId.set(id.toLowerCase(), free);
-  }
-  return { names, byId };
+    return free;
+  });
 }
 
 /** Derives the name of a step from its ID, its name, its action or the first line of its script. */

@@ -20,7 +20,7 @@ const identifier = new RegExp(identifierPattern);
 /** Steps with a name each, their defaults, and tasks for the built-in actions. */
 export function plainSteps(steps: readonly StepSpec[], around: NormalizeContext): PlainStep[] {
   const given = steps.map(({ id, name = "" }) => id ?? (identifier.test(name) ? name : undefined));
-  const { names } = nameSteps(steps, given);
+  const names = nameSteps(steps, given);
   const all = steps.map((step, index) => {
     const { shell, ...rest } = (step.run !== undefined && around.defaults) || {};
     const named = {
