@@ -120,12 +120,6 @@ export const equivalents: readonly Equivalent[] = [
     why: "the first match begins at the start anyway",
   },
   {
-    file: "workflows/github/workflow.ts",
-    line: "const [first, ...others] = job.steps ?? [];",
-    replacements: ['["Stryker was here"]'],
-    why: "a string is not a job setup step either",
-  },
-  {
     file: "extension-api/pod-logs/position.ts",
     line: "if (a.time !== b.time) return a.time < b.time ? -1 : 1;",
     replacements: ["a.time <= b.time"],
