@@ -8,8 +8,8 @@ interface Entry {
   readonly irrelevant?: string;
   /** Unsupported inputs, each with the value that asks for what the action does anyway. */
   readonly only?: Readonly<Record<string, string>>;
-  readonly post?: true;
-  readonly downloads?: true;
+  readonly post?: boolean;
+  readonly downloads?: boolean;
 }
 
 const restoreInputs = "path key restore-keys fail-on-cache-miss lookup-only";
@@ -67,6 +67,7 @@ const catalog = {
     inputs: "ruby-version bundler-cache working-directory",
     irrelevant: "token cache-version",
     only: { rubygems: "default", bundler: "default" },
+    post: true,
   },
   "shivammathur/setup-php": { inputs: "php-version php-version-file", irrelevant: "github-token" },
   "dtolnay/rust-toolchain": { inputs: "toolchain targets target components" },
@@ -88,6 +89,8 @@ const catalog = {
 } as const satisfies Record<string, Entry>;
 
 export type BuiltInName = keyof typeof catalog;
+
+export const builtInNames: readonly string[] = Object.keys(catalog);
 
 export interface InputWarning {
   readonly input: string;

@@ -18,7 +18,7 @@ export function choiceInput<const Choice extends string>(
   const value = context.input(name) || choices[0];
   const choice = choices.find((candidate) => candidate === value.toLowerCase());
   if (choice !== undefined) return choice;
-  throw new StepError(`the input "${name}" cannot be "${value}". Use one of: ${choices.join(", ")}.`);
+  throw new StepError(`the input "${name}" cannot be "${value}". Use one of: ${choices.filter(Boolean).join(", ")}.`);
 }
 
 export function booleanInput(context: BuiltInContext, name: string, byDefault = false): boolean {

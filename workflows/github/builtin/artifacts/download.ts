@@ -1,6 +1,6 @@
 /** `actions/download-artifact`. Before the step starts, the agent stages the artifacts of the workflow run that might match. */
 import { cpSync, mkdirSync } from "node:fs";
-import { basename, join, resolve } from "node:path";
+import { join } from "node:path";
 import { minimatch } from "minimatch";
 import type { AvailableArtifact } from "../../contract.ts";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
@@ -85,9 +85,8 @@ function copyArtifact(context: BuiltInContext, { name, path }: AvailableArtifact
       `the artifact "${name}" exceeds the number of artifacts that one step can download. Use several steps, each with a "name" or "pattern".`,
     );
   }
-  const source = resolve(context.directories.workspace, path);
   // A step that writes to KRUNTIME_ARTIFACTS_DIR directly can store a single file as an artifact.
-  cpSync(source, isDirectory(source) ? target : join(target, basename(name)), {
+  cpSync(path, isDirectory(path) ? target : join(target, name), {
     recursive: true,
     preserveTimestamps: true,
   });

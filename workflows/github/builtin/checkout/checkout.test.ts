@@ -74,6 +74,7 @@ test.each([
   ["--filter=blob:none", "1"],
   ["--filter=blob:none", "0"],
   ["--filter=tree:0", "0"],
+  ["--filter=blob:none --depth=1", "0"],
   ["--depth=1", "1"],
   ["--depth=1", "0"],
 ])("a clone made with %s can be checked out offline with fetch-depth %s", async (flag, depth) => {
@@ -81,7 +82,7 @@ test.each([
   shell(source, "git remote set-url origin /unreachable");
   const job = new TestJob({ RUNNER_SOURCE: source });
   const { warnings } = await job.uses(checkout, { "fetch-depth": depth });
-  const isShallow = flag === "--depth=1";
+  const isShallow = flag.includes("--depth=1");
   expect(job.run("cat file; git rev-list --count HEAD")).toBe(depth === "0" && !isShallow ? "2\n2" : "2\n1");
   expect(warnings).toEqual(depth === "0" && isShallow ? [expect.stringContaining("is a shallow clone")] : []);
 });
@@ -107,7 +108,7 @@ test.each([
   ["refs/tags/v1", "1 v1"],
 ])("another repository is checked out at the ref '%s'", async (ref, expected) => {
   const job = new TestJob({ GITHUB_SERVER_URL: `file://${server}`, GITHUB_SHA: "a".repeat(40) });
-  await job.uses(checkout, { repository: "acme/app", ref, path: "deep/er" });
+  await job.uses(checkout, { repository: "acme/app", ref, path: "deep/er", filter: "blob:none" });
   expect(job.run("cd deep/er; echo $(cat file; git branch --show-current; git tag)")).toBe(expected);
 });
 

@@ -1,13 +1,21 @@
 /** `actions/checkout`. `RUNNER_SOURCE` is the URL of the workflow's repository or, in a local run, the user's working tree. */
-import { existsSync, mkdirSync, realpathSync, rmSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { BuiltInAction, BuiltInContext, ExecOptions } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
-import { isDirectory, isInside, namesIn } from "../files.ts";
+import { isDirectory, isInside, namesIn, readText } from "../files.ts";
 import { outputOf, run } from "../programs.ts";
 import { writeCredentials } from "./credentials.ts";
 import { type CheckoutOptions, readOptions } from "./options.ts";
-import { branchOf, candidatesFor, isCommitId, type Target, trackingRef, withoutCredentials } from "./refs.ts";
+import {
+  branchOf,
+  candidatesFor,
+  commitsAtDepth,
+  isCommitId,
+  type Target,
+  trackingRef,
+  withoutCredentials,
+} from "./refs.ts";
 import { copyChanges, copyDirectory, inspectWorkingTree, type WorkingTree } from "./working-tree.ts";
 
 interface Checkout {
@@ -83,10 +91,10 @@ async function prepareRepository({ context, options, tree, git }: Checkout): Pro
   const ask = (...args: string[]) => outputOf(context, "git", args, { cwd: directory });
   const isReused = existsSync(join(directory, ".git")) && (await ask("config", "remote.origin.url")) === origin;
   if (clean) {
-    const kept = [...Object.values(context.directories), join(context.directories.workspace, ".krt-artifacts")];
     for (const name of namesIn(directory)) {
       const path = join(directory, name);
-      if ((isReused && name === ".git") || kept.some((other) => isInside(other, path))) continue;
+      const isInUse = Object.values(context.directories).some((other) => isInside(other, path));
+      if (isInUse || (isReused && name === ".git")) continue;
       rmSync(path, { recursive: true, force: true });
     }
   }
@@ -119,7 +127,9 @@ async function resolveTarget({ context, options, tree, git }: Checkout): Promise
 async function fetchCommit(checkout: Checkout, target: Target): Promise<string> {
   const { context, options, tree, git } = checkout;
   const { depth, directory } = options;
-  const remote = await remoteArguments(checkout);
+  if (tree?.filter) await borrowObjects(checkout, tree, tree.filter);
+  // A filter only saves transfers, so it does not apply to a local source. Git accepts it only for a named remote.
+  const remote = options.filter && !tree ? [`--filter=${options.filter}`, "--", "origin"] : ["--", options.source];
   const fetch = (flags: readonly string[], ...refspecs: string[]) =>
     git([
       "fetch",
@@ -133,49 +143,46 @@ async function fetchCommit(checkout: Checkout, target: Target): Promise<string> 
     ]);
   const tags = "+refs/tags/*:refs/tags/*";
   if (depth > 0) {
-    await fetch([`--depth=${depth}`], target.revision, ...(options.fetchTags ? [tags] : []));
+    await fetch(tree?.filter ? [] : [`--depth=${depth}`], target.revision, ...(options.fetchTags ? [tags] : []));
   } else {
     if (tree?.isShallow) {
       context.warning(
         `fetch-depth is 0, but ${tree.directory} is a shallow clone, so the job has only part of the history. Run "git fetch --unshallow" there.`,
       );
     }
-    const deepen = existsSync(join(directory, ".git/shallow")) ? ["--unshallow"] : [];
+    const deepen = !tree?.filter && existsSync(join(directory, ".git/shallow")) ? ["--unshallow"] : [];
     // The user's local branches come second, so that they override the remote-tracking branches.
     if (tree) await fetch([], "+refs/remotes/origin/*:refs/remotes/origin/*", "^refs/remotes/origin/HEAD");
     await fetch(deepen, target.revision, "+refs/heads/*:refs/remotes/origin/*", tags);
   }
   const [fetched = "", commit = ""] = (await git(["rev-parse", "FETCH_HEAD", "FETCH_HEAD^{commit}"])).split("\n");
+  if (tree?.filter && depth > 0) await limitHistory(checkout, commit);
   const tracking = trackingRef(target.ref);
   if (tracking) await git(["update-ref", tracking, fetched]);
   return commit;
 }
 
 /**
- * A partial clone cannot serve the objects that it does not have. The job's repository therefore becomes a partial clone too, which asks
- * the user's clone for a missing object first, and then `origin`.
+ * A partial clone cannot serve the objects that it does not have, so a fetch from it fails. Instead, the job's repository reads the
+ * objects of the user's clone, and asks `origin` for missing objects in the same way as that clone.
  */
-async function remoteArguments({ options, tree, git }: Checkout): Promise<string[]> {
-  const filter = tree?.filter ?? options.filter;
-  if (filter === "") return ["--", options.source];
-  const settings = {
-    "remote.source.url": options.source,
-    "remote.source.promisor": "true",
-    "remote.source.skipFetchAll": "true",
-    ...(tree && {
-      "remote.source.uploadpack":
-        "git -c uploadpack.allowFilter=true -c uploadpack.allowAnySHA1InWant=true upload-pack",
-    }),
-  };
-  for (const setting of Object.entries(settings)) await git(["config", ...setting]);
-  if (tree?.filter) {
-    // To leave out the commits that the job already has, the user's clone would read trees that it might not have.
-    await git(["config", "fetch.negotiationAlgorithm", "noop"]);
-    // Git asks the remotes in the order of the configuration file, except that it asks this one last.
-    await git(["config", "core.repositoryformatversion", "1"]);
-    await git(["config", "extensions.partialClone", "origin"]);
-  }
-  return [`--filter=${filter}`, "--", "source"];
+async function borrowObjects({ options, git }: Checkout, { gitDirectory }: WorkingTree, filter: string): Promise<void> {
+  writeFileSync(join(options.directory, ".git/objects/info/alternates"), `${join(gitDirectory, "objects")}\n`);
+  writeShallowCommits(options.directory, readText(join(gitDirectory, "shallow")) ?? "");
+  await git(["config", "remote.origin.promisor", "true"]);
+  await git(["config", "remote.origin.partialclonefilter", filter]);
+}
+
+function writeShallowCommits(directory: string, lines: string): void {
+  const file = join(directory, ".git/shallow");
+  if (lines === "") rmSync(file, { force: true });
+  else writeFileSync(file, lines);
+}
+
+/** Has the effect of `git fetch --depth` on a repository that already has all commits. */
+async function limitHistory({ options, git }: Checkout, commit: string): Promise<void> {
+  const boundary = commitsAtDepth(await git(["rev-list", "--parents", commit]), commit, options.depth);
+  for (const id of boundary) appendFileSync(join(options.directory, ".git/shallow"), `${id}\n`);
 }
 
 async function setSparsePatterns({ options, git }: Checkout): Promise<void> {

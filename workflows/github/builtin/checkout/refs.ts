@@ -31,5 +31,17 @@ export function trackingRef(ref: string): string | undefined {
   return branch && `refs/remotes/origin/${branch}`;
 }
 
+/** Returns the commits at which a history of the given depth ends. @param history the output of `git rev-list --parents` */
+export function commitsAtDepth(history: string, head: string, depth: number): string[] {
+  const lines = history.split("\n").map((line) => line.split(" "));
+  const parents = new Map(lines.map(([commit, ...rest]) => [commit, rest]));
+  const depths = new Map([[head, 1]]);
+  for (const [commit, level] of depths) {
+    if (level === depth) continue;
+    for (const parent of parents.get(commit) ?? []) if (!depths.has(parent)) depths.set(parent, level + 1);
+  }
+  return [...depths].filter(([, level]) => level === depth).map(([commit]) => commit);
+}
+
 /** Removes the user name and password from an HTTP URL, so that they do not reach the job's repository or the log. */
 export const withoutCredentials = (url: string): string => url.replace(/^(https?:\/\/)[^/]*@/i, "$1");

@@ -1,12 +1,13 @@
 /** Reads the user's working tree in a local run. Nothing here changes the user's repository. */
 import { cpSync, lstatSync, mkdirSync, rmSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import type { BuiltInContext } from "../../runner/built-in.ts";
 import { isInside, namesIn } from "../files.ts";
 import { outputOf, run } from "../programs.ts";
 
 export interface WorkingTree {
   readonly directory: string;
+  readonly gitDirectory: string;
   /** Not set if the directory is not a repository, or has no commits. */
   readonly commit: string | undefined;
   /** The current branch as a full ref. Empty if `HEAD` is detached. */
@@ -19,14 +20,23 @@ export interface WorkingTree {
 
 export async function inspectWorkingTree(context: BuiltInContext, directory: string): Promise<WorkingTree> {
   const ask = (...args: string[]) => outputOf(context, "git", args, asUser(context, directory));
-  const [commit, ref = "", origin, shallow, filter] = await Promise.all([
+  const [commit, ref = "", origin, shallow, filter, gitDirectory = ".git"] = await Promise.all([
     ask("rev-parse", "--quiet", "--verify", "HEAD"),
     ask("symbolic-ref", "--quiet", "HEAD"),
     ask("config", "remote.origin.url"),
     ask("rev-parse", "--is-shallow-repository"),
     ask("config", "remote.origin.partialclonefilter"),
+    ask("rev-parse", "--git-common-dir"),
   ]);
-  return { directory, commit, ref, origin, isShallow: shallow === "true", filter };
+  return {
+    directory,
+    gitDirectory: resolve(directory, gitDirectory),
+    commit,
+    ref,
+    origin,
+    isShallow: shallow === "true",
+    filter,
+  };
 }
 
 /** The user's global Git configuration can ignore more files, such as `.env`. The job's home directory does not have it. */

@@ -1,0 +1,40 @@
+/** The `cache` input of the toolchain actions, which keeps a package manager's downloads between jobs. */
+import type { BuiltInContext } from "../../runner/built-in.ts";
+import { hashFiles } from "../../runner/system/glob.ts";
+import { isInside } from "../files.ts";
+import { restoreCache, saveLater } from "./cache.ts";
+
+export interface DependencyCache {
+  /** Identifies the package manager, and anything else that the downloads depend on. */
+  readonly name: string;
+  /** Absolute paths. */
+  readonly directories: readonly string[];
+  /** Patterns for the files that list the dependencies. The input `cache-dependency-path` overrides them. */
+  readonly files: readonly string[];
+  /** Whether GitHub's action fails if no file matches. */
+  readonly requiresFiles?: boolean;
+  readonly restore?: boolean;
+  readonly save?: boolean;
+}
+
+/** The action must also include `savePending`. Returns the key. */
+export async function cacheDependencies(context: BuiltInContext, cache: DependencyCache): Promise<string> {
+  const { name, requiresFiles = false, restore = true, save = true } = cache;
+  const { home, workspace, temp } = context.directories;
+  const files = context.input("cache-dependency-path") || cache.files.join("\n");
+  const hash = hashFiles([files], context.directories);
+  if (hash === "" && requiresFiles) {
+    context.warning(
+      `the input "cache" needs a file that matches ${files.replaceAll("\n", " or ")}. On GitHub, this step would fail.`,
+    );
+  }
+  const prefix = `setup-${name}-${process.platform}-${process.arch}-`;
+  const key = prefix + (hash || "no-files");
+  // Other directories outlive the job anyway, and other jobs might be using them.
+  const own = cache.directories.filter((path) => [home, workspace, temp].some((root) => isInside(path, root)));
+  const patterns = own.join("\n");
+  const matched = restore && own.length > 0 ? await restoreCache(context, patterns, [key, prefix]) : undefined;
+  context.setOutput("cache-hit", String(matched === key));
+  if (save) saveLater(context, patterns, key);
+  return key;
+}

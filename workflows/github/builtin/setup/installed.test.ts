@@ -1,0 +1,118 @@
+/** The actions that choose among the toolchains on the machine. */
+import { expect, test } from "vitest";
+import { shell, TestJob, temporaryDirectory, writeFiles } from "../testing/job.ts";
+import { printing } from "../testing/registry.ts";
+
+/** Returns a job whose user has these files in the home directory, with `bin` as the only directory on `PATH`. */
+function jobWith(files: Record<string, string>): TestJob {
+  const home = writeFiles(temporaryDirectory(), files);
+  return new TestJob({ PATH: `${home}/bin`, RUNNER_USER_HOME: home });
+}
+
+test("setup-go selects the version in go.mod, and warns if it is missing", async () => {
+  const go = (version: string) =>
+    `#!/bin/sh\n[ "$1" = env ] && printf '%s\\n' ~/go ~/go/mod ~/cache || echo go version go${version}`;
+  const job = jobWith({ "bin/go": go("1.3.1"), "sdk/go1.2.5/bin/go": go("1.2.5") }).write({ "go.mod": "go 1.2" });
+  expect((await job.uses("actions/setup-go@v5", { "go-version": "1.1" })).warnings).toEqual([
+    expect.stringMatching(/^Go 1.1 is not available.*The job uses Go 1.3.1 instead/),
+  ]);
+  expect((await job.uses("actions/setup-go@v5", { "go-version-file": "go.mod" })).warnings).toEqual([]);
+  expect(job.run("go version")).toBe("go version go1.2.5");
+});
+
+test.each([
+  ["7", "zulu", "zulu", []],
+  ["1.7", "temurin", "temurin", []],
+  ["7", "corretto", "temurin", [expect.stringContaining("The job uses a JDK from Eclipse Adoptium instead")]],
+])("setup-java %s of the distribution %s selects %s", async (version, distribution, expected, warnings) => {
+  const jdk = (name: string, release: string, vendor: string) => ({
+    [`.sdkman/candidates/java/${name}/bin/java`]: printing(name),
+    [`.sdkman/candidates/java/${name}/release`]: `JAVA_VERSION="${release}"\nIMPLEMENTOR="${vendor}"\n`,
+  });
+  const job = jobWith({
+    ...jdk("zulu", "1.7.0_10", "Azul Systems, Inc."),
+    ...jdk("temurin", "1.7.0_20", "Eclipse Adoptium"),
+  });
+  const step = await job.uses("actions/setup-java@v4", { "java-version": version, distribution });
+  expect([job.run("echo $(java; $JAVA_HOME/bin/java)"), step.warnings]).toEqual([`${expected} ${expected}`, warnings]);
+});
+
+test("setup-ruby reads .ruby-version and installs gems, and JRuby does not silently become Ruby", async () => {
+  const bin = ".rbenv/versions/3.2.1/bin";
+  const files = { [`${bin}/ruby`]: printing("ruby 3.2.1"), [`${bin}/bundle`]: '#!/bin/sh\necho "$1" >> calls' };
+  const job = jobWith(files).write({ ".ruby-version": "ruby-3.2.1", Gemfile: "" });
+  expect((await job.uses("ruby/setup-ruby@v1", { "bundler-cache": "true" })).warnings).toEqual([]);
+  expect(job.run("echo $(ruby) $(< calls)")).toBe("ruby 3.2.1 config install");
+  const { warnings } = await job.uses("ruby/setup-ruby@v1", { "ruby-version": "jruby-3.2" });
+  expect(warnings).toEqual([expect.stringContaining("Ruby jruby-3.2 is not available")]);
+});
+
+test("setup-php warns about another version and about extensions", async () => {
+  const job = jobWith({ "bin/php": printing("PHP 8.2.7 (cli)") });
+  const { warnings } = await job.uses("shivammathur/setup-php@v2", { "php-version": "5.6", extensions: "intl" });
+  expect(warnings).toEqual([
+    expect.stringContaining('"extensions"'),
+    expect.stringContaining("uses PHP 8.2.7 instead"),
+  ]);
+});
+
+/** A rustup that can install only `beta`, and a `rustc` that runs the default toolchain. */
+function rustJob(): TestJob {
+  const toolchain = (name: string, version: string) => ({
+    [`.rustup/toolchains/${name}-host/bin/rustc`]: printing(`rustc ${version}`),
+    [`.rustup/toolchains/${name}-host/lib/rustlib/components`]: "clippy-preview-host\n",
+  });
+  return jobWith({
+    ...toolchain("stable", "1.80.1"),
+    ...toolchain("nightly-2020-01-01", "1.42.0-nightly"),
+    ...toolchain("nightly", "1.82.0-nightly"),
+    ".rustup/settings.toml": "stable-host",
+    "bin/rustc": '#!/bin/bash\nexec "$RUSTUP_HOME/toolchains/$(< "$RUSTUP_HOME/settings.toml")/bin/rustc"',
+    "bin/rustup": `#!/bin/bash
+      PATH=/usr/bin:/bin; cd "$RUSTUP_HOME"
+      if [ "$1" = default ]; then echo "$2" > settings.toml; exit; fi
+      if [ "$3" != beta ]; then echo "error: no network" >&2; exit 1; fi
+      mkdir -p toolchains/beta-host/bin; echo "echo rustc 1.81.0-beta" > toolchains/beta-host/bin/rustc; chmod -R +x .`,
+  });
+}
+
+test.each([
+  ["nightly", { components: "clippy" }, "1.82.0-nightly", undefined],
+  ["master", { toolchain: "nightly-2020-01-01" }, "1.42.0-nightly", undefined],
+  ["1.80", {}, "1.80.1", undefined],
+  ["beta", {}, "1.81.0-beta", undefined],
+  ["stable", {}, "1.80.1", "the installed stable Rust is 1.80.1"],
+  [
+    "1.70.0",
+    {},
+    "1.80.1",
+    "Rust 1.70.0 is not available: rustup could not install it (no network). The job uses Rust 1.80.1",
+  ],
+  ["nightly", { components: "miri", targets: "wasm32-wasip1" }, "1.82.0-nightly", "lacks miri, wasm32-wasip1"],
+])(
+  "rust-toolchain@%s with %j selects %s without changing the user's toolchains",
+  async (ref, inputs, version, warning) => {
+    const job = rustJob();
+    const { warnings } = await job.uses(`dtolnay/rust-toolchain@${ref}`, inputs);
+    expect([job.run("rustc"), warnings]).toEqual([
+      `rustc ${version}`,
+      warning ? [expect.stringContaining(warning)] : [],
+    ]);
+    expect(shell(`${job.env.RUNNER_USER_HOME}/.rustup`, "ls toolchains | wc -l; cat settings.toml")).toBe(
+      "3\nstable-host",
+    );
+  },
+);
+
+test("actions-rs/toolchain changes the default only on request", async () => {
+  const job = rustJob();
+  await job.uses("actions-rs/toolchain@v1", { toolchain: "nightly" });
+  expect(job.run("rustc")).toBe("rustc 1.80.1");
+  await job.uses("actions-rs/toolchain@v1", { toolchain: "nightly", default: "true" });
+  expect(job.run("rustc")).toBe("rustc 1.82.0-nightly");
+});
+
+test("without rustup, nightly Rust becomes the machine's Rust with a warning", async () => {
+  const { warnings } = await jobWith({ "bin/rustc": printing("rustc 1.63.0") }).uses("dtolnay/rust-toolchain@nightly");
+  expect(warnings).toEqual([expect.stringMatching(/^Rust nightly is not available.*uses Rust 1.63.0 instead/)]);
+});

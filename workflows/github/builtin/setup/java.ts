@@ -1,0 +1,96 @@
+/** `actions/setup-java`, which selects a JDK that is installed. */
+import { realpathSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
+import { savePending } from "../cache/cache.ts";
+import { cacheDependencies } from "../cache/dependencies.ts";
+import { readText } from "../files.ts";
+import { choiceInput } from "../inputs.ts";
+import { findFiles, type Installation, which } from "../tools/machine.ts";
+import { requestedVersion, selectTool } from "../tools/select.ts";
+import { satisfies, versionIn } from "../tools/versions.ts";
+
+const locations = [
+  "TOOLS/Java_*/*/*/bin/java",
+  "/usr/lib/jvm/*/bin/java",
+  "/opt/java/*/bin/java",
+  "~/.sdkman/candidates/java/*/bin/java",
+  "/Library/Java/JavaVirtualMachines/*/Contents/Home/bin/java",
+];
+
+/** How a JDK's `release` file identifies the distributions that it does not call by their name. */
+const vendors: Readonly<Record<string, string>> = {
+  temurin: "adoptium",
+  adopt: "adopt",
+  "adopt-hotspot": "adopt",
+  zulu: "azul",
+  corretto: "amazon",
+  liberica: "bellsoft",
+  semeru: "ibm",
+  sapmachine: "sap",
+};
+
+const dependencyCaches = {
+  maven: { directories: [".m2/repository"], files: ["**/pom.xml"] },
+  gradle: {
+    directories: [".gradle/caches", ".gradle/wrapper"],
+    files: ["**/*.gradle*", "**/gradle-wrapper.properties", "**/*.versions.toml"],
+  },
+  sbt: { directories: [".ivy2/cache", ".sbt", ".cache/coursier"], files: ["**/*.sbt", "**/project/build.properties"] },
+};
+
+interface Jdk extends Installation {
+  readonly home: string;
+  readonly vendor: string;
+  readonly isRequestedDistribution: boolean;
+}
+
+export const setupJava: BuiltInAction = {
+  async main(context) {
+    const manager = choiceInput(context, "cache", ["", "maven", "gradle", "sbt"]);
+    const distribution = context.input("distribution").toLowerCase();
+    const installed = findJdks(context, distribution);
+    // With several versions, the last one becomes the default.
+    for (const requested of requestedVersion(context, "java").split(/\s*\n\s*/)) {
+      const range = requested.replace(/^[a-z][\w-]*?-(?=\d)/i, "").replace(/^1\.(?=[5-8]\b)/, "");
+      const fits = (jdk: Jdk) => satisfies(jdk.version, range);
+      const hasExact = installed.some((jdk) => fits(jdk) && jdk.isRequestedDistribution);
+      const accepts = (jdk: Jdk) => fits(jdk) && (jdk.isRequestedDistribution || !hasExact);
+      const jdk = await selectTool(context, { name: "Java", requested, installed, accepts });
+      if (!jdk.isRequestedDistribution) {
+        context.warning(
+          `the ${distribution} distribution of Java ${requested} is not installed. The job uses a JDK from ${jdk.vendor} instead.`,
+        );
+      }
+      context.addPath(dirname(jdk.path));
+      context.exportVariable("JAVA_HOME", jdk.home);
+      context.exportVariable(`JAVA_HOME_${jdk.version.split(".")[0]}_${process.arch.toUpperCase()}`, jdk.home);
+      context.setOutput("path", jdk.home);
+      context.setOutput("version", jdk.version);
+    }
+    context.setOutput("distribution", distribution);
+    if (manager === "") return;
+    const { directories, files } = dependencyCaches[manager];
+    const absolute = directories.map((path) => join(context.directories.home, path));
+    await cacheDependencies(context, { name: manager, directories: absolute, files, requiresFiles: true });
+  },
+  ...savePending,
+};
+
+/** Reads each JDK's `release` file, which is much faster than starting it. The machine's default comes first. */
+function findJdks(context: BuiltInContext, distribution: string): Jdk[] {
+  const { JAVA_HOME } = context.env();
+  const patterns = [...(JAVA_HOME ? [`${JAVA_HOME}/bin/java`] : []), ...locations];
+  const paths = [which(context, "java") ?? [], findFiles(context, patterns)].flat().map((path) => realpathSync(path));
+  return [...new Set(paths)].flatMap((path) => {
+    const home = dirname(dirname(path)).replace(/\/jre$/, "");
+    const release = readText(join(home, "release")) ?? "";
+    const field = (name: string) => new RegExp(`^${name}="(.*)"`, "m").exec(release)?.[1];
+    // Java 8 calls itself 1.8.0_392, and the first release of a later version has a single number.
+    const version = versionIn(`${field("JAVA_VERSION")?.replace(/^1\.(\d)\.0_/, "$1.0.")}.0`);
+    const isRequestedDistribution = release.toLowerCase().includes(vendors[distribution] ?? distribution);
+    return version === undefined
+      ? []
+      : { version, path, home, vendor: field("IMPLEMENTOR") ?? "another vendor", isRequestedDistribution };
+  });
+}

@@ -1,0 +1,76 @@
+/** Finds the Python interpreters on the machine. */
+import { realpathSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { z } from "zod";
+import type { BuiltInContext } from "../../runner/built-in.ts";
+import { isFile, namesIn } from "../files.ts";
+import { outputOf } from "../programs.ts";
+import { findFiles, searchPath, which } from "../tools/machine.ts";
+import { versionIn } from "../tools/versions.ts";
+
+const locations = [
+  "TOOLS/Python/*/*/bin/python",
+  "TOOLS/PyPy/*/*/bin/python",
+  "~/.pyenv/versions/*/bin/python",
+  "~/.local/share/uv/python/*/bin/python",
+  "~/.local/share/mise/installs/python/*/bin/python",
+  "~/.asdf/installs/python/*/bin/python",
+];
+
+/** This also runs on Python 2.7. */
+const describeSelf = `
+import json, os, platform, sys, sysconfig
+release = sys.implementation.version if hasattr(sys, "implementation") else sys.version_info
+print(json.dumps({
+  "path": os.path.realpath(sys.executable),
+  "implementation": platform.python_implementation(),
+  "version": platform.python_version(),
+  "release": "%d.%d.%d" % tuple(release[:3]),
+  "isFreeThreaded": bool(sysconfig.get_config_var("Py_GIL_DISABLED")),
+  "prefix": getattr(sys, "base_prefix", sys.prefix),
+  "stdlib": os.path.dirname(os.__file__),
+  "scripts": sysconfig.get_path("scripts"),
+  "wheels": sysconfig.get_config_var("WHEEL_PKG_DIR") or "",
+}))`;
+
+const Python = z.object({
+  path: z.string(),
+  implementation: z.string(),
+  version: z.string().transform(versionIn).pipe(z.string()),
+  release: z.string(),
+  isFreeThreaded: z.boolean(),
+  prefix: z.string(),
+  stdlib: z.string(),
+  /** Where pip installs programs. */
+  scripts: z.string(),
+  /** Where a Linux distribution keeps the wheel of pip. */
+  wheels: z.string(),
+});
+export type Python = z.infer<typeof Python>;
+
+export async function inspectPython(context: BuiltInContext, path: string): Promise<Python | undefined> {
+  const output = await outputOf(context, path, ["-E", "-s", "-c", describeSelf], { cwd: "/" });
+  return output?.startsWith("{") ? Python.safeParse(JSON.parse(output)).data : undefined;
+}
+
+/** The machine's default comes first. */
+export async function findPythons(context: BuiltInContext): Promise<Python[]> {
+  // The shims of pyenv are slow, and work only for the selected version. The versions are in a directory beside them.
+  const onPath = searchPath(context).flatMap((directory) =>
+    basename(directory) === "shims"
+      ? findFiles(context, [`${dirname(directory)}/versions/*/bin/python`])
+      : namesIn(directory)
+          .filter((name) => /^(python|pypy|graalpy)(\d(\.\d+t?)?)?$/.test(name))
+          .map((name) => join(directory, name)),
+  );
+  const others = [...onPath, ...findFiles(context, locations)].filter(isFile).map((path) => realpathSync(path));
+  const paths = new Set([which(context, "python3") ?? [], others].flat());
+  const found = await Promise.all([...paths].map((path) => inspectPython(context, path)));
+  return found.filter((python) => python !== undefined);
+}
+
+/** Such as `python3.13t` or `pypy3.11`. */
+export function versionedName({ implementation, version, isFreeThreaded }: Python): string {
+  const name = { CPython: "python", PyPy: "pypy" }[implementation] ?? "graalpy";
+  return `${name}${version.split(".", 2).join(".")}${isFreeThreaded ? "t" : ""}`;
+}

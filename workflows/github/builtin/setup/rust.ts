@@ -1,0 +1,192 @@
+/** `dtolnay/rust-toolchain` and `actions-rs/toolchain`. */
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
+import { StepError } from "../../runner/step-error.ts";
+import { isDirectory, namesIn, readText } from "../files.ts";
+import { booleanInput, choiceInput, listInput } from "../inputs.ts";
+import { outputOf, run } from "../programs.ts";
+import { findFiles, findInstalled, newJobDirectory, probe, which } from "../tools/machine.ts";
+import { selectTool } from "../tools/select.ts";
+import { rustMinorAt, rustToolchain, satisfies } from "../tools/versions.ts";
+
+interface RustRequest {
+  readonly toolchain: string;
+  readonly components: readonly string[];
+  readonly targets: readonly string[];
+  readonly profile: string;
+}
+
+export const dtolnayToolchain: BuiltInAction = {
+  async main(context) {
+    const toolchain = rustToolchain(context.input("toolchain") || toolchainOfRef(context), Date.now());
+    const name = await provide(context, readRequest(context, toolchain, "minimal"));
+    if (name !== undefined) await run(context, "rustup", ["default", name], { capture: true });
+    const details = await run(context, "rustc", [...(name ? [`+${name}`] : []), "--version", "--verbose"], {
+      capture: true,
+    });
+    const field = (key: string) =>
+      new RegExp(`^commit-${key}: ([\\w-]+)`, "m").exec(details)?.[1]?.replaceAll("-", "") ?? "";
+    context.setOutput("cachekey", (field("date") + field("hash")).slice(0, 12));
+    context.setOutput("name", name ?? toolchain);
+    const defaults = {
+      CARGO_HOME: join(context.directories.home, ".cargo"),
+      CARGO_INCREMENTAL: "0",
+      CARGO_TERM_COLOR: "always",
+    };
+    for (const [variable, value] of Object.entries(defaults)) {
+      if (context.env()[variable] === undefined) context.exportVariable(variable, value);
+    }
+  },
+  hasTrustedOutputs: true,
+};
+
+export const actionsRsToolchain: BuiltInAction = {
+  async main(context) {
+    const toolchain =
+      context.input("toolchain") || readText(join(context.directories.workspace, "rust-toolchain"))?.trim();
+    if (!toolchain) throw new StepError('no Rust toolchain is specified. Set the input "toolchain".');
+    const profile = choiceInput(context, "profile", ["default", "minimal", "complete"]);
+    const name = await provide(context, readRequest(context, toolchain, profile));
+    if (name === undefined) return;
+    if (booleanInput(context, "default")) await run(context, "rustup", ["default", name]);
+    if (booleanInput(context, "override")) await run(context, "rustup", ["override", "set", name]);
+  },
+};
+
+/** The action has a branch for each toolchain, such as `@nightly` and `@1.70.0`. */
+function toolchainOfRef(context: BuiltInContext): string {
+  if (/^(stable|beta|nightly|\d+\.\d+)/.test(context.ref)) return context.ref;
+  if (/^(clippy|miri)$/.test(context.ref)) return "nightly";
+  if (!/^[0-9a-f]{40}$/.test(context.ref))
+    throw new StepError('no Rust toolchain is specified. Set the input "toolchain".');
+  context.warning(
+    `the toolchain of dtolnay/rust-toolchain@${context.ref} is not known, so the job uses stable. Set the input "toolchain".`,
+  );
+  return "stable";
+}
+
+function readRequest(context: BuiltInContext, toolchain: string, profile: string): RustRequest {
+  const list = (name: string) => listInput(context, name, /[\s,]+/);
+  const ofRef = { clippy: ["clippy"], miri: ["miri", "rust-src"] }[context.ref] ?? [];
+  const request = {
+    toolchain,
+    profile,
+    components: [...ofRef, ...list("components")],
+    targets: [...list("targets"), ...list("target")],
+  };
+  const invalid = [toolchain, ...request.components, ...request.targets].find((name) => !/^\w[\w.-]*$/.test(name));
+  if (invalid !== undefined)
+    throw new StepError(`"${invalid}" is not a valid name for a Rust toolchain, component or target.`);
+  return request;
+}
+
+/** Returns rustup's name for the toolchain, or undefined if the job has to use the default toolchain. */
+async function provide(context: BuiltInContext, request: RustRequest): Promise<string | undefined> {
+  const { toolchain } = request;
+  context.addPath(join(context.env().CARGO_HOME ?? join(context.directories.home, ".cargo"), "bin"));
+  if (which(context, "rustup") === undefined) {
+    await useOnlyToolchain(context, request);
+    return undefined;
+  }
+  const home = createRustupHome(context);
+  const installed = await findToolchain(context, home, toolchain);
+  if (installed !== undefined && missingParts(installed.directory, request).length === 0) {
+    warnIfOutdated(context, toolchain, installed.version);
+    context.log(`Using Rust ${installed.version}`);
+    return basename(installed.directory);
+  }
+  // rustup would update a linked toolchain in place, which belongs to the user. A separate home directory prevents that.
+  const scratch = newJobDirectory(context, "rustup-install");
+  const { code, stderr } = await context.exec("rustup", installArguments(request), {
+    env: { RUSTUP_HOME: scratch },
+    capture: true,
+  });
+  context.log(stderr);
+  const [name] = code === 0 ? namesIn(join(scratch, "toolchains")) : [];
+  if (name !== undefined) {
+    rmSync(join(home, "toolchains", name), { force: true });
+    symlinkSync(join(scratch, "toolchains", name), join(home, "toolchains", name));
+    return name;
+  }
+  const reason = `rustup could not install it (${/^error: (.*)/m.exec(stderr)?.[1]?.slice(0, 200) ?? `exit code ${code}`})`;
+  if (installed !== undefined) {
+    context.warning(`Rust ${toolchain} lacks ${missingParts(installed.directory, request).join(", ")}: ${reason}.`);
+    return basename(installed.directory);
+  }
+  const [substitute] = await findInstalled(context, "rustc");
+  if (substitute === undefined) throw new StepError(`Rust ${toolchain} is not available: ${reason}.`);
+  context.warning(`Rust ${toolchain} is not available: ${reason}. The job uses Rust ${substitute.version} instead.`);
+  return undefined;
+}
+
+function installArguments({ toolchain, components, targets, profile }: RustRequest): string[] {
+  return [
+    ...["toolchain", "install", toolchain, "--profile", profile, "--no-self-update"],
+    ...components.flatMap((name) => ["--component", name]),
+    ...targets.flatMap((name) => ["--target", name]),
+    ...(toolchain === "nightly" && components.length > 0 ? ["--allow-downgrade"] : []),
+  ];
+}
+
+/** Gives the job a `RUSTUP_HOME` with links to the machine's toolchains, so that `rustup default` does not change the user's default. */
+function createRustupHome(context: BuiltInContext): string {
+  const { RUSTUP_HOME, RUNNER_USER_HOME = context.directories.home } = context.env();
+  const original = RUSTUP_HOME ?? join(RUNNER_USER_HOME, ".rustup");
+  const home = newJobDirectory(context, "rustup");
+  mkdirSync(join(home, "toolchains"));
+  for (const name of namesIn(join(original, "toolchains"))) {
+    symlinkSync(join(original, "toolchains", name), join(home, "toolchains", name));
+  }
+  const settings = readText(join(original, "settings.toml"));
+  if (settings !== undefined) writeFileSync(join(home, "settings.toml"), settings);
+  context.exportVariable("RUSTUP_HOME", home);
+  return home;
+}
+
+/** A channel is found by its name. A version is also found under another name, such as 1.80 as `stable`. */
+async function findToolchain(context: BuiltInContext, home: string, toolchain: string) {
+  for (const rustc of findFiles(context, [`${home}/toolchains/*/bin/rustc`])) {
+    const directory = dirname(dirname(rustc));
+    const isNamed = `${basename(directory)}-`
+      .replace(/-(?=\d{4}-)/, "@")
+      .startsWith(`${toolchain.replace(/-(?=\d{4}-)/, "@")}-`);
+    if (!isNamed && !/^\d/.test(toolchain)) continue;
+    const version = (await probe(context, rustc))?.version;
+    if (version !== undefined && (isNamed || satisfies(version, toolchain))) return { directory, version };
+  }
+  return undefined;
+}
+
+function missingParts(directory: string, { components, targets }: RustRequest): string[] {
+  const present = (readText(join(directory, "lib/rustlib/components")) ?? "").split("\n");
+  return [
+    ...components.filter((name) => !present.some((entry) => `${entry}-`.startsWith(`${name}-`))),
+    ...targets.filter((name) => !isDirectory(join(directory, "lib/rustlib", name))),
+  ];
+}
+
+/** GitHub updates `stable` in every job. One release of slack covers the days around a release date. */
+function warnIfOutdated(context: BuiltInContext, toolchain: string, version: string): void {
+  const current = rustMinorAt(Date.now());
+  if (toolchain !== "stable" || satisfies(version, `>=1.${current - 1}`)) return;
+  context.warning(
+    `the installed stable Rust is ${version}, but the current release is 1.${current}. Update it with "rustup update".`,
+  );
+}
+
+/** Without rustup, the machine has one toolchain at most. */
+async function useOnlyToolchain(context: BuiltInContext, request: RustRequest): Promise<void> {
+  const { toolchain } = request;
+  const { version } = await selectTool(context, {
+    name: "Rust",
+    requested: toolchain,
+    installed: await findInstalled(context, "rustc"),
+    accepts: ({ version }) => version.includes(`-${toolchain}`) || satisfies(version, toolchain.replace("stable", "*")),
+    advice: "Install rustup, or use a Runtime whose image has it.",
+  });
+  warnIfOutdated(context, toolchain, version);
+  const missing = missingParts((await outputOf(context, "rustc", ["--print", "sysroot"])) ?? "/", request);
+  if (missing.length > 0)
+    context.warning(`Rust ${version} might lack ${missing.join(", ")}, and the machine has no rustup.`);
+}

@@ -1,0 +1,137 @@
+/** `astral-sh/setup-uv`. The executables come from uv's wheel on PyPI. */
+import { writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { unzipSync } from "fflate";
+import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
+import { savePending } from "../cache/cache.ts";
+import { cacheDependencies } from "../cache/dependencies.ts";
+import { booleanInput, choiceInput, listInput, majorVersion, resolvePath } from "../inputs.ts";
+import { run } from "../programs.ts";
+import { addPrograms, checkExecutable, cpuName, findInstalled, isMusl, siblings } from "../tools/machine.ts";
+import { listWheels } from "../tools/pypi.ts";
+import { type Release, requestedVersion, selectTool } from "../tools/select.ts";
+import { installOnce } from "../tools/tool-cache.ts";
+import { newestFirst } from "../tools/versions.ts";
+import { findPythons, versionedName } from "./python-installations.ts";
+import { isRequestedPython } from "./python-request.ts";
+
+const dependencyFiles = [
+  "**/*requirements*.txt",
+  "**/*requirements*.in",
+  "**/*constraints*.txt",
+  "**/*constraints*.in",
+  "**/pyproject.toml",
+  "**/uv.lock",
+  "**/*.py.lock",
+];
+
+export const setupUv: BuiltInAction = {
+  async main(context) {
+    const directory = resolvePath(context, context.input("working-directory"));
+    const defaultFiles = ["uv.toml", "pyproject.toml"];
+    const requested = requestedVersion(context, "uv", { input: "version", defaultFiles, directory }) || "latest";
+    const strategy = choiceInput(context, "resolution-strategy", ["highest", "lowest"]);
+    const isLatest = requested.startsWith("latest");
+    const uv = await selectTool(context, {
+      name: "uv",
+      requested,
+      range: isLatest ? "*" : requested,
+      installed: await findInstalled(context, "uv", ["TOOLS/uv/*/*/uv"]),
+      releases: () => releases(context, requested),
+      resolve: isLatest ? "highest" : strategy === "lowest" ? strategy : undefined,
+    });
+    configureToolDirectories(context, directory);
+    const bin = addPrograms(context, { uv: uv.path, ...siblings(uv.path, ["uvx"]) });
+    context.setOutput("uv-version", uv.version);
+    context.setOutput("uv-path", join(bin, "uv"));
+    context.setOutput("uvx-path", join(bin, "uvx"));
+    await selectPython(context);
+    await restoreUvCache(context, directory);
+    // Version 5 of the action created an environment whenever a Python version was set.
+    const activates = majorVersion(context) === 5 && context.input("python-version") !== "";
+    if (booleanInput(context, "activate-environment", activates)) await activateEnvironment(context, directory);
+  },
+  postIf: savePending.postIf,
+  async post(context) {
+    if (context.state["cache-key"] && booleanInput(context, "prune-cache"))
+      await run(context, "uv", ["cache", "prune", "--ci"]);
+    await savePending.post(context);
+  },
+};
+
+async function releases(context: BuiltInContext, requested: string): Promise<Release[]> {
+  const linux = `${isMusl() ? "musllinux" : "manylinux"}[\\w]*_${cpuName()}`;
+  const platform = new RegExp(
+    `${process.platform === "darwin" ? `macosx\\w*_${cpuName().replace("aarch64", "arm64")}` : linux}\\.`,
+  );
+  // As in pip, a yanked release is installed only if it is requested exactly.
+  const wheels = (await listWheels(context, "uv")).filter(
+    ({ fileName, isYanked, version }) =>
+      platform.test(fileName) && (!isYanked || requested.replace(/^==/, "") === version),
+  );
+  return wheels.map(({ version, download }) => ({
+    version,
+    async install() {
+      const directory = await installOnce(context, "uv", version, async (staging) => {
+        const files = unzipSync(await download(), { filter: ({ name }) => /\.data\/scripts\/uvx?$/.test(name) });
+        for (const [name, content] of Object.entries(files))
+          writeFileSync(join(staging, basename(name)), content, { mode: 0o755 });
+        await checkExecutable(context, join(staging, "uv"));
+      });
+      return { version, path: join(directory, "uv") };
+    },
+  }));
+}
+
+function configureToolDirectories(context: BuiltInContext, directory: string): void {
+  for (const [input, variable] of Object.entries({ "tool-dir": "UV_TOOL_DIR", "tool-bin-dir": "UV_TOOL_BIN_DIR" })) {
+    if (context.input(input) !== "")
+      context.exportVariable(variable, resolvePath(context, context.input(input), directory));
+  }
+  const { UV_TOOL_BIN_DIR, XDG_BIN_HOME } = context.env();
+  context.addPath(UV_TOOL_BIN_DIR || XDG_BIN_HOME || join(context.directories.home, ".local/bin"));
+}
+
+/** uv downloads the requested Python from GitHub unless it finds one on `PATH`, so an installed interpreter is put there. */
+async function selectPython(context: BuiltInContext): Promise<void> {
+  const requested = context.input("python-version");
+  if (requested === "") return;
+  context.exportVariable("UV_PYTHON", requested);
+  context.setOutput("python-version", requested);
+  const python = newestFirst(await findPythons(context)).find((candidate) => isRequestedPython(candidate, requested));
+  if (python !== undefined) addPrograms(context, { [versionedName(python)]: python.path });
+}
+
+async function restoreUvCache(context: BuiltInContext, directory: string): Promise<void> {
+  const isEnabled = choiceInput(context, "enable-cache", ["auto", "true", "false"]) !== "false";
+  const local = context.input("cache-local-path");
+  if (!isEnabled && local === "") return;
+  const path = resolvePath(
+    context,
+    local || context.env().UV_CACHE_DIR || join(context.directories.temp, "setup-uv-cache"),
+    directory,
+  );
+  context.exportVariable("UV_CACHE_DIR", path);
+  if (!isEnabled) return;
+  const patterns =
+    "cache-dependency-glob" in context.inputs ? listInput(context, "cache-dependency-glob") : dependencyFiles;
+  const key = await cacheDependencies(context, {
+    name: ["uv", context.input("python-version"), context.input("cache-suffix")].join("-"),
+    directories: [path],
+    files: patterns.map((pattern) =>
+      pattern.replace(/^(!?)(.*)/, (_, not, rest) => not + resolvePath(context, rest, directory)),
+    ),
+    restore: booleanInput(context, "restore-cache", true),
+    save: booleanInput(context, "save-cache", true),
+  });
+  context.setOutput("cache-key", key);
+}
+
+async function activateEnvironment(context: BuiltInContext, directory: string): Promise<void> {
+  const venv = resolvePath(context, context.input("venv-path") || ".venv", directory);
+  const flags = booleanInput(context, "no-project") ? ["--no-project"] : [];
+  await run(context, "uv", ["venv", ...flags, venv], { cwd: directory, env: { UV_VENV_CLEAR: "1" } });
+  context.addPath(join(venv, "bin"));
+  context.exportVariable("VIRTUAL_ENV", venv);
+  context.setOutput("venv", venv);
+}

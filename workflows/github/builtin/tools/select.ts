@@ -1,0 +1,118 @@
+/** Chooses a toolchain. A job gets the version that it asked for, or a warning that names the version that it got. */
+import { basename } from "node:path";
+import type { BuiltInContext } from "../../runner/built-in.ts";
+import { StepError } from "../../runner/step-error.ts";
+import { readText } from "../files.ts";
+import { resolvePath } from "../inputs.ts";
+import type { Installation } from "./machine.ts";
+import { UnavailableError } from "./unavailable-error.ts";
+import { type ToolName, versionInFile } from "./version-files.ts";
+import { newestFirst, satisfies } from "./versions.ts";
+
+export interface Release<T = Installation> {
+  readonly version: string;
+  /** The registry's names for this release, such as `latest`. */
+  readonly tags?: readonly string[];
+  install(): Promise<T>;
+}
+
+export interface ToolRequest<T extends Installation> {
+  /** The name in messages, such as `Node.js`. */
+  readonly name: string;
+  /** The version as the workflow specifies it. If it is empty, the machine's default is used. */
+  readonly requested: string;
+  /** A version range or a registry tag. Defaults to `requested`. */
+  readonly range?: string;
+  /** The machine's default comes first. */
+  readonly installed: readonly T[];
+  /** Decides whether an installation is what the workflow asks for. Defaults to a comparison with the range. */
+  readonly accepts?: (installation: T) => boolean;
+  readonly describe?: (installation: T) => string;
+  readonly releases?: () => Promise<readonly Release<T>[]>;
+  /** Asks the registry for the newest or oldest match, even if a matching version is installed. */
+  readonly resolve?: "highest" | "lowest" | undefined;
+  /** How to get a missing version. */
+  readonly advice?: string;
+}
+
+export async function selectTool<T extends Installation>(context: BuiltInContext, request: ToolRequest<T>): Promise<T> {
+  const { name, requested, installed, range = requested, describe = ({ version }) => `${name} ${version}` } = request;
+  const { accepts = ({ version }) => satisfies(version, range) } = request;
+  const use = (installation: T) => {
+    context.log(`Using ${describe(installation)} from ${installation.path}`);
+    return installation;
+  };
+  warnAboutArchitecture(context, name);
+  const match = requested === "" ? installed[0] : newestFirst(installed).find(accepts);
+  if (match !== undefined && request.resolve === undefined) return use(match);
+  let reason = "it is not installed";
+  try {
+    if (request.releases !== undefined) return use(await install(await request.releases(), range, request));
+  } catch (error) {
+    if (!(error instanceof UnavailableError)) throw error;
+    reason = error.message;
+  }
+  const { advice = "Install it, or use a Runtime whose image has it." } = request;
+  const problem = `${`${name} ${requested}`.trim()} is not available: ${reason}.`;
+  const substitute = match ?? installed[0];
+  if (substitute === undefined) throw new StepError(`${problem} ${advice}`);
+  context.warning(`${problem} The job uses ${describe(substitute)} instead. ${advice}`);
+  return use(substitute);
+}
+
+function install<T extends Installation>(
+  releases: readonly Release<T>[],
+  range: string,
+  { resolve, installed }: ToolRequest<T>,
+): Promise<T> | T {
+  const matching = newestFirst(releases).filter(
+    ({ version, tags }) => tags?.includes(range) || satisfies(version, range),
+  );
+  const release = matching.at(resolve === "lowest" ? -1 : 0);
+  if (release === undefined) throw new UnavailableError("the package registry has no such version for this platform");
+  return installed.find(({ version }) => version === release.version) ?? release.install();
+}
+
+function warnAboutArchitecture(context: BuiltInContext, name: string): void {
+  const requested = context.input("architecture").toLowerCase();
+  const aliases: Record<string, string> = { amd64: "x64", x86_64: "x64", aarch64: "arm64" };
+  if (requested === "" || (aliases[requested] ?? requested) === process.arch) return;
+  context.warning(
+    `${name} for ${requested} is not available on this machine. The job uses ${name} for ${process.arch} instead.`,
+  );
+}
+
+/**
+ * Returns the version from an input such as `node-version`, or else from the file that `node-version-file` names, or else from the first
+ * default file that has one. Returns an empty string if there is none.
+ */
+export function requestedVersion(
+  context: BuiltInContext,
+  tool: ToolName,
+  { input = `${tool}-version`, defaultFiles = [] as readonly string[], directory = context.directories.workspace } = {},
+): string {
+  if (context.input(input) !== "") return context.input(input);
+  const named = context.input(`${input}-file`);
+  const read = (file: string) =>
+    readProjectFile(resolvePath(context, file, directory), (text) => versionInFile(tool, basename(file), text));
+  if (named === "") return defaultFiles.values().map(read).find(Boolean) ?? "";
+  if (readText(resolvePath(context, named, directory)) === undefined) {
+    throw new StepError(
+      `the ${input}-file "${named}" does not exist. Check the path, and check out the repository first.`,
+    );
+  }
+  const version = read(named);
+  if (version === undefined)
+    context.warning(`"${named}" does not specify a version of ${tool}, so the job uses the default version`);
+  return version ?? "";
+}
+
+/** Returns undefined if the file does not exist. */
+export function readProjectFile<T>(path: string, parse: (text: string) => T): T | undefined {
+  const text = readText(path);
+  try {
+    return text === undefined ? undefined : parse(text);
+  } catch (error) {
+    throw new StepError(`could not parse ${path}: ${(error as Error).message}`);
+  }
+}
