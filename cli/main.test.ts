@@ -54,7 +54,10 @@ const mistakes: Record<string, { argv: string[]; want: string[] }> = {
   },
   "no file": {
     argv: ["local", "run"],
-    want: ["krt: missing required argument 'FILE'", "     See krt local run --help."],
+    want: [
+      "krt: no file specified, and there are no workflows in /src/.github/workflows",
+      "     Specify the files to run, or run this command in a repository that has GitHub workflows.",
+    ],
   },
   "a timeout that is no duration": {
     argv: ["local", "run", "x", "--timeout", "soon"],

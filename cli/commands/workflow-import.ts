@@ -50,7 +50,8 @@ async function run(paths: readonly string[], flags: Flags, env: Environment): Pr
       // A message can quote the file, and a line break would end the comment.
       (note) => `# ${note.replace(/[\p{Cc}\u2028\u2029]+/gu, " ")}\n`,
     );
-    return `${comments.join("")}${stringify(own, { lineWidth: 0, aliasDuplicateObjects: false })}`;
+    // Manifests are read as YAML 1.1, in which `yes` and `on` are booleans unless they are quoted.
+    return `${comments.join("")}${stringify(own, { compat: "yaml-1.1", lineWidth: 0, aliasDuplicateObjects: false })}`;
   });
   env.out.write(documents.join("---\n"));
   return exitCodes.succeeded;

@@ -2,7 +2,7 @@ import { excludedByFilter } from "#workflows/github/plan/placement.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { member } from "../manifests/members.ts";
-import { type Plan, workflowFinder } from "../manifests/plan.ts";
+import { type Plan, templatesOfPlan } from "../manifests/plan.ts";
 import { type Prediction, predict } from "./predict.ts";
 
 const withCalled = (job: Prediction): Prediction[] => [job, ...(job.called ?? []).flatMap(withCalled)];
@@ -15,11 +15,11 @@ const withCalled = (job: Prediction): Prediction[] => [job, ...(job.called ?? []
  */
 export function checkMatrix(plan: Plan, filter: Readonly<Record<string, readonly string[]>>): void {
   const jobs = plan.executions.flatMap(({ kind, object }) => {
-    const find = workflowFinder(plan, object.metadata.namespace);
+    const templates = templatesOfPlan(plan, object.metadata.namespace);
     // Other manifests have not been validated yet.
-    const isGithub = (name: string) => member(find(name), "github", "settings", "matrix") !== undefined;
+    const isGithub = (name: string) => member(templates.workflow(name), "github", "settings", "matrix") !== undefined;
     const name = String(member(object, "spec", "workflowRef", "name"));
-    return kind === "WorkflowRun" && isGithub(name) ? predict(object, find).flatMap(withCalled) : [];
+    return kind === "WorkflowRun" && isGithub(name) ? predict(object, templates).flatMap(withCalled) : [];
   });
   if (jobs.some(({ matrix }) => matrix === "unknown")) return;
   const instances = jobs.flatMap(({ matrix }) => (typeof matrix === "object" ? [matrix] : []));

@@ -1,7 +1,6 @@
 /** Predicts what the controller does with each job, with the controller's own rules, assuming that no job fails. */
 import { errorMessage } from "#api/error-message.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
-import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import {
@@ -18,9 +17,8 @@ import { isKnownEarly, mayHold } from "#workflows/github/plan/early.ts";
 import { excludedByFilter, noMachine, placementOf } from "#workflows/github/plan/placement.ts";
 import { type GithubValues, githubValues } from "#workflows/github/plan/run-values.ts";
 import { instancesOf } from "#workflows/matrix.ts";
-import type { JobPlan } from "#workflows/plan.ts";
+import type { JobPlan, Templates } from "#workflows/plan.ts";
 import { inputsOfRun } from "#workflows/run-inputs.ts";
-import { maxLevels } from "#workflows/uses.ts";
 import { member } from "../manifests/members.ts";
 
 /** `may run` means that the answer depends on the outputs or results of other jobs. */
@@ -39,13 +37,9 @@ export interface Prediction {
   readonly called?: readonly Prediction[];
 }
 
-/** Returns the spec of a Workflow in the files. */
-export type FindWorkflow = (name: string) => WorkflowSpec | undefined;
-
 interface Scope {
   readonly run: WorkflowRun;
-  readonly find: FindWorkflow;
-  readonly level: number;
+  readonly templates: Templates;
   /** The contexts whose values are known only when the workflow runs. */
   readonly unknown: readonly string[];
 }
@@ -53,13 +47,14 @@ interface Scope {
 type GithubScope = Scope & { readonly values: GithubValues };
 
 /** Returns the jobs in dependency order, or no jobs if the Workflow is invalid. */
-export const predict = (run: WorkflowRun, find: FindWorkflow): Prediction[] =>
-  predictRun({ run, find, level: 1, unknown: ["needs", "strategy"] });
+export const predict = (run: WorkflowRun, templates: Templates): Prediction[] =>
+  predictRun({ run, templates, unknown: ["needs", "strategy"] });
 
 function predictRun(scope: Scope): Prediction[] {
-  const { run, find, level } = scope;
-  const spec = run.spec.workflowRef === undefined ? { jobs: run.spec.jobs ?? {} } : find(run.spec.workflowRef.name);
-  const compiled = spec === undefined || level > maxLevels ? undefined : compileWorkflow(spec);
+  const { run, templates } = scope;
+  const { workflowRef, jobs = {} } = run.spec;
+  const spec = workflowRef === undefined ? { jobs } : templates.workflow(workflowRef.name);
+  const compiled = spec && compileWorkflow(spec, { path: "spec", templates });
   if (spec === undefined || !compiled?.ok) return [];
   const { plan } = compiled;
   const inputs = inputsOfRun(plan.inputs, run);
@@ -96,7 +91,7 @@ function predictGithub(job: JobPlan, written: JobSpec, needs: Needs, scope: Gith
   const { id, strategy, github: form = {} } = job;
   const { values } = scope;
   const only = (outcome: Outcome, reason: string): Prediction[] => [{ job: id, outcome, reason }];
-  if (scope.level === 1 && values.githubRun.plan.onlyJobs?.includes(id) === false)
+  if (scope.run.spec.caller === undefined && values.githubRun.plan.onlyJobs?.includes(id) === false)
     return only("is left out", "--job does not select this job");
   try {
     const condition = String(written.if ?? "");
@@ -136,7 +131,7 @@ function predictInstance(
     return {
       ...head,
       outcome,
-      called: predictRun({ ...scope, run: { ...scope.run, spec }, level: scope.level + 1, unknown }),
+      called: predictRun({ ...scope, run: { ...scope.run, spec }, unknown }),
     };
   }
   const isPlaced = isKnown(expressionsIn([form["runs-on"], form.container]), scope);

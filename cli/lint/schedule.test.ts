@@ -10,9 +10,9 @@ const github = (entry: string) =>
 
 test.each([
   ['cron: "20/15 * * * *"', 0, /^$/],
-  ['cron: "0 25 * * *"', 2, /^ci\.yml:3:\d+: on\.schedule\[0\]\.cron: the hour field "25" is invalid/],
+  ['cron: "0 25 * * *"', 2, /^ci\.yml:3:\d+: on\.schedule\[0\]\.cron: invalid cron expression/],
   ['{cron: "0 0 * * *", timezone: Mars}', 2, /on\.schedule\[0\]\.timezone: unknown time zone "Mars"/],
-  ['"0 0 * * *"', 2, /on\.schedule\[0\]: expected object/],
+  ['"0 0 * * *"', 2, /^ci\.yml:3:7: on\.schedule\[0\]: /],
 ])("lint checks the schedule of a GitHub workflow: %s", async (entry, code, output) => {
   const { env, out } = fakeEnvironment(github(entry));
   expect(await runCommand(["workflow", "lint", "ci.yml"], env)).toBe(code);
@@ -21,6 +21,8 @@ test.each([
 
 test("a local run only warns about a schedule, which it does not use", async () => {
   const warnings: string[] = [];
-  await readManifests(["ci.yml"], undefined, github("cron: x"), "default", { warn: (line) => warnings.push(line) });
-  expect(warnings).toEqual([expect.stringContaining("expected 5 fields")]);
+  await readManifests(["ci.yml"], undefined, github('{cron: "0 0 * * *", timezone: Mars}'), "default", {
+    warn: (line) => warnings.push(line),
+  });
+  expect(warnings).toEqual([expect.stringContaining("unknown time zone")]);
 });

@@ -37,7 +37,7 @@ export async function prepare(given: readonly string[], options: PrepareOptions,
   });
   checkPlatforms(options, manifests);
   // An event also triggers a workflow that another workflow calls.
-  const triggered = given.length > 0 ? [] : manifests.filter((one) => isWorkflowIn(paths, one));
+  const triggered = given.length > 0 ? [] : paths.flatMap((path) => manifests.filter((one) => isWorkflowOf(path, one)));
   const asked = options.workflows.length > 0 ? options.workflows : triggered.map(({ object }) => object.metadata.name);
   const ordered = planOf(withSecrets(await onThisMachine(manifests, env.files), secrets), asked);
   const plan = withParallelism(withInputs(ordered, options.set), options.parallelism);
@@ -45,8 +45,8 @@ export async function prepare(given: readonly string[], options: PrepareOptions,
   return plan;
 }
 
-const isWorkflowIn = (paths: readonly string[], { resource, file }: Manifest): boolean =>
-  resource.kind === workflows.kind && paths.includes(file);
+const isWorkflowOf = (path: string, { resource, file }: Manifest): boolean =>
+  resource.kind === workflows.kind && file === path;
 
 async function discover(options: PrepareOptions, github: GithubOptions, env: Environment): Promise<readonly string[]> {
   const { discoverWorkflows } = await import("../github/discover.ts");

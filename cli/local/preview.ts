@@ -7,14 +7,14 @@ import { typedInputs } from "../inputs/set-inputs.ts";
 import { lintManifests } from "../lint/files.ts";
 import { type Manifest, nameOf } from "../manifests/manifest.ts";
 import { entries, member } from "../manifests/members.ts";
-import { type Execution, type Plan, workflowFinder } from "../manifests/plan.ts";
+import { type Execution, type Plan, templatesOfPlan } from "../manifests/plan.ts";
 import { ManifestError } from "../manifests/problem.ts";
 import { tableLines } from "../output/table.ts";
 
 /** Returns the Workflow that an execution runs, or the execution's own spec if it refers to none. */
 function specOf(plan: Plan, { object }: Execution): unknown {
   const name = member(object.spec, "workflowRef", "name");
-  return typeof name === "string" ? workflowFinder(plan, object.metadata.namespace)(name) : object.spec;
+  return typeof name === "string" ? templatesOfPlan(plan, object.metadata.namespace).workflow(name) : object.spec;
 }
 
 export function listLines(plan: Plan): string[] {
@@ -45,14 +45,14 @@ export async function dryRunLines(plan: Plan, env: Environment): Promise<string[
     const title = `${nameOf(execution.manifest)} (${execution.manifest.file})`;
     if (execution.kind === "Run") return [`${title} runs on ${execution.object.spec.runtime}`];
     const { metadata, spec } = execution.object;
-    const find = workflowFinder(plan, metadata.namespace);
+    const templates = templatesOfPlan(plan, metadata.namespace);
     const { name = "" } = spec.workflowRef ?? {};
-    const workflow = find(name);
+    const workflow = templates.workflow(name);
     // The controller, rather than the API server, reports a missing input.
     if (workflow !== undefined) typedInputs({ metadata: { ...metadata, name }, spec: workflow }, {}, spec.inputs);
     const { event_name: event, ref } = workflow?.github?.settings?.context ?? {};
     const trigger = event === undefined ? "" : `, event ${event}${ref ? `, ref ${ref}` : ""}`;
-    return [`${title}${trigger}`, ...predict(execution.object, find).flatMap(jobLines).map(indented)];
+    return [`${title}${trigger}`, ...predict(execution.object, templates).flatMap(jobLines).map(indented)];
   });
   return [...lines, "", "This was a dry run. Nothing was started."];
 }

@@ -1,7 +1,11 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { parse, stringify } from "yaml";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { runCommand } from "../main.ts";
 import { fakeEnvironment, fakeFiles } from "../testing/fake-environment.ts";
+import { formatProblems } from "./problem.ts";
+import { parseFiles } from "./read.ts";
 
 const fixtures = new URL("../../workflows/github/fixtures/", import.meta.url);
 const names = readdirSync(fixtures);
@@ -17,7 +21,7 @@ runs:
     - {run: 'command -v "\${{ inputs.tool }}"', shell: bash}
     - {id: flags, run: 'echo "flags=-O\${{ inputs.level }}" >> "$GITHUB_OUTPUT"', shell: bash}
 `,
-  "/actions/codecov/codecov-action@v4/action.yml": `name: Upload
+  "/downloads/codecov/codecov-action@v4/action.yml": `name: Upload
 inputs: {files: {required: false}, fail_ci_if_error: {default: "false"}}
 runs: {using: node20, main: dist/index.js}
 `,
@@ -38,21 +42,19 @@ async function lint(name: string) {
 
 /** What is said of the workflows that do not run as they are, or not wholly. */
 const messages: Record<string, readonly RegExp[]> = {
-  "deploy-to.yml": [/warning: .*secrets.TOKEN has no value here and is the empty text/, /environment: the approvals/],
-  "reusable-call.yml": [
-    /deploy-to.yml.*warning: .*secrets.TOKEN has no value here and is the empty text/,
-    /environment: the approvals/,
-  ],
-  "docker-publish.yml": [/:9:.*the action docker:\/\/hadolint\/hadolint:latest runs in a container of its own/],
-  "php-composer.yml": [/warning: .*with.tools: .* no such input here/, /warning: .*with.coverage: /],
-  "gate-job.yml": [/warning: .*there is no machine for windows-latest here: the job is skipped/],
-  "go-vet-test.yml": [/warning: .*there is no machine for macos-latest here: these combinations are left out/],
+  "deploy-to.yml": [/warning: .*environment: the approvals/],
+  "reusable-call.yml": [/deploy-to.yml.*warning: .*environment: the approvals/],
+  "docker-publish.yml": [/:8:9: warning: .*docker:\/\/hadolint\/hadolint:latest is a container action/],
+  "php-composer.yml": [/warning: .*ignores the input "tools"/, /warning: .*ignores the input "coverage"/],
+  "node-matrix.yml": [/warning: .*ignores the input "retention-days"/],
+  "gate-job.yml": [/warning: .*the job is left out: .* windows-latest/],
+  "go-vet-test.yml": [/warning: .*the job is left out: .* macos-latest/],
 };
 
 test.each(names)("%s is accepted unchanged", async (name) => {
   const found = await lint(name);
   expect(found.messages).toEqual((messages[name] ?? []).map((text) => expect.stringMatching(text)));
-  expect(found.code).toBe(name === "docker-publish.yml" ? 2 : 0);
+  expect(found.code).toBe(0);
 });
 
 test.each(["monorepo-changes.yml", "rust-cross.yml", "reusable-call.yml"])(
@@ -70,11 +72,10 @@ test.each(["monorepo-changes.yml", "rust-cross.yml", "reusable-call.yml"])(
   },
 );
 
-test("an unsupported feature is reported, and appears as a comment in the import", async () => {
-  const { env, out, err } = fakeEnvironment(files);
-  expect(await runCommand(["workflow", "import", "/src/.github/workflows/docker-publish.yml"], env)).toBe(2);
-  expect(out.text).toMatch(/^# \/src\/.*docker-publish\.yml:8:9: .*runs in a container of its own/);
-  expect(err.text).toMatch(/runs in a container of its own/);
+test("an unsupported feature appears as a comment in the import", async () => {
+  const { env, out } = fakeEnvironment(files);
+  expect(await runCommand(["workflow", "import", "/src/.github/workflows/docker-publish.yml"], env)).toBe(0);
+  expect(out.text).toMatch(/^# \/src\/.*docker-publish\.yml:8:9: .*is a container action/);
 });
 
 test("an imported workflow uses the latest commit, not the commit at import time", async () => {
@@ -87,20 +88,105 @@ test.each([
   [
     "a number that does not arrive as it is typed",
     "{py: [3.10, 3.9]}",
-    [/:1:\d+: warning: 3\.10 is read as the number 3\.1/],
+    [/:1:\d+: warning: .*3\.10 is read as the number 3\.1/],
   ],
   ["a file that is nested without end", "[".repeat(100_000), [/nested too deeply/]],
 ])("%s is reported", async (_, matrix, expected) => {
-  const text = `jobs: {a: {runs-on: ubuntu-latest, steps: [{run: x}], strategy: {matrix: ${matrix}}}}`;
+  const text = `jobs: {a: {runs-on: ubuntu-latest, steps: [{run: x}], strategy: {matrix: ${matrix}}}}\non: push`;
   const { env, out } = fakeEnvironment(fakeFiles({ "ci.yml": text }));
   await runCommand(["workflow", "lint", "ci.yml"], env);
   const lines = out.text.split("\n").filter((line) => line.startsWith("ci.yml"));
   expect(lines).toEqual(expected.map((line) => expect.stringMatching(line)));
 });
 
-test("a problem in a script is reported once", async () => {
-  const text = "jobs: {a: {runs-on: ubuntu-latest, steps: [{run: '${{ github.sha }}'}]}}";
+const job = { "runs-on": "ubuntu-latest", steps: [{ run: "true" }] };
+const calling = (uses: string, on = "push") => stringify({ on, jobs: { call: { uses } } });
+const callable = (id: string) => stringify({ on: "workflow_call", jobs: { [id]: job } });
+
+/** Reads the first file, unless other paths are given, and returns the resulting Workflows by name. */
+async function read(given: Record<string, string>, paths = Object.keys(given).slice(0, 1), more = {}) {
+  const { manifests, problems } = await parseFiles(paths, undefined, { ...fakeFiles(given), ...more });
+  const specs = manifests
+    .filter(({ resource }) => resource.kind === "Workflow")
+    .map(({ object }) => [object.metadata.name, object.spec as WorkflowSpec] as const);
+  return { specs: new Map(specs), problems: formatProblems(problems) };
+}
+
+test.each([
+  ["JSON", JSON.stringify({ on: "push", jobs: { a: job } })],
+  ["indented JSON with tabs", JSON.stringify({ on: "push", jobs: { a: job } }, null, "\t")],
+  ["YAML with an indented root", stringify({ on: "push", jobs: { a: job } }).replace(/^/gm, "  ")],
+  [
+    "YAML with a byte order mark and CRLF",
+    `\uFEFF${stringify({ jobs: { a: job }, on: "push" }).replaceAll("\n", "\r\n")}`,
+  ],
+])("a workflow can be written as %s", async (_, text) => {
+  const { specs, problems } = await read({ "ci.yml": text });
+  expect(problems).toEqual([]);
+  expect(specs.get("ci")?.jobs.a?.steps).toMatchObject([{ github: { step: { run: "true" } } }]);
+});
+
+test("a misspelled jobs key is reported as an error in a GitHub workflow", async () => {
+  const { problems } = await read({ "ci.yml": stringify({ on: "push", job: { a: job } }) });
+  expect(problems.join()).toMatch(/ci\.yml:2:1: .*job/);
+});
+
+test("a workflow from another repository is not confused with a local file of the same name", async () => {
+  const { specs, problems } = await read({
+    "/src/.github/workflows/ci.yml": calling("acme/shared/.github/workflows/ci.yml@v1"),
+    "/src/.github/workflows/inner.yml": callable("ours"),
+    "/downloads/acme/shared@v1/.github/workflows/ci.yml": calling("./.github/workflows/inner.yml", "workflow_call"),
+    "/downloads/acme/shared@v1/.github/workflows/inner.yml": callable("theirs"),
+  });
+  expect(problems).toEqual([]);
+  const calledBy = (spec: WorkflowSpec | undefined) => specs.get(spec?.jobs.call?.uses ?? "");
+  expect(Object.keys(calledBy(calledBy(specs.get("ci")))?.jobs ?? {})).toEqual(["theirs"]);
+});
+
+test.each([
+  ["acme/gone/.github/workflows/a.yml@v1", /ci\.yml:4:5: .*cannot call acme\/gone.*: no network/],
+  ["./.github/workflows/missing.yml", /has no readable file \.github\/workflows\/missing\.yml/],
+  ["./.github/workflows/loop.yml", /loop\.yml:4:5: .*in a cycle/],
+  ["./.github/workflows/broken.yml", /broken\.yml:1:\d+: /],
+])("a call to %s is rejected with the reason", async (uses, reason) => {
+  const given = {
+    "/src/.github/workflows/ci.yml": calling(uses),
+    "/src/.github/workflows/loop.yml": calling("./.github/workflows/loop.yml", "workflow_call"),
+    "/src/.github/workflows/broken.yml": "on: [",
+  };
+  const { problems } = await read(given, undefined, { download: async () => ({ error: "no network" }) });
+  expect(problems.join("\n")).toMatch(reason);
+});
+
+test.each([
+  ["ci.yml", "docs.yml"],
+  ["docs.yml", "ci.yml"],
+])("a file that is both named and called keeps its own event (%s, %s)", async (...order) => {
+  const given = {
+    "/src/.github/workflows/ci.yml": calling("./.github/workflows/docs.yml"),
+    "/src/.github/workflows/docs.yml": stringify({ on: ["release", "workflow_call"], jobs: { a: job } }),
+  };
+  const { specs, problems } = await read(
+    given,
+    order.map((name) => `/src/.github/workflows/${name}`),
+  );
+  expect(problems).toEqual([]);
+  expect(specs.get("docs")?.github?.settings?.context?.event_name).toBe("release");
+});
+
+test("an imported pull request workflow checks out its branch, not a pull request that it made up", async () => {
+  const given = fakeFiles({ "ci.yml": stringify({ on: "pull_request", jobs: { a: job } }) });
+  const repositoryOf = async () => ({ directory: "/src", sha: "c0ffee", branch: "topic" });
+  const { env, out } = fakeEnvironment({ ...given, repositoryOf });
+  await runCommand(["workflow", "import", "ci.yml"], env);
+  expect(parse(out.text).spec.github.settings.context).toMatchObject({ ref: "refs/heads/topic", sha: "" });
+});
+
+test("strings that YAML 1.1 would read as other types survive an import", async () => {
+  const text =
+    "on: push\njobs: {a: {runs-on: x, steps: [{run: x}], strategy: {matrix: {on: [yes, off, 1_000, '010']}}}}";
   const { env, out } = fakeEnvironment(fakeFiles({ "ci.yml": text }));
-  await runCommand(["workflow", "lint", "ci.yml"], env);
-  expect(out.text.match(/cannot be used as a command name/g)).toHaveLength(1);
+  await runCommand(["workflow", "import", "ci.yml"], env);
+  const { specs } = await read({ "imported.yaml": out.text });
+  expect(specs.get("ci")?.jobs.a?.github?.strategy).toEqual({ matrix: { on: ["yes", "off", "1_000", "010"] } });
 });

@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
-import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { runs, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import { actions, runs, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import type { Templates } from "#workflows/plan.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { rankOf } from "./kinds.ts";
@@ -78,15 +78,15 @@ export function withParallelism(plan: Plan, parallelism: number | undefined): Pl
   return { ...plan, executions };
 }
 
-/** Returns a function that finds the Workflows of a plan by name. The result is not validated. */
-export const workflowFinder =
-  ({ definitions }: Plan, namespace: string | undefined) =>
-  (name: string): WorkflowSpec | undefined =>
-    definitions
-      .filter(isWorkflow)
-      .find(({ object: { metadata } }) => metadata.name === name && metadata.namespace === namespace)?.object.spec as
-      | WorkflowSpec
-      | undefined;
+/** Returns the Workflows and Actions of a plan in one namespace. They have not been validated. */
+export function templatesOfPlan({ definitions }: Plan, namespace: string | undefined): Templates {
+  const find = <Spec>(kind: string, name: string) =>
+    definitions.find(
+      ({ resource, object: { metadata } }) =>
+        resource.kind === kind && metadata.name === name && metadata.namespace === namespace,
+    )?.object.spec as Spec | undefined;
+  return { workflow: (name) => find(workflows.kind, name), action: (name) => find(actions.kind, name) };
+}
 
 const isWorkflow = ({ resource }: Manifest) => resource.kind === workflows.kind;
 

@@ -76,7 +76,7 @@ export async function parseFiles(
       else manifests.push(manifest);
     }
   }
-  const sources = new Map(texts);
+  let githubTexts: ReadonlyMap<string, string> = new Map();
   const warnings: Problem[] = [];
   if (githubFiles.length > 0) {
     // GitHub's parser is large, so it is loaded only when it is needed.
@@ -85,9 +85,12 @@ export async function parseFiles(
     manifests.push(...read.manifests);
     problems.push(...read.problems);
     warnings.push(...read.warnings);
-    for (const [file, text] of read.texts) sources.set(file, text);
+    githubTexts = read.texts;
   }
   problems.push(...duplicates(manifests));
-  const line = (file: string, number: number) => sources.get(file)?.split(/\r?\n/, number)[number - 1] ?? "";
+  const line = (file: string, number: number) =>
+    githubTexts.get(file)?.split(/\r?\n/, number)[number - 1] ??
+    manifests.find((one) => one.file === file)?.line(number) ??
+    "";
   return { manifests, problems, warnings, line };
 }

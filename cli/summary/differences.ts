@@ -12,6 +12,8 @@ interface Job {
 /** The number of jobs or steps that are named for each message. */
 const maxLabels = 5;
 
+const platformAdvice = "  To run such a job on this machine, add --platform LABEL=this-machine.";
+
 /** Lists the jobs that were left out, and the warnings of the steps. Each message appears once. */
 export function differenceLines(runs: readonly WorkflowRun[], used: UsedRuns = noneUsed, color = false): string[] {
   const jobs = runs.flatMap((run) =>
@@ -30,6 +32,7 @@ export function differenceLines(runs: readonly WorkflowRun[], used: UsedRuns = n
   const reasons = leftOut.map(({ label, status: { message = "" } }) => ({ label, message }));
   return [
     ...section(`${noneRan ? "No job ran. " : ""}${count} left out:`, reasons),
+    ...(reasons.some(({ message }) => message.includes("runs-on")) ? [platformAdvice] : []),
     ...section("Warnings:", warnings),
   ].map((line) => (color ? paint(printable(line), "yellow") : printable(line)));
 }
