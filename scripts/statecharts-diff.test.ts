@@ -222,6 +222,11 @@ const changes: Record<string, { edits: Edit[]; headings: string[]; shows: string
     headings: ["Changed value `initial snapshot`"],
     shows: ["Before the first event", "| state | `Off` | `On` |"],
   },
+  "the ID of the machine": {
+    edits: [['id: "light"', 'id: "lamp"']],
+    headings: ["Changed statechart `light`"],
+    shows: ["| id | `light` | `lamp` |"],
+  },
   "a description": {
     edits: [["It falls.", "It is dropped."]],
     headings: [],
@@ -254,6 +259,16 @@ test("admits that a refactoring has no example, even if another change alters it
   expect(text.split("### ").find((section) => section.startsWith("Changed function `note`"))).toMatch(
     /\*\*No example found.\*\* This change made no difference in \d+ sequences/,
   );
+});
+
+test("does not descend into a machine that an action refers to", () => {
+  const text = reportOn(["volts > volts", "volts > volts && machine.states && [machine]"]);
+  expect(headings(text)).toEqual(["Changed function `isAbove`"]);
+  const guard = load(root)[0]?.transitions.find((each) => each.guard === "isAbove")?.guardCall?.code;
+  expect(Array.from(guard?.uses.values() ?? [], ({ label }) => label)).toEqual([
+    "{ Off: the state light.Off, On: the state light.On, Broken: the state light.Broken }",
+    "the light statechart",
+  ]);
 });
 
 test("draws only the neighborhood of a change", () => {
