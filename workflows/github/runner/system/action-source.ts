@@ -113,7 +113,8 @@ async function fetchCommit(
     let output = "";
     const code = await runProcess("git", args, {
       cwd: target,
-      env: { ...job.inherited, GIT_TERMINAL_PROMPT: "0" },
+      // In a local run, the user's Git settings can point the server to a mirror.
+      env: { ...job.inherited, HOME: job.inherited.RUNNER_USER_HOME ?? job.directories.home, GIT_TERMINAL_PROMPT: "0" },
       signal: AbortSignal.any([signal, AbortSignal.timeout(fetchTimeoutMs)]),
       ownGroup: true,
       onOutput: (_, chunk) => {

@@ -1,5 +1,4 @@
 /** Finds files by the rules of GitHub's `@actions/glob`. The functions are synchronous, because expressions call them. */
-import { createHash } from "node:crypto";
 import { closeSync, lstatSync, openSync, readdirSync, readSync, realpathSync, statSync } from "node:fs";
 import { posix } from "node:path";
 import { type GlobBase, matches, mayContainMatch, parsePatterns, searchRoots } from "../glob-patterns.ts";
@@ -46,13 +45,16 @@ export function hashFiles(args: readonly string[], base: GlobBase): string {
     ({ path }) => path.startsWith(`${base.workspace}/`) && orUndefined(() => statSync(path))?.isFile(),
   );
   if (files.length === 0) return "";
-  const total = createHash("sha256");
+  const total = sha256();
   for (const { path } of files) total.update(hashOf(path));
   return total.digest("hex");
 }
 
+/** Loading the module takes several milliseconds, and most steps do not need it. */
+const sha256 = () => process.getBuiltinModule("node:crypto").createHash("sha256");
+
 function hashOf(path: string): Buffer {
-  const hash = createHash("sha256");
+  const hash = sha256();
   const buffer = Buffer.allocUnsafe(64 * 1024);
   const file = openSync(path, "r");
   try {

@@ -1,14 +1,22 @@
 /** `kruntimes github-step SCRIPT`: runs one step of a GitHub workflow. `launch.ts` creates the script. */
-import { readFileSync } from "node:fs";
+import { readFileSync, writeSync } from "node:fs";
 import { formatCommand } from "../commands.ts";
 import { requestIn } from "../launch.ts";
 import type { Environment } from "../secrets.ts";
 import type { Output } from "./job.ts";
 import { runTask } from "./task.ts";
 
-/** On Linux, these writes are synchronous, so a slow log also slows the step down instead of filling the memory. */
+/** `process.stdout` would buffer without a limit. Blocking instead makes a step that prints too fast wait for the log. */
 const write: Output = (stream, data) => {
-  if (data.length > 0) process[stream].write(data);
+  let rest = typeof data === "string" ? Buffer.from(data) : data;
+  while (rest.length > 0) {
+    try {
+      rest = rest.subarray(writeSync(stream === "stdout" ? 1 : 2, rest));
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "EAGAIN") throw error;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
+    }
+  }
 };
 
 /** @param env the environment of the Run, as the container's programs would see it */
@@ -21,5 +29,5 @@ export async function main([script = ""]: readonly string[], env: Environment): 
   }
   const stop = new AbortController();
   for (const name of ["SIGTERM", "SIGINT"]) process.on(name, () => stop.abort());
-  process.exitCode = await runTask(request, env, write, stop.signal);
+  process.exit(await runTask(request, env, write, stop.signal));
 }

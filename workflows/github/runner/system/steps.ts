@@ -89,6 +89,7 @@ class StepRun {
     const { composite } = this.#context;
     if (stage !== "main" && step.uses === undefined) return "skipped";
     if (stage === "post" && !this.#record.needsPost) return "skipped";
+    if (stage === "post") this.#record.needsPost = false;
     if (stage === "pre") return this.#startPre(step.uses ?? "");
     const envError = this.#evaluateEnv();
     if (stage === "main" && !evaluateIf(step.if, this.#scope())) return "skipped";
@@ -155,7 +156,6 @@ class StepRun {
 
   async #runAction(stage: Stage, action: Action): Promise<Exit> {
     const record = this.#record;
-    if (stage === "post") record.needsPost = false;
     if (action.kind === "composite") return this.#runComposite(stage, action);
     const isBuiltIn = action.kind === "built-in";
     const hasPre = !isBuiltIn && action.scripts.pre !== undefined && !record.hasRunPre;
