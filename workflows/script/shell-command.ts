@@ -70,7 +70,11 @@ export class ShellCommand {
   /** A word is complete. */
   add({ text, quoted }: Word): void {
     if (this.#target !== undefined) this.#target = undefined;
-    else if (this.#name !== undefined) this.#args.push(text);
+    else if (this.#name === "function" && text === "{") {
+      // The function's first command follows.
+      this.#name = undefined;
+      this.#args.length = 0;
+    } else if (this.#name !== undefined) this.#args.push(text);
     else if (assignment.test(text) || (!quoted && startsCommand.has(text))) return;
     else if (prefixes.has(text)) this.#prefix.push(text);
     else if (this.#prefix.length > 0 && /^-[vV]$/.test(text)) this.#name = "command -v";

@@ -3,7 +3,7 @@
  * arguments: `printf -v` evaluates an array index, and `env` runs its first word that is not an assignment.
  */
 import type { Placement, Refusal } from "./placement.ts";
-import { asCode, asName, filled, type ShellCommand, tests } from "./shell-command.ts";
+import { asCode, asName, declares, filled, type ShellCommand, tests } from "./shell-command.ts";
 import { findRunsProgram, isOptionOrAssignment, programName, type Role, roleOfNextWord } from "./shell-launchers.ts";
 import { runsNextWord } from "./shell-programs.ts";
 
@@ -59,6 +59,8 @@ function checkWord(role: Role, before: string, word: string): Refusal | undefine
   if (name === "printf" && args.length === 0 && word.startsWith("-v")) return asName("printf -v");
   // An earlier value or variable might be -v.
   if (tests.has(name) && args.at(-1)?.includes(filled) && hasCommandInIndex(word)) return asName(`${name} -v`);
+  // `declare -a list="(...)"` parses the string as the elements of an array.
+  if (declares.has(name) && /^[^=]*=\(.*[$`(]/s.test(word)) return asCode(name);
   if (before !== "") return undefined;
   if (name === "find" && findRunsProgram.test(word)) return asOption("find");
   const flags = [word, word.slice(0, 2), word.split("=", 1)[0] ?? ""].filter((flag) => flag.startsWith("-"));

@@ -9,10 +9,17 @@ export const maxFileBytes = 4 * 1024 * 1024;
  * file, because a line might be a part of a secret.
  *
  * @param variable the name of the variable that holds the file's path, for error messages
+ * @param outside values from outside the workflow file that the step might have written to the file
  */
-export function parseEnvironmentFile(text: string, variable: string): [name: string, value: string][] {
-  const lines = text.replace(/^\uFEFF/, "").split("\n");
+export function parseEnvironmentFile(
+  text: string,
+  variable: string,
+  outside: readonly string[] = [],
+): [name: string, value: string][] {
+  const content = text.replace(/^\uFEFF/, "");
+  const lines = content.split("\n");
   const entries: [string, string][] = [];
+  const firstLines = new Set<number>();
   for (let index = 0; index < lines.length; index++) {
     const line = lines[index] ?? "";
     if (line === "") continue;
@@ -24,6 +31,7 @@ export function parseEnvironmentFile(text: string, variable: string): [name: str
     const name = line.slice(0, separator.index);
     const rest = line.slice(separator.index + separator[0].length);
     if (name === "") throw invalid(`has no name before the ${separator[0]}`);
+    firstLines.add(index);
     if (separator[0] === "=") {
       entries.push([name, rest]);
       continue;
@@ -35,5 +43,28 @@ export function parseEnvironmentFile(text: string, variable: string): [name: str
     entries.push([name, lines.slice(index + 1, end).join("\n")]);
     index = end;
   }
+  if (outside.some((value) => addsEntry(value, lines, firstLines))) {
+    throw new StepError(
+      `a value from outside the workflow file contains a line that would add an entry to $${variable}. ` +
+        "Write the value as NAME<<DELIMITER, with a random delimiter.",
+    );
+  }
   return entries;
+}
+
+/**
+ * Returns whether an entry begins in the middle of a value, which could set a variable such as `BASH_ENV`. A script that appends a value
+ * as a list of entries has asked for them, so a value that itself begins an entry does not count.
+ */
+function addsEntry(value: string, lines: readonly string[], firstLines: ReadonlySet<number>): boolean {
+  const [first = "", ...rest] = value.replace(/\n+$/, "").split("\n");
+  if (rest.length === 0) return false;
+  return lines.some((line, at) => {
+    const isList = line === first && firstLines.has(at);
+    if (isList || !line.endsWith(first)) return false;
+    const isHere = rest.every((part, index) =>
+      index === rest.length - 1 ? lines[at + 1 + index]?.startsWith(part) : lines[at + 1 + index] === part,
+    );
+    return isHere && rest.some((_, index) => firstLines.has(at + 1 + index));
+  });
 }

@@ -26,6 +26,8 @@ export class Invocation implements CommandEffects {
   readonly directory: string;
   /** Decides whether an output or a variable that this invocation sets is trusted. */
   origin: (name: string, value: string) => Text = (_, value) => outsideText(value);
+  /** The script and the variables of a `run` step, whose values from outside must not add entries to the environment files. */
+  inputs: Text = [];
   /** Whether a workflow command or an environment file was invalid. */
   hasFailed = false;
   readonly #job: Job;
@@ -121,8 +123,9 @@ export class Invocation implements CommandEffects {
 
   /** Applies the environment files. As on GitHub, this also happens after a failure. */
   finish(): void {
+    const outside = this.inputs.filter(({ trusted }) => !trusted).map(({ value }) => value);
     const pairs = (apply: (name: string, value: string) => void) => (text: string, variable: string) => {
-      for (const [name, value] of parseEnvironmentFile(text, variable)) apply(name, value);
+      for (const [name, value] of parseEnvironmentFile(text, variable, outside)) apply(name, value);
     };
     this.#apply("GITHUB_ENV", pairs(this.exportVariable.bind(this)));
     this.#apply("GITHUB_OUTPUT", pairs(this.setOutput.bind(this)));

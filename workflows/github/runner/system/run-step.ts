@@ -27,6 +27,7 @@ export async function runScript(
   const { source, variables } = scriptOf(text, shell.language);
   const path = `${invocation.directory}/script${shell.extension}`;
   writeFileSync(path, scriptFile(shell, source), { mode: 0o700 });
+  invocation.inputs = [text, ...Object.values(scope.env)].flat();
   invocation.origin = writtenBy(text, { PWD: cwd, HOME: home, GITHUB_WORKSPACE: workspace, RUNNER_TEMP: temp });
   const args = shell.args.map((arg) => arg.replaceAll("{0}", () => path));
   // Otherwise Python writes to a pipe in blocks, and the log lags behind.

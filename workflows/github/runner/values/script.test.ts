@@ -77,6 +77,8 @@ describe("the step fails with advice where a value could become code", () => {
     [`find . -maxdepth 0 ${v}`, "-exec touch ran ;"],
     [`bash ${v}`, "-c 'touch ran'"],
     [`python3 "${v}"`, "-copen('ran','w')"],
+    [`declare -a list="${v}"`, "($(touch ran))"],
+    [`function f { ${v} ran; }; f`, "touch"],
     [`eval "${v}"`, "touch ran"],
     [`bash -c "echo ${v}"`, "; touch ran"],
     [`bash -c "true; ${v} ran"`, "touch"],
@@ -104,6 +106,27 @@ describe("the step fails with advice where a value could become code", () => {
 
   test("a value cannot choose the shell's command line", async () => {
     expect((await run({ shell: v, run: "true" }, "touch ran {0}")).error).toContain("must be bash, sh, python or pwsh");
+  });
+});
+
+describe("a value from outside cannot add an entry to an environment file", () => {
+  test.each([
+    [`echo "TITLE=${v}" >> $GITHUB_ENV`, "a\nBASH_ENV=$(touch ran)"],
+    ['echo "TITLE=$V" >> $GITHUB_ENV', "\nBASH_ENV=$(touch ran)\n"],
+    ['printf "TITLE<<EOF\\n%s\\nEOF\\n" "$V" >> $GITHUB_ENV', "EOF\nBASH_ENV=$(touch ran)\nREST<<EOF"],
+    ['echo "title=$V" >> $GITHUB_OUTPUT', "a\napproved=true"],
+  ])("%s with %j", async (script, value) => {
+    const { error, job } = await run({ env: { V: v }, run: script }, value);
+    expect(error).toContain("would add an entry to $GITHUB_");
+    expect((await job.step({ run: "test ! -e ran" })).code).toBe(0);
+  });
+
+  test("unless the script appends the value as a list of entries", async () => {
+    const { job } = await run(
+      `echo "${v}" >> $GITHUB_ENV; printf "C<<END\\n%s\\nEND\\n" "${v}" >> $GITHUB_ENV`,
+      "A=1\nB=2",
+    );
+    expect((await job.step({ run: "echo $A $B $C" })).log).toBe("1 2 A=1 B=2\n");
   });
 });
 
