@@ -100,7 +100,7 @@ function scopeWith(job: JobFacts, position: StepPosition, env: Readonly<Record<s
       github,
       env: mapValues(env, stringOf),
       steps,
-      job: { status: request.jobStatus, services: state.services },
+      job: { status: request.jobStatus, check_run_id: checkRunId(request), services: state.services },
       runner: job.runner,
       secrets,
     },
@@ -131,6 +131,12 @@ function scopeWith(job: JobFacts, position: StepPosition, env: Readonly<Record<s
       }
     },
   };
+}
+
+/** There is no check run, so this is a number that stays the same within a job and usually differs between jobs. */
+function checkRunId({ contexts: { github, strategy } }: StepRequest): number {
+  const job = JSON.stringify([github.run_id, github.run_attempt, github.job, strategy["job-index"]]);
+  return [...job].reduce((hash, char) => (hash * 31 + char.charCodeAt(0)) % 2 ** 40, 7) + 1;
 }
 
 export const eventPath = ({ job }: JobDirectories): string => `${job}/event.json`;

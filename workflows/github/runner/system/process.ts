@@ -102,16 +102,18 @@ function exitOf(child: ChildProcess, { signal, ownGroup }: ProcessOptions): Prom
 
 /** Reads the rest of a stream. If a background process keeps it open, `cat` takes over, so that the process never gets SIGPIPE. */
 async function drain(stream: Readable, target: number, env: ProcessOptions["env"]): Promise<void> {
-  if (stream.readableEnded || stream.destroyed) return;
-  const hasEnded = await new Promise<boolean>((done) => {
+  const hasEnded = () => stream.readableEnded || stream.destroyed;
+  if (hasEnded()) return;
+  await new Promise<void>((done) => {
     // setImmediate lets the event loop read first, in case writing to the log has delayed it beyond the timeout.
-    const timer = setTimeout(() => setImmediate(done, false), lingerMs);
+    const timer = setTimeout(() => setImmediate(done), lingerMs);
     stream.once("close", () => {
       clearTimeout(timer);
-      done(true);
+      done();
     });
   });
-  if (hasEnded) return;
+  // On a busy machine, the timer can fire between the end of the stream and its close event.
+  if (hasEnded()) return;
   spawn(findProgram("cat", process.env.PATH) ?? "/bin/cat", { env, stdio: [stream, target, "ignore"] })
     .on("error", () => {})
     .unref();

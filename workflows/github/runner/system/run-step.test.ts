@@ -90,6 +90,13 @@ describe("environment", () => {
     expect(log).toContain(`${job.home}/.github/python/lib`);
   });
 
+  test("job.check_run_id is a number that all steps of a job share", async () => {
+    const job = testJob();
+    const step = { run: "echo ${{ job.check_run_id }}" };
+    const { log } = await job.step(step);
+    expect([log, (await job.step(step)).log]).toEqual([expect.stringMatching(/^\d+\n$/), log]);
+  });
+
   test("the event file agrees with github.event", async () => {
     const job = testJob({ contexts: { github: { event: { number: 7 } } } });
     expect(JSON.parse((await job.step({ run: 'cat "$GITHUB_EVENT_PATH"' })).log)).toEqual({ number: 7 });

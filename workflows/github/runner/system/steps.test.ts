@@ -1,4 +1,5 @@
 import { execFileSync } from "node:child_process";
+import { readdirSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import type { GithubStep } from "../../contract.ts";
 import { type TestJob, type TestRun, testJob, writeFiles } from "../testing/job.ts";
@@ -73,6 +74,16 @@ describe("composite actions", () => {
     expect([run.code, printed(run)]).toEqual([4, ["first", "second", "failed"]]);
   });
 
+  test("an artifact of a failed action is handed to the agent in the job's next successful Run", async () => {
+    const upload = { if: "failure()", uses: "actions/upload-artifact@v4", with: { name: "logs", path: "a" } };
+    const job = testJob({ files: { "a/action.yml": composite([{ run: "exit 1" }, upload]) } });
+    await job.step({ uses: "./a" });
+    await job.step({ if: "false", run: "true" });
+    expect(readdirSync(job.artifacts)).toEqual([]);
+    await job.complete();
+    expect(readdirSync(`${job.artifacts}/logs`)).toEqual(["action.yml"]);
+  });
+
   test("timeout-minutes limits the whole action", async () => {
     const job = testJob({
       files: { "a/action.yml": composite([{ run: "sleep 60" }, { run: "echo late", if: "always()" }]) },
@@ -117,6 +128,12 @@ describe("JavaScript actions", () => {
     expect((await job.task({ phase: "post", key: "a", step }, { jobStatus: "failure" })).result).toEqual({
       skipped: true,
     });
+  });
+
+  test("post-if sees the inputs of the action", async () => {
+    const job = testJob({ files: javascript("js", { "post-if": "${{ inputs.my-name == 'yes' }}" }) });
+    for (const name of ["yes", "no"]) await job.step({ uses: "./js", with: { "my-name": name } });
+    expect(printed(await job.complete())).toEqual(["post yes main"]);
   });
 
   test("a pre script runs once, either in its phase or before the main script", async () => {

@@ -1,12 +1,12 @@
 /** Runs one stage of a step. A composite action is expanded as it runs: its steps pass through the same code. */
 import { errorMessage } from "#api/error-message.ts";
-import type { GithubStep, Scalar, StepOutcome } from "../../contract.ts";
+import type { GithubStep, StepOutcome } from "../../contract.ts";
 import { evaluateIf, evaluateString, GithubExpressionError } from "../../expression.ts";
 import { inputsOf, inputWarnings } from "../action-inputs.ts";
 import { recordOf, type StepRecord } from "../job-state.ts";
 import { type Composite, repositoryMembers, type StepScope, scopeOf } from "../scope.ts";
 import { StepError } from "../step-error.ts";
-import { mapValues, type Text } from "../text.ts";
+import { mapValues, stringOf, type Text } from "../text.ts";
 import { evaluateMapping, evaluateText } from "../trace.ts";
 import { type Action, loadAction } from "./action-source.ts";
 import { type Deadline, Invocation } from "./invocation.ts";
@@ -171,11 +171,7 @@ class StepRun {
       if (exit !== 0 && exit !== "skipped") return exit;
     }
     if (stage === "pre") record.hasRunPre = true;
-    if (
-      stage !== "main" &&
-      !this.#holds(isBuiltIn ? (action.implementation.postIf ?? "always()") : action.conditions[stage])
-    )
-      return "skipped";
+    if (stage !== "main" && !this.#holds(stage, action)) return "skipped";
     if (stage !== "post" && (isBuiltIn ? action.implementation.post : action.scripts.post) !== undefined)
       this.#registerPost();
     const call = { stage, inputs: this.#inputs(stage, action), record, signal: this.#context.deadline.signal };
@@ -184,8 +180,14 @@ class StepRun {
     );
   }
 
-  #holds(condition: Scalar): boolean {
-    return evaluateIf(condition, this.#scope());
+  /** Evaluates `pre-if` or `post-if`. As in act, `inputs` also contains the action's own inputs. */
+  #holds(stage: "pre" | "post", action: Exclude<Action, { kind: "composite" }>): boolean {
+    const condition =
+      action.kind === "built-in" ? (action.implementation.postIf ?? "always()") : action.conditions[stage];
+    const scope = this.#scope();
+    const own = /\binputs\b/i.test(String(condition)) ? mapValues(this.#inputs(stage, action), stringOf) : {};
+    const inputs = { ...own, ...(scope.contexts.inputs as object) };
+    return evaluateIf(condition, { ...scope, contexts: { ...scope.contexts, inputs } });
   }
 
   /** The step's own `with` sees the `github.action_ref` of the composite action around it. Everything after it sees the used action's. */

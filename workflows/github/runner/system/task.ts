@@ -1,5 +1,5 @@
 /** Carries out one request of the controller. */
-import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import type { GithubStep, StepRequest, StepResult, StepTask } from "../../contract.ts";
 import { evaluateString } from "../../expression.ts";
 import { recordOf } from "../job-state.ts";
@@ -8,6 +8,7 @@ import { scopeOf } from "../scope.ts";
 import type { Environment } from "../secrets.ts";
 import { StepError } from "../step-error.ts";
 import { mapValues, stringOf } from "../text.ts";
+import { finishArtifacts, prepareArtifacts } from "./artifacts.ts";
 import { Job, type Output } from "./job.ts";
 import type { Stage } from "./run-action.ts";
 import { compositeLimits, reportFailure, runStep, type StepEnd } from "./steps.ts";
@@ -18,9 +19,6 @@ interface TaskEnd {
   readonly result?: StepResult;
   readonly outputs?: SelectedOutputs["accepted"];
 }
-
-/** The directory in the workspace where the agent puts the artifacts that a step can download. */
-const stagingDirectory = ".krt-artifacts";
 
 /**
  * Resolves to the exit code of the Run.
@@ -35,16 +33,15 @@ export async function runTask(
   signal: AbortSignal,
 ): Promise<number> {
   const job = new Job(request, env, write);
-  const staged = `${job.directories.job}/${stagingDirectory}`;
   let end: TaskEnd;
   try {
-    moveArtifacts(`${job.directories.workspace}/${stagingDirectory}`, staged);
+    prepareArtifacts(job);
     end = await perform(job, request.task, signal);
   } catch (error) {
     reportFailure(job, error);
     end = { code: 1 };
   }
-  rmSync(staged, { recursive: true, force: true });
+  finishArtifacts(job, end.code === 0 && !end.result?.skipped);
   job.save();
   const { code, outputs = [] } = end;
   const result = {
@@ -55,13 +52,6 @@ export async function runTask(
   if (env.KRUNTIME_OUTPUTS !== undefined)
     writeFileSync(env.KRUNTIME_OUTPUTS, outputsFile(outputs, result, job.sensitive));
   return code;
-}
-
-/** Scripts and `actions/checkout` must not see the artifacts in the workspace. */
-function moveArtifacts(source: string, target: string): void {
-  if (!existsSync(source)) return;
-  rmSync(target, { recursive: true, force: true });
-  renameSync(source, target);
 }
 
 async function perform(job: Job, task: StepTask, signal: AbortSignal): Promise<TaskEnd> {

@@ -1,0 +1,35 @@
+/** Moves artifacts between the agent's directories and the job's directory. */
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
+import type { Job } from "./job.ts";
+
+/** The directory in the workspace where the agent puts the artifacts that a step can download. */
+const staging = ".krt-artifacts";
+/** The agent stores artifacts only when a Run succeeds. Those of a failed composite action wait here for the job's next Run. */
+const postponed = "postponed-artifacts";
+
+export function prepareArtifacts({ directories: { workspace, job }, inherited }: Job): void {
+  // Scripts and actions/checkout must not see the downloads in the workspace.
+  moveEntries(`${workspace}/${staging}`, `${job}/${staging}`);
+  rmSync(`${workspace}/${staging}`, { recursive: true, force: true });
+  if (inherited.KRUNTIME_ARTIFACTS_DIR !== undefined)
+    moveEntries(`${job}/${postponed}`, inherited.KRUNTIME_ARTIFACTS_DIR);
+}
+
+export function finishArtifacts(job: Job, hasSucceeded: boolean): void {
+  const { directories, inherited, request } = job;
+  rmSync(`${directories.job}/${staging}`, { recursive: true, force: true });
+  if (hasSucceeded || request.native || inherited.KRUNTIME_ARTIFACTS_DIR === undefined) return;
+  const names = moveEntries(inherited.KRUNTIME_ARTIFACTS_DIR, `${directories.job}/${postponed}`);
+  if (request.task.phase !== "complete" || names.length === 0) return;
+  job.warn(`These artifacts were not stored, because the job's last step failed: ${names.join(", ")}`);
+}
+
+function moveEntries(source: string, target: string): string[] {
+  const names = existsSync(source) ? readdirSync(source) : [];
+  for (const name of names) {
+    mkdirSync(target, { recursive: true });
+    rmSync(`${target}/${name}`, { recursive: true, force: true });
+    renameSync(`${source}/${name}`, `${target}/${name}`);
+  }
+  return names;
+}
