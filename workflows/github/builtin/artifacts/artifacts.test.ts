@@ -43,12 +43,12 @@ test("if-no-files-found decides what happens when nothing matches", async () => 
   await expect(job.uses(upload, { path: "none", "if-no-files-found": "error" })).rejects.toThrow("no files match");
 });
 
-test("a name must be valid, and can be used again only with overwrite", async () => {
+test("a name must be valid, and using it again without overwrite gets a warning", async () => {
   const { job, stored } = uploader();
   await expect(job.uses(upload, { path: "docs", name: "../up" })).rejects.toThrow("invalid artifact name");
   await job.uses(upload, { path: "docs" });
-  await expect(job.uses(upload, { path: "out/a.txt" })).rejects.toThrow('set "overwrite: true"');
-  await job.uses(upload, { path: "out/a.txt", overwrite: "true" });
+  expect((await job.uses(upload, { path: "docs" })).warnings).toEqual([expect.stringContaining("replaces an earlier")]);
+  expect((await job.uses(upload, { path: "out/a.txt", overwrite: "true" })).warnings).toEqual([]);
   expect(shell(stored, listFiles)).toBe("artifact/a.txt");
 });
 

@@ -48,18 +48,20 @@ function artifactName(context: BuiltInContext, files: readonly string[]): string
   return name;
 }
 
-/** Returns the directory to fill. Since version 4 of the action, a name can be used again only with `overwrite`. */
+/** Returns the directory to fill. A repeated name is only a warning, because a step that is retried uploads its artifact again. */
 function prepareTarget(context: BuiltInContext, name: string): string {
   const { KRUNTIME_ARTIFACTS_DIR: directory } = context.env();
   if (!directory) throw new StepError("the Runtime cannot store artifacts. Set spec.artifactStore in the Runtime.");
   const target = join(directory, name);
   const marker = join(context.directories.job, "uploaded-artifacts", name);
-  if (booleanInput(context, "overwrite")) {
+  const overwrite = booleanInput(context, "overwrite");
+  if (existsSync(marker) && (majorVersion(context) ?? 4) >= 4) {
     rmSync(target, { recursive: true, force: true });
-  } else if (existsSync(marker) && (majorVersion(context) ?? 4) >= 4) {
-    throw new StepError(
-      `the job has already uploaded an artifact named "${name}". Use another name, or set "overwrite: true".`,
-    );
+    if (!overwrite) {
+      context.warning(
+        `the artifact "${name}" replaces an earlier upload of this job. On GitHub, this step would fail without "overwrite: true".`,
+      );
+    }
   }
   mkdirSync(dirname(marker), { recursive: true });
   writeFileSync(marker, "");

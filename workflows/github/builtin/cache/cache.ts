@@ -9,12 +9,12 @@ const maxKeyLength = 512;
 const maxKeys = 10;
 
 /** Returns the key of the entry that matched. */
-export async function restoreCache(
+export function restoreCache(
   context: BuiltInContext,
   patterns: string,
   keys: readonly string[],
   { lookupOnly = false } = {},
-): Promise<string | undefined> {
+): string | undefined {
   const { RUNNER_CACHE: directory } = context.env();
   if (!directory) return undefined;
   const store = new CacheStore(context, directory, patterns);
@@ -24,9 +24,8 @@ export async function restoreCache(
     return undefined;
   }
   try {
-    if (!lookupOnly) await store.restore(entry);
+    if (!lookupOnly) store.restore(entry);
   } catch (error) {
-    context.signal.throwIfAborted();
     context.warning(`could not restore the cache "${entry.key}": ${(error as Error).message}`);
     return undefined;
   }
@@ -34,7 +33,7 @@ export async function restoreCache(
   return entry.key;
 }
 
-export async function saveCache(context: BuiltInContext, patterns: string, key: string): Promise<void> {
+export function saveCache(context: BuiltInContext, patterns: string, key: string): void {
   const { RUNNER_CACHE: directory } = context.env();
   if (!directory) return;
   try {
@@ -43,9 +42,8 @@ export async function saveCache(context: BuiltInContext, patterns: string, key: 
       exists: `Cache not saved, because an entry already has the key: ${key}`,
       empty: `Cache not saved, because no files match the path: ${patterns}`,
     };
-    context.log(messages[await new CacheStore(context, directory, patterns).save(key)]);
+    context.log(messages[new CacheStore(context, directory, patterns).save(key)]);
   } catch (error) {
-    context.signal.throwIfAborted();
     context.warning(`could not save the cache "${key}": ${(error as Error).message}`);
   }
 }
@@ -60,7 +58,7 @@ export const savePending = {
   postIf: "success()",
   async post(context: BuiltInContext): Promise<void> {
     const { "cache-path": patterns, "cache-key": key } = context.state;
-    if (patterns && key) await saveCache(context, patterns, key);
+    if (patterns && key) saveCache(context, patterns, key);
   },
 };
 
@@ -77,11 +75,9 @@ function readInputs(context: BuiltInContext): { patterns: string; key: string; k
   return { patterns: requiredInput(context, "path"), key, keys };
 }
 
-async function restore(
-  context: BuiltInContext,
-): Promise<{ patterns: string; key: string; matched: string | undefined }> {
+function restore(context: BuiltInContext): { patterns: string; key: string; matched: string | undefined } {
   const { patterns, key, keys } = readInputs(context);
-  const matched = await restoreCache(context, patterns, keys, { lookupOnly: booleanInput(context, "lookup-only") });
+  const matched = restoreCache(context, patterns, keys, { lookupOnly: booleanInput(context, "lookup-only") });
   // As on GitHub, `cache-hit` is empty instead of false if nothing matches.
   if (matched !== undefined) context.setOutput("cache-hit", String(matched === key));
   else if (booleanInput(context, "fail-on-cache-miss")) {
@@ -92,7 +88,7 @@ async function restore(
 
 export const cache: BuiltInAction = {
   async main(context) {
-    const { patterns, key } = await restore(context);
+    const { patterns, key } = restore(context);
     saveLater(context, patterns, key);
   },
   ...savePending,
@@ -100,7 +96,7 @@ export const cache: BuiltInAction = {
 
 export const cacheRestore: BuiltInAction = {
   async main(context) {
-    const { key, matched } = await restore(context);
+    const { key, matched } = restore(context);
     context.setOutput("cache-primary-key", key);
     if (matched !== undefined) context.setOutput("cache-matched-key", matched);
   },
@@ -109,6 +105,6 @@ export const cacheRestore: BuiltInAction = {
 export const cacheSave: BuiltInAction = {
   async main(context) {
     const { patterns, key } = readInputs(context);
-    await saveCache(context, patterns, key);
+    saveCache(context, patterns, key);
   },
 };

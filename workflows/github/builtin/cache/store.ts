@@ -1,21 +1,12 @@
 /**
  * The directory `RUNNER_CACHE`, which jobs use at the same time. An entry is `SCOPE-HASH.tar`, and `SCOPE-HASH.key` holds its key.
  * Every job has a different workspace and home directory, so an archive stores these as `.` and `~`. Workflows that an earlier version
- * of kruntimes imported use the same format.
+ * of kruntimes imported use the same format. The archives are read and written synchronously, which is several times faster for
+ * many small files.
  */
 import { hash, randomUUID } from "node:crypto";
-import {
-  createReadStream,
-  createWriteStream,
-  mkdirSync,
-  renameSync,
-  rmSync,
-  statSync,
-  utimesSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdirSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
-import { pipeline } from "node:stream/promises";
 import { create, extract, ReadEntry } from "tar";
 import type { BuiltInContext } from "../../runner/built-in.ts";
 import { glob } from "../../runner/system/glob.ts";
@@ -74,8 +65,11 @@ export class CacheStore {
       .find((entry) => entry !== undefined);
   }
 
-  async restore({ archive }: CacheEntry): Promise<void> {
-    const unpack = extract({
+  restore({ archive }: CacheEntry): void {
+    utimesSync(archive, new Date(), new Date()); // Eviction goes by this time.
+    extract({
+      file: archive,
+      sync: true,
       cwd: this.#context.directories.workspace,
       preservePaths: true,
       preserveOwner: false,
@@ -87,14 +81,12 @@ export class CacheStore {
         return true;
       },
     });
-    utimesSync(archive, new Date(), new Date()); // Eviction goes by this time.
-    await pipeline(createReadStream(archive), unpack, { signal: this.#context.signal });
   }
 
-  async save(key: string): Promise<"saved" | "exists" | "empty"> {
+  save(key: string): "saved" | "exists" | "empty" {
     const archive = join(this.#directory, `${this.#scope}-${digest(key)}.tar`);
     if (isFile(archive)) return "exists";
-    const { directories, signal } = this.#context;
+    const { directories } = this.#context;
     const paths = glob(this.#patterns, { ...directories, descendants: false, followLinks: false }).map(
       ({ path }) => path,
     );
@@ -102,8 +94,10 @@ export class CacheStore {
     mkdirSync(this.#directory, { recursive: true });
     const partial = `${archive}.${randomUUID()}.partial`;
     try {
-      const pack = create(
+      create(
         {
+          file: partial,
+          sync: true,
           cwd: "/",
           preservePaths: true,
           strict: true,
@@ -114,7 +108,6 @@ export class CacheStore {
         },
         withoutNested(paths),
       );
-      await pipeline(pack, createWriteStream(partial), { signal });
       writeFileSync(keyFileOf(archive), key);
       renameSync(partial, archive);
     } finally {

@@ -93,12 +93,20 @@ test("files that a partial clone does not have come from its origin", async () =
   expect(job.run("cat file; git branch --show-current")).toBe("other\nother");
 });
 
-test("a cluster run gets the commit of the run, even if the branch has moved", async () => {
+test("a cluster run gets the commit of the run, and the latest commit if it names the branch", async () => {
   const origin = `${server}/acme/app`;
   const GITHUB_SHA = shell(origin, "git rev-parse main~");
   const job = new TestJob({ RUNNER_SOURCE: `file://${origin}`, GITHUB_SHA, GITHUB_REF: "refs/heads/main" });
   await job.uses(checkout);
   expect(job.run("cat file; git branch --show-current; git rev-parse @{upstream}")).toBe(`1\nmain\n${GITHUB_SHA}`);
+  await job.uses(checkout, { ref: "refs/heads/main" });
+  expect(job.run("cat file")).toBe("2");
+});
+
+test("the source can be the directory of a bare repository", async () => {
+  const job = new TestJob({ RUNNER_SOURCE: clone("--bare") });
+  await job.uses(checkout);
+  expect(job.run("cat file; git branch --show-current")).toBe("2\nmain");
 });
 
 test.each([

@@ -2,7 +2,7 @@ import { existsSync, realpathSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import type { BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
-import { isInside } from "../files.ts";
+import { isDirectory, isInside } from "../files.ts";
 import { booleanInput, choiceInput, listInput } from "../inputs.ts";
 
 export interface CheckoutOptions {
@@ -32,8 +32,8 @@ export function readOptions(context: BuiltInContext): CheckoutOptions {
   const repository = context.input("repository");
   const isOwnRepository = repository === "" || repository.toLowerCase() === env.GITHUB_REPOSITORY?.toLowerCase();
   const source = (isOwnRepository && env.RUNNER_SOURCE) || urlOf(serverUrl, repository);
-  // These refs are other names for the commit of the run, which includes the uncommitted changes in a local run.
-  const isRunCommit = isOwnRepository && [env.GITHUB_SHA, env.GITHUB_REF].includes(context.input("ref"));
+  // In a local run, these refs are other names for the working tree, including its uncommitted changes.
+  const isRunCommit = isDirectory(source) && [env.GITHUB_SHA, env.GITHUB_REF].includes(context.input("ref"));
   return {
     source,
     serverUrl,

@@ -18,16 +18,19 @@ export interface WorkingTree {
   readonly filter: string | undefined;
 }
 
-export async function inspectWorkingTree(context: BuiltInContext, directory: string): Promise<WorkingTree> {
+/** Returns undefined for a bare repository, which is fetched from in the same way as a URL. */
+export async function inspectWorkingTree(context: BuiltInContext, directory: string): Promise<WorkingTree | undefined> {
   const ask = (...args: string[]) => outputOf(context, "git", args, asUser(context, directory));
-  const [commit, ref = "", origin, shallow, filter, gitDirectory = ".git"] = await Promise.all([
+  const [commit, ref = "", origin, shallow, filter, gitDirectory = ".git", bare] = await Promise.all([
     ask("rev-parse", "--quiet", "--verify", "HEAD"),
     ask("symbolic-ref", "--quiet", "HEAD"),
     ask("config", "remote.origin.url"),
     ask("rev-parse", "--is-shallow-repository"),
     ask("config", "remote.origin.partialclonefilter"),
     ask("rev-parse", "--git-common-dir"),
+    ask("rev-parse", "--is-bare-repository"),
   ]);
+  if (bare === "true") return undefined;
   return {
     directory,
     gitDirectory: resolve(directory, gitDirectory),

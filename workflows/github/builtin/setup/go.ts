@@ -25,7 +25,7 @@ export const setupGo: BuiltInAction = {
     addPrograms(context, { go: go.path, ...siblings(go.path, ["gofmt"]) });
     context.setOutput("go-version", go.version);
     if (booleanInput(context, "cache", (majorVersion(context) ?? 4) >= 4)) {
-      await cacheDependencies(context, { name: `go-${go.version}`, directories, files: ["go.mod", "go.sum"] });
+      cacheDependencies(context, { name: `go-${go.version}`, directories, files: ["go.mod", "go.sum"] });
     }
   },
   ...savePending,

@@ -71,7 +71,7 @@ function rustJob(): TestJob {
     "bin/rustup": `#!/bin/bash
       PATH=/usr/bin:/bin; cd "$RUSTUP_HOME"
       if [ "$1" = default ]; then echo "$2" > settings.toml; exit; fi
-      if [ "$3" != beta ]; then echo "error: no network" >&2; exit 1; fi
+      if [ "$3" != beta ]; then echo "error: no network: details" >&2; exit 1; fi
       mkdir -p toolchains/beta-host/bin; echo "echo rustc 1.81.0-beta" > toolchains/beta-host/bin/rustc; chmod -R +x .`,
   });
 }

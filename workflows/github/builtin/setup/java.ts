@@ -2,6 +2,7 @@
 import { realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
+import { StepError } from "../../runner/step-error.ts";
 import { savePending } from "../cache/cache.ts";
 import { cacheDependencies } from "../cache/dependencies.ts";
 import { readText } from "../files.ts";
@@ -49,6 +50,9 @@ export const setupJava: BuiltInAction = {
   async main(context) {
     const manager = choiceInput(context, "cache", ["", "maven", "gradle", "sbt"]);
     const distribution = context.input("distribution").toLowerCase();
+    if (!/^[\w-]*$/.test(distribution)) {
+      throw new StepError(`the input "distribution" cannot be "${distribution}". Use a name such as temurin.`);
+    }
     const installed = findJdks(context, distribution);
     // With several versions, the last one becomes the default.
     for (const requested of requestedVersion(context, "java").split(/\s*\n\s*/)) {
@@ -72,9 +76,10 @@ export const setupJava: BuiltInAction = {
     if (manager === "") return;
     const { directories, files } = dependencyCaches[manager];
     const absolute = directories.map((path) => join(context.directories.home, path));
-    await cacheDependencies(context, { name: manager, directories: absolute, files, requiresFiles: true });
+    cacheDependencies(context, { name: manager, directories: absolute, files, requiresFiles: true });
   },
   ...savePending,
+  hasTrustedOutputs: true,
 };
 
 /** Reads each JDK's `release` file, which is much faster than starting it. The machine's default comes first. */

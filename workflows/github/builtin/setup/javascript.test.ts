@@ -33,19 +33,23 @@ test("Node.js is installed with the npm and Corepack that support it", async () 
   }
 });
 
-test("a version from nvm is used, and globally installed programs take precedence", async () => {
+test("a version from nvm is used without asking the registry", async () => {
   const registry = await TestRegistry.start();
   const bin = ".nvm/versions/node/v22.3.0/bin";
   const home = writeFiles(temporaryDirectory(), {
     [`${bin}/node`]: printing("v22.3.0"),
     [`${bin}/npm`]: printing("npm of nvm"),
   });
-  const prefix = temporaryDirectory();
-  const job = registry.job(machine, { RUNNER_USER_HOME: home, NPM_CONFIG_PREFIX: prefix });
+  const job = registry.job(machine, { RUNNER_USER_HOME: home });
   await job.uses(setupNode, { "node-version": "22.x" });
-  expect(job.run("echo $(node; npm)")).toBe("v22.3.0 npm of nvm");
-  writeFiles(prefix, { "bin/npm": printing("newer npm") });
-  expect([job.run("npm"), registry.requests]).toEqual(["newer npm", []]);
+  expect([job.run("echo $(node; npm)"), registry.requests]).toEqual(["v22.3.0 npm of nvm", []]);
+});
+
+test("a matching version later on PATH is used", async () => {
+  const job = (await TestRegistry.start()).job({ node: printing("v24.0.0") });
+  job.env.PATH += `:${writeFiles(temporaryDirectory(), machine)}`;
+  const { warnings } = await job.uses(setupNode, { "node-version": "20" });
+  expect([job.run("node"), warnings]).toEqual(["v20.1.0", []]);
 });
 
 test("another architecture gets a warning, and a missing version file is an error", async () => {

@@ -30,13 +30,9 @@ export const setupNode: BuiltInAction = {
     const manager = choiceInput(context, "cache", ["", "npm", "yarn", "pnpm"]);
     const node = await selectNode(context);
     // The programs that come with the machine's default Node.js are already on PATH.
-    const isDefault = node.path === which(context, "node");
-    const programs =
-      isDefault && which(context, "npm") ? {} : { node: node.path, ...(await companionsOf(context, node)) };
-    addPrograms(context, { ...programs, ...(await yarnFor(context, node, manager === "yarn")) });
-    // As on GitHub, what `npm install -g` installs later takes precedence, such as a newer npm.
-    const { NPM_CONFIG_PREFIX: prefix } = context.env();
-    if (prefix) context.addPath(join(prefix, "bin"));
+    const isComplete = node.path === which(context, "node") && which(context, "npm") !== undefined;
+    const companions = isComplete ? {} : await companionsOf(context, node);
+    addPrograms(context, { node: node.path, ...companions, ...(await yarnFor(context, node, manager === "yarn")) });
     context.setOutput("node-version", `v${node.version}`);
     if (context.input("registry-url") !== "") configureRegistry(context);
     if (manager !== "") await cachePackages(context, manager);
@@ -139,7 +135,7 @@ async function cachePackages(context: BuiltInContext, manager: "npm" | "yarn" | 
     pnpm: ["pnpm-lock.yaml"],
   };
   const directories = [await cacheDirectory(context, manager)];
-  const key = await cacheDependencies(context, {
+  const key = cacheDependencies(context, {
     name: manager,
     directories,
     files: files[manager],

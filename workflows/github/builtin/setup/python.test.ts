@@ -49,7 +49,7 @@ print(sys.executable, sys.base_prefix == os.environ["pythonLocation"], sysconfig
 print(*{d.name for d in m.distributions()} - {"setuptools"})`;
   expect(job.write({ "check.py": script }).run("python check.py")).toBe(`${outputs["python-path"]} True True\npip`);
   expect(job.run("command -v pip")).toContain(job.env.pythonLocation);
-}, 60_000);
+});
 
 const setupUv = "astral-sh/setup-uv@v6";
 

@@ -48,7 +48,7 @@ export const setupPython: BuiltInAction = {
     if (manager === "") return;
     const { directory, files } = dependencyCaches[manager];
     const directories = [join(context.directories.home, directory)];
-    await cacheDependencies(context, { name: `${manager}-${version}`, directories, files, requiresFiles: true });
+    cacheDependencies(context, { name: `${manager}-${version}`, directories, files, requiresFiles: true });
   },
   ...savePending,
   hasTrustedOutputs: true,

@@ -109,7 +109,7 @@ async function provide(context: BuiltInContext, request: RustRequest): Promise<s
     symlinkSync(join(scratch, "toolchains", name), join(home, "toolchains", name));
     return name;
   }
-  const reason = `rustup could not install it (${/^error: (.*)/m.exec(stderr)?.[1]?.slice(0, 200) ?? `exit code ${code}`})`;
+  const reason = `rustup could not install it (${/^error: (.*?)(: | to '|$)/m.exec(stderr)?.[1]?.slice(0, 200) ?? `exit code ${code}`})`;
   if (installed !== undefined) {
     context.warning(`Rust ${toolchain} lacks ${missingParts(installed.directory, request).join(", ")}: ${reason}.`);
     return basename(installed.directory);

@@ -46,7 +46,7 @@ export const setupUv: BuiltInAction = {
     context.setOutput("uv-path", join(bin, "uv"));
     context.setOutput("uvx-path", join(bin, "uvx"));
     await selectPython(context);
-    await restoreUvCache(context, directory);
+    restoreUvCache(context, directory);
     // Version 5 of the action created an environment whenever a Python version was set.
     const activates = majorVersion(context) === 5 && context.input("python-version") !== "";
     if (booleanInput(context, "activate-environment", activates)) await activateEnvironment(context, directory);
@@ -102,7 +102,7 @@ async function selectPython(context: BuiltInContext): Promise<void> {
   if (python !== undefined) addPrograms(context, { [versionedName(python)]: python.path });
 }
 
-async function restoreUvCache(context: BuiltInContext, directory: string): Promise<void> {
+function restoreUvCache(context: BuiltInContext, directory: string): void {
   const isEnabled = choiceInput(context, "enable-cache", ["auto", "true", "false"]) !== "false";
   const local = context.input("cache-local-path");
   if (!isEnabled && local === "") return;
@@ -115,8 +115,8 @@ async function restoreUvCache(context: BuiltInContext, directory: string): Promi
   if (!isEnabled) return;
   const patterns =
     "cache-dependency-glob" in context.inputs ? listInput(context, "cache-dependency-glob") : dependencyFiles;
-  const key = await cacheDependencies(context, {
-    name: ["uv", context.input("python-version"), context.input("cache-suffix")].join("-"),
+  const key = cacheDependencies(context, {
+    name: ["uv", context.input("python-version"), context.input("cache-suffix")].filter(Boolean).join("-"),
     directories: [path],
     files: patterns.map((pattern) =>
       pattern.replace(/^(!?)(.*)/, (_, not, rest) => not + resolvePath(context, rest, directory)),

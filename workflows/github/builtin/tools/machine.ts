@@ -1,5 +1,5 @@
 /** What the machine is, and which programs it already has. */
-import { chmodSync, mkdirSync, mkdtempSync, symlinkSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, realpathSync, symlinkSync } from "node:fs";
 import { dirname, isAbsolute, join } from "node:path";
 import type { BuiltInContext } from "../../runner/built-in.ts";
 import { isFile, namesIn } from "../files.ts";
@@ -56,15 +56,19 @@ function expand(directory: string, pattern: string): string[] {
   return names.map((name) => join(directory, name));
 }
 
-/** Returns the installations that work, starting with the one on `PATH`. */
+/** Returns the installations that work, starting with the first on `PATH`. */
 export async function findInstalled(
   context: BuiltInContext,
   program: string,
   patterns: readonly string[] = [],
   args: readonly string[] = ["--version"],
 ): Promise<Installation[]> {
-  const paths = new Set([which(context, program) ?? [], findFiles(context, patterns)].flat());
-  const found = await Promise.all([...paths].map((path) => probe(context, path, args)));
+  const onPath = searchPath(context).map((directory) => join(directory, program));
+  const byTarget = Map.groupBy([...onPath.filter(isFile), ...findFiles(context, patterns)], (path) =>
+    realpathSync(path),
+  );
+  const paths = [...byTarget.values()].flatMap((links) => links.slice(0, 1));
+  const found = await Promise.all(paths.map((path) => probe(context, path, args)));
   return found.filter((installation) => installation !== undefined);
 }
 
