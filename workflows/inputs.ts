@@ -26,6 +26,7 @@ const maxLength = 32_768;
 export function compileInputs(
   specs: InputSpecs | undefined,
   path: string,
+  { allowAnyName = false } = {},
 ): { inputs: Map<string, InputPlan>; errors: FieldError[] } {
   const inputs = new Map<string, InputPlan>();
   const errors: FieldError[] = [];
@@ -33,7 +34,7 @@ export function compileInputs(
     const at = under(path, name);
     const { type = "string", required: must = false, options, description, default: given } = spec;
     const unquoted = truthWords.get(name);
-    if (unquoted !== undefined || !inputName.test(name)) {
+    if (!allowAnyName && (unquoted !== undefined || !inputName.test(name))) {
       const advice =
         unquoted === undefined
           ? "Use only letters, digits, - and _, and start with a letter or _."

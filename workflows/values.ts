@@ -104,7 +104,8 @@ export function jobValues(
 ): Readonly<Record<string, unknown>> {
   const members = ids.flatMap((id) => {
     const status = memberOf(jobs, id);
-    const result = status && resultOf(status);
+    const isCancelled = githubRun !== undefined && status?.reason === "Superseded";
+    const result = isCancelled ? "cancelled" : status && resultOf(status);
     return result === undefined
       ? []
       : [[githubRun?.idOf(id) ?? id, { outputs: status?.outputs ?? {}, result }] as const];

@@ -3,8 +3,8 @@ import { excludedByFilter, noMachine } from "#workflows/github/plan/placement.ts
 import { type JobContext, placementIn } from "./job-context.ts";
 
 /** Returns why a job is left out, regardless of the jobs that it needs. */
-export function whyNotSelected({ plan, job, instance }: JobContext): string | undefined {
-  const selected = plan.github?.onlyJobs;
+export function whyNotSelected({ seen, plan, job, instance }: JobContext): string | undefined {
+  const selected = seen.run.spec.caller === undefined ? plan.github?.onlyJobs : undefined;
   return selected === undefined || selected.includes(instance?.job ?? job.id)
     ? undefined
     : "--job does not select this job";

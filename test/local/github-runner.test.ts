@@ -45,6 +45,7 @@ test.each([
   ["inputs of the event are texts", "event", "true true"],
   ["hashFiles hashes the hashes of what is not excluded", "hash", hash("sha256", hash("sha256", "a\n", "buffer"))],
   ["hashFiles of nothing is empty, and of a directory that of its files", "hashes", "true true"],
+  ["the pattern of hashFiles can be computed", "computed-hash", "true"],
   ["a shell that is written out has only its own options", "shell", "0 u"],
   [
     "a cache is found by its exact key and its paths, and restored into this job",
@@ -66,21 +67,15 @@ test.each([
   ],
   ["the condition of a composite action is asked once", "once", "a b always 0"],
   ["a composite action ends with its first failure, which is its outcome", "failed", "a failure always failure"],
+  ["timeout-minutes limits a composite action as a whole", "limited", "failure"],
   ["the steps of a composite action know of no failure before it", "after", "a b always"],
   ["a called workflow has the contexts of its caller", "called", "release here"],
 ])("%s", (_, name, value) => {
   expect(new RegExp(`\\| ${name}= (.*)`).exec(printed)?.[1], printed).toBe(value);
 });
 
-test.each([
-  ["a workflow that calls itself", "{uses: ./wrong.yml}", /wrong.*wrong/],
-  ["a computed pattern", `{runs-on: ubuntu-latest, steps: [{run: x, if: "hashFiles(env.A)"}]}`, /written out/],
-])("%s is refused", async (_, job, said) => {
-  await writeFile(join(cwd, "wrong.yml"), `on: push\njobs: {j: ${job}}`);
+test("a workflow that calls itself is rejected", async () => {
+  await writeFile(join(cwd, "wrong.yml"), "on: workflow_call\njobs: {j: {uses: ./wrong.yml}}");
   const { code, out, err } = await krt(["workflow", "lint", "wrong.yml"], { cwd });
-  expect([code, out + err]).toEqual([2, expect.stringMatching(said)]);
-});
-
-test("it is said that the time limit of a composite action is one for each of its steps", () => {
-  expect(printed).toContain("timeout-minutes: there is no limit for the whole action");
+  expect([code, out + err]).toEqual([2, expect.stringMatching(/wrong.*wrong/)]);
 });

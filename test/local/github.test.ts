@@ -163,14 +163,14 @@ test("a value that looks like a place for a variable of the runner stays text", 
   expect(code).toBe(0);
 });
 
-test("the twentieth is refused in one sentence", async () => {
-  const { code, err } = await krt(["local", "run", ".github/workflows/docker-publish.yml"], {
+test("a container action is a warning, and fails when it is reached", async () => {
+  const { code, out, err } = await krt(["local", "run", "--follow", ".github/workflows/docker-publish.yml"], {
     cwd: join(directory, "project"),
+    env: { HOME: directory },
   });
-  expect([code, err.split("\n")[0]]).toEqual([
-    2,
-    expect.stringMatching(/:\d+:\d+: .*hadolint.* runs in a container of its own/),
-  ]);
+  expect(err).toMatch(/:\d+:\d+: .*hadolint.* is a container action/);
+  expect(out).toMatch(/checkout Succeeded.*hadolint\S* Failed/s);
+  expect(code).toBe(1);
 });
 
 test("a step in Python has the directory, the variables and the files of the runner", async () => {

@@ -112,3 +112,21 @@ test.each([
   await inTurn("a");
   expect((await all())[0]?.status).toMatchObject({ phase: "Failed", message: expect.stringContaining(why) });
 });
+
+test.each(levels)("with queue: max, every %s waits for its turn", async (_, __, spec) => {
+  const { inTurn, ends, all } = await world(spec({ group: "g", queue: "max" }));
+  await inTurn("a", "b", "c", "d");
+  expect(await ends()).toEqual([1, ...Array(4).fill("Succeeded")]);
+  const times = (await all()).map(({ status }) => status?.completionTime);
+  expect(times).toEqual(times.toSorted());
+});
+
+test("a superseded instance does not trigger fail-fast", async () => {
+  const { inTurn, ends, all } = await world({
+    jobs: { a: waits("1m", { concurrency: "g", strategy: { matrix: { n: [1, 2, 3] } } }) },
+  });
+  await inTurn("a");
+  await ends();
+  const instances = Object.values((await all())[0]?.status?.jobs ?? {}).slice(1);
+  expect(instances.map(({ phase, reason }) => reason ?? phase)).toEqual(["Succeeded", "Superseded", "Succeeded"]);
+});

@@ -20,6 +20,7 @@ jobs:
         run: |
           echo "hash= ${{ hashFiles('./out/deep/*', '!out/deep/z/') }}"
           echo "hashes= ${{ hashFiles('none') == '' }} ${{ hashFiles('out/deep') == hashFiles('out/deep/**') }}"
+      - run: echo "computed-hash= ${{ hashFiles(format('{0}/deep', env.OUT)) == hashFiles('out/deep') }}"
       - { id: old, run: 'echo "::set-output name=a::50%25"' }
       - run: printf 'LINES_OF<<X\na\nEND OF VALUE\nb<<END OF VALUE\nX\n' >> $GITHUB_ENV
       - run: echo "whole= ${{ contains(env.LINES_OF, 'b') }}"
@@ -58,7 +59,7 @@ jobs:
       - { id: other, uses: actions/cache/restore@v4, with: { key: a/b, path: elsewhere } }
       - run: echo "cache= ${{ steps.near.outputs.cache-hit }} ${{ steps.near.outputs.cache-matched-key }} [${{ steps.other.outputs.cache-hit }}]" $(find . -type f) $(ls ~/kept)
       - { uses: actions/download-artifact@v4, with: { path: ~/all } }
-      - run: cd ~/all; echo artifacts= $(find * -type f | sort)
+      - run: cd ~/all; echo artifacts= $(find file two* wild -type f | sort)
   composite:
     runs-on: ubuntu-latest
     continue-on-error: true
@@ -71,6 +72,13 @@ jobs:
       - uses: ./
       - { uses: ./, if: always(), name: a name that leaves no room for the names of the steps of its action }
       - { if: always(), run: echo after= $(cat ~/seen) }
+  limited:
+    runs-on: ubuntu-latest
+    steps:
+      - run: |
+          echo 'runs: {using: composite, steps: [{run: "true", shell: sh}, {run: tail -f /dev/null, shell: sh}]}' > action.yml
+      - { id: slow, uses: ./, timeout-minutes: 0.02, continue-on-error: true }
+      - run: echo limited= ${{ steps.slow.outcome }}
   computed:
     runs-on: ubuntu-latest
     strategy:

@@ -13,8 +13,8 @@ export interface StepFacts {
 }
 
 export interface ActionSources {
-  /** Returns the definition of an action by its full name, or undefined if it could not be read. */
-  action(uses: string): ActionDefinition | undefined;
+  /** Returns the definition of an action by its full name, or a message that explains why it could not be read. */
+  action(uses: string): ActionDefinition | string | undefined;
   /** Returns whether a program is installed where the jobs run. Omit this function if that is not known. */
   hasProgram?: ((name: string) => boolean) | undefined;
 }
@@ -52,11 +52,12 @@ export function stepInspector({ action, hasProgram }: ActionSources): (step: Git
     const builtin = builtinInfo(uses);
     if (builtin !== undefined) return { pre: false, post: builtin.post, downloads: builtin.downloads, depth: 0 };
     const definition = uses.startsWith("docker://") ? undefined : action(uses);
-    if (uses.startsWith("docker://") || definition?.using === "docker")
+    if (uses.startsWith("docker://") || (typeof definition === "object" && definition.using === "docker"))
       return failing(`${uses} is a container action, which kruntimes cannot run`, "Replace it with a script.");
-    if (definition === undefined) {
+    if (typeof definition !== "object") {
+      const why = definition === undefined ? "" : `: ${definition}`;
       const advice = "Check the name, unless an earlier step creates the action.";
-      return { ...failing(`could not read the action ${uses}`, advice), post: true, downloads: true };
+      return { ...failing(`could not read the action ${uses}${why}`, advice), post: true, downloads: true };
     }
     const inner = definition.steps.map((step) => ofStep(step, originOf(uses)));
     const depth = definition.using === "composite" ? 1 + Math.max(0, ...inner.map((step) => step.depth)) : 0;

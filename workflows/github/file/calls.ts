@@ -70,14 +70,15 @@ export function permissionErrors(
   path: string,
 ): Problem[] {
   if (allowed === undefined) return [];
-  return requests.flatMap(({ job, permissions }) => {
+  const errors = requests.flatMap(({ job, permissions }) => {
     const scopes =
       typeof permissions === "string" ? ["actions", "contents", "issues", "packages"] : Object.keys(permissions);
-    const scope = scopes.find(
-      (each) => levels.indexOf(levelOf(permissions, each)) > levels.indexOf(levelOf(allowed, each)),
-    );
+    // Anyone can read the contents of a public repository, and GitHub runs workflows that rely on that.
+    const limitOf = (scope: string) => Math.max(levels.indexOf(levelOf(allowed, scope)), scope === "contents" ? 1 : 0);
+    const scope = scopes.find((each) => levels.indexOf(levelOf(permissions, each)) > limitOf(each));
     if (scope === undefined) return [];
     const message = `the called job ${job} requests ${scope}: ${levelOf(permissions, scope)}, but this job only has ${scope}: ${levelOf(allowed, scope)}`;
     return [error(under(path, "uses"), message, "GitHub rejects this too. Grant the permission to this job.")];
   });
+  return errors.slice(0, 1);
 }

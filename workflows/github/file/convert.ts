@@ -3,6 +3,7 @@ import { jsonBytes } from "#api/json.ts";
 import type { GithubSettings } from "#api/kinds/github.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { workflowSecrets } from "#api/labels.ts";
 import { clip } from "#api/text.ts";
 import { maxTemplateBytes } from "../../collect-templates.ts";
 import { maxJobs } from "../../compile-workflow.ts";
@@ -11,7 +12,7 @@ import { plainTriggers } from "../../plain/triggers.ts";
 import { timeErrors } from "../../schedule.ts";
 import { isMap, listed, membersOf } from "../model.ts";
 import { maxWrittenSteps } from "../plan/job-steps.ts";
-import { githubToken, secretsIn } from "../plan/secrets.ts";
+import { secretsIn } from "../plan/secrets.ts";
 import { type ActionSources, stepInspector } from "./actions.ts";
 import { callErrors, declaredName, type PermissionRequest, permissionErrors } from "./calls.ts";
 import { declaredInputs, overrideInputs } from "./inputs.ts";
@@ -167,7 +168,7 @@ function headOf(conversion: Conversion, onlyJobs: string[] | undefined): Omit<Wo
     output,
     { value: String(value ?? "") },
   ]);
-  problems.push(...expressionWarnings({ env } as object, "env"), ...missingSecrets(env, "env", options));
+  problems.push(...expressionWarnings({ env } as object, "env"), ...missingSecrets(env, "env", conversion));
   return present({
     name: clip(name, 256) || undefined,
     on: schedule.length === 0 ? undefined : { schedule },
@@ -250,7 +251,7 @@ function convertSteps(job: GithubJob, path: string, isSelected: boolean, convers
   const ids = stepIds(steps.map(({ step }) => step));
   const specs = steps.map(({ step, path: at }, index) => {
     const facts = inspect({ ...(shell !== undefined && { shell }), ...step }, options.origin);
-    warnings.push(...stepWarnings(step, at, facts), ...missingSecrets(step, at, options));
+    warnings.push(...stepWarnings(step, at, facts), ...missingSecrets(step, at, conversion));
     const flags = present({
       pre: facts.pre || undefined,
       post: facts.post || undefined,
@@ -266,7 +267,7 @@ function convertSteps(job: GithubJob, path: string, isSelected: boolean, convers
   for (const runtime of placements.runtimes) runtimes.add(runtime);
   problems.push(...placements.warnings);
   if (!placements.isLeftOut)
-    problems.push(...jobWarnings(job, path), ...missingSecrets([job.env, job.services], path, options), ...warnings);
+    problems.push(...jobWarnings(job, path), ...missingSecrets([job.env, job.services], path, conversion), ...warnings);
   return { ...present({ "runs-on": placements.fixed }), steps: specs };
 }
 
@@ -295,18 +296,18 @@ function convertCall(job: GithubJob, uses: string, path: string, conversion: Con
     ...callErrors(job, path, called.workflow),
     ...permissionErrors(allowed, called.permissions, path),
     ...jobWarnings(job, path),
-    ...missingSecrets(job.secrets, under(path, "secrets"), options),
+    ...missingSecrets(job.secrets, under(path, "secrets"), conversion),
   );
   const declared = called.workflow.on.workflow_call?.inputs;
   const given = membersOf(job.with).map(([name, value]) => [declaredName(declared, name) ?? name, value]);
   return { uses: called.name, github: { with: Object.fromEntries(given) } };
 }
 
-function missingSecrets(value: unknown, path: string, { hasSecret }: ConvertOptions): Problem[] {
+/** The secrets that a workflow declares for its callers can have other names there, so the calling job is checked instead. */
+function missingSecrets(value: unknown, path: string, { options, workflow }: Conversion): Problem[] {
+  const advice = (name: string) =>
+    `To set it, add --secret ${name} to krt local run. On a cluster, add the key to Secret ${workflowSecrets}.`;
   return secretsIn(value)
-    .filter((name) => hasSecret?.(name) === false)
-    .map((name) => {
-      const advice = name === githubToken ? "Only GitHub creates this token. " : "";
-      return warning(path, `secrets.${name} has no value, so it is empty`, `${advice}To set it, add --secret ${name}.`);
-    });
+    .filter((name) => options.hasSecret?.(name) === false && !declaredName(workflow.on.workflow_call?.secrets, name))
+    .map((name) => warning(path, `secrets.${name} has no value, so it is empty`, advice(name)));
 }

@@ -7,6 +7,7 @@ import { convertJobs } from "@actions/workflow-parser/model/converter/jobs";
 import { JSONObjectReader } from "@actions/workflow-parser/templates/json-object-reader";
 import type { ObjectReader } from "@actions/workflow-parser/templates/object-reader";
 import { TemplateSchema } from "@actions/workflow-parser/templates/schema/index";
+import { MappingDefinition } from "@actions/workflow-parser/templates/schema/mapping-definition";
 import { TemplateContext, TemplateValidationErrors } from "@actions/workflow-parser/templates/template-context";
 import { readTemplate } from "@actions/workflow-parser/templates/template-reader";
 import {
@@ -31,6 +32,14 @@ const maxErrors = 50;
 
 let schema: TemplateSchema | undefined;
 
+function loadSchema(): TemplateSchema {
+  const loaded = TemplateSchema.load(new JSONObjectReader(undefined, JSON.stringify(definitions)));
+  // Otherwise, the parser mistakes a key such as `constructor` for a known key, and crashes.
+  for (const definition of Object.values(loaded.definitions))
+    if (definition instanceof MappingDefinition) Object.setPrototypeOf(definition.properties, null);
+  return loaded;
+}
+
 const converters: Readonly<Record<string, (context: TemplateContext, token: TemplateToken) => unknown>> = {
   on: convertOn,
   jobs: convertJobs,
@@ -39,18 +48,20 @@ const converters: Readonly<Record<string, (context: TemplateContext, token: Temp
 
 export function githubFindings(root: YamlNode): Finding[] {
   const nodes = nodesOf(root);
-  const errors = validate(root, nodes, "workflow-root");
+  const errors = validate(root, nodes, "workflow-root").filter(({ path }) => !path.startsWith("on.workflow_dispatch."));
   if (errors.length > 0) return errors;
-  // GitHub's editor applies a stricter schema to the triggers, which catches typos that GitHub silently ignores.
-  return validate(root, nodes, "workflow-root-strict").map((finding) => ({
-    ...finding,
-    severity: "warning",
-    advice: "Check the spelling against the events that trigger workflows on GitHub.",
-  }));
+  // GitHub's editor checks the triggers more strictly than GitHub does, which catches typos that GitHub silently ignores.
+  return validate(root, nodes, "workflow-root-strict")
+    .filter(({ path }) => /^on\b/.test(path))
+    .map((finding) => ({
+      ...finding,
+      severity: "warning",
+      advice: "Check the syntax of this trigger in GitHub's documentation.",
+    }));
 }
 
 function validate(root: YamlNode, nodes: readonly YamlNode[], definition: string): Finding[] {
-  schema ??= TemplateSchema.load(new JSONObjectReader(undefined, JSON.stringify(definitions)));
+  schema ??= loadSchema();
   const context = new TemplateContext(
     new TemplateValidationErrors(maxErrors, 500),
     schema,
@@ -71,9 +82,8 @@ function validate(root: YamlNode, nodes: readonly YamlNode[], definition: string
     });
 }
 
-/** The converters reject expressions, and empty inputs of `workflow_dispatch`, in places where GitHub allows them. */
-const falseAlarm =
-  /^Unexpected type ('(Basic|Insert)ExpressionToken'|'NullToken' .* '(workflow dispatch inputs|input configuration)')/;
+/** The converters reject expressions in some places where the schema, and GitHub itself, allow them. */
+const falseAlarm = /^Unexpected type '(Basic|Insert)ExpressionToken'/;
 
 const plain = (message: string): string =>
   message.replace(/^[A-Z](?=[a-z ])/, (first) => first.toLowerCase()).replace(/\.$/, "");

@@ -2,8 +2,9 @@
 import type { WorkflowGithub } from "#api/kinds/github.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { forbidden, invalid, required } from "#api/validation/rule.ts";
+import { forbidden, invalid, required, tooLong } from "#api/validation/rule.ts";
 import type { Work } from "#api/work.ts";
+import { limits } from "../../expressions/limits.ts";
 import { type FieldError, under } from "../../field-error.ts";
 import { ancestorsOf, buildGraph } from "../../graph.ts";
 import { checkIdentifiers } from "../../identifiers.ts";
@@ -33,11 +34,16 @@ export function* compileGithub(
 ): Work<Compiled<WorkflowPlan>> {
   const errors = unusedFields(spec, ["env", "defaults", "concurrency", "run-name"], path, "github.workflow");
   const jobsPath = under(path, "jobs");
+  const count = JSON.stringify([spec.jobs, github.workflow]).split("${{").length - 1;
+  if (count > limits.expressionsInWorkflow) {
+    const message = `there are ${count} expressions, but the limit is ${limits.expressionsInWorkflow}`;
+    return { ok: false, errors: [tooLong(jobsPath, message, "Split the workflow.")] };
+  }
   const jobs = plainJobs(spec, jobsPath, errors);
   const on = plainTriggers(spec, path, errors);
   yield* uses.prepare(spec.jobs);
   const { graph, errors: graphErrors } = buildGraph(jobs, jobsPath);
-  const { inputs, errors: inputErrors } = compileInputs(on.inputs, under(path, "inputs"));
+  const { inputs, errors: inputErrors } = compileInputs(on.inputs, under(path, "inputs"), { allowAnyName: true });
   const ids = graph.order.map((id) => [id, under(jobsPath, id)] as const);
   errors.push(...graphErrors, ...inputErrors, ...checkIdentifiers("job", ids));
   errors.push(...on.schedule.flatMap((one, at) => scheduleErrors(one, inputs, under(path, "on", "schedule", at))));

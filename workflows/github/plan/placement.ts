@@ -7,6 +7,8 @@ import type { JobForm } from "./forms.ts";
 
 export interface Placement {
   readonly labels: readonly string[];
+  /** The image of the job's container, or an empty string. */
+  readonly image: string;
   /** Undefined if no machine matches the labels. */
   readonly runtime: string | undefined;
   /** How the machine differs from the one that the job asks for. */
@@ -28,7 +30,7 @@ export function placementOf(
   const selected = labels.map(mapped).find((name) => name !== undefined);
   if (machine === undefined) {
     const runtime = image === "" ? (selected ?? namedLike(labels[0] ?? "")) : (mapped(image) ?? namedLike(image));
-    return { labels, runtime, warnings: [] };
+    return { labels, image, runtime, warnings: [] };
   }
   const runtime = selected ?? (labels.length === 0 ? "" : matches(labels, machine.os) ? machine.runtime : undefined);
   const arch = architectureOf(labels);
@@ -38,7 +40,7 @@ export function placementOf(
       ? []
       : [`${labels.join(", ")} is an ${arch} runner, but the job runs on this ${machine.arch} machine`]),
   ];
-  return { labels, runtime, warnings };
+  return { labels, image, runtime, warnings };
 }
 
 const systems = { linux: /^(ubuntu|linux)/i, macos: /^macos/i, windows: /^windows/i };

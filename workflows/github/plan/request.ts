@@ -64,7 +64,9 @@ export function githubCall({
   const env = [escaped(settings.env), plan.workflow.env, containerEnv(form, scope), form.env].filter(
     (layer) => layer !== undefined,
   );
-  const defaults = { ...plan.workflow.defaults?.run, ...form.defaults?.run };
+  const { labels, image } = placementOf(form, settings, scope);
+  // As on GitHub, the default shell in a container is sh.
+  const defaults = { ...(image !== "" && { shell: "sh" }), ...plan.workflow.defaults?.run, ...form.defaults?.run };
   const shared = { github: contexts.github, vars: contexts.vars };
   const { sources: secrets, keys } = traceSecrets(secretsIn([task, env, defaults], scope), run.secrets, shared);
   const request: StepRequest = {
@@ -78,7 +80,7 @@ export function githubCall({
     steps: resultsOf(stepsOf(job), statuses),
     secrets,
     ...(plan.origin !== undefined && { origin: plan.origin }),
-    labels: placementOf(form, settings, scope).labels,
+    labels,
   };
   return { request, secretKeys: keys, ...rest };
 }

@@ -1,0 +1,47 @@
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import fc from "fast-check";
+import { parse } from "yaml";
+import { workflowErrors } from "#workflows/compile-workflow.ts";
+import { importGithub } from "#workflows/testing/github.ts";
+import { mutatedText } from "../mutate.ts";
+import { jsonText, mutatedJson } from "../mutate-json.ts";
+import { isValid } from "../schema.ts";
+import { defineTarget } from "../target.ts";
+
+const directory = new URL("../../../workflows/github/fixtures/", import.meta.url);
+const examples = readdirSync(directory).map((name) => readFileSync(new URL(name, directory), "utf8"));
+const tokens = [
+  "${{",
+  "}}",
+  "${{ insert }}",
+  "&a ",
+  "*a",
+  "<<: ",
+  "!!int ",
+  "secrets[",
+  "fromJSON(",
+  ": ~",
+  "- ",
+  "\u00a0",
+  "__proto__",
+];
+
+export const githubFiles = () =>
+  defineTarget({
+    name: "github-files",
+    holds: "any text is quickly rejected with errors, or becomes a Workflow that admission accepts",
+    outcomes: ["a Workflow", "errors"],
+    inputs: fc.oneof(mutatedText(examples, tokens), mutatedJson(examples.map((text) => parse(text))).map(jsonText)),
+    show: (text) => text,
+    sliceRuns: 200,
+    check(text) {
+      const { specs, findings } = importGithub(text);
+      for (const finding of findings)
+        assert.doesNotMatch(finding, /is not a function|Cannot read|call stack|\[object/i, finding);
+      if (findings.some((finding) => finding.startsWith("error"))) return "errors";
+      assert(specs.ci !== undefined && isValid("Workflow", specs.ci), "the schema rejects the Workflow");
+      assert.deepEqual(workflowErrors(specs.ci), []);
+      return "a Workflow";
+    },
+  });
