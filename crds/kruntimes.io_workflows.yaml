@@ -496,13 +496,21 @@ spec:
                           description: Branch, tag or commit.
                           type: string
                           maxLength: 1024
-                    inputDefaults:
-                      description: Defaults of inputs that contain expressions, by input.
+                    callInputs:
+                      description: Inputs of `on.workflow_call`, with their defaults, which can contain expressions.
                       type: object
                       maxProperties: 128
                       additionalProperties:
                         type: string
                         maxLength: 32768
+                    dispatchInputs:
+                      description: Names of the inputs of `on.workflow_dispatch`.
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        maxLength: 1024
                     overrides:
                       description: Inputs that override a member of `github` or `vars`, with the path of that member.
                       type: object

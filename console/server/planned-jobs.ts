@@ -1,4 +1,3 @@
-import type { StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
@@ -28,16 +27,12 @@ export async function plannedJobs(client: Client, namespace: string, name: strin
       id,
       ...(title !== undefined && { title }),
       needs: needs.get(id) ?? [],
-      steps: steps.map((step) => plannedStep(step, written[id]?.steps)),
+      steps: steps.map(plannedStep),
     };
   });
 }
 
-function plannedStep({ name, suspend, uses, origin }: PlainStep, written: readonly StepSpec[] = []): PlannedStep {
-  const source = origin[0] === "steps" ? written[Number(origin[1])] : undefined;
-  // A GitHub action can add a step to the end of the job. That step has the same origin as the step that uses the action.
-  const isPost = source?.uses !== undefined && name.startsWith("post-") && name !== (source.id ?? source.name);
-  const title = source?.name && (isPost ? `Post ${source.name}` : source.name);
+function plannedStep({ name, title, suspend, uses }: PlainStep): PlannedStep {
   return {
     name,
     ...(title && title !== name && { title }),
@@ -51,7 +46,11 @@ export async function runInputs(client: Client, namespace: string, name: string)
   const run = await client.of(workflowRuns).get({ namespace, name });
   const workflow = await workflowOf(client, run);
   const declared = Object.entries((workflow && plainTriggers(workflow).inputs) ?? {});
-  const defaults = declared.flatMap(([input, spec]) => (spec.default === undefined ? [] : [[input, spec.default]]));
+  // The inputs that override the contexts of a GitHub workflow are only of interest if someone has set them.
+  const overrides = workflow?.github?.overrides ?? {};
+  const defaults = declared.flatMap(([input, spec]) =>
+    spec.default === undefined || Object.hasOwn(overrides, input) ? [] : [[input, spec.default]],
+  );
   return { ...Object.fromEntries(defaults), ...(run.status?.inputs ?? run.spec.inputs) };
 }
 

@@ -179,6 +179,18 @@ describe("inputs", () => {
     expect((await run(on + only())).request("a/s").contexts.inputs).toEqual({});
   });
 
+  test("a called workflow only has the inputs of workflow_call", async () => {
+    const dispatch =
+      "{only: {required: true}, both: {type: choice, options: [a]}, flag: {type: boolean, default: true}, more: {default: x}}";
+    const call = "{both: {type: string}, flag: {type: boolean, default: false}}";
+    const files = {
+      "./b.yml": `on: {workflow_dispatch: {inputs: ${dispatch}}, workflow_call: {inputs: ${call}}}\n${only()}`,
+    };
+    const settings = { context: { event_name: "workflow_dispatch" } };
+    const { request } = await run("jobs: {call: {uses: ./b.yml, with: {both: b}}}", { files, settings });
+    expect(request("a/s").contexts.inputs).toEqual({ both: "b", flag: false });
+  });
+
   test("inputs override github and vars, and a given input is not literal", async () => {
     const step = "{id: s, run: '${{ vars.where }} ${{ github.event.pull_request.draft }}'}";
     const inputs = {

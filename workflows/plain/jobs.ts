@@ -1,6 +1,7 @@
 import { Type } from "@sinclair/typebox";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { clip } from "#api/text.ts";
 import { forbidden } from "#api/validation/rule.ts";
 import { type FieldError, under } from "../field-error.ts";
 import type { Json } from "../github/contract.ts";
@@ -82,7 +83,17 @@ function githubSteps(job: JobSpec): PlainStep[] {
     const { name, phase } = step;
     if (!("index" in step))
       return { name, github: {}, origin: [], title: phase === "setup" ? "Set up job" : "Complete job" };
-    const written = job.steps?.[step.index]?.name ?? step.key;
+    const { uses, run } = step.form.step;
+    const written =
+      job.steps?.[step.index]?.name ??
+      clip(
+        `Run ${
+          String(uses ?? run)
+            .trim()
+            .split("\n")[0]
+        }`,
+        256,
+      );
     const title = phase === "main" ? written : `${phase === "pre" ? "Pre" : "Post"} ${written}`;
     return { name, github: step.form, origin: ["steps", step.index], title };
   });

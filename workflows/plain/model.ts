@@ -11,7 +11,7 @@ export interface PlainStep extends StepSpec {
   readonly name: string;
   /** Where it is written, from its job or Action. */
   readonly origin: readonly PathSegment[];
-  /** The name to display, if the step is not written in the workflow. */
+  /** The name to display, which can contain spaces and expressions. */
   readonly title?: string;
   /** Set for a built-in action or a service. */
   readonly task?: StepTask;

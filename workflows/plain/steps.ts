@@ -30,6 +30,7 @@ export function plainSteps(steps: readonly StepSpec[], around: NormalizeContext)
       ...plainTimeout(step, { ...around, path: under(around.path, "steps", index) }),
       name: names[index] ?? "",
       origin: ["steps", index],
+      ...(step.name !== undefined && { title: step.name }),
     };
     return withTask(named, around);
   });
@@ -74,7 +75,7 @@ function withTask(step: PlainStep, { path, errors, isInJob }: NormalizeContext):
   const task = { key: step.name, step: { if: "always()", uses, with: { ...defaults, ...given } } };
   const main: PlainStep = { ...rest, task: { phase: "main", ...task } };
   if (action.name !== "actions/cache") return [main];
-  const title = `Post ${step.name}`;
+  const title = `Post ${step.title ?? step.name}`;
   return [
     main,
     { name: `post-${step.name}`, title, origin: step.origin, task: { phase: "post", key: step.name, step: { uses } } },

@@ -27,12 +27,17 @@ const tokens = [
   "__proto__",
 ];
 
+/** The YAML library takes about a second for a file of the maximum size. */
+const maxLength = 30_000;
+
 export const githubFiles = () =>
   defineTarget({
     name: "github-files",
     holds: "any text is quickly rejected with errors, or becomes a Workflow that admission accepts",
     outcomes: ["a Workflow", "errors"],
-    inputs: fc.oneof(mutatedText(examples, tokens), mutatedJson(examples.map((text) => parse(text))).map(jsonText)),
+    inputs: fc
+      .oneof(mutatedText(examples, tokens), mutatedJson(examples.map((text) => parse(text))).map(jsonText))
+      .filter((text) => text.length < maxLength),
     show: (text) => text,
     sliceRuns: 200,
     check(text) {

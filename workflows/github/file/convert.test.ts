@@ -37,6 +37,19 @@ test("a step is named after its ID, its name, its action or its script, and no t
   expect(stepNames(steps)).toEqual(["set-up-job", "b-2", "B", "checkout", "step-4", "Set_Up_Job-2", "step-6"]);
 });
 
+test("a step's title is its name, or what it runs", () => {
+  const { ci = { jobs: {} } } = importGithub(
+    job("", String.raw`{name: Build it, run: x}, {run: "make\nmore"}, {uses: actions/cache@v4}`),
+  ).specs;
+  expect(plainJobs(ci).a?.steps?.map(({ title }) => title)).toEqual([
+    "Set up job",
+    "Build it",
+    "Run make",
+    "Run actions/cache@v4",
+    "Post Run actions/cache@v4",
+  ]);
+});
+
 test("pre scripts come first, and post scripts come last in reverse order", () => {
   const files = { "a/b@v1": "runs: {using: node20, pre: p, main: m, post: q}", "./c": composite("{uses: a/b@v1}") };
   expect(stepNames("{id: x, uses: a/b@v1}, {id: post-x, run: x}, {id: y, uses: ./c}", files)).toEqual([

@@ -85,8 +85,16 @@ function validate(root: YamlNode, nodes: readonly YamlNode[], definition: string
 /** The converters reject expressions in some places where the schema, and GitHub itself, allow them. */
 const falseAlarm = /^Unexpected type '(Basic|Insert)ExpressionToken'/;
 
-const plain = (message: string): string =>
-  message.replace(/^[A-Z](?=[a-z ])/, (first) => first.toLowerCase()).replace(/\.$/, "");
+const tokenNames: Readonly<Record<string, string>> = { Mapping: "map", Sequence: "list", Null: "empty value" };
+const tokenName = (type: string): string => tokenNames[type] ?? type.toLowerCase();
+
+/** Rewords a message of the parser, which can mention the parser's classes. */
+function plain(message: string): string {
+  const [, found, expected] = /^Unexpected type '(\w+)Token' .* The type '(\w+)Token' was expected/.exec(message) ?? [];
+  if (found !== undefined && expected !== undefined)
+    return `unexpected ${tokenName(found)}; the value must be a ${tokenName(expected)}`;
+  return message.replace(/^[A-Z](?=[a-z ])/, (first) => first.toLowerCase()).replace(/\.$/, "");
+}
 
 const adviceFor = (path: string): string =>
   path.endsWith("[<<]")

@@ -22,15 +22,23 @@ const exported =
 
 /** @param mayRequire false if the workflow can start without inputs, as it does for a push */
 export function declaredInputs({ on }: GithubWorkflow, mayRequire: (name: string) => boolean) {
-  const inputs: Inputs = {};
-  const inputDefaults: Record<string, string> = {};
-  for (const [name, definition] of Object.entries({ ...on.workflow_call?.inputs, ...on.workflow_dispatch?.inputs })) {
-    const { default: fallback, ...rest } = definition ?? {};
-    const isComputed = String(fallback).includes("${{") && definition === on.workflow_call?.inputs?.[name];
-    if (isComputed) inputDefaults[name] = String(fallback);
-    inputs[name] = inputOf(isComputed ? rest : (definition ?? {}), !isComputed && mayRequire(name));
-  }
-  return { inputs, inputDefaults };
+  const [call, dispatch] = [on.workflow_call?.inputs ?? {}, on.workflow_dispatch?.inputs ?? {}];
+  const triggers = [on.workflow_call, on.workflow_dispatch].filter((trigger) => trigger !== undefined);
+  const inputs = Object.entries({ ...call, ...dispatch }).map(([name, written]) => {
+    // The declaration must accept the values of both triggers.
+    const { default: fallback, ...rest } = { ...written, ...(call[name]?.type && { type: call[name].type }) };
+    const isRequired = triggers.every((trigger) => trigger.inputs?.[name]?.required) && mayRequire(name);
+    const isComputed = !Object.hasOwn(dispatch, name) && String(fallback).includes("${{");
+    return [
+      name,
+      isComputed ? inputOf(rest, false) : inputOf({ ...rest, default: fallback ?? null }, isRequired),
+    ] as const;
+  });
+  return {
+    inputs: Object.fromEntries(inputs),
+    callInputs: Object.fromEntries(Object.entries(call).map(([name, input]) => [name, String(input.default ?? "")])),
+    dispatchInputs: on.workflow_dispatch && Object.keys(dispatch),
+  };
 }
 
 function inputOf(

@@ -16,6 +16,10 @@ test("an error names the field as it is written, with its position", () => {
 test.each([
   [withJob("colour: red"), /^error jobs.a.colour: unexpected value/],
   [withJob("constructor: red"), /^error jobs.a.constructor: unexpected value/],
+  [
+    withJob("").replace("push", "{schedule: ['0 0 * * *']}"),
+    /^error on.schedule\[0\]: unexpected string; the value must be a map/,
+  ],
   [withJob("needs: b"), /^error jobs: .* no dependencies/],
   [withJob("if: env.A"), /^error jobs.a.if: unrecognized named-value: 'env'/],
   [withJob("env: {A: 1, a: 2}"), /^error jobs.a.env.a: 'a' is already defined/],

@@ -58,7 +58,7 @@ export function* compileGithub(
   const at = under(path, "github", "workflow");
   if (!hasForm(WorkflowForm, workflow, { path: at, errors })) return { ok: false, errors };
   const head = checked(at, errors, () => {
-    expressionsIn([workflow, github.inputDefaults]);
+    expressionsIn([workflow, github.callInputs]);
     const { name } = spec;
     const runName = workflow["run-name"]?.trim()
       ? templateOf(workflow["run-name"])

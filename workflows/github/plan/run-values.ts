@@ -75,30 +75,34 @@ function inputsOf(
   run: WorkflowRun,
   values: Inputs,
   workflow: WorkflowPlan,
-  { overrides = {}, inputDefaults = {}, events = [] }: GithubPlan,
+  { overrides = {}, callInputs = {}, dispatchInputs, events = [] }: GithubPlan,
   contexts: { readonly github: Readonly<Record<string, unknown>>; readonly vars: object },
 ): { inputs: Inputs; literalInputs: string[] } {
   const { caller } = run.spec;
   const { event, event_name: eventName } = contexts.github;
   const given = givenInputs(run);
   const fromEvent = caller === undefined && isMap(event) && isMap(event.inputs) ? event.inputs : {};
+  const isCall = caller !== undefined || eventName === "workflow_call" || dispatchInputs === undefined;
   // As on GitHub, an event such as a push has no inputs, so the defaults do not apply.
-  const hasDefaults =
+  const hasInputs =
     caller !== undefined || !events.includes(String(eventName)) || /^workflow_(dispatch|call)$/.test(String(eventName));
-  const inputs: Record<string, InputValue> = {};
+  const otherTrigger = isCall ? (dispatchInputs ?? []) : Object.keys(callInputs);
+  const ownTrigger = isCall ? Object.keys(callInputs) : dispatchInputs;
+  const inputs: [string, InputValue][] = [];
   const literalInputs: string[] = [];
   for (const [name, input] of workflow.inputs) {
     const isGiven = Object.hasOwn(given, name);
-    if (Object.hasOwn(overrides, name) || !(isGiven || hasDefaults)) continue;
-    const computed = Object.hasOwn(fromEvent, name)
+    const applies = hasInputs && (ownTrigger.includes(name) || !otherTrigger.includes(name));
+    if (Object.hasOwn(overrides, name) || !(isGiven || applies)) continue;
+    const callDefault = isCall && Object.hasOwn(callInputs, name) ? callInputs[name] : undefined;
+    const isFromEvent = Object.hasOwn(fromEvent, name);
+    const fallback = isFromEvent
       ? fromEvent[name]
-      : Object.hasOwn(inputDefaults, name)
-        ? evaluateEarly(inputDefaults[name], { contexts: { ...contexts, inputs: values } })
-        : undefined;
-    const converted = isGiven || computed === undefined ? undefined : convertInput(computed, input);
-    inputs[name] = converted?.ok ? converted.value : (values[name] ?? "");
-    const isWritten = isGiven ? caller?.literalInputs?.includes(name) : converted === undefined;
+      : callDefault && evaluateEarly(callDefault, { contexts: { ...contexts, inputs: values } });
+    const converted = isGiven || fallback === undefined ? undefined : convertInput(fallback, input);
+    inputs.push([name, converted?.ok ? converted.value : (values[name] ?? "")]);
+    const isWritten = isGiven ? caller?.literalInputs?.includes(name) : !isFromEvent && !callDefault?.includes("${{");
     if (isWritten || input.type !== "string") literalInputs.push(name);
   }
-  return { inputs, literalInputs };
+  return { inputs: Object.fromEntries(inputs), literalInputs };
 }
