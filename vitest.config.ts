@@ -20,6 +20,7 @@ const deep = [
   "runtime/{executor/processes,executor/main,source/system-git,source/git-https,agent/functions/programs}",
   "scripts/{bundle,generate,statecharts-diff}",
   "lib/stores/s3/store",
+  "workflows/github/builtin/checkout/checkout",
   "workflows/script/{shell,shell-differential}",
 ].map((name) => `${name}.test.ts`);
 
