@@ -47,6 +47,8 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
 /** Additional layers that some files may import, mostly where `krt` starts a server in its own process. */
 const hosts: Readonly<Record<string, readonly string[]>> = {
   "kube/testing/": ["tls"],
+  // GitHub's parser does not export its schema.
+  "workflows/github/file/github-parser.ts": ["node_modules"],
   "cli/local/": ["local"],
   "cli/system/machine.ts": ["local"],
   "cli/lint/server.ts": ["apiserver", "local"],
