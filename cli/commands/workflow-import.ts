@@ -1,5 +1,6 @@
 import { apiVersionOf } from "#kube/builtin.ts";
 import type { Environment } from "../environment.ts";
+import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { type GithubFlags, withGithubOptions } from "../github/flags.ts";
 import { type AddCommand, withExamples } from "./command.ts";
@@ -38,6 +39,11 @@ async function run(paths: readonly string[], flags: Flags, env: Environment): Pr
   const options = { target: { kind: "import" }, github: await readGithubOptions(flags, env) } as const;
   const { manifests, problems, warnings } = await parseFiles(paths, namespace, env.files, "default", options);
   if (problems.length > 0) throw new ManifestError(problems);
+  if (manifests.length === 0) {
+    throw new CliError("there is nothing to import: the files are empty", {
+      advice: "Specify a workflow file, such as .github/workflows/ci.yml.",
+    });
+  }
   const documents = manifests.map(({ file, resource, object }) => {
     const { namespace: objectNamespace, ...metadata } = object.metadata;
     const own = {

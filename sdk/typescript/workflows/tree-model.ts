@@ -40,6 +40,8 @@ export interface TreeNode {
  */
 export function treeOf(run: WorkflowRun, now: number, order?: readonly string[], used: UsedRuns = noneUsed): TreeNode {
   const { status } = run;
+  // The progress counts these jobs as finished, which looks as if they had run.
+  const leftOut = Object.values(status?.jobs ?? {}).filter(({ reason }) => reason === "LeftOut").length;
   return {
     name: run.metadata.name,
     phase: status?.phase ?? "Pending",
@@ -47,6 +49,7 @@ export function treeOf(run: WorkflowRun, now: number, order?: readonly string[],
     remarks: [
       ...attemptOf(status ?? {}),
       ...(status?.progress === undefined ? [] : [`${status.progress} jobs`]),
+      ...(leftOut === 0 ? [] : [`${leftOut} left out`]),
       ...(status?.displayName === undefined ? [] : [printable(status.displayName)]),
     ],
     message: whyOf(status ?? {}, status?.phase ?? "Pending") ?? whyOf(lackOf(run) ?? {}, ""),

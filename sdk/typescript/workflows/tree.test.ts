@@ -266,3 +266,8 @@ test("matrix instances appear under their job, with their values", () => {
     "└─ ✔ done  Succeeded",
   ]);
 });
+
+test("the first line counts the jobs that were left out", () => {
+  const jobs = { ...ended.jobs, mac: { phase: "Skipped", reason: "LeftOut" } } as const;
+  expect(render({ ...ended, progress: "3/3", jobs })[0]).toContain("3/3 jobs  1 left out");
+});

@@ -106,6 +106,18 @@ const workflows: readonly BlockTest[] = [
   },
   {
     page: "docs/github-actions.md",
+    contains: "krt local run --list",
+    script: (block) => githubProject + block,
+    output: "FILE...test runs on this-machine...Succeeded...",
+  },
+  {
+    page: "docs/github-actions.md",
+    contains: "--event-file tag.json",
+    script: (block) => githubProject + block,
+    output: "...Succeeded...",
+  },
+  {
+    page: "docs/github-actions.md",
     contains: "krt workflow import",
     script: (block) => `${githubProject}${block}kubectl apply -f ci.yaml`,
     output: "workflow.kruntimes.io/ci ...",
