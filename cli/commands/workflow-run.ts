@@ -9,7 +9,7 @@ import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { firstGithubFlag, type GithubFlags, parallelismOption, withGithubOptions } from "../github/flags.ts";
 import { type Manifest, nameOf } from "../manifests/manifest.ts";
-import { member } from "../manifests/members.ts";
+import { entries, member } from "../manifests/members.ts";
 import { ManifestError } from "../manifests/problem.ts";
 import { type AddCommand, collected, pairs, withExamples } from "./command.ts";
 
@@ -158,7 +158,10 @@ async function requireRuntimesOf(
     return own === undefined ? jobsOf(name, inNamespace) : member(own.object, "spec", "jobs");
   };
   const name = member(object, "spec", "workflowRef", "name");
-  const jobs = typeof name === "string" ? await find(name) : member(object, "spec", "jobs");
+  const all = typeof name === "string" ? await find(name) : member(object, "spec", "jobs");
+  const workflow = inFiles(workflows).find((manifest) => manifest.object.metadata.name === name);
+  const selected = member(workflow?.object, "spec", "github", "onlyJobs");
+  const jobs = Array.isArray(selected) ? Object.fromEntries(entries(all).filter(([id]) => selected.includes(id))) : all;
   const known = new Set(inFiles(runtimes).map((manifest) => manifest.object.metadata.name));
   await requireRuntimes(await neededRuntimes(jobs, find), known, inNamespace, of);
 }

@@ -10,13 +10,15 @@ const maxActions = 500;
 
 export type Source = { readonly text: string } | { readonly error: string };
 
+const definitionIn = (text: string) => parseAction(text) ?? "its action.yml is not valid";
+
 /** Downloads each repository once, and reads each action once. */
 export class Sources {
   readonly #directory: string;
   readonly #server: string;
   readonly #files: InputFiles;
   readonly #downloads = new Map<string, Promise<Download>>();
-  readonly #actions = new Map<string, ActionDefinition | undefined>();
+  readonly #actions = new Map<string, ActionDefinition | string | undefined>();
 
   /** @param directory the root of the workflow's repository */
   constructor(directory: string, server: string, files: InputFiles) {
@@ -25,8 +27,8 @@ export class Sources {
     this.#files = files;
   }
 
-  /** Returns an action that {@link readActions} has read, by its full name. */
-  readonly action = (uses: string): ActionDefinition | undefined => this.#actions.get(uses);
+  /** Returns an action that {@link readActions} has read, or why it could not be read, by its full name. */
+  readonly action = (uses: string): ActionDefinition | string | undefined => this.#actions.get(uses);
 
   /** Reads the actions of a workflow, and the actions that those use. */
   async readActions(file: GithubWorkflow | ActionDefinition, origin: Origin | undefined): Promise<void> {
@@ -35,18 +37,18 @@ export class Sources {
       this.#actions.set(uses, undefined);
       const definition = await this.#readAction(uses);
       this.#actions.set(uses, definition);
-      if (definition !== undefined) await this.readActions(definition, originOf(uses));
+      if (typeof definition !== "string") await this.readActions(definition, originOf(uses));
     });
     await Promise.all(reading);
   }
 
-  async #readAction(uses: string): Promise<ActionDefinition | undefined> {
-    for (const name of ["action.yml", "action.yaml"]) {
-      const source = await this.read(uses, name);
-      if ("text" in source) return parseAction(source.text);
-    }
+  async #readAction(uses: string): Promise<ActionDefinition | string> {
+    const usual = await this.read(uses, "action.yml");
+    if ("text" in usual) return definitionIn(usual.text);
+    const other = await this.read(uses, "action.yaml");
+    if ("text" in other) return definitionIn(other.text);
     const hasDockerfile = "text" in (await this.read(uses, "Dockerfile"));
-    return hasDockerfile ? { using: "docker", hasPre: false, hasPost: false, steps: [] } : undefined;
+    return hasDockerfile ? { using: "docker", hasPre: false, hasPost: false, steps: [] } : usual.error;
   }
 
   /**

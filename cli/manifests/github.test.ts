@@ -190,3 +190,12 @@ test("strings that YAML 1.1 would read as other types survive an import", async 
   const { specs } = await read({ "imported.yaml": out.text });
   expect(specs.get("ci")?.jobs.a?.github?.strategy).toEqual({ matrix: { on: ["yes", "off", "1_000", "010"] } });
 });
+
+test("an action that cannot be downloaded gets a warning with the reason", async () => {
+  const given = fakeFiles({
+    "ci.yml": stringify({ on: "push", jobs: { a: { ...job, steps: [{ uses: "acme/tool@v1" }] } } }),
+  });
+  const { env, out } = fakeEnvironment({ ...given, download: async () => ({ error: "no network" }) });
+  expect(await runCommand(["workflow", "lint", "ci.yml"], env)).toBe(0);
+  expect(out.text).toMatch(/warning: .*acme\/tool@v1: no network/);
+});

@@ -108,7 +108,7 @@ const workflows: readonly BlockTest[] = [
     page: "docs/github-actions.md",
     contains: "krt local run --list",
     script: (block) => githubProject + block,
-    output: "FILE...test runs on this-machine...Succeeded...",
+    output: "FILE...\n...test runs on this-machine\n...Succeeded...",
   },
   {
     page: "docs/github-actions.md",
