@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
-import { readdir, readFile } from "node:fs/promises";
+import { readdir, readFile, rm } from "node:fs/promises";
 import { getCompileCacheDir } from "node:module";
 import type { Clock } from "#kube/ports.ts";
 import { sleep } from "#kube/ports.ts";
@@ -31,8 +31,18 @@ export function systemProcesses(entry: readonly string[], layout: NodeLayout, cl
       }
       // Daemons that have overwritten their environment no longer carry the Pod's mark.
       await killExecutorProcesses(layout.executorSocket(podUid), clock);
+      await removeTemporaryDirectories(podUid);
     },
   };
+}
+
+/** Jobs of GitHub workflows create a directory in /tmp. In a real Pod, it is deleted with the container. */
+const temporaryPrefix = (podUid: string): string => `krt-${podUid.slice(0, 8)}-`;
+
+async function removeTemporaryDirectories(podUid: string): Promise<void> {
+  const names = (await readdir("/tmp").catch(() => [])).filter((name) => name.startsWith(temporaryPrefix(podUid)));
+  // A directory that cannot be deleted must not keep the Pod from ending.
+  await Promise.allSettled(names.map((name) => rm(`/tmp/${name}`, { recursive: true, force: true })));
 }
 
 function startProcess(entry: readonly string[], request: StartRequest): Process {
@@ -50,6 +60,7 @@ function startProcess(entry: readonly string[], request: StartRequest): Process 
       env: {
         ...Object.fromEntries(inherited.flatMap((name) => (process.env[name] ? [[name, process.env[name]]] : []))),
         ...(isExecutor && executorVariables(process.env, entry, getCompileCacheDir())),
+        ...(isExecutor && { KRUNTIMES_TMP_PREFIX: `/tmp/${temporaryPrefix(request.podUid)}` }),
         ...request.env,
         [podMark]: request.podUid,
       },

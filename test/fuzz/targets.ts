@@ -6,6 +6,7 @@ import { bodies } from "./targets/bodies.ts";
 import { cursors, logQueries } from "./targets/cursors.ts";
 import { expressions } from "./targets/expressions.ts";
 import { gatewayRequests } from "./targets/gateway.ts";
+import { githubFiles } from "./targets/github-files.ts";
 import { kubeconfigs } from "./targets/kubeconfigs.ts";
 import { printedOutput, recordLines } from "./targets/log-records.ts";
 import { manifestFiles } from "./targets/manifests.ts";
@@ -37,6 +38,7 @@ export const targets: readonly Target[] = [
   workflowCommands(),
   expressions(),
   workflowSpecs(),
+  githubFiles(),
   scripts(),
   archiveFiles(),
   recordLines(),

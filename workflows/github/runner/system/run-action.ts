@@ -7,6 +7,7 @@ import { scriptOf } from "../values/script.ts";
 import type { Action } from "./action-source.ts";
 import type { Invocation } from "./invocation.ts";
 import type { Job } from "./job.ts";
+import { withRealHome } from "./short-directory.ts";
 
 export type Stage = "pre" | "main" | "post";
 
@@ -43,14 +44,16 @@ export async function runBuiltIn(
   { stage, inputs, record, signal }: ActionCall,
 ): Promise<number> {
   if (implementation.hasTrustedOutputs) invocation.origin = (_, value) => trustedText(value);
+  // A cache can only be restored if its paths are the same in every job.
+  const real = (text: string) => withRealHome(job.directories, text);
   const values = Object.fromEntries(
-    Object.entries(mapValues(inputs, stringOf)).map(([name, value]) => [name.toLowerCase(), value]),
+    Object.entries(inputs).map(([name, value]) => [name.toLowerCase(), real(stringOf(value))]),
   );
   const context: BuiltInContext = {
     ref: location.ref ?? "",
     inputs: values,
     input: (name) => values[name.toLowerCase()]?.trim() ?? "",
-    env: () => invocation.environment(),
+    env: () => mapValues(invocation.environment(), real),
     directories: job.directories,
     // The runner has moved the staging directory from the workspace to the job's directory.
     artifacts: (job.request.artifacts ?? []).map((one) =>

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { testJob } from "../testing/job.ts";
 
@@ -82,6 +82,15 @@ describe("environment", () => {
     const { log } = await job.step({ run: 'global "$TMPDIR/file"; echo "$NPM_CONFIG_PREFIX"' });
     expect(log).toBe(`kept\n${job.home}/.github/npm\n`);
   });
+
+  test("the temporary directory is short enough for sockets, and is deleted with the job", async () => {
+    const job = testJob();
+    await job.task({ phase: "setup" });
+    const directory = (await job.step({ run: 'echo "$TMPDIR"' })).log.trim();
+    expect(directory).toMatch(/^\/tmp\/krt-\w{6}\/tmp$/);
+    rmSync(job.home, { recursive: true });
+    await expect.poll(() => existsSync(directory), { timeout: 20_000 }).toBe(false);
+  }, 30_000);
 
   test("Python installs packages inside the job", async () => {
     const job = testJob({ env: { RUNNER_USER_HOME: "/nonexistent" } });

@@ -9,6 +9,7 @@ import { StepError } from "../step-error.ts";
 import { scriptOf } from "../values/script.ts";
 import type { Job } from "./job.ts";
 import { findProgram, runProcess } from "./process.ts";
+import { shortDirectory } from "./short-directory.ts";
 
 const readyTimeoutMs = 120_000;
 
@@ -21,7 +22,7 @@ export async function startService(job: Job, service: Service, signal: AbortSign
   const health = service.health && scriptOf(service.health, "sh");
   const [port = ""] = ports.slice(0, 1).map((first) => first.split(":").at(-2));
   const program = `service-${basename(image).replace(/[:@].*/, "")}`;
-  const directory = mkdtempSync(`${job.directories.job}/service-`);
+  const directory = mkdtempSync(`${shortDirectory(job.directories) ?? job.directories.job}/service-`);
   const env = {
     ...job.inherited,
     ...service.env,

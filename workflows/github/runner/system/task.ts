@@ -11,6 +11,7 @@ import { mapValues, stringOf } from "../text.ts";
 import { finishArtifacts, prepareArtifacts } from "./artifacts.ts";
 import { Job, type Output } from "./job.ts";
 import type { Stage } from "./run-action.ts";
+import { createShortDirectory } from "./short-directory.ts";
 import { compositeLimits, reportFailure, runStep, type StepEnd } from "./steps.ts";
 import { createPython } from "./toolchains.ts";
 
@@ -63,7 +64,10 @@ async function perform(job: Job, task: StepTask, signal: AbortSignal): Promise<T
     });
   switch (task.phase) {
     case "setup": {
-      if (!job.request.native) createPython(job.directories, job.inherited);
+      if (!job.request.native) {
+        createShortDirectory(job.directories, job.inherited);
+        createPython(job.directories, job.inherited);
+      }
       // This also reports an invalid `env` of the job before the first step.
       const scope = scopeOf(job);
       if (task.services === undefined) return { code: 0 };

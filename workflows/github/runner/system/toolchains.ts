@@ -5,6 +5,7 @@ import { dirname } from "node:path";
 import type { JobDirectories } from "../built-in.ts";
 import type { Environment } from "../secrets.ts";
 import { findProgram } from "./process.ts";
+import { shortDirectory } from "./short-directory.ts";
 
 const quote = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
 
@@ -46,14 +47,20 @@ export function createPython({ job }: JobDirectories, env: Environment): void {
 }
 
 /** Returns the variables that give the job a separate npm prefix, Python and temporary directory. */
-export function toolchainVariables({ job }: JobDirectories, env: Environment): Record<string, string> {
+export function toolchainVariables(directories: JobDirectories, env: Environment): Record<string, string> {
+  const { job, home } = directories;
+  const short = shortDirectory(directories);
+  // On a local cluster, the path contains the Pod's UID. npm takes any UID for a token, and does not print such a path.
+  const alias = short !== undefined && /[0-9a-f]{8}(-[0-9a-f]{4}){3}-/.test(home) ? `${short}/home` : undefined;
+  const prefix = `${alias === undefined ? job : job.replace(home, alias)}/npm`;
   const rustup = `${env.RUNNER_USER_HOME}/.rustup`;
   const hasRustup = env.RUNNER_USER_HOME !== undefined && env.RUSTUP_HOME === undefined && existsSync(rustup);
   return {
-    TMPDIR: `${job}/tmp`,
-    NPM_CONFIG_PREFIX: `${job}/npm`,
+    TMPDIR: `${short ?? job}/tmp`,
+    NPM_CONFIG_PREFIX: prefix,
+    ...(alias !== undefined && { NPM_CONFIG_CACHE: `${alias}/.npm` }),
     // npm reads both spellings, and an image might set this one.
-    ...(env.npm_config_prefix !== undefined && { npm_config_prefix: `${job}/npm` }),
+    ...(env.npm_config_prefix !== undefined && { npm_config_prefix: prefix }),
     ...(existsSync(`${job}/python`) && { PATH: `${job}/python/bin:${env.PATH}` }),
     ...(hasRustup && { RUSTUP_HOME: rustup }),
   };
