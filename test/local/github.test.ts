@@ -1,5 +1,8 @@
 import { execFileSync } from "node:child_process";
+import { once } from "node:events";
 import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { freePort } from "#test/support/free-port.ts";
@@ -27,10 +30,17 @@ const programs = [
 const program =
   '#!/bin/sh\ncase "$*" in *version*) echo "$(basename "$0") 1.2.3";; esac\necho "called: $(basename "$0") $*"\n';
 
-const codecov = ".cache/kruntimes/actions-source/codecov/codecov-action/v4";
+const codecov = ".cache/kruntimes/actions-source/@github.com/codecov/codecov-action/v4";
 
 const files: Record<string, string> = {
   ...Object.fromEntries(programs.map((name) => [`tools/${name}`, program])),
+  // These versions are newer than any that the machine has, so setup-node prefers them.
+  ...Object.fromEntries(
+    [18, 20, 22, 24, 26].flatMap((major) => [
+      [`.nvm/versions/node/v${major}.99.0/bin/node`, `#!/bin/sh\necho v${major}.99.0\n`],
+      [`.nvm/versions/node/v${major}.99.0/bin/npm`, program],
+    ]),
+  ),
   "project/tox.py": 'import sys\nprint("called: tox", *sys.argv[1:])\n',
   "project/README.md": "# A project\n",
   "project/packages/one/Makefile": "all:\n",
@@ -61,8 +71,17 @@ runs:
 
 let directory = "";
 
+/** A package registry without packages, so that the setup actions use the programs of this machine. */
+const registry = createServer((_, response) => response.writeHead(404).end());
+
+function offline(): Record<string, string> {
+  const url = `http://127.0.0.1:${(registry.address() as AddressInfo).port}/`;
+  return { npm_config_registry: url, NPM_CONFIG_REGISTRY: url, PIP_INDEX_URL: url, UV_DEFAULT_INDEX: url };
+}
+
 beforeAll(async () => {
   directory = await workDirectory();
+  await once(registry.listen(0, "127.0.0.1"), "listening");
   for (const [name, text] of Object.entries(files)) {
     await mkdir(dirname(join(directory, name)), { recursive: true });
     await writeFile(join(directory, name), text, { mode: 0o755 });
@@ -81,7 +100,10 @@ beforeAll(async () => {
   git("commit", "-q", "-m", "First");
 });
 
-afterAll(() => rm(directory, { recursive: true, force: true }));
+afterAll(() => {
+  registry.close();
+  return rm(directory, { recursive: true, force: true });
+});
 
 const all = ["python-tox", "node-matrix", "go-vet-test", "rust-cross", "monorepo-changes", "docs-site", "release-tag"];
 const more = ["cmake-compilers", "make-sanitizers", "java-maven", "ruby-bundler", "php-composer", "shell-lint"];
@@ -90,6 +112,7 @@ const last = ["reusable-call", "gate-job", "nightly", "service-postgres", "compo
 
 /** What GitHub would call, too: lists are several words, quotes in a value count, and what a step wrote to $GITHUB_ENV holds. */
 const calls: readonly (readonly [workflow: string, call: string])[] = [
+  ["node-matrix", "npm run test-ci"],
   ["nightly", "make soak LEVEL=info"],
   ["composite-setup", "make unit FLAGS=-O1"],
   ["composite-setup", "codecov coverage.xml false"],
@@ -106,7 +129,7 @@ test.each([[all], [more], [last]])("workflows of GitHub run as they are: %s", as
   const tools = join(directory, "tools");
   const { code, out } = await krt(["local", "run", "--follow", "--timeout", "6m", ...paths], {
     cwd: join(directory, "project"),
-    env: { PATH: `${tools}:${process.env.PATH}`, HOME: directory },
+    env: { PATH: `${tools}:${process.env.PATH}`, HOME: directory, ...offline() },
   });
   const ended = [...out.matchAll(/^[✔✖] ([\w-]+)-\w{5} {2}(\w+)/gm)].map(([, name, phase]) => `${name} ${phase}`);
   expect(ended.toSorted(), out.split("\n").slice(-80).join("\n")).toEqual(
@@ -131,6 +154,7 @@ test("secrets come from variables and from a file as Windows saves it, and are m
   const job = `
     env: {A: "\${{ secrets.TOKEN }}", B: "\${{ secrets.ABSENT }}"}
     steps:
+      - uses: actions/checkout@v4
       - {uses: ./.github/actions/prepare, with: {tool: sh}}
       - if: env.A != '' && env.B == ''
         env: {C: "\${{ env.A }}"}
