@@ -119,7 +119,8 @@ const calls: readonly (readonly [workflow: string, call: string])[] = [
   ["go-vet-test", "go test --ldflags=-checklinkname=0 -tags sonic ./..."],
   ["rust-cross", "cargo build --verbose --workspace --target armv7-unknown-linux-gnueabi"],
   ["rust-cross", "cargo test --verbose --workspace"],
-  ["docs-site", "make -C docs dirhtml SPHINXOPTS=-q"],
+  // A push has no inputs, so the default of workflow_dispatch does not apply.
+  ["docs-site", "make -C docs html SPHINXOPTS=-q"],
   ["php-composer", "composer update --prefer-lowest --prefer-dist --no-interaction"],
   ["cmake-compilers", "cmake -S . -B build -D CMAKE_CXX_COMPILER=clang++ -D CMAKE_BUILD_TYPE=Release"],
 ];

@@ -171,7 +171,7 @@ const models: Readonly<Record<string, Model>> = {
     schema: StepStatus,
     minimums: {
       states: 7,
-      transitions: 21,
+      transitions: 23,
       refusals: 1,
       coveringPaths: 980,
       simplePaths: 14,
