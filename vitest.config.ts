@@ -1,18 +1,18 @@
 import { defineConfig } from "vitest/config";
 
 const common = {
-  // Modules have no state that tests share: loading them once for each worker, not for each file, saves a quarter of the time.
-  // A test that replaces a module (`vi.mock`) needs its own, and is at home in test/local.
+  // Modules have no shared test state, so they are loaded once per worker instead of once per file, which saves a quarter of the
+  // time. Tests that use `vi.mock` need isolation and belong in test/local.
   isolate: false,
   setupFiles: ["test/setup/fast-check.ts"],
-  // Many tests count on nothing but CPU, which a busy machine has little of.
+  // Many tests are CPU-bound, and are slow on a busy machine.
   testTimeout: 120_000,
   hookTimeout: 120_000,
-  // What is waited for is a condition; this only ends a test that never gets there.
+  // Tests wait for conditions. This timeout only ends a test whose condition never holds.
   expect: { poll: { timeout: 60_000, interval: 20 } },
 };
 
-/** Tests that lie beside their code and go deep: hundreds of processes or cases, real repositories, the largest sizes. */
+/** Expensive tests that live next to their code, with hundreds of processes or cases, real repositories, or maximum sizes. */
 const deep = [
   "controllers/workflow-run/{size,actions/storms,actions/retry-scenarios}",
   "extension-api/{logs/follow,logs/leak,pod-logs/shared-stream}",
@@ -24,12 +24,12 @@ const deep = [
   "workflows/script/{shell,shell-differential}",
 ].map((name) => `${name}.test.ts`);
 
-/** One way through each door, with real processes. */
+/** One test through each entry point, with real processes. */
 const doors = ["test/integration/{data-sharing,library,krt-session,gateway,console}.test.ts"];
 
 const globalSetup = ["test/setup/programs.ts"];
 
-/** Each project is one layer of tests. `npm test` is the first two; `npx vitest run FILE` finds a file in any of them. */
+/** Each project is one layer of tests. `npm test` runs the first two, and `npx vitest run FILE` finds a file in any of them. */
 export default defineConfig({
   test: {
     // The default leaves one core free, which is half of a small machine.

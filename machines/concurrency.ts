@@ -5,11 +5,11 @@ import { stored } from "./lib/persist.ts";
 import { clip } from "./lib/text.ts";
 import { write } from "./lib/write.ts";
 
-/** The workflow-run controller fires every event; a `message` names the other one. */
+/** The workflow-run controller sends every event. A `message` names the other member. */
 export type ConcurrencyEvent =
-  /** Another one of the group is in progress. */
+  /** Another member of the group is in progress. */
   | { type: "WAIT"; message: string }
-  /** It is the first of its group. */
+  /** This member is first in its group. */
   | { type: "PROCEED" }
   /** A newer member replaces this one. */
   | { type: "SUPERSEDE"; message: string };

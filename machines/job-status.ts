@@ -82,7 +82,7 @@ export interface Repeat {
   /** The reason why the attempt ended. */
   readonly reason: Reason;
   readonly message: string;
-  /** The next one begins no earlier: milliseconds since the epoch. */
+  /** The earliest start of the next attempt, in milliseconds since the epoch. */
   readonly notBefore: number;
   readonly now: number;
 }
@@ -126,7 +126,7 @@ export function reopen(job: JobStatus, opened: { runAttempt: number; attempt: nu
   };
 }
 
-/** The attempts of a job that has ended, the last one included. */
+/** Returns the attempts of a finished job, including the last attempt. */
 function attemptsOf({ phase, attempt, attempts = [], reason, startTime, completionTime }: JobStatus): JobAttempt[] {
   if (attempt === undefined) return attempts;
   const last = {
@@ -158,13 +158,13 @@ export function causeOf(steps: readonly StepStatus[]): { reason: SkipReason; mes
   return { reason: reasonOf(bad?.reason), message: notSucceeded(`step ${bad?.name}`, bad ?? {}) };
 }
 
-/** Whether taking the steps over would change anything. */
+/** Returns whether recording the steps would change anything. */
 export function stepsChanged(fields: JobFields, { steps, artifacts = [] }: Steps): boolean {
   if (!jsonEqual(fields.steps ?? [], steps)) return true;
   return artifacts.some((artifact) => !jsonEqual(fields.artifacts?.[artifact.name], artifact));
 }
 
-/** Takes the steps over; the latest successful step wins a name among the artifacts. */
+/** Records the steps. If several steps produce an artifact with the same name, the latest successful step wins. */
 export function setSteps(fields: JobFields, { steps, artifacts = [] }: Steps): JobFields {
   if (artifacts.length === 0) return { ...fields, steps };
   const fresh = Object.fromEntries(artifacts.map((artifact) => [artifact.name, artifact]));
@@ -202,7 +202,7 @@ export function stop(fields: JobFields, why: { reason: SkipReason; message: stri
   return { ...fields, reason: why.reason, message: clip(why.message) };
 }
 
-/** Must end, and may clean up before it has. */
+/** Records that the job must stop. It may clean up first. */
 export function askToEnd(fields: JobFields, why: Why<SkipReason>): JobFields {
   return { ...stop(fields, why), stopTime: timestamp(why.now) };
 }
@@ -214,7 +214,7 @@ export function stopped(fields: JobFields, when: End): JobFields {
   return end(rest, { reason, message: rest.message ?? "", ...when });
 }
 
-/** Whether it was the workflow that wanted the job to end. */
+/** Returns whether the reason means that the workflow asked the job to stop. */
 export function isCancelReason(reason: string | undefined): boolean {
   return jobCancelReasons.some((each) => each === reason);
 }
@@ -229,7 +229,7 @@ function reasonOf(step: string | undefined): SkipReason {
   return (["WorkspaceLost", ...cannotStartReasons] as const).find((reason) => reason === step) ?? "StepFailed";
 }
 
-/** The end itself. */
+/** Records the end of the job. */
 export function close(fields: JobFields, why: Why<Reason>): JobFields {
   const { reason, message, now, outputs, continued = false } = why;
   return {
@@ -242,10 +242,10 @@ export function close(fields: JobFields, why: Why<Reason>): JobFields {
   };
 }
 
-/** Characters that a step repeats of why it will not run. */
+/** The maximum length of the message that explains why a step is skipped. */
 const skippedMessage = 128;
 
-/** Steps whose turn has not come get their end from their own machine. */
+/** Skips the steps that have not started, using their own statechart. */
 export function skipWaiting(steps: readonly StepStatus[], why: Why<SkipReason>): StepStatus[] {
   // There can be thousands of these messages. The parent's status has the full text.
   const message = clip(why.message, skippedMessage);

@@ -55,7 +55,7 @@ export interface RunEnd {
   readonly now: number;
 }
 
-/** Names that a step or job tries before it gives up (the bound of `collision` in the schema). */
+/** The number of names that a step or job tries before it gives up (the schema's limit on `collision`). */
 export const maxCollisions = 100;
 
 /** Whether the child Run was recorded as existing. */
@@ -83,7 +83,7 @@ export interface Sight {
   readonly startTime: string;
   /** The attempt number, if the Run has been retried. */
   readonly attempt?: number;
-  /** With a reason when it waits for something (its own `status.reason`). */
+  /** The Run's `status.reason`, if it is waiting for something. */
   readonly reason?: string;
   readonly message?: string;
 }
@@ -158,7 +158,7 @@ function ended(fields: StepFields, end: RunEnd): StepFields {
   };
 }
 
-/** Without any word about waiting. */
+/** Removes the waiting reason from the status. */
 function silent(fields: StepFields): StepFields {
   const { reason: _reason, message: _message, ...rest } = fields;
   return rest;

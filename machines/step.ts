@@ -12,11 +12,11 @@ import { neverBegins } from "./work/turn.ts";
  * SKIP and CANCEL report an observation of the Run. `now` is milliseconds since the epoch.
  */
 export type StepEvent =
-  /** It is its turn; `runName` is the name of the Run to create. */
+  /** The step is due. `runName` is the name of the Run to create. */
   | { type: "START"; runName: string; now: number }
-  /** It is its turn, and no Run can be made of it. */
+  /** The step is due, but no Run can be built from it. */
   | { type: "CANNOT_START"; reason: moves.CannotStartReason; message: string; continued?: boolean; now: number }
-  /** It will never be its turn. */
+  /** The step will never run. */
   | { type: "SKIP"; reason: moves.SkipReason; message: string; now: number }
   /** The Run exists and has not ended. */
   | ({ type: "CHILD_SEEN" } & moves.Sight)
@@ -29,7 +29,7 @@ export type StepEvent =
   | AbsenceEvent<{ runName: string }>
   /** The Run was never claimed, and its workspace was replaced. `runName` is the name of the replacement Run. */
   | { type: "REPLACE"; runName: string; message: string; now: number }
-  /** It must end; fired again as long as the Run has not been asked to. */
+  /** The step must stop. This is sent repeatedly until the Run has been asked to terminate. */
   | { type: "CANCEL" };
 
 /** `step` is the name of the step. */
@@ -42,11 +42,11 @@ export type StepEffect =
   | { type: "deleteRun"; step: string; runName: string };
 
 export interface StepContext {
-  /** Everything of the status but the phase, which is the state. */
+  /** The status without the phase, which is the state. */
   status: moves.StepFields;
 }
 
-/** The life of a step: one child Run, created once, followed to its end. */
+/** The lifecycle of a step. It creates one child Run and follows it until it ends. */
 export const stepMachine = setup({
   types: {
     context: {} as StepContext,
@@ -74,7 +74,7 @@ export const stepMachine = setup({
   },
   guards: {
     ...childGuards,
-    /** The Run was not recorded as seen yet, waits for something else now, or is tried again. */
+    /** The Run is not recorded as seen yet, has a new waiting reason, or is being retried. */
     tellsSomethingNew: ({ context }, seen: moves.Sight) => moves.isNews(context.status, seen),
   },
 }).createMachine({

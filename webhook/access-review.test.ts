@@ -37,7 +37,7 @@ const review = (status: unknown, requester = ann) => {
   return { answer: reviewUse(transport, requester, workspace), requests };
 };
 
-test("the review is for the verb use, the subresource use and the name of the workspace, and for all that is known of the requester", async () => {
+test("the review has the verb use, the subresource use, the workspace's name and the requester's full identity", async () => {
   const { answer, requests } = review({ allowed: true });
   await answer;
   expect(requests).toMatchObject([
@@ -67,7 +67,7 @@ test("the review is for the verb use, the subresource use and the name of the wo
   ]);
 });
 
-test("what is not known of the requester is left out", async () => {
+test("unknown requester attributes are omitted", async () => {
   const { answer, requests } = review({ allowed: true }, { username: "bob" });
   await answer;
   const { spec = {} } = Object(requests[0]?.body) as { spec?: object };
@@ -99,23 +99,23 @@ test.each([
   ["a word for a truth value", { allowed: "true" }],
   ["a number for a denial", { allowed: true, denied: 0 }],
   ["nothing", null],
-])("an answer with %s is none", async (_, status) => {
+])("a response with %s is invalid", async (_, status) => {
   await expect(review(status).answer).rejects.toThrow("does not specify whether access is allowed");
 });
 
-test("no answer at all is none", async () => {
+test("an empty response is invalid", async () => {
   const { transport } = server(() => undefined);
   await expect(reviewUse(transport, ann, workspace)).rejects.toThrow("does not specify whether access is allowed");
 });
 
-test("an error of the API server is passed on", async () => {
+test("an API server error is propagated", async () => {
   const { transport } = server(() => {
     throw new StatusError(failure(403, "Forbidden", "not you"));
   });
   await expect(reviewUse(transport, ann, workspace)).rejects.toThrow("not you");
 });
 
-test("the review has about two seconds", async () => {
+test("the review times out after about two seconds", async () => {
   expect(reviewTimeoutMs).toBe(2000);
   const { transport, clock } = server(() => new Promise(() => {}));
   const asked = reviewUse(transport, ann, workspace);

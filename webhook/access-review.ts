@@ -4,7 +4,7 @@ import { type Access, reviewAccess } from "#kube/access-review.ts";
 import type { Requester } from "#kube/requester.ts";
 import type { Transport } from "#kube/transport.ts";
 
-/** How long the API server has for a review, in milliseconds: about two seconds, as the specification has it. */
+/** The timeout of a review, in milliseconds. The specification requires about two seconds. */
 export const reviewTimeoutMs = 2000;
 
 /** The only permission that is required to create a Run in a workspace. */

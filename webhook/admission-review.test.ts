@@ -19,16 +19,16 @@ const question = readReview(
 const answer = (warnings: readonly string[]) =>
   JSON.parse(answerTo(question, { kind: "admitted", warnings })).response as { warnings?: string[] };
 
-test("who asks is read with the question", () => {
+test("the requester is parsed with the request", () => {
   expect(question.review?.requester).toEqual({ username: "ann", groups: ["devs"] });
 });
 
-test("warnings go with the permission, and an answer without any has none", () => {
+test("an allowed response includes warnings only if there are any", () => {
   expect(answer(["there is no Action x"])).toEqual({ uid: "1", allowed: true, warnings: ["there is no Action x"] });
   expect(answer([])).toEqual({ uid: "1", allowed: true });
 });
 
-test("warnings stay within what an API server passes on: 256 characters each, 4096 in all", () => {
+test("warnings stay within the API server's limits of 256 characters each and 4096 in total", () => {
   const { warnings = [] } = answer(Array.from({ length: 50 }, (_, n) => `${n} ${"x".repeat(300)}`));
   expect(Math.max(...warnings.map((text) => text.length))).toBe(256);
   expect(warnings.join("").length).toBeLessThanOrEqual(4096);

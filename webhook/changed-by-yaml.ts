@@ -3,10 +3,11 @@ import { isMap, membersOf } from "#workflows/github/model.ts";
 import { truthWords } from "#workflows/yaml-words.ts";
 
 /**
- * Warnings for what kubectl may have changed in a workflow before it reached us: YAML 1.1 makes `1.1` of `1.10`, rounds long numbers,
- * and calls the job `y` "true". `NO` that became `false` looks like a `false` that was written, and `0123` like `83`.
+ * Returns warnings for values that kubectl may have changed before sending a workflow. YAML 1.1 turns `1.10` into `1.1`, rounds
+ * long numbers, and renames the job `y` to "true". Some changes are undetectable, such as `NO` becoming `false` and `0123`
+ * becoming `83`.
  *
- * @param spec of a Workflow, a WorkflowRun or an Action
+ * @param spec the spec of a Workflow, WorkflowRun or Action
  */
 export function changedByYaml(spec: unknown): string[] {
   if (!isMap(spec)) return [];
@@ -25,7 +26,7 @@ export function changedByYaml(spec: unknown): string[] {
   return [...inputs, ...inWork(spec, "spec"), ...jobs];
 }
 
-/** The variables and inputs of something, and of its steps. */
+/** Checks the variables and inputs of an object and of its steps. */
 function inWork(work: unknown, path: string): string[] {
   if (!isMap(work)) return [];
   const own = ["env", "with"].flatMap((field) =>

@@ -6,7 +6,7 @@ import type { Review } from "./review.ts";
 const text = { type: "string" };
 const texts = { type: "object", additionalProperties: text };
 
-/** What every API server holds metadata to (apimachinery meta/v1); only what is read here. */
+/** The metadata schema that every API server enforces (apimachinery meta/v1), limited to the fields used here. */
 const metadata = {
   type: "object",
   properties: {
@@ -30,12 +30,12 @@ const metadata = {
   },
 };
 
-/** What no walk through a value comes to the end of. */
+/** Values that are nested deeper than this cannot be traversed. */
 const maxLevels = 1000;
 
 const compiled = new Map<Kind, ValidateFunction>();
 
-/** Compiled when they are needed, which they are not as long as API servers do what they should. */
+/** Compiles validators on demand. They are never needed while API servers behave correctly. */
 function validatorOf(kind: Kind): ValidateFunction {
   const validate =
     compiled.get(kind) ??

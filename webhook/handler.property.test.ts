@@ -1,4 +1,4 @@
-/** Whatever comes in and whatever the API server answers: nobody gets into a workspace without a clear yes. */
+/** For any request and any API server response, access to a workspace requires an explicit allow. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { createClient } from "#kube/client.ts";
@@ -10,7 +10,7 @@ import { createHandler } from "./handler.ts";
 import { liveLookups } from "./lookups.ts";
 import { type Child, childMeta, controller, owner, run, workspace } from "./testing/objects.ts";
 
-/** A webhook whose API server answers each path as told. */
+/** Creates a webhook whose API server returns the given response for each path. */
 function webhook(answers: (path: string) => unknown) {
   const clock = new VirtualClock();
   const handle = async ({ path }: { path: string }) => answers(path);
@@ -25,7 +25,7 @@ const notFound = () => {
   throw new StatusError(failure(404, "NotFound", "not there"));
 };
 
-test("any body gets an answer that says no, or an error", async () => {
+test("any body gets a denial or an error", async () => {
   const { handle } = webhook(notFound);
   const half = fc.record({
     apiVersion: fc.constant("admission.k8s.io/v1"),
@@ -83,7 +83,7 @@ const userInfo = fc.oneof(
   }),
 );
 
-test("whoever is not the controller gets in only by an answer that allows it and does not deny it", async () => {
+test("users other than the controller are admitted only by a review that allows and does not deny", async () => {
   let admitted = 0;
   await fc.assert(
     fc.asyncProperty(userInfo, status, async (who, said) => {
@@ -114,10 +114,10 @@ const odd: fc.Arbitrary<Child> = fc.record(
   { requiredKeys: [] },
 ) as fc.Arbitrary<Child>;
 
-/** As the controller makes it, or with something odd. */
+/** A child as the controller creates it, or with an anomaly. */
 const child = fc.oneof(fc.constant<Child>({}), odd);
 
-test("the controller gets in only when owner, UID, labels and job all agree, and no review can help it", async () => {
+test("the controller is admitted only if owner, UID, labels and job all match, regardless of any review", async () => {
   let admitted = 0;
   await fc.assert(
     fc.asyncProperty(child, child, fc.constantFrom("w-uid", "w-uid", "new"), async (ofRun, ofWorkspace, liveUid) => {

@@ -15,7 +15,7 @@ import { controller } from "./testing/objects.ts";
 function arrange() {
   const clock = new VirtualClock();
   const api = new TinyApi();
-  /** What the API server says of the right to use a workspace. */
+  /** The API server's response to the access review for a workspace. */
   let access: object | undefined;
   const answering: ApiHandler = {
     async handle(request) {
@@ -93,7 +93,7 @@ test.each([
   [{ operation: "UPDATE", object: valid }, "the UPDATE of a Run has no oldObject"],
   [{ operation: "UPDATE", object: null, oldObject: valid }, "the UPDATE of a Run has no object"],
   [{ operation: "CREATE", object: null }, "the CREATE of a Run has no object"],
-])("what lacks something that is judged is refused as malformed, and not admitted: %j", async (given, why) => {
+])("a request that lacks a required field is rejected as malformed: %j", async (given, why) => {
   const { ask } = arrange();
   expect(await ask(question(given))).toEqual({ status: 400, answer: expect.stringContaining(why) });
 });
@@ -136,7 +136,7 @@ const formless: Record<string, { given: Given; says: RegExp }> = {
 };
 
 test.each(Object.entries(formless))(
-  "what an API server would not send is malformed, and no failure of ours: %s",
+  "a request that no API server would send is malformed, not an internal error: %s",
   async (_, { given, says }) => {
     const { ask } = arrange();
     const { status, answer } = await ask(question({ object: valid, ...given }));
@@ -144,12 +144,12 @@ test.each(Object.entries(formless))(
   },
 );
 
-test("a small body that would be large in memory is refused before it is made", async () => {
+test("a small body that would be large in memory is rejected before it is parsed", async () => {
   const body = JSON.stringify(question({ object: valid })).replace("{", `{"a":[${"{},".repeat(500_000)}0],`);
   expect(await arrange().ask(body)).toEqual({ status: 400, answer: "the body has more than 500000 values\n" });
 });
 
-test("a list that is longer than an API server lets pass is malformed, before rules look at each of its items", async () => {
+test("a list longer than an API server allows is malformed, before rules inspect its items", async () => {
   const steps = Array.from({ length: 20_000 }, () => ({ name: "s" }));
   const object = { metadata: { name: "a" }, spec: { jobs: { a: { "runs-on": "bash", steps } } } };
   const { status, answer } = await arrange().ask(question({ kind: "Workflow", object }));
@@ -159,13 +159,13 @@ test("a list that is longer than an API server lets pass is malformed, before ru
   ]);
 });
 
-test("a body of another kind is told what is understood, whatever it is", async () => {
+test("a body of any other kind gets an error that names what is supported", async () => {
   const { ask } = arrange();
   const says = "object list is not supported; expected admission.k8s.io/v1 AdmissionReview\n";
   expect(await ask({ apiVersion: deep, kind: [] })).toEqual({ status: 400, answer: says });
 });
 
-test("a spec nested without end is refused like any other fault, whether it is new or changed", async () => {
+test("an excessively nested spec is rejected like any other error, on create and update", async () => {
   const { ask } = arrange();
   const object = { metadata: { name: "a" }, spec: jobs(deep) };
   const before = { metadata: { name: "a" }, spec: jobs(1) };
@@ -175,7 +175,7 @@ test("a spec nested without end is refused like any other fault, whether it is n
   }
 });
 
-test("a refusal has the path of each field, what is wrong and what to write, as kubectl shows it", async () => {
+test("a rejection has each field's path, the problem and the fix, as kubectl shows them", async () => {
   const { ask } = arrange();
   const object = run({ isolation: "Pod", affinity: {}, env: [{ name: "KRUNTIME_OUTPUTS", value: "x" }] });
   const { status, answer } = await ask(question({ object }));
@@ -204,14 +204,14 @@ test("a workspace is looked up when the Run is created", async () => {
   expect((await ask(question({ object: inAbsentWorkspace }))).answer.response.allowed).toBe(true);
 });
 
-test("a name that the API server has yet to make is told by its beginning", async () => {
+test("a name that is yet to be generated is reported by its prefix", async () => {
   const { ask } = arrange();
   const { spec } = inAbsentWorkspace;
   const { answer } = await ask(question({ object: { metadata: { generateName: "a-", namespace: "n" }, spec } }));
   expect(answer.response.status.details.name).toBe("a-");
 });
 
-test("who may not use the workspace is told so by 403, as RBAC would", async () => {
+test("a user who may not use the workspace gets a 403, as from RBAC", async () => {
   const { client, ask, answerReviews } = arrange();
   await client.of(persistentWorkspaces).create({ metadata: { name: "w", namespace: "n" }, spec: { runtime: "bash" } });
   answerReviews({ allowed: false });
@@ -225,16 +225,16 @@ test("who may not use the workspace is told so by 403, as RBAC would", async () 
   expect(answer.response.status.message).toMatch(/^runs\.kruntimes\.io "a" is forbidden: user "ann" may not use/);
 });
 
-test("the identity of the controller is the configured one", async () => {
+test("the controller is identified by the configured name", async () => {
   const { client, ask, answerReviews } = arrange();
   await client.of(persistentWorkspaces).create({ metadata: { name: "w", namespace: "n" }, spec: { runtime: "bash" } });
-  // It would be allowed if it were asked for.
+  // A review would allow it if one were requested.
   answerReviews({ allowed: true });
   const asked = question({ object: inAbsentWorkspace, userInfo: { username: controller } });
   expect((await ask(asked)).answer.response.status).toMatchObject({ code: 403 });
 });
 
-test("the proof of the controller costs two reads from the memory of the API server, that of the WorkflowRun without its status", async () => {
+test("the controller's proof takes two reads from the API server's cache, without the WorkflowRun's status", async () => {
   const { api, client, ask } = arrange();
   const owner = await client.of(workflowRuns).create({ metadata: { name: "ci", namespace: "n" }, spec: { jobs: {} } });
   const { uid } = owner.metadata;
@@ -257,7 +257,7 @@ test("the proof of the controller costs two reads from the memory of the API ser
   ]);
 });
 
-test("a permission that cannot be found out is refused, whatever the failurePolicy; clients may try again", async () => {
+test("a permission that cannot be checked is denied under any failurePolicy, and clients may retry", async () => {
   const { api, ask } = arrange();
   api.before = () => {
     throw new StatusError(failure(500, "InternalError", "etcd is away"));
@@ -265,11 +265,11 @@ test("a permission that cannot be found out is refused, whatever the failurePoli
   const { status, answer } = await ask(question({ object: inAbsentWorkspace }));
   expect([status, answer.response.allowed, answer.response.status.code]).toEqual([200, false, 503]);
   expect(answer.response.status.message).toContain("etcd is away");
-  // Kubernetes makes a Retry-After of it, without which clients give up.
+  // Kubernetes turns this into a Retry-After header. Without it, clients give up.
   expect(answer.response.status.details.retryAfterSeconds).toBe(1);
 });
 
-test("a request that does not say who asks is refused where that matters", async () => {
+test("a request without a user is rejected if a permission is needed", async () => {
   const { ask } = arrange();
   const { answer } = await ask(question({ object: inAbsentWorkspace, userInfo: {} }));
   expect(answer.response).toMatchObject({ allowed: false, status: { code: 503 } });
@@ -278,21 +278,16 @@ test("a request that does not say who asks is refused where that matters", async
 
 const hangs = { lookup: /persistentworkspaces/, review: /subjectaccessreviews/ };
 
-test.each(Object.entries(hangs))(
-  "a %s that hangs is given up before the API server gives up on us",
-  async (_, path) => {
-    const { api, client, clock, ask } = arrange();
-    await client
-      .of(persistentWorkspaces)
-      .create({ metadata: { name: "w", namespace: "n" }, spec: { runtime: "bash" } });
-    api.before = (request) => (path.test(request.path) ? new Promise(() => {}) : undefined);
-    const asked = ask(question({ object: inAbsentWorkspace }));
-    await clock.elapse(3500);
-    expect((await asked).answer.response).toMatchObject({ allowed: false, status: { code: 503 } });
-  },
-);
+test.each(Object.entries(hangs))("a hanging %s times out before the API server's webhook timeout", async (_, path) => {
+  const { api, client, clock, ask } = arrange();
+  await client.of(persistentWorkspaces).create({ metadata: { name: "w", namespace: "n" }, spec: { runtime: "bash" } });
+  api.before = (request) => (path.test(request.path) ? new Promise(() => {}) : undefined);
+  const asked = ask(question({ object: inAbsentWorkspace }));
+  await clock.elapse(3500);
+  expect((await asked).answer.response).toMatchObject({ allowed: false, status: { code: 503 } });
+});
 
-test("when nobody's permission depends on it, a failing API server is an HTTP error, so that the failurePolicy decides", async () => {
+test("if no permission is involved, an API server failure is an HTTP error, so the failurePolicy decides", async () => {
   const { api, ask } = arrange();
   api.before = () => {
     throw new StatusError(failure(500, "InternalError", "etcd is away"));
@@ -310,13 +305,13 @@ test.each([
   ],
   ["something else", "null", "is not supported"],
   ["no request", { apiVersion: "admission.k8s.io/v1", kind: "AdmissionReview" }, "has no request with a uid"],
-])("%s is refused as malformed", async (_, body, message) => {
+])("%s is rejected as malformed", async (_, body, message) => {
   const { status, answer } = await arrange().ask(body);
   expect(status).toBe(400);
   expect(answer).toContain(message);
 });
 
-test("reviews are counted by what came of them", async () => {
+test("reviews are counted by outcome", async () => {
   const { api, ask, shown } = arrange();
   await ask(question({ object: valid }));
   await ask(question({ object: valid }));
@@ -332,7 +327,7 @@ test("reviews are counted by what came of them", async () => {
   ]);
 });
 
-test("what callers make up is neither counted nor kept by its name", async () => {
+test("caller-supplied names are neither counted nor retained", async () => {
   const { ask, shown } = arrange();
   for (let i = 0; i < 50; i++) {
     await ask(question({ operation: `OP${i}`, kind: `Kind${i}`, group: "example.com", object: valid }));

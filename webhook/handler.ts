@@ -20,7 +20,7 @@ export interface HandlerDeps extends ReviewDeps {
 }
 
 export interface Handler {
-  /** Answers `POST /validate`. */
+  /** Handles `POST /validate`. */
   handle(request: Pick<HttpRequest, "body">): Promise<HttpAnswer>;
   metrics(): readonly Metric[];
 }
@@ -93,10 +93,10 @@ export function createHandler({ clock, logger, ...deps }: HandlerDeps): Handler 
   };
 }
 
-/** What the caller did wrong, if that is why a review failed. */
+/** Returns the caller's mistake, if that is why a review failed. */
 function clientErrorOf(error: unknown, question: Question | undefined): string | undefined {
   if (error instanceof MalformedReviewError) return error.message;
-  // What JavaScript throws when something is not there, or when there is no end to it.
+  // JavaScript throws these errors for a missing value or unbounded recursion.
   const isOfForm = error instanceof TypeError || error instanceof RangeError;
   return isOfForm && question?.review !== undefined ? schemaError(question.review) : undefined;
 }

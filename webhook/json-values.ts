@@ -1,8 +1,8 @@
 const [quote, comma, bracket, brace] = ['"', ",", "[", "{"].map((text) => text.charCodeAt(0));
 
 /**
- * Whether a JSON text has more values than that, found out without making them: `{}` takes two bytes to send, and thirty times as
- * much to keep.
+ * Reports whether a JSON string has more than `limit` values, without parsing it. `{}` takes two bytes to send, but thirty times
+ * as much in memory.
  */
 export function hasMoreValues(json: string, limit: number): boolean {
   let values = 0;
@@ -14,7 +14,7 @@ export function hasMoreValues(json: string, limit: number): boolean {
   return false;
 }
 
-/** Where the quote stands that ends the text which begins at `from`. */
+/** Returns the offset of the closing quote of the string that starts at `from`. */
 function endOfText(json: string, from: number): number {
   for (let at = from; ; ) {
     at = json.indexOf('"', at + 1);

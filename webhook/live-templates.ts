@@ -4,7 +4,7 @@ import { compilingWorkflow } from "#workflows/compile-workflow.ts";
 import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
 import type { Lookups } from "./lookups.ts";
 
-/** Compiles a workflow with the Actions and Workflows that it uses as they are now. What is not there is an error. */
+/** Compiles a workflow with the current versions of the Actions and Workflows that it uses. A missing template is an error. */
 export async function compileLive(
   spec: WorkflowSpec,
   namespace: string,
@@ -20,8 +20,8 @@ export async function compileLive(
 }
 
 /**
- * What a Workflow uses and what does not fit yet. No errors: it may be applied before what it uses, in whatever order files are read.
- * A WorkflowRun needs it all.
+ * Returns warnings for templates that a Workflow uses and that are missing or do not match yet. They are not errors, because
+ * files may be applied in any order. A WorkflowRun requires all of them.
  */
 export async function usageWarnings(
   spec: WorkflowSpec,

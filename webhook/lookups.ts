@@ -25,20 +25,20 @@ export interface Lookups {
   workflowRun(namespace: string, name: string): Promise<WorkflowRun | undefined>;
   workflow(namespace: string, name: string): Promise<Workflow | undefined>;
   action(namespace: string, name: string): Promise<Action | undefined>;
-  /** The frozen templates of a WorkflowRun, or what else has that name. */
+  /** Returns a WorkflowRun's frozen templates, or any other object with that name. */
   snapshot(namespace: string, name: string): Promise<ControllerRevision | undefined>;
   /**
-   * As the API server remembers it, without asking its storage: mostly the present, now and then moments behind. No is no answer,
-   * then: what is not there may only not be there yet.
+   * Reads from the API server's cache instead of its storage. The result may be slightly stale, so a missing object may just not
+   * be cached yet.
    */
   recentWorkspace(namespace: string, name: string): Promise<PersistentWorkspace | undefined>;
-  /** Likewise, and without its spec and status, which may be large. */
+  /** Also reads from the API server's cache, and omits the spec and status, which may be large. */
   recentWorkflowRun(namespace: string, name: string): Promise<KubeObject | undefined>;
-  /** Does long work so that other requests go on meanwhile. */
+  /** Runs long work in slices, so that other requests are not blocked. */
   inSlices<T>(work: Work<T>): Promise<T>;
-  /** Whether somebody has the right `use` on a workspace. */
+  /** Checks whether a user has the `use` permission on a workspace. */
   mayUse(requester: Requester, namespace: string, workspace: string): Promise<Access>;
-  /** Whether somebody may create WorkflowRuns. */
+  /** Checks whether a user may create WorkflowRuns. */
   mayStart(requester: Requester, namespace: string): Promise<Access>;
 }
 
@@ -48,10 +48,10 @@ export interface Lookups {
  */
 export const lookupTimeoutMs = 1500;
 
-/** What has no part but its metadata (meta.k8s.io/v1). */
+/** Requests only an object's metadata (meta.k8s.io/v1). */
 const metadataOnly = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1";
 
-/** The version that an API server answers from its own memory (Kubernetes API concepts, resource versions of `get`). */
+/** The resource version that an API server serves from its cache. See the semantics of `get` in Kubernetes API concepts. */
 const remembered = { resourceVersion: "0" };
 
 /** Looks up objects through the API server, never in a local cache. */

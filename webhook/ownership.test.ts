@@ -66,7 +66,7 @@ test.each(Object.entries(cases))("%s", (_, given) => {
   else expect(missing).toContain(given.want);
 });
 
-test("two controllers are none", () => {
+test("an object with two controllers has no controller", () => {
   const metadata = childMeta("r");
   const twice = {
     ...metadata,

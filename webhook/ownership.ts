@@ -2,7 +2,7 @@ import { apiVersion, labels } from "#api/labels.ts";
 import type { KubeObject, OwnerReference } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 
-/** The WorkflowRun that an object names as its controller; undefined when it names none, or something else. */
+/** Returns the WorkflowRun that an object names as its controller, or undefined if it names none or another kind. */
 export function controllingWorkflowRun({ metadata }: KubeObject): OwnerReference | undefined {
   const controllers = (metadata.ownerReferences ?? []).filter(({ controller }) => controller === true);
   const [only] = controllers;
@@ -11,16 +11,17 @@ export function controllingWorkflowRun({ metadata }: KubeObject): OwnerReference
 }
 
 /**
- * What is missing for the proof that Run and workspace belong to one job of one WorkflowRun; undefined when it is complete.
+ * Returns what is missing to prove that a Run and a workspace belong to the same job of one WorkflowRun, or undefined if the
+ * proof is complete.
  *
- * W1  the Run's controller is a WorkflowRun
- * W2  so is the workspace's
- * W3  it is the same one, by name and UID
- * W4  it lives: of that UID, and not being deleted
- * W5  both carry its UID as their label
- * W6  both carry the label of the same job
+ * - W1: The Run's controller is a WorkflowRun.
+ * - W2: The workspace's controller is a WorkflowRun.
+ * - W3: Both are the same WorkflowRun, by name and UID.
+ * - W4: It exists with that UID and is not being deleted.
+ * - W5: Both objects are labelled with its UID.
+ * - W6: Both objects are labelled with the same job.
  *
- * @param workflowRun what has the name that the Run refers to, read live
+ * @param workflowRun the live object with the name that the Run refers to
  */
 export function missingProof(
   run: KubeObject,

@@ -39,7 +39,7 @@ test("a Workflow cannot be changed into one that does not compile", async () => 
   expect(await update("Workflow", good, workflow({ a: job(), b: job(["a"]) }))).toEqual([]);
 });
 
-test("one from before a rule existed can lose a label and be repaired step by step, and gets no new faults", async () => {
+test("a Workflow that predates a rule can lose a label and be fixed gradually, but cannot gain new errors", async () => {
   expect(await update("Workflow", bad, workflow({ a: job(["missing"]) }, { labels: { seen: "yes" } }))).toEqual([]);
   expect(await update("Workflow", bad, workflow({ a: job(["missing"]), b: job() }))).toEqual([]);
   expect(await update("Workflow", bad, workflow({ a: job(["missing"]), b: job(["none"]) }))).toEqual([
@@ -56,7 +56,7 @@ test("the same holds for an Action", async () => {
   expect(await update("Action", action("true"), action("echo"))).toEqual([]);
 });
 
-test("what a WorkflowRun refers to is looked up once its own text is right", async () => {
+test("a WorkflowRun's references are looked up only if its own spec is valid", async () => {
   const run = (spec: WorkflowRun["spec"]): WorkflowRun => ({
     metadata: { uid: "uid", name: "r", namespace: "n" },
     spec,
@@ -75,7 +75,7 @@ test("what a WorkflowRun refers to is looked up once its own text is right", asy
   expect(await create({ jobs: { a: job() } })).toEqual({ kind: "admitted", warnings: [] });
 });
 
-test("a change of a WorkflowRun looks nothing up: what it refers to is frozen", async () => {
+test("updating a WorkflowRun looks nothing up, because its references are frozen", async () => {
   const run = (spec: object): WorkflowRun => ({
     metadata: { uid: "uid", name: "r", namespace: "n" },
     spec: { workflowRef: { name: "gone" }, ...spec },
@@ -90,14 +90,14 @@ test("a change of a WorkflowRun looks nothing up: what it refers to is frozen", 
   ).toEqual([]);
 });
 
-test("only the creation of a Run in a workspace is a matter of permission", async () => {
+test("only creating a Run in a workspace needs a permission check", async () => {
   const run = (change: Partial<Run> = {}): Run => ({
     metadata: { uid: "uid", name: "r", namespace: "n" },
     spec: { runtime: "bash", source: { inline: "true" } },
     ...change,
   });
   const inWorkspace = run({ spec: { ...run().spec, workspace: { name: "w" } } });
-  // Nothing may be looked up, or these would throw.
+  // These calls would throw if anything were looked up.
   const ask = (change: Omit<Review, "namespace" | "kind">) => review({ namespace: "n", kind: "Run", ...change }, deps);
   expect(await ask({ operation: "CREATE", object: run() })).toMatchObject({ kind: "admitted" });
   const touched = { ...inWorkspace, metadata: { ...inWorkspace.metadata, labels: { a: "b" }, ownerReferences: [] } };
@@ -105,11 +105,11 @@ test("only the creation of a Run in a workspace is a matter of permission", asyn
     kind: "admitted",
   });
   expect(await ask({ operation: "CREATE", object: inWorkspace })).toMatchObject({ kind: "undecided" });
-  // What may not change is not known then.
+  // Without the old object, immutability cannot be checked.
   expect(await ask({ operation: "UPDATE", object: run() })).toMatchObject({ kind: "undecided" });
 });
 
-test("what kubectl may have changed in a workflow is warned of, with its place", async () => {
+test("values that kubectl may have changed in a workflow get a warning with their path", async () => {
   const env = { VERSION: 1.1, ID: 2 ** 60, COUNT: 5, CI: true, QUOTED: "1.10" };
   const steps = [{ name: "s", run: "true", env: { A: 0.5 } }];
   const object = workflow({ true: { ...job(), env, steps } });

@@ -27,39 +27,39 @@ export interface Review {
   readonly object: KubeObject;
   /** Present for UPDATE. */
   readonly oldObject?: KubeObject;
-  /** Absent when the request does not say who asks. */
+  /** Absent if the request does not identify the user. */
   readonly requester?: Requester;
 }
 
-/** What a decision needs beside the request. */
+/** The dependencies of a decision. */
 export interface ReviewDeps {
   readonly lookups: Lookups;
   /** User name of the controller, whose child Runs use the workspaces of their jobs without a review. */
   readonly controller: string;
 }
 
-/** Whether that is one of our kinds, whose objects {@link review} can judge. */
+/** Reports whether this is a kruntimes kind that {@link review} can validate. */
 export const isOwnKind = (kind: string): kind is Kind => Object.hasOwn(kinds, kind);
 
-/** Judges a request. What is wrong with the object itself comes first: then nothing has to be looked up. */
+/** Decides a request. The object itself is validated first, because an invalid object needs no lookups. */
 export async function review(request: Review, deps: ReviewDeps): Promise<Verdict> {
   const { operation, kind, object, oldObject } = request;
   if (operation === "UPDATE") {
-    // Nobody can tell what may not change.
+    // Without the old object, immutability cannot be checked.
     if (oldObject === undefined) return { kind: "undecided", message: `the UPDATE of a ${kind} has no oldObject` };
     const errors = validateUpdate(kind, oldObject, object);
     if (errors.length === 0) errors.push(...(await newCompileErrors(kind, oldObject, object, deps.lookups)));
     return errors.length > 0 ? verdictOf(errors) : withReferences(request, deps.lookups);
   }
   const errors = validateCreate(kind, object);
-  // What is refused by name already would only be refused again, in other words, by the compiler.
+  // The compiler would only repeat these errors in other words.
   if (errors.length === 0) errors.push(...(await compileErrors(kind, object, deps.lookups)));
   if (errors.length > 0) return verdictOf(errors);
   if (kind !== "Run") return withReferences(request, deps.lookups);
   return judgeRun(request.namespace, object as Run, request.requester, deps);
 }
 
-/** Both questions at once: each has its time, and the API server waits for the slower one only. */
+/** Runs both checks concurrently, each with its own timeout, so that the API server waits only for the slower one. */
 async function judgeRun(
   namespace: string,
   run: Run,
@@ -74,7 +74,10 @@ async function judgeRun(
   return use.kind === "invalid" ? verdictOf([...use.errors, ...errors]) : use;
 }
 
-/** What is referred to: a WorkflowRun needs it now, a template some time; the inputs of a Retry are declared there. */
+/**
+ * Validates references. A WorkflowRun needs them now, and a template needs them eventually. They also declare the inputs of a
+ * Retry.
+ */
 async function withReferences(request: Review, lookups: Lookups): Promise<Verdict> {
   const { operation, kind, namespace, object, oldObject } = request;
   if (kind === "Workflow") {
@@ -84,7 +87,7 @@ async function withReferences(request: Review, lookups: Lookups): Promise<Verdic
     if (scheduled.kind !== "admitted") return scheduled;
     return verdictOf([], [...changedByYaml(spec), ...(await usageWarnings(spec, namespace, lookups))]);
   }
-  // What a WorkflowRun refers to cannot change, and is frozen.
+  // A WorkflowRun's references are immutable and frozen.
   if (operation === "UPDATE") return admitted;
   if (kind === "WorkflowAction")
     return verdictOf(await workflowActionErrors(object as WorkflowAction, namespace, lookups));
@@ -94,7 +97,7 @@ async function withReferences(request: Review, lookups: Lookups): Promise<Verdic
   return verdictOf(await workflowRunErrors(run, namespace, lookups), changedByYaml(run.spec));
 }
 
-/** What a change of a template makes wrong; what was wrong before is not held against it. */
+/** Returns the errors that an update to a template introduces. Existing errors are ignored. */
 async function newCompileErrors(
   kind: Kind,
   old: KubeObject,
@@ -104,7 +107,7 @@ async function newCompileErrors(
   if (kind !== "Workflow" && kind !== "Action") return [];
   if (jsonEqual((old as Workflow | Action).spec, (object as Workflow | Action).spec)) return [];
   const before = await compileErrors(kind, old, lookups);
-  // Messages name what there is instead, which the change may be about.
+  // Ignore the messages, because they list alternatives that the update may change.
   const isOld = ({ path, type }: FieldError) => before.some((was) => was.path === path && was.type === type);
   return (await compileErrors(kind, object, lookups)).filter((error) => !isOld(error));
 }

@@ -16,7 +16,7 @@ export async function runtimeErrors(run: Run, namespace: string, lookups: Lookup
   return [...referenceErrors(run, runtime.spec), ...artifactErrors(run, runtime.spec)];
 }
 
-/** Secrets and ConfigMaps are for Runs only where the Runtime lists them. */
+/** Runs may use only the Secrets and ConfigMaps that the Runtime lists. */
 function referenceErrors(run: Run, runtime: RuntimeSpec): FieldError[] {
   return referencesOf(run)
     .filter((reference) => !isListed(runtime, reference))

@@ -15,7 +15,7 @@ test.each<[string, string | undefined, Lookups["mayStart"]]>([
   ["forbidden", "0 0 * * *", no],
   ["undecided", "0 0 * * *", () => Promise.reject(new Error("away"))],
   ["admitted", undefined, no],
-])("a schedule needs the right to start runs: %s with %s", async (kind, cron, mayStart) => {
+])("a schedule needs permission to start runs: %s with %s", async (kind, cron, mayStart) => {
   const request = {
     kind: "Workflow",
     namespace: "default",

@@ -1,18 +1,18 @@
 import type { Cause } from "#api/causes.ts";
 import type { FieldError } from "#api/field-error.ts";
 
-/** What becomes of a request. */
+/** The decision on a request. */
 export type Verdict =
   | {
       readonly kind: "admitted";
-      /** What the requester should know all the same; one line each. */
+      /** Warnings for the requester, one line each. */
       readonly warnings: readonly string[];
     }
-  /** The object is wrong, whoever sends it. */
+  /** The object is invalid, whoever sends it. */
   | { readonly kind: "invalid"; readonly errors: readonly FieldError[] }
-  /** This requester may not do that. */
+  /** The requester lacks permission. */
   | { readonly kind: "forbidden"; readonly message: string; readonly causes?: Cause[] }
-  /** Whether the requester may do that could not be found out. Refused, since a permission is never assumed. */
+  /** The permission could not be checked. The request is denied, because a permission is never assumed. */
   | { readonly kind: "undecided"; readonly message: string };
 
 export const admitted: Verdict = { kind: "admitted", warnings: [] };

@@ -26,7 +26,7 @@ const action = (inputs: object, more: object = {}): WorkflowAction => ({
   spec: { workflowRef: { name: "w", ...more }, action: "Retry", retry: { inputs: { ...inputs } } },
 });
 
-/** The errors of an action on a run whose Workflow is frozen, unless that is said. */
+/** Returns the errors of an action on a run. By default, the run's Workflow is frozen. */
 async function errors(object: WorkflowAction, target: WorkflowRun | undefined, isFrozen = true) {
   const deps = {
     controller,
@@ -39,7 +39,7 @@ async function errors(object: WorkflowAction, target: WorkflowRun | undefined, i
   return verdict.kind === "invalid" ? verdict.errors.map(({ path, message }) => `${path}: ${message}`) : verdict.kind;
 }
 
-test("inputs of a Retry are judged by the Workflow as the run has frozen it", async () => {
+test("Retry inputs are validated against the run's frozen Workflow", async () => {
   expect(await errors(action({ count: "3", level: "high" }), run)).toBe("admitted");
   expect(await errors(action({ count: "x", level: "mid", other: 1 }), run)).toEqual([
     'spec.retry.inputs.other: Workflow "ci" has no input "other"',
@@ -59,7 +59,7 @@ test("what cannot be known at admission is left to the controller", async () => 
   expect(await errors(action({ other: 1 }, { uid: "another" }), run)).toBe("admitted");
 });
 
-test("an action without inputs, and a change of one, look nothing up", async () => {
+test("neither an action without inputs nor an update looks anything up", async () => {
   const deps = { controller, lookups: lookups({}) };
   const admitted = { kind: "admitted" };
   const asked = { kind: "WorkflowAction", namespace: "n" } as const;

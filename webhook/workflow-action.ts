@@ -9,8 +9,8 @@ import type { Lookups } from "./lookups.ts";
 import { controllingWorkflowRun } from "./ownership.ts";
 
 /**
- * What is wrong with the inputs of a Retry, as far as that can be known: the WorkflowRun has frozen the Workflow that declares them.
- * Everything else about its target is for the controller to answer, which sees it when the action is applied.
+ * Validates the inputs of a Retry against the WorkflowRun's frozen Workflow, if it is available. The controller checks
+ * everything else about the target when it applies the action.
  */
 export async function workflowActionErrors(
   { spec }: WorkflowAction,
@@ -22,7 +22,7 @@ export async function workflowActionErrors(
   if (Object.keys(inputs).length === 0) return [];
   const run = await lookups.workflowRun(namespace, workflowRef.name);
   const { uid = "" } = run?.metadata ?? {};
-  // The controller says so of one that is not there, or is a job of another one.
+  // The controller reports a run that is missing or is a child of another run.
   if (run === undefined || (workflowRef.uid ?? uid) !== uid || controllingWorkflowRun(run) !== undefined) return [];
   const declared = run.spec.workflowRef === undefined ? {} : await declaredInputs(run, uid, namespace, lookups);
   if (declared === undefined) return [];
@@ -30,7 +30,7 @@ export async function workflowActionErrors(
   return override.ok ? [] : override.errors;
 }
 
-/** The inputs that the frozen Workflow of a run declares; undefined when it is not frozen. */
+/** Returns the inputs that a run's frozen Workflow declares, or undefined if it is not frozen. */
 async function declaredInputs(
   run: Parameters<typeof readSnapshot>[1],
   uid: string,

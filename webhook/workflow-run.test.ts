@@ -106,7 +106,7 @@ test.each(Object.entries(cases))("%s", async (_, { spec, want }) => {
   expect(await errorsOf(run(spec))).toEqual(want.map((message) => expect.stringMatching(message)));
 });
 
-test("the run of a job that is a Workflow is not compared with the live one", async () => {
+test("a child run is not validated against the live Workflow", async () => {
   asked.length = 0;
   const ownerReferences = [
     { apiVersion: "kruntimes.io/v1alpha1", kind: "WorkflowRun", name: "p", uid: "u", controller: true },
@@ -115,7 +115,7 @@ test("the run of a job that is a Workflow is not compared with the live one", as
   expect(asked).toEqual([]);
 });
 
-test("what a Workflow uses may come after it: what is missing is a warning", async () => {
+test("a Workflow may be created before what it uses, so a missing template is a warning", async () => {
   const spec = parse(
     "{jobs: {a: {runs-on: b, steps: [{name: s, uses: later}]}, b: {uses: gone}, c: {uses: release, with: {version: v1}}}}",
   );

@@ -17,7 +17,7 @@ export async function workflowRunErrors(
   namespace: string,
   lookups: Pick<Lookups, "workflow" | "action" | "inSlices">,
 ): Promise<readonly FieldError[]> {
-  // A job that is a Workflow takes it from the snapshot of the run at the top; the live one may be another by now.
+  // A child run takes its Workflow from the top-level run's snapshot. The live Workflow may have changed since.
   if (controllingWorkflowRun(run) !== undefined) return [];
   const { jobs, workflowRef, inputs = {} } = run.spec;
   if (jobs !== undefined) {

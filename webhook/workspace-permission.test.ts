@@ -20,7 +20,7 @@ const broken = (error: Error) => async (): Promise<never> => {
 interface Case {
   readonly requester?: Requester | undefined;
   readonly run?: ReturnType<typeof run>;
-  /** What may be asked; anything else that is asked makes the decision undecided. */
+  /** The allowed lookups. Any other lookup makes the verdict undecided. */
   readonly given: Partial<Lookups>;
   readonly want: "admitted" | "invalid" | "forbidden" | "undecided";
   readonly says?: string;
@@ -199,7 +199,7 @@ const states: Record<string, Partial<ReturnType<typeof workspace>>> = {
 };
 
 test.each(Object.entries(states))(
-  "a workspace that is %s is no matter of permission: the Run is admitted and waits",
+  "a workspace that is %s does not affect permission, so the Run is admitted and waits",
   async (_, change) => {
     for (const more of [{}, { deletionTimestamp: "2026-01-01T00:00:00Z" }]) {
       const found = lookups({ workspace: async () => workspace({ ...plain, ...more }, change), mayUse: allowed });
@@ -210,7 +210,7 @@ test.each(Object.entries(states))(
   },
 );
 
-test("the namespace of the request counts, not the one that the Run claims", async () => {
+test("the request's namespace is used, not the namespace in the Run", async () => {
   const asked: string[] = [];
   const found = lookups({
     workspace: async (namespace, name) => {

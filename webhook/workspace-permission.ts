@@ -9,30 +9,32 @@ import type { Lookups } from "./lookups.ts";
 import { controllingWorkflowRun, missingProof } from "./ownership.ts";
 import { admitted, type Verdict } from "./verdict.ts";
 
-/** A Run that is to be created in a workspace, and who creates it. */
+/** A new Run in a workspace, and the user who creates it. */
 export interface UseOfWorkspace {
   readonly namespace: string;
   readonly run: Run;
-  /** Undefined when the request does not say who asks. */
+  /** Undefined if the request does not identify the user. */
   readonly requester: Requester | undefined;
 }
 
 /**
- * Whether a new Run may refer to its workspace. Only admission knows who asks; scheduler and agents trust this decision.
+ * Decides whether a new Run may use its workspace. Only admission knows the requester, so the scheduler and agents trust this
+ * decision.
  *
- * P1  the request has no user                           -> undecided
- * P2  no such workspace                                 -> invalid
- * P3  the workspace belongs to another Runtime          -> invalid
- * P4  the controller, Run and workspace of one live job -> admitted without a review; what the API server remembers is enough
- * P5  the controller, anything else                     -> forbidden without a review, after a look at what is stored
- * P6  any other user with the `use` permission          -> admitted
- * P7  any other user                                    -> forbidden
- * P8  no answer, or none that can be read               -> undecided
+ * - P1: The request has no user -> undecided
+ * - P2: The workspace does not exist -> invalid
+ * - P3: The workspace belongs to another Runtime -> invalid
+ * - P4: The controller, with a Run and workspace of one live job -> admitted without a review, from the API server's cache
+ * - P5: The controller, in any other case -> forbidden without a review, after checking the stored objects
+ * - P6: Any other user with the `use` permission -> admitted
+ * - P7: Any other user -> forbidden
+ * - P8: No response, or an unreadable response -> undecided
  *
- * The phase of the workspace is no matter of permission: a Run in one that is Pending, Lost or Released is admitted and waits.
- * Neither are later changes of labels and owner references: they are looked at here and never again, and spec.workspace is immutable.
+ * The workspace's phase does not affect permission. A Run in a Pending, Lost or Released workspace is admitted and waits. Later
+ * changes to labels and owner references do not matter either, because they are checked only here and spec.workspace is
+ * immutable.
  *
- * @param controller user name of the controller, the one identity that P4 and P5 are about
+ * @param controller the controller's user name, which is the only identity that P4 and P5 apply to
  */
 export async function judgeUse(use: UseOfWorkspace, lookups: Lookups, controller: string): Promise<Verdict> {
   const { requester } = use;
@@ -40,7 +42,7 @@ export async function judgeUse(use: UseOfWorkspace, lookups: Lookups, controller
   try {
     return await decide({ ...use, requester }, lookups, controller);
   } catch (error) {
-    // Whatever went wrong: a permission that was not given is none.
+    // Fail closed on any error.
     return undecided(errorMessage(error));
   }
 }
@@ -62,9 +64,10 @@ async function decide(
 }
 
 /**
- * The controller creates most of all Runs, each right after the workspace of its job. The memory of the API server mostly has both, at
- * half the time of its storage, and is no older than the roles that it decides the reviews of all others by. A Run of a WorkflowRun
- * that has gone a moment ago goes with it. Only a yes comes from there: what does not fit is looked at as it is stored.
+ * Decides a request from the controller, which creates most Runs, each right after its job's workspace. The API server's cache
+ * usually has both objects, is twice as fast as its storage, and is no staler than the roles that it uses for other users'
+ * reviews. A Run of a just-deleted WorkflowRun is deleted with it. The cache can only admit a request. Any mismatch is rechecked
+ * against storage.
  */
 async function judgeController(
   use: UseOfWorkspace & { readonly requester: Requester },
@@ -97,7 +100,7 @@ const nameOf = ({ spec }: Run): string => spec.workspace?.name ?? "";
 const absent = (namespace: string, name: string): Verdict =>
   wrong(`there is no PersistentWorkspace ${name} in namespace ${namespace}`, "Create it before the Run.");
 
-/** A Run cannot be in the workspace of another Runtime, whoever creates it. */
+/** A Run cannot use another Runtime's workspace, whoever creates it. */
 function misfit({ metadata, spec }: PersistentWorkspace, run: Run): Verdict | undefined {
   if (spec.runtime === run.spec.runtime) return undefined;
   const message = `workspace ${metadata.name} belongs to Runtime ${spec.runtime}, but the Run specifies Runtime ${run.spec.runtime}`;

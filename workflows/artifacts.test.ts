@@ -176,7 +176,7 @@ const plans = new Map([
   ["deploy", consumer],
 ]);
 
-test("stores that do not fit are found before a Run exists", () => {
+test("mismatched stores are detected before a Run exists", () => {
   const runtimes = new Map([
     ["builder", runtime("builder", claim("a"))],
     ["bash", runtime("bash", claim("b"))],
@@ -188,7 +188,7 @@ test("stores that do not fit are found before a Run exists", () => {
   });
 });
 
-test("a Runtime that is not there yet is no mismatch, and a job without artifacts needs no store", () => {
+test("a missing Runtime is not a mismatch, and a job without artifacts needs no store", () => {
   expect(checkStores(consumer, undefined, plans, () => undefined)).toBeUndefined();
   expect(checkStores(job("x", "bash", [[]]), runtime("bash"), plans, (name) => runtime(name))).toBeUndefined();
 });
@@ -199,14 +199,14 @@ test("one Runtime without a store is a mismatch with itself", () => {
   expect(found?.message).toMatch(/Runtime "bash" has no artifactStore/);
 });
 
-test("where nobody knows the Runtime of the producer, the coordinates of an artifact tell", () => {
+test("if the producer's Runtime is unknown, the artifact's location decides", () => {
   const inputs = [[{ ref: onClaim("a"), path: "x" }]];
   expect(checkStores(consumer, runtime("two", claim("b")), new Map(), () => undefined, inputs)?.message).toBe(
     'job "deploy" needs artifact "a", but the artifact is in claim a, while Runtime "two" uses claim b',
   );
 });
 
-test("artifacts of a matrix are those of its instances, and a name stands once", () => {
+test("a matrix has the artifacts of its instances, and each name appears once", () => {
   const ref = onClaim("a");
   const of = (artifacts: JobStatus["artifacts"]): JobStatus => ({
     phase: "Succeeded",
@@ -246,7 +246,7 @@ test.each([
   ["*o*b", ["in/cover.b", "in/log-bb"]],
   ["cover.b*", ["in/cover.b"]],
   ["log.a", undefined],
-])("the pattern %s takes what fits, also of instances that failed", (pattern, paths) => {
+])("the pattern %s selects matching artifacts, including from failed instances", (pattern, paths) => {
   const jobs = matrixOf(leaving("Succeeded", "log-a"), leaving("Failed", "log-bb", "cover.b"), leaving("Skipped"));
   const found = resolveArtifacts(collector(pattern), jobs, {});
   expect(found.ok && found.inputs.get("s0")?.map(({ path }) => path)).toEqual(paths);

@@ -19,7 +19,7 @@ interface ArtifactFailure {
   readonly message: string;
 }
 
-/** The inputs of each step that takes artifacts, by the name of the step. */
+/** The inputs of each step that downloads artifacts, by step name. */
 export type ArtifactInputs =
   | { readonly ok: true; readonly inputs: ReadonlyMap<string, readonly RunArtifactInput[]> }
   | ArtifactFailure;
@@ -30,15 +30,15 @@ const failure = (reason: ArtifactFailure["reason"], message: string): ArtifactFa
   message,
 });
 
-/** Most inputs of a Run. */
+/** The maximum number of inputs of a Run. */
 const maxInputs = boundOf(RunSpec.properties.artifactInputs);
 
 /**
- * Resolves all artifacts that the steps of a job take, before its first Run. A name that is not there will not come any more: the
- * producers have ended, so the job fails at once with a message that lists what there is.
+ * Resolves all artifacts that a job's steps download, before its first Run. The producers have finished, so a missing artifact
+ * fails the job immediately, with a message that lists the available artifacts.
  *
  * @param jobs `status.jobs` of the WorkflowRun
- * @param values of `needs`, `inputs`, `run` and `matrix`, for names with expressions
+ * @param values the `needs`, `inputs`, `run` and `matrix` contexts, for names with expressions
  */
 export function resolveArtifacts(job: JobPlan, jobs: Jobs, values: ContextValues): ArtifactInputs {
   const inputs = new Map<string, RunArtifactInput[]>();
@@ -58,7 +58,10 @@ export function resolveArtifacts(job: JobPlan, jobs: Jobs, values: ContextValues
   return { ok: true, inputs };
 }
 
-/** A pattern takes what there is, however its job has ended: reports of tests that failed, and nothing of a job that was skipped. */
+/**
+ * A pattern selects whatever exists, however the job ended. It includes reports of failed tests, and matches nothing for a
+ * skipped job.
+ */
 function resolve(
   { job: producer, name: template, isPattern, path }: ArtifactReference,
   step: string,
@@ -94,14 +97,14 @@ function resolve(
   return inputs;
 }
 
-/** Who keeps the artifacts of a job: the job itself, or the instances of its matrix. */
+/** Returns the holders of a job's artifacts, which are the job itself or its matrix instances. */
 function sourcesOf(id: string, { artifacts = {}, instances = 0 }: JobStatus, jobs: Jobs) {
   if (instances === 0) return [{ id, artifacts }];
   const keys = Array.from({ length: instances }, (_, index) => instanceKey(id, index));
   return keys.map((key) => ({ id: key, artifacts: memberOf(jobs, key)?.artifacts ?? {} }));
 }
 
-/** A Runtime by name, as far as stores are concerned. */
+/** A Runtime's name and artifact store. */
 export interface StoreOwner {
   readonly name: string;
   readonly spec: Pick<RuntimeSpec, "artifactStore">;

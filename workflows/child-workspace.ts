@@ -9,16 +9,16 @@ import { childMeta } from "./child-meta.ts";
 export interface ChildWorkspaceInput {
   readonly owner: WorkflowRun;
   readonly job: { readonly id: string; readonly runsOn: string };
-  /** Attempt of the job, from 1. */
+  /** The job's attempt, starting at 1. */
   readonly jobAttempt: number;
-  /** Names tried before that belonged to somebody else. */
+  /** The number of names already tried that belonged to other objects. */
   readonly collision?: number;
 }
 
 /**
- * The workspace that the steps of one attempt of a job share. It comes with its cleanup finalizer, which it needs before it can
- * be bound: a write less for each job. It has no TTL: the controller sets one when the attempt has ended,
- * so that a gate, a suspension or a long queue never costs files.
+ * Builds the workspace that the steps of one job attempt share. It already has the cleanup finalizer that binding requires,
+ * which saves one write per job. The controller sets a TTL only when the attempt ends, so that a gate, a suspension or a long
+ * queue never loses files.
  */
 export function childWorkspace(input: ChildWorkspaceInput): New<PersistentWorkspace> {
   const { owner, job, jobAttempt } = input;
@@ -34,7 +34,7 @@ export function childWorkspace(input: ChildWorkspaceInput): New<PersistentWorksp
   };
 }
 
-/** Its name, the same in every reconcile. */
+/** Returns the workspace's name, which is the same in every reconcile. */
 export function childWorkspaceName({
   owner,
   job,

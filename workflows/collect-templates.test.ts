@@ -37,7 +37,7 @@ const finder = {
 
 const top = (yaml: string) => parse(yaml) as { jobs: Workflow["spec"]["jobs"] };
 
-/** Collects and compiles, as when a snapshot is taken: the paths and messages of all errors. */
+/** Collects and compiles templates as for a snapshot, and returns the paths and messages of all errors. */
 async function errorsOf(yaml: string): Promise<[string, string][]> {
   const spec = top(yaml);
   const found = await collectTemplates(spec.jobs, finder, "spec.jobs");
@@ -46,7 +46,7 @@ async function errorsOf(yaml: string): Promise<[string, string][]> {
   return compiled.ok ? [] : compiled.errors.map(({ path, message }) => [path, message]);
 }
 
-test("everything that is used is found once, whoever uses it", async () => {
+test("each used template is looked up once, however often it is used", async () => {
   asked.length = 0;
   const { jobs } = top("{jobs: {a: {uses: middle}, b: {uses: leaf}, c: {runs-on: b, steps: [{name: s, uses: lint}]}}}");
   expect(usedBy(jobs)).toEqual({ workflows: ["middle", "leaf"], actions: ["lint"] });

@@ -8,13 +8,13 @@ import type { Templates } from "./plan.ts";
 
 type Jobs = Readonly<Record<string, Pick<JobSpec, "uses" | "steps">>>;
 
-/** Most templates that a workflow may use, directly and by others. */
+/** The maximum number of templates that a workflow may use, directly or indirectly. */
 export const maxTemplates = 100;
 
-/** Most bytes of all of them as JSON: they are frozen into one object. */
+/** The maximum total size of the templates as JSON, because they are frozen in one object. */
 export const maxTemplateBytes = 1024 * 1024;
 
-/** Where templates are looked up by name. */
+/** Looks up templates by name. */
 export interface TemplateFinder {
   workflow(name: string): Promise<Workflow | undefined>;
   action(name: string): Promise<Action | undefined>;
@@ -25,7 +25,7 @@ export interface Collected {
   readonly actions: readonly Action[];
 }
 
-/** Names that jobs and steps use, each once. */
+/** Returns the distinct template names that jobs and steps use. */
 export function usedBy(jobs: Jobs): { readonly workflows: readonly string[]; readonly actions: readonly string[] } {
   const all = Object.values(jobs);
   const workflows = all.flatMap((job) => job.uses ?? []);
@@ -71,7 +71,7 @@ function present<T>(values: Iterable<T | undefined>): T[] {
   return [...values].filter((value) => value !== undefined);
 }
 
-/** Templates as the compiler looks them up. */
+/** Wraps templates in the lookup interface that the compiler uses. */
 export function templatesIn(found: {
   readonly workflows: Iterable<Named<WorkflowSpec>>;
   readonly actions: Iterable<Named<ActionSpec>>;
@@ -86,7 +86,7 @@ interface Named<Spec> {
   readonly spec: Spec;
 }
 
-/** The same for objects. */
+/** Like `templatesIn`, but for API objects. */
 export function templatesOf({ workflows, actions }: Collected): Templates {
   return templatesIn({ workflows: workflows.map(named), actions: actions.map(named) });
 }

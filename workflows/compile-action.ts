@@ -18,7 +18,7 @@ export function compileAction(spec: Spec, where?: Pick<Where, "path">): Compiled
   return finish(compilingAction(spec, where));
 }
 
-/** The same, step by step. */
+/** Compiles an Action incrementally. */
 export function* compilingAction(
   spec: Spec,
   { path }: Pick<Where, "path"> = { path: "spec" },
@@ -37,7 +37,7 @@ export function* compilingAction(
   return all.length > 0 ? { ok: false, errors: all } : { ok: true, plan: { steps, env, inputs, outputs } };
 }
 
-/** An Action has scripts only: it cannot use others, wait, or know the jobs around it. */
+/** An Action contains only scripts. It cannot use other Actions, wait, or refer to the surrounding jobs. */
 function foreignErrors(step: StepSpec, path: string): FieldError[] {
   const errors = (["uses", "suspend"] as const)
     .filter((field) => step[field] !== undefined)

@@ -8,10 +8,10 @@ import type { Scope } from "./expressions/scopes.ts";
 import { type FieldError, under } from "./field-error.ts";
 import type { Flag, RetryPlan } from "./plan.ts";
 
-/** What jobs and steps have in common, compiled. */
+/** The compiled fields that jobs and steps share. */
 export interface CommonPlan {
   readonly if?: Condition;
-  /** As it is written, for a child and for people; and in milliseconds. */
+  /** The timeout as written, for children and messages, and in milliseconds. */
   readonly timeout?: string;
   readonly timeoutMs?: number;
   readonly continueOnError: Flag;
@@ -54,17 +54,17 @@ export function compileCommon(
   return { common, errors };
 }
 
-/** Most jobs and steps have none of it. */
+/** Most jobs and steps set none of these fields. */
 const nothing = { common: { continueOnError: false }, errors: [] } as const;
 
-/** The text of an `if`, or `true` and `false` as YAML has them. */
+/** Compiles an `if`, which is a string or a YAML boolean. */
 function compileIf(value: unknown, scope: Scope, path: string): ConditionResult {
   if (typeof value === "string" || typeof value === "boolean") return compileCondition(String(value), scope, path);
   const message = "a condition must be an expression";
   return { ok: false, errors: [invalid(path, message, "Use a string, for example if: failure().")] };
 }
 
-/** True, false, or one expression. */
+/** Compiles a boolean or a single expression. */
 export function compileFlag(
   value: unknown,
   scopes: Pick<CommonScopes, "rest">,

@@ -18,7 +18,10 @@ const Form = Type.Object(
 
 export const queueConflict = "queue: max cannot be combined with cancel-in-progress: true";
 
-/** `concurrency` of a workflow or job. @param of its path */
+/**
+ * Compiles the `concurrency` of a workflow or job.
+ * @param of the path of the workflow or job
+ */
 export function compileConcurrency(
   written: unknown,
   scope: Scope,

@@ -17,7 +17,7 @@ import type { Uses } from "./uses.ts";
 
 type Result<Plan> = { readonly plan: Plan; readonly errors: readonly FieldError[] };
 
-/** Compiles one job. With errors the plan is not complete. */
+/** Compiles one job. If there are errors, the plan is incomplete. */
 export function* compileJob(id: string, job: PlainJob, workflow: Workflow): Work<Result<JobPlan>> {
   const { graph, jobs, where, uses } = workflow;
   const path = under(where.path, "jobs", id);
@@ -65,7 +65,7 @@ export function* compileJob(id: string, job: PlainJob, workflow: Workflow): Work
   return { plan, errors };
 }
 
-/** A job as expressions of others see it. */
+/** Describes a job as the expressions of other jobs see it. */
 export function neededJob(id: string, job: PlainJob | undefined, uses: Uses): NeededJob {
   if (job?.uses === undefined) return { id, outputs: Object.keys(job?.outputs ?? {}) };
   const used = uses.workflow(job.uses);

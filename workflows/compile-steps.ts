@@ -14,14 +14,14 @@ import type { Language } from "./script/language.ts";
 import { compileWork } from "./steps/kinds.ts";
 import type { Uses } from "./uses.ts";
 
-/** Most steps of a job or an Action. */
+/** The maximum number of steps in a job or an Action. */
 export const maxSteps = boundOf(JobSpec.properties.steps);
 
 /** The context in which the steps of a job or an Action are compiled. */
 export interface StepListScope {
   /** Path of the job or of the spec of the Action. */
   readonly path: string;
-  /** Language of the Runtime's scripts, as far as it is known. */
+  /** Language of the Runtime's scripts, if known. */
   readonly runtime: Language | undefined;
   readonly scopes: JobScopes["step"];
   readonly uses: Uses;

@@ -7,9 +7,9 @@ import { expandMatrix } from "./matrix.ts";
 import type { MatrixPlan, StrategyPlan } from "./plan.ts";
 
 export interface StrategyResult {
-  /** Absent with errors. */
+  /** Absent if there are errors. */
   readonly strategy?: StrategyPlan;
-  /** Keys of the context `matrix`; undefined when only the run time knows them. */
+  /** Keys of the `matrix` context, or undefined if they are known only at run time. */
   readonly keys: readonly string[] | undefined;
   readonly errors: readonly FieldError[];
 }
@@ -38,7 +38,7 @@ export function compileStrategy(
   return { strategy: { matrix, ...rest }, keys, errors: [] };
 }
 
-/** The keys that a matrix gives its instances, as far as they are written down. */
+/** Returns the keys that a matrix gives its instances, if they are written literally. */
 function keysOf(matrix: unknown): readonly string[] | undefined {
   if (typeof matrix !== "object" || matrix === null) return undefined;
   const { include, exclude: _, ...axes } = matrix as Record<string, unknown>;

@@ -22,7 +22,7 @@ export function compileEnv(
   const errors: FieldError[] = [];
   for (const [name, given] of Object.entries(spec)) {
     const at = under(path, name);
-    // `NAME:` without anything behind it.
+    // `NAME:` with no value.
     const value = given ?? "";
     errors.push(...nameErrors(name, at));
     if (typeof value !== "string" && typeof value !== "number" && typeof value !== "boolean") {
@@ -74,7 +74,7 @@ export function compileTexts(
   );
 }
 
-/** The outputs of a workflow or an Action. */
+/** Compiles the outputs of a workflow or an Action. */
 export function compileOutputs(
   outputs: Readonly<Record<string, { readonly value: string }>> | undefined,
   scope: Scope,

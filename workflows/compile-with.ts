@@ -5,11 +5,11 @@ import { type FieldError, listOf, under } from "./field-error.ts";
 import { convertInput, type InputPlan } from "./inputs.ts";
 
 /**
- * Compiles the values that a job or a step hands to what it uses.
+ * Compiles the values that a job or step passes to the template that it uses.
  *
- * @param inputs declared by what is used; undefined when that is not looked at
- * @param used what is used, for messages: `Action "lint"`
- * @param path of the job or step
+ * @param inputs the template's declared inputs, or undefined if they are not checked
+ * @param used the template, for messages, such as `Action "lint"`
+ * @param path the path of the job or step
  */
 export function compileWith(
   values: Readonly<Record<string, unknown>> | undefined,

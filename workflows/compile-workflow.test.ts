@@ -15,7 +15,7 @@ function errorsOf(yaml: string, where?: Where): [path: string, message: string][
 
 const stepsIn = (job: JobPlan | undefined) => (job === undefined ? [] : stepsOf(job));
 
-/** The example of the specification, as it stands there. */
+/** The specification's example, verbatim. */
 const demo = `
 jobs:
   build:
@@ -173,7 +173,7 @@ test.each(Object.entries(invalid))("refused: %s", (_, { yaml, where, want }) => 
   expect(errorsOf(yaml, where)).toEqual(want.map(([path, message]) => [path, expect.stringMatching(message)]));
 });
 
-test("more expressions than a workflow may have are refused", () => {
+test("rejects a workflow with too many expressions", () => {
   const steps = Array.from({ length: 40 }, (_, index) => ({ name: `s${index}`, run: `\${{ 1 }}`.repeat(256) }));
   expect(compileWorkflow({ jobs: { a: { "runs-on": "b", steps } } })).toMatchObject({
     ok: false,
@@ -195,7 +195,7 @@ test("an Action compiles its steps and outputs", () => {
   expect(result.plan.outputs.get("o")?.expressions).toHaveLength(1);
 });
 
-test("an Action knows no jobs", () => {
+test("an Action cannot refer to jobs", () => {
   const spec: ActionSpec = {
     steps: [{ name: "a", run: `echo \${{ needs.x.outputs.y }}` }],
     outputs: { o: { value: `\${{ steps.b.outputs.y }}` } },
@@ -209,7 +209,7 @@ test("an Action knows no jobs", () => {
   });
 });
 
-test("a job without steps is told so, and that its outputs name none", () => {
+test("a job without steps is reported, as are outputs that refer to its missing steps", () => {
   expect(
     compileWorkflow({ jobs: { a: { "runs-on": "bash", outputs: { o: "${{ steps.x.outputs.v }}" } } } }),
   ).toMatchObject({

@@ -24,20 +24,20 @@ import type { Uses } from "./uses.ts";
 export { compileAction, compilingAction } from "./compile-action.ts";
 export type { ActionPlan, Compiled, JobPlan, StepPlan, Where, WorkflowPlan } from "./plan.ts";
 
-/** Most jobs of a workflow. */
+/** The maximum number of jobs in a workflow. */
 export const maxJobs = boundOf(WorkflowSpec.properties.jobs);
 
 type Spec = WorkflowSpec;
 
 /**
- * Compiles a workflow with everything that it uses: the graph, ids, artifacts, inputs and every expression. Reports all errors that it
- * finds. Fields that no code honours yet are another matter: `unsupported` in api/ knows them.
+ * Compiles a workflow with everything that it uses, including the graph, ids, artifacts, inputs and expressions. Reports all
+ * errors that it finds. Fields that are not implemented yet are checked separately, by `unsupported` in api/.
  */
 export function compileWorkflow(spec: Spec, where: Where = { path: "spec" }): Compiled<WorkflowPlan> {
   return finish(compilingWorkflow(spec, where));
 }
 
-/** The same, step by step: 1,000 steps full of expressions would keep a server from everything else for too long. */
+/** Compiles a workflow incrementally, because 1,000 steps full of expressions would block a server for too long. */
 export function compilingWorkflow(spec: Spec, where: Where = { path: "spec" }): Work<Compiled<WorkflowPlan>> {
   return compile(spec, where, following(where, compile));
 }
@@ -50,7 +50,7 @@ export function workflowErrors(spec: Spec, where: Where = { path: "spec" }): rea
   return finish(findingErrors(spec, where));
 }
 
-/** The same, step by step. */
+/** Finds a workflow's errors incrementally. */
 export function* findingErrors(spec: Spec, where: Where = { path: "spec" }): Work<readonly FieldError[]> {
   const compiled = yield* compile(spec, where, following(where, compile, { kind: "unchecked" }));
   return compiled.ok ? [] : compiled.errors;
@@ -110,7 +110,7 @@ function* compile(spec: Spec, where: Where, uses: Uses): Work<Compiled<WorkflowP
     : { ok: true, plan: { order: graph.order, jobs: plans, env, inputs, outputs, ...head } };
 }
 
-/** What concerns a run as a whole. */
+/** Compiles the fields that apply to the whole run. */
 function compileHead(spec: Spec, scope: Scope, path: string) {
   const group = compileConcurrency(spec.concurrency, scope, path);
   const key = spec["run-name"] === undefined ? "name" : "run-name";
@@ -125,7 +125,7 @@ function expressionsOf({ work, outputs, env, ...job }: JobPlan): number {
 }
 
 function templatesOfStep({ env, work }: StepPlan): Template[] {
-  // What a gate says has never counted.
+  // The fields of a gate itself have never been counted.
   const own = gateOf({ work }) === undefined ? stepKind(work).templates(work) : [];
   return [...env.values(), ...own];
 }

@@ -93,10 +93,10 @@ const workflow = fc.record(
   { requiredKeys: ["jobs"] },
 );
 
-// The schema allows less than these; the compiler must stand all of it.
+// The schema is stricter than these values, but the compiler must handle all of them.
 const asWorkflow = (value: unknown) => value as WorkflowSpec;
 
-test("whatever is written, the compiler answers with a plan or with errors that have a path", () => {
+test("for any input, the compiler returns a plan or errors with paths", () => {
   fc.assert(
     fc.property(workflow, workflow, fc.array(step, { minLength: 1, maxLength: 3 }), (spec, flow, steps) => {
       const templates = {
@@ -112,7 +112,7 @@ test("whatever is written, the compiler answers with a plan or with errors that 
         expect(message).not.toBe("");
       }
       if (!result.ok) return;
-      // What compiles can be evaluated with nothing there: it fails, or has a value.
+      // A compiled plan can be evaluated with empty contexts. It either fails or has a value.
       for (const plan of result.plan.jobs.values()) {
         const progress = { success: true, failure: false, cancelled: false };
         if (plan.if !== undefined) evaluateCondition(plan.if, {}, progress);
@@ -124,12 +124,12 @@ test("whatever is written, the compiler answers with a plan or with errors that 
   );
 });
 
-test("what admission accepts by itself is accepted with what it uses, as long as that declares nothing", () => {
+test("a workflow that is valid alone stays valid with its templates, if they declare nothing", () => {
   fc.assert(
     fc.property(fc.dictionary(fc.constantFrom("a", "b"), job, { minKeys: 1, maxKeys: 2 }), (jobs) => {
       const spec = asWorkflow({ jobs });
       const strict = compileWorkflow(spec);
-      // Whatever is wrong by itself stays wrong when what is used is looked up.
+      // A workflow that is invalid alone stays invalid when its templates are looked up.
       return workflowErrors(spec).length === 0 || !strict.ok;
     }),
     { numRuns: 200 },

@@ -12,7 +12,7 @@ import type { Language } from "./script/language.ts";
 
 const page = readFileSync(new URL("../docs/expressions.md", import.meta.url), "utf8");
 
-/** Pieces of the page that match, one by one. */
+/** Returns each match in the page. */
 const pieces = (form: RegExp) => [...page.matchAll(form)].map(([, code = ""]) => code);
 
 const scripts: [language: Language, code: string][] = [
@@ -21,7 +21,7 @@ const scripts: [language: Language, code: string][] = [
   ...pieces(/`` (console\.log\(.*?\)) ``/g).map((code): [Language, string] => ["node", code]),
 ];
 
-test("every script of the page about expressions is accepted", () => {
+test("every script on the expressions page is accepted", () => {
   expect(scripts.map(([language]) => language)).toEqual(["bash", "bash", "bash", "python", "node"]);
   for (const [language, code] of scripts) {
     const { template, errors } = compileTemplate(code, actionScopes([], [{ name: "a" }], []).step(1, []).rest, "run");
@@ -33,7 +33,7 @@ test("every script of the page about expressions is accepted", () => {
 
 const workflowsPage = readFileSync(new URL("../docs/workflows.md", import.meta.url), "utf8");
 
-test("every example of the page about workflows is accepted, with what the others of the page define", () => {
+test("every example on the workflows page is accepted, given the page's other definitions", () => {
   const blocks = [...workflowsPage.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, code = ""]) => parse(code));
   const named = <Spec>(kind: string) =>
     new Map<string, Spec>(blocks.filter((one) => one.kind === kind).map(({ metadata, spec }) => [metadata.name, spec]));

@@ -36,7 +36,7 @@ export function evaluateEnv(plan: EnvPlan, values: ContextValues, outer: Env = {
   return { ok: true, env: { ...outer, ...Object.fromEntries(own) } };
 }
 
-/** The secret that an expression hands on: `secrets.NAME`, or `env.NAME` of a variable that is one. */
+/** Returns the secret that an expression passes through, as `secrets.NAME` or as `env.NAME` of a variable that is a secret. */
 export function secretOf({ secret, tree, references }: Expression, values: ContextValues): SecretReference | undefined {
   const [context, name = ""] = references.get(tree)?.path ?? [];
   const value = context === "env" ? (values.env as Env | undefined)?.[name] : secret;
@@ -47,10 +47,10 @@ export type Variables =
   | { readonly ok: true; readonly variables: EnvVar[] }
   | { readonly ok: false; readonly message: string };
 
-/** Most variables of a Run. */
+/** The maximum number of variables in a Run. */
 const maxVariables = boundOf(RunSpec.properties.env);
 
-/** Everything that a script gets as environment: the variables of `env`, and those that stand for its expressions. */
+/** Returns a script's environment, with the variables from `env` and the variables for its expressions. */
 export function scriptVariables(
   script: Pick<Script, "text" | "variables">,
   values: ContextValues,

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { formatErrors, listOf } from "./field-error.ts";
 
-test("of many errors the first are shown, and how many more there are", () => {
+test("a long error list shows the first errors and counts the rest", () => {
   const errors = Array.from({ length: 12 }, (_, n) => ({
     path: `spec.a[${n}]`,
     message: "is wrong",

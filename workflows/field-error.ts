@@ -3,19 +3,19 @@ import { forbidden } from "#api/validation/rule.ts";
 
 export type { FieldError } from "#api/field-error.ts";
 
-/** Path of what lies below a field: `under("spec.jobs", "build", "steps", 0)` is `spec.jobs.build.steps[0]`. */
+/** Builds a nested field path. For example, `under("spec.jobs", "build", "steps", 0)` is `spec.jobs.build.steps[0]`. */
 export function under(path: string, ...segments: readonly PathSegment[]): string {
   return path + fieldPath("_", ...segments).slice(1);
 }
 
-/** Errors as one text, one below the other: at most `limit` of them and how many more there are. */
+/** Formats up to `limit` errors, one per line, followed by the number of remaining errors. */
 export function formatErrors(errors: readonly FieldError[], limit = 10): string {
   const shown = errors.slice(0, limit).map(formatFieldError);
   if (errors.length > limit) shown.push(`and ${errors.length - limit} more`);
   return shown.join("\n");
 }
 
-/** Names as a list for people: `a, b and c`, or `none`. Long lists are cut. */
+/** Formats names as `a, b and c`, or `none`. Long lists are truncated. */
 export function listOf(names: Iterable<string>, limit = 20): string {
   const all = [...names];
   if (all.length === 0) return "none";
@@ -24,10 +24,10 @@ export function listOf(names: Iterable<string>, limit = 20): string {
 }
 
 /**
- * Errors for the fields of a job or step that mean nothing for its kind.
+ * Returns errors for the fields of a job or step that do not apply to its kind.
  *
- * @param foreign those fields, with what to do instead
- * @param what e.g. `a job with uses`
+ * @param foreign the inapplicable fields, with what to do instead
+ * @param what describes the kind, such as `a job with uses`
  */
 export function foreignErrors<Spec extends object>(
   spec: Spec,

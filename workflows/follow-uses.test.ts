@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { following } from "./follow-uses.ts";
 
-test("Workflows that are used on many ways are looked at once, not once for each way", () => {
+test("a Workflow that is reachable by many paths is examined only once", () => {
   const levels = 12;
   let looks = 0;
   function workflow(name: string) {

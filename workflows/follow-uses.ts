@@ -6,10 +6,10 @@ import type { ActionPlan, Compiled, Templates, Where, WorkflowPlan } from "./pla
 import { maxLevels, type Used, type Uses } from "./uses.ts";
 
 /**
- * Looks up and compiles what is used, each once.
+ * Looks up and compiles each used template once.
  *
- * @param compile a Workflow that uses what `uses` finds
- * @param absent the answer for what is not there; default an error
+ * @param compile compiles a Workflow, resolving its references through `uses`
+ * @param absent the result for a missing template. Defaults to an error.
  */
 export function following(
   where: Where,
@@ -47,7 +47,7 @@ export function following(
   return uses;
 }
 
-/** Remembers what was found. */
+/** Caches lookup results. */
 class Once<T> {
   readonly #found = new Map<string, T>();
   readonly #search: (name: string) => Work<T>;
@@ -65,15 +65,15 @@ class Once<T> {
 
 interface Way {
   readonly names: readonly string[];
-  /** Whether the last name stands before, too. */
+  /** Whether the last name also appears earlier. */
   readonly circle: boolean;
 }
 
-/** Why Workflows that begin to use each other at `name` never come to an end, or go too deep. */
+/** Explains why the Workflows that are reachable from `name` form a cycle or nest too deeply. */
 function tangled(name: string, templates: Templates): Used<never> | undefined {
   const deepest = new Map<string, Way>();
   const trail: string[] = [];
-  /** The longest way down from a Workflow, itself included; one that comes back to where it was wins over all others. */
+  /** Returns the longest path from a Workflow, including itself. A cycle takes precedence over all other paths. */
   const longest = (from: string): Way => {
     const known = deepest.get(from);
     if (known !== undefined) return known;
@@ -96,12 +96,12 @@ function tangled(name: string, templates: Templates): Used<never> | undefined {
   return { kind: "wrong", message, advice: "Move the jobs of the innermost Workflow into the Workflow that uses it." };
 }
 
-/** What compiling a template came to, as the answer to `uses`. */
+/** Converts a template's compile result to the result of `uses`. */
 function usedPlan<Plan>(what: string, compiled: Compiled<Plan>): Used<Plan> {
   if (compiled.ok) return { kind: "plan", plan: compiled.plan };
   const [first] = compiled.errors;
   const more = compiled.errors.length > 1 ? ` (and ${compiled.errors.length - 1} more)` : "";
-  // Its positions and excerpts are about another object.
+  // The error's positions and excerpts refer to another object.
   const message = `${what} is not valid: ${first?.path}: ${first?.message}${more}`;
   return { kind: "wrong", message, advice: `Fix ${what} first.` };
 }

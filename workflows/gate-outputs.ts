@@ -6,9 +6,10 @@ export type GateOutputs =
   | { readonly ok: false; readonly message: string; readonly causes: Cause[] };
 
 /**
- * The outputs of a gate that opens: what is supplied, else the defaults. All of them, or what is missing or not expected.
+ * Returns the outputs of a resumed gate, using defaults for values that were not supplied. Fails if a value is missing or
+ * unexpected.
  *
- * @param gate its name, for messages
+ * @param gate the gate's name, for messages
  */
 export function gateOutputs(
   gate: string,

@@ -60,7 +60,7 @@ test.each(Object.entries(faults))("refused: %s", (_, { needs, want }) => {
   const { errors, graph } = graphOf(needs);
   expect(errors.map(({ path, message }) => [path, message])).toEqual(want);
   expect(errors.every(({ advice }) => (advice ?? "") !== "")).toBe(true);
-  // Other checks go on with what is right: all jobs are there.
+  // The graph keeps all jobs, so that other checks can continue.
   expect([...graph.order].sort()).toEqual(Object.keys(needs).sort());
 });
 
@@ -76,7 +76,7 @@ const acyclic = anyGraph.map((jobs) =>
   jobs.map(([name, needs]) => [name, needs.filter((need) => Number(need.slice(1)) < Number(name.slice(1)))] as const),
 );
 
-test("a graph without a way back has no error, and the order respects every need", () => {
+test("an acyclic graph has no error, and the order respects every need", () => {
   fc.assert(
     fc.property(
       acyclic.chain((jobs) => fc.shuffledSubarray(jobs, { minLength: jobs.length })),
@@ -98,7 +98,7 @@ test("a graph without a way back has no error, and the order respects every need
   );
 });
 
-test("a cycle is found exactly when some job is reachable from itself, and each printed way is one", () => {
+test("a cycle is found exactly when a job is reachable from itself, and each printed path is a cycle", () => {
   fc.assert(
     fc.property(anyGraph, (jobs) => {
       const needs = new Map(jobs);

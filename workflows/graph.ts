@@ -1,23 +1,23 @@
 import { duplicate, invalid } from "#api/validation/rule.ts";
 import { type FieldError, listOf, under } from "./field-error.ts";
 
-/** What the graph needs to know of a job. */
+/** The job fields that the graph needs. */
 export interface GraphJob {
   readonly needs?: readonly string[] | undefined;
 }
 
-/** Which job waits for which. Ids are as the spec writes them. */
+/** The dependencies between jobs. Ids are spelled as in the spec. */
 export interface JobGraph {
-  /** All jobs so that each stands after the ones it needs; jobs that are free of each other in the order of the spec. */
+  /** All jobs in topological order. Independent jobs keep their order from the spec. */
   readonly order: readonly string[];
   /** Direct needs of each job. */
   readonly needs: ReadonlyMap<string, readonly string[]>;
-  /** Jobs that name it in their needs. */
+  /** For each job, the jobs that list it in their needs. */
   readonly dependents: ReadonlyMap<string, readonly string[]>;
 }
 
 export interface GraphResult {
-  /** With errors: the graph without the edges that are wrong, so that other checks can go on. */
+  /** If there are errors, the invalid edges are omitted, so that other checks can continue. */
   readonly graph: JobGraph;
   readonly errors: readonly FieldError[];
 }
@@ -74,8 +74,8 @@ function checkNeed(
 }
 
 /**
- * Finds cycles and takes the edge out of `needs` that closes each. A cycle is given in the order of needing: each job needs the
- * next one, and the last needs the first.
+ * Finds cycles, and removes the edge that closes each from `needs`. In a returned cycle, each job needs the next, and the last
+ * needs the first.
  */
 function breakCycles(ids: readonly string[], needs: Map<string, string[]>): string[][] {
   const cycles: string[][] = [];

@@ -1,4 +1,4 @@
-/** Which jobs use an input of their workflow, by their expressions. */
+/** Determines from their expressions which jobs use a workflow input. */
 
 import type { Condition, Expression, Template } from "./expressions/compile.ts";
 import type { ValueTemplate } from "./expressions/value.ts";
@@ -6,7 +6,9 @@ import { jobKind } from "./jobs/kinds.ts";
 import { type EnvPlan, type Flag, type JobPlan, type StepPlan, stepsOf, type WorkflowPlan } from "./plan.ts";
 import { stepKind } from "./steps/kinds.ts";
 
-/** Whether anything of a job but its matrix uses one of these inputs; variables of the workflow are part of every job with steps. */
+/**
+ * Reports whether a job uses one of these inputs outside its matrix. Workflow variables count as part of every job with steps.
+ */
 export function usesInputs(plan: Pick<WorkflowPlan, "env">, job: JobPlan, names: ReadonlySet<string>): boolean {
   // Any step of a GitHub job can read the inputs from the event file.
   if (job.github !== undefined) return names.size > 0;
@@ -30,7 +32,7 @@ export function matrixUsesInputs({ strategy }: JobPlan, names: ReadonlySet<strin
 function anyUses(expressions: readonly Expression[], names: ReadonlySet<string>): boolean {
   const wanted = new Set([...names].map((name) => name.toLowerCase()));
   return expressions.some(({ references }) =>
-    // Without a name all inputs are meant, or one whose name is computed.
+    // A reference without a name means all inputs, or an input with a computed name.
     [...references.values()].some(
       ({ path: [context, name] }) => context === "inputs" && (name === undefined || wanted.has(name.toLowerCase())),
     ),
@@ -49,7 +51,7 @@ function inJob(job: JobPlan): Expression[] {
   ];
 }
 
-/** An Action sees what `with` hands over, and nothing else. */
+/** An Action sees only the values that `with` passes. */
 function inStep({ if: condition, env, continueOnError, work }: StepPlan): Expression[] {
   const own = [...inCondition(condition), ...inEnv(env), ...inFlag(continueOnError)];
   return [...own, ...stepKind(work).templates(work).flatMap(inTemplate)];

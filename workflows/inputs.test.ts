@@ -8,7 +8,7 @@ const plan = (type: InputPlan["type"], more: Partial<InputPlan> = {}): InputPlan
   ...more,
 });
 
-test("what is not given has its default, or is empty in the way of its type", () => {
+test("an omitted input has its default, or the empty value of its type", () => {
   const inputs = new Map([
     ["s", plan("string")],
     ["n", plan("number")],
@@ -31,18 +31,18 @@ test.each([
   ["On", true],
   ["NO", false],
   ["off", false],
-])("%s is a truth value in the words of YAML 1.1, which kubectl reads", (value, want) => {
+])("%s is a boolean in YAML 1.1, which kubectl reads", (value, want) => {
   expect(convertInput(value, plan("boolean"))).toEqual({ ok: true, value: want });
 });
 
-test("a value that does not fit is shown, but not the whole of a long one", () => {
+test("an invalid value is shown, and truncated if it is long", () => {
   for (const value of ["x".repeat(5000), Array(5000).fill(1)]) {
     const converted = convertInput(value, plan("number"));
     expect(converted).toMatchObject({ ok: false, message: expect.stringMatching(/^.{80,200}$/) });
   }
 });
 
-test("an input named like a member of every object is asked for all the same", () => {
+test("an input named like an inherited object member is still required", () => {
   const inputs = new Map([["constructor", plan("string", { required: true })]]);
   expect(inputValues(inputs, {}, "it", "inputs")).toMatchObject({
     ok: false,
@@ -65,7 +65,7 @@ test.each(Object.entries(refused))("refused: %s", (_, { value, input }) => {
   expect(convertInput(value, input)).toMatchObject({ ok: false, message: /./, advice: /\.$/ });
 });
 
-test("a converted value stays as it is when it is converted again, as from a WorkflowRun to one of its jobs", () => {
+test("converting a value again leaves it unchanged, as when a WorkflowRun passes it to a job", () => {
   const types = fc
     .constantFrom("string", "number", "boolean", "choice")
     .map((type) => plan(type, { options: ["a", "1", "true"] }));

@@ -5,21 +5,21 @@ import { truthWords } from "./yaml-words.ts";
 
 type InputSpecs = NonNullable<ActionSpec["inputs"]>;
 
-/** Values of an input, as JSON has them. */
+/** The JSON value of an input. */
 export type InputValue = string | number | boolean;
 
 /** A declared input. */
 export interface InputPlan {
-  /** A choice is a text out of `options`. */
+  /** A choice is one of the strings in `options`. */
   readonly type: "string" | "number" | "boolean" | "choice";
   readonly required: boolean;
-  /** Of the declared type. */
+  /** A value of the declared type. */
   readonly default?: InputValue;
   readonly options?: readonly string[];
   readonly description?: string;
 }
 
-/** Most characters of the text of an input; it becomes a variable of scripts. */
+/** The maximum length of an input, which becomes a script variable. */
 const maxLength = 32_768;
 
 /** Compiles the declarations of a Workflow or an Action. */
@@ -67,14 +67,14 @@ export function compileInputs(
   return { inputs, errors };
 }
 
-/** As GitHub has it. */
+/** The same syntax as on GitHub. */
 const inputName = /^[A-Za-z_][A-Za-z0-9_-]*$/;
 
 export type Converted =
   | { readonly ok: true; readonly value: InputValue }
   | { readonly ok: false; readonly message: string; readonly advice: string };
 
-/** A value as the declared type has it. Texts are read as numbers and truth values where those are declared, and the other way round. */
+/** Converts a value to the declared type. Strings are converted to numbers and booleans, and vice versa. */
 export function convertInput(value: unknown, { type, options = [] }: InputPlan): Converted {
   const shown =
     typeof value === "string" ? `"${value.slice(0, 80)}"` : (JSON.stringify(value) ?? "nothing").slice(0, 80);
@@ -107,7 +107,7 @@ export function convertInput(value: unknown, { type, options = [] }: InputPlan):
   }
 }
 
-/** What an input is without a value and without a default, as on GitHub. */
+/** Returns the value of an input that has neither a value nor a default, as on GitHub. */
 function emptyValue({ type, options }: InputPlan): InputValue {
   switch (type) {
     case "string":

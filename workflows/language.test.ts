@@ -23,10 +23,10 @@ function errorsOf(yaml: string): string[] {
   return result.ok ? [] : result.errors.map(({ path, message }) => `${path}: ${message}`);
 }
 
-/** A workflow whose only job has these fields beside one step. */
+/** Builds a workflow whose only job has these fields and one step. */
 const job = (fields: string, step = "{name: s, run: x}") =>
   `{inputs: {n: {type: number, default: 1}}, jobs: {a: {runs-on: b, steps: [${step}]${fields === "" ? "" : `, ${fields}`}}}}`;
-/** A workflow of one step with these fields, behind the step `first`. */
+/** Builds a workflow with a step that has these fields and follows the step `first`. */
 const step = (fields: string) =>
   `{inputs: {n: {type: number, default: 1}}, env: {W: 1}, jobs: {a: {env: {J: x}, runs-on: b, steps: [{name: first, run: x}, {name: s, ${fields}}]}}}`;
 const two = (fields: string) =>

@@ -109,12 +109,12 @@ test.each(Object.entries(cases))("%s", (_, { matrix, want }) => {
 
 const tens = Array.from({ length: 10 }, (_, n) => n);
 
-test("a matrix whose lists would multiply without end is refused before they do", () => {
+test("a matrix that would be too large is rejected before it is expanded", () => {
   const matrix = Object.fromEntries(Array.from({ length: 60 }, (_, n) => [`k${n}`, tens]));
   expect(valuesOf(matrix)).toMatch(/^there are far too many combinations, but the limit is 256/);
 });
 
-test("256 instances of ten keys are made", () => {
+test("expands 256 instances with ten keys", () => {
   const matrix = {
     a: Array.from({ length: 256 }, (_, n) => n),
     include: Array.from({ length: 200 }, (_, n) => ({ a: n, [`i${n % 10}`]: n })),
@@ -122,7 +122,7 @@ test("256 instances of ten keys are made", () => {
   expect(valuesOf(matrix)).toHaveLength(256);
 });
 
-test("any value is a matrix of 1 to 256 instances, or a message", () => {
+test("any value produces either 1 to 256 instances or an error message", () => {
   const scalars = fc.oneof(fc.integer({ min: 0, max: 3 }), fc.constantFrom("a", "b"), fc.boolean(), fc.constant(null));
   const rows = fc.array(fc.dictionary(fc.constantFrom("a", "b", "c", "__proto__"), scalars, { maxKeys: 3 }), {
     maxLength: 4,

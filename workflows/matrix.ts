@@ -7,12 +7,12 @@ import { evaluateValueTemplate } from "./expressions/value.ts";
 import { evaluateJson } from "./github/expression.ts";
 import type { JobPlan, MatrixInstance, MatrixPlan, WorkflowPlan } from "./plan.ts";
 
-/** Most instances of a job, as on GitHub. */
+/** The maximum number of instances of a job, as on GitHub. */
 export const maxInstances = 256;
 
 export type Instances =
   | { readonly ok: true; readonly instances: readonly MatrixInstance[] }
-  /** `path` leads to the wrong place inside the matrix; empty for the matrix itself. */
+  /** `path` locates the error inside the matrix, and is empty for the matrix itself. */
   | {
       readonly ok: false;
       readonly path: readonly (string | number)[];
@@ -21,9 +21,9 @@ export type Instances =
     };
 
 /**
- * The instances of a job, when it becomes ready.
+ * Returns a job's instances when it becomes ready.
  *
- * @param values of `needs`, `inputs` and `run`
+ * @param values the `needs`, `inputs` and `run` contexts
  */
 export function instancesOf(job: string, matrix: MatrixPlan, values: ContextValues): Instances {
   if (matrix.kind === "static") return { ok: true, instances: matrix.instances };
@@ -50,8 +50,7 @@ const failed = (message: string, path: readonly (string | number)[] = [], advice
 const form = "Use a map of lists, for example {version: [1, 2]}. The exclude and include keys take lists of maps.";
 
 /**
- * All combinations of the lists of a matrix, the first key varying slowest; without what `exclude` names, and with what `include`
- * adds, both as on GitHub.
+ * Returns all combinations of a matrix's lists, with the first key varying slowest. `exclude` and `include` work as on GitHub.
  *
  * @param matrix any JSON value
  */
@@ -108,8 +107,8 @@ function combinations(lists: readonly (readonly [key: string, values: readonly u
 }
 
 /**
- * Whether the row has all members of the part with equal values; members of objects may be named in part, too. Equal is what `==` of an
- * expression calls so: `18` and `"18"`, `linux` and `Linux`. Keys are compared without case.
+ * Reports whether the row contains all members of the part with equal values. Nested objects may also match partially. Equality
+ * is that of `==` in expressions, so `18` equals `"18"` and `linux` equals `Linux`. Keys are case-insensitive.
  */
 function contains(row: unknown, part: unknown): boolean {
   if (isMap(row) && isMap(part)) {
@@ -124,13 +123,13 @@ function contains(row: unknown, part: unknown): boolean {
   return isEqual(toData(row), toData(part));
 }
 
-/** A key as the map spells it. */
+/** Returns a key as it is spelled in the map. */
 const keyIn = (map: Values, name: string): string | undefined =>
   Object.hasOwn(map, name) ? name : Object.keys(map).find((key) => same(key, name));
 
 /**
- * Adds each map to all combinations of the lists whose own values it does not change; one that fits nowhere is a combination of its
- * own. Values that an earlier map added may be changed.
+ * Adds each map to every combination whose original values it does not change. A map that fits no combination becomes a new
+ * combination. Values that an earlier map added may be overwritten.
  */
 function included(rows: readonly Values[], include: readonly Values[], axes: Values): Values[] {
   const extended = rows.map((row) => ({ original: row, row }));
@@ -148,7 +147,7 @@ function included(rows: readonly Values[], include: readonly Values[], axes: Val
   return [...extended.map(({ row }) => row), ...extra];
 }
 
-/** The plan of a job, or of the job that an instance of a matrix belongs to. */
+/** Returns the plan of a job, or of a matrix instance's job. */
 export function planOf({ jobs }: Pick<WorkflowPlan, "jobs">, id: string): JobPlan | undefined {
   return jobs.get(id) ?? jobs.get(id.slice(0, Math.max(0, id.lastIndexOf("."))));
 }

@@ -48,12 +48,12 @@ const broken: Record<string, { text: string; message: RegExp }> = {
   "a backslash at the end": { text: "name=a\\", message: /unescaped backslash, comma or equals sign/ },
 };
 
-test.each(Object.entries(broken))("%s is refused", (_, { text, message }) => {
+test.each(Object.entries(broken))("%s is rejected", (_, { text, message }) => {
   const parsed = parseNodeFieldSelector(text);
   expect(parsed.ok ? "" : parsed.message).toMatch(message);
 });
 
-test("every value can be written, and no text is misread or throws", () => {
+test("every value can be written, and no input is misread or throws", () => {
   const escaped = (value: string) => value.replace(/[\\,=]/g, (char) => `\\${char}`);
   fc.assert(
     fc.property(fc.constantFrom(...nodeFields), fc.string(), fc.string(), (field, value, text) => {

@@ -1,8 +1,8 @@
-/** What a selector can ask of a node: a job, a step or a gate of a WorkflowRun. */
+/** The selectable fields of a node, which is a job, step or gate of a WorkflowRun. */
 export const nodeFields = ["name", "job", "step", "displayName", "phase", "type"] as const;
 export type NodeField = (typeof nodeFields)[number];
 
-/** A job or a step as selectors see it; a field that it does not have is empty. */
+/** A job or step as selectors see it. Fields that do not apply are empty. */
 export type Node = Readonly<Record<NodeField, string>>;
 
 interface Term {
@@ -57,7 +57,7 @@ function splitAtCommas(text: string): string[] {
   return text.match(/(?:\\[\s\S]|[^,\\]|\\$)+/g) ?? [];
 }
 
-/** Undefined when a backslash stands before anything else, or an equals sign stands without one. */
+/** Unescapes a value. Returns undefined for an invalid escape or an unescaped equals sign. */
 function plainValue(raw: string): string | undefined {
   let value = "";
   for (let at = 0; at < raw.length; at++) {

@@ -17,13 +17,13 @@ const values = (outputs: Record<string, string>) => ({
 
 const text = "${{ steps.a.outputs.v }}";
 
-test("outputs are texts with the values of expressions in them", () => {
+test("outputs are strings with their expressions evaluated", () => {
   expect(
     evaluateOutputs(plan({ a: `<${text}>`, b: "${{ needs.build.outputs.tag }}", c: "text" }), values({ v: "1" })),
   ).toEqual({ ok: true, outputs: { a: "<1>", b: "v1", c: "text" } });
 });
 
-test("an output without a value is an error that says which", () => {
+test("an output without a value is an error that names it", () => {
   expect(evaluateOutputs(plan({ a: text }), values({ x: "1" }))).toEqual({
     ok: false,
     reason: "ExpressionFailed",
@@ -31,7 +31,7 @@ test("an output without a value is an error that says which", () => {
   });
 });
 
-test("outputs over the limits are errors that say by how much", () => {
+test("outputs over the limits are errors that report by how much", () => {
   const big = values({ v: "x".repeat(8192) });
   expect(evaluateOutputs(plan({ a: `${text}!` }), big)).toEqual({
     ok: false,
@@ -46,12 +46,12 @@ test("outputs over the limits are errors that say by how much", () => {
   });
 });
 
-test("of what ends without success those outputs are known that have a value and fit", () => {
+test("after an unsuccessful end, outputs that have a value and fit are kept", () => {
   const known = plan({ a: text, b: "${{ steps.a.outputs.none }}", c: "text", d: `${text}${text}` });
   expect(knownOutputs(known, values({ v: "x".repeat(5000) }))).toEqual({ a: "x".repeat(5000), c: "text" });
 });
 
-test("of what ends without success no more outputs are known than fit together", () => {
+test("after an unsuccessful end, outputs are kept only up to the total limit", () => {
   const names = Array.from({ length: 9 }, (_, index) => [`o${index}`, text]);
   const known = knownOutputs(plan(Object.fromEntries([...names, ["last", "1"]])), values({ v: "x".repeat(8192) }));
   expect(Object.keys(known)).toEqual(["o0", "o1", "o2", "o3", "o4", "o5", "o6", "last"]);

@@ -3,7 +3,7 @@ import { boundOf } from "#api/schema.ts";
 import type { Template } from "./expressions/compile.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";
 
-/** Characters of one output, and of all of them together (as outputs of Runs). */
+/** The character limits for one output and for all outputs, which match the limits for Runs. */
 const maxOutput = boundOf(JobStatus.properties.outputs.additionalProperties);
 const maxOutputs = 65_536;
 
@@ -11,7 +11,7 @@ export type OutputsResult =
   | { readonly ok: true; readonly outputs: Record<string, string> }
   | { readonly ok: false; readonly reason: "ExpressionFailed" | "OutputsTooLarge"; readonly message: string };
 
-/** The declared outputs of a job, an Action or a Workflow that did its work: each must have a value. */
+/** Evaluates the declared outputs of a successful job, Action or Workflow. Each must have a value. */
 export function evaluateOutputs(outputs: ReadonlyMap<string, Template>, values: ContextValues): OutputsResult {
   const members: [string, string][] = [];
   let size = 0;
@@ -35,7 +35,9 @@ export function evaluateOutputs(outputs: ReadonlyMap<string, Template>, values: 
   return { ok: true, outputs: Object.fromEntries(members) };
 }
 
-/** Of the declared outputs of a job, an Action or a Workflow that ends without success those that have a value and fit. */
+/**
+ * Evaluates the declared outputs of an unsuccessful job, Action or Workflow, keeping those that have a value and fit the limits.
+ */
 export function knownOutputs(outputs: ReadonlyMap<string, Template>, values: ContextValues): Record<string, string> {
   const members: [string, string][] = [];
   let left = maxOutputs;

@@ -130,7 +130,7 @@ test("a matrix is expanded when the workflow is compiled, or from the outputs of
   });
 });
 
-test("conditions and texts are evaluated with the values of their place", () => {
+test("conditions and strings are evaluated with the values of their scope", () => {
   const plan = planOf(release);
   const job = jobOf(plan, "test");
   const go = stepOf(job, "go");

@@ -13,18 +13,18 @@ import type { Language } from "./script/language.ts";
 /** Variables by name. */
 export type EnvPlan = ReadonlyMap<string, Template>;
 
-/** True or false, written down or still to be asked. */
+/** A literal boolean, or a condition to evaluate later. */
 export type Flag = boolean | Condition;
 
-/** Repeats after a failure. */
+/** Retries after a failure. */
 export interface RetryPlan {
-  /** Attempts in all. */
+  /** The total number of attempts. */
   readonly attempts: number;
   /** Milliseconds before the second attempt; doubles each time. */
   readonly backoffMs: number;
 }
 
-/** A group of runs and jobs of which one is in progress at a time. */
+/** A group of runs and jobs in which only one is in progress at a time. */
 export interface ConcurrencyPlan {
   readonly group: Template;
   readonly cancelInProgress: Flag;
@@ -39,7 +39,7 @@ export type Shell = Exclude<Language, "other">;
 export interface ScriptWork {
   readonly kind: "run";
   readonly run: Template;
-  /** What reads the script; without it the Runtime's interpreter, or the program of a `#!` line. */
+  /** The script's interpreter. Defaults to the program in a `#!` line, or the Runtime's interpreter. */
   readonly shell?: Shell;
   /** `working-directory`. */
   readonly directory?: Template;
@@ -49,20 +49,20 @@ export interface ScriptWork {
 export interface GateOutput {
   readonly default?: string;
   readonly description?: string;
-  /** The only values that it can have. */
+  /** The allowed values. */
   readonly options?: readonly string[];
 }
 
 /** A step that waits for a Resume. */
 export interface GateWork {
   readonly kind: "gate";
-  /** Milliseconds after which it resumes by itself; without it, it waits for ever. */
+  /** Milliseconds after which the gate resumes automatically. If absent, it waits indefinitely. */
   readonly durationMs?: number;
   readonly message?: Template;
   readonly outputs: ReadonlyMap<string, GateOutput>;
 }
 
-/** A step that is the steps of an Action. */
+/** A step that runs the steps of an Action. */
 export interface ActionWork {
   readonly kind: "action";
   /** Name of the Action. */
@@ -86,17 +86,17 @@ export interface GithubWork {
   readonly step: ListedStep;
 }
 
-/** A step of a job or an Action. In an Action its work is always a script, and it takes no artifacts. */
+/** A step of a job or an Action. In an Action, it is always a script and downloads no artifacts. */
 export interface StepPlan {
   readonly name: string;
   /** Position in its job or Action, from 0. */
   readonly index: number;
   /** Path of the step in the spec, for messages. */
   readonly path: string;
-  /** Without it: success(). */
+  /** Defaults to success(). */
   readonly if?: Condition;
   readonly env: EnvPlan;
-  /** As it is written, which is what its Run gets. */
+  /** The timeout as written, which is passed to the step's Run. */
   readonly timeout?: string;
   readonly timeoutMs?: number;
   /** Default false. */
@@ -108,15 +108,15 @@ export interface StepPlan {
 
 /** One combination of the values of a matrix. */
 export interface MatrixInstance {
-  /** Key in `status.jobs`: `<job>.<index>`. Ids of jobs have no dot, and label values may have one. */
+  /** The key in `status.jobs`, as `<job>.<index>`. Job ids cannot contain a dot, but label values can. */
   readonly key: string;
-  /** From 0, in GitHub's order. */
+  /** Zero-based, in GitHub's order. */
   readonly index: number;
-  /** The context `matrix`. */
+  /** The `matrix` context. */
   readonly values: Readonly<Record<string, unknown>>;
 }
 
-/** The instances of a job, or the value that they follow from once the needs of the job have ended. */
+/** A job's instances, or the value from which they are computed after the job's needs have finished. */
 export type MatrixPlan =
   | { readonly kind: "static"; readonly instances: readonly MatrixInstance[] }
   | { readonly kind: "dynamic"; readonly value: ValueTemplate }
@@ -125,23 +125,23 @@ export type MatrixPlan =
 /** Several instances of a job. */
 export interface StrategyPlan {
   readonly matrix: MatrixPlan;
-  /** Instances at a time; without it as many as there are. */
+  /** The maximum number of concurrent instances. Unlimited by default. */
   readonly maxParallel?: number;
-  /** Whether one failure ends the others. */
+  /** Whether one failure ends the other instances. */
   readonly failFast: boolean;
 }
 
 /** A job that has steps, as opposed to a job that calls a Workflow. */
 export interface StepsWork {
   readonly kind: "steps";
-  /** Name of the Runtime that runs the steps; with expressions each instance of a matrix may have another one. */
+  /** Name of the Runtime that runs the steps. With expressions, each matrix instance may use a different Runtime. */
   readonly runsOn: Template;
-  /** It is the image of `container`, which names a Runtime by its letters and digits. */
+  /** Set if the value is the `container` image, whose letters and digits identify a Runtime. */
   readonly isImage?: true;
   readonly steps: readonly StepPlan[];
 }
 
-/** A job that is a reusable Workflow. */
+/** A job that calls a reusable Workflow. */
 export interface WorkflowWork {
   readonly kind: "workflow";
   /** Name of the Workflow. */
@@ -157,14 +157,14 @@ export interface JobPlan {
   readonly path: string;
   /** Direct needs, as listed. */
   readonly needs: readonly string[];
-  /** All jobs that it waits for, directly and by others: failure() of its `if` asks for them. */
+  /** All jobs that it waits for, directly or indirectly. failure() in its `if` checks these jobs. */
   readonly ancestors: readonly string[];
-  /** Jobs that name it in their needs. */
+  /** The jobs that list it in their needs. */
   readonly dependents: readonly string[];
-  /** Without it: success(). */
+  /** Defaults to success(). */
   readonly if?: Condition;
   readonly env: EnvPlan;
-  /** Declared outputs by name. A job that is a Workflow declares none: it has those of the Workflow. */
+  /** Declared outputs by name. A job that calls a Workflow declares none, and has the Workflow's outputs. */
   readonly outputs: ReadonlyMap<string, Template>;
   readonly timeoutMs?: number;
   /** Default false. */
@@ -179,24 +179,24 @@ export interface JobPlan {
 
 export type GithubPlan = Omit<WorkflowGithub, "workflow"> & { readonly workflow: WorkflowForm };
 
-/** A workflow that compiled: plain data and parsed expressions. Keep it as long as the spec that it came from. */
+/** A compiled workflow, as plain data and parsed expressions. Keep it as long as its source spec. */
 export interface WorkflowPlan {
-  /** Ids of all jobs, each after the ones it needs. */
+  /** Ids of all jobs, in topological order. */
   readonly order: readonly string[];
   /** In the same order. */
   readonly jobs: ReadonlyMap<string, JobPlan>;
   readonly env: EnvPlan;
   readonly inputs: ReadonlyMap<string, InputPlan>;
   readonly concurrency?: ConcurrencyPlan;
-  /** What a run is shown as. */
+  /** The display name of a run. */
   readonly runName?: Template;
-  /** Declared outputs by name, over `jobs`. */
+  /** Declared outputs by name, evaluated with the `jobs` context. */
   readonly outputs: ReadonlyMap<string, Template>;
   /** Only set for a GitHub workflow. */
   readonly github?: GithubPlan;
 }
 
-/** An Action that compiled. */
+/** A compiled Action. */
 export interface ActionPlan {
   readonly steps: readonly StepPlan[];
   readonly env: EnvPlan;
@@ -208,51 +208,52 @@ export type Compiled<Plan> =
   | { readonly ok: true; readonly plan: Plan }
   | { readonly ok: false; readonly errors: readonly FieldError[] };
 
-/** What jobs and steps use by name. */
+/** The templates that jobs and steps refer to by name. */
 export interface Templates {
   action(name: string): ActionSpec | undefined;
   workflow(name: string): WorkflowSpec | undefined;
 }
 
-/** Where the spec stands and what is known of its surroundings. */
+/** The spec's location and what is known about its environment. */
 export interface Where {
-  /** Path of the spec: `spec` in an object. */
+  /** Path of the spec, which is `spec` in an object. */
   readonly path: string;
   /**
-   * The language of the scripts of a Runtime. Without it, or where it answers nothing, the places of expressions are only checked in
-   * scripts with a shell or a `#!` line, and again when the child Run is made.
+   * Returns the language of a Runtime's scripts. If it is absent or returns undefined, expression placement is checked only in
+   * scripts with a shell or a `#!` line, and again when the child Run is created.
    */
   readonly languageOf?: (runtime: string) => Language | undefined;
-  /** The Actions and Workflows that there are; default none. */
+  /** The available Actions and Workflows. Defaults to none. */
   readonly templates?: Templates;
 }
 
-// What every kind of work has an answer to stands in its record, in jobs/ and steps/. These are for who wants one kind only.
+// Behaviour that every kind of work has is defined in its record, in jobs/ and steps/. These accessors are for callers that need
+// only one kind.
 
 /** Returns the work of a job that has steps. */
 export const chainOf = ({ work }: Pick<JobPlan, "work">): StepsWork | undefined =>
   work.kind === "steps" ? work : undefined;
 
-/** The work of a job that is a Workflow. */
+/** Returns the work of a job that calls a Workflow. */
 export const callOf = ({ work }: Pick<JobPlan, "work">): WorkflowWork | undefined =>
   work.kind === "workflow" ? work : undefined;
 
-/** The work of a step that uses an Action. */
+/** Returns the work of a step that uses an Action. */
 export const actionOf = ({ work }: Pick<StepPlan, "work">): ActionWork | undefined =>
   work.kind === "action" ? work : undefined;
 
-/** The work of a step that is a gate. */
+/** Returns the work of a gate step. */
 export const gateOf = ({ work }: Pick<StepPlan, "work">): GateWork | undefined =>
   work.kind === "gate" ? work : undefined;
 
-/** A script without a line. */
+/** An empty script. */
 export const noScript: ScriptWork = { kind: "run", run: { text: "", expressions: [] } };
 
-/** The script of a step; empty for other work. */
+/** Returns a step's script, or an empty script for other kinds of work. */
 export const scriptOf = ({ work }: Pick<StepPlan, "work">): ScriptWork => (work.kind === "run" ? work : noScript);
 
-/** The steps of a job; none of a job that is a Workflow. */
+/** Returns a job's steps. A job that calls a Workflow has none. */
 export const stepsOf = (job: Pick<JobPlan, "work">): readonly StepPlan[] => chainOf(job)?.steps ?? [];
 
-/** `runs-on` of a job as it is written; the name of the Runtime where it has no expression. */
+/** Returns a job's `runs-on` as written, which is the Runtime's name unless it contains an expression. */
 export const runsOnOf = (job: Pick<JobPlan, "work">): string => chainOf(job)?.runsOn.text ?? "";

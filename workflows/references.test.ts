@@ -39,7 +39,7 @@ const { graph } = buildGraph(plainJobs({ jobs }), "spec.jobs");
 const check = (...artifacts: { from: string; pattern?: string; path: string }[]) =>
   checkArtifacts({ name: "s", run: "true", artifacts }, "deploy", "spec.jobs.deploy.steps[0]", { jobs, graph }, scope);
 
-test("artifacts of a direct need are taken", () => {
+test("artifacts of a direct need are accepted", () => {
   expect(
     check(
       { from: "jobs.build.artifacts.dist.tgz", path: "dist.tgz" },
@@ -54,7 +54,7 @@ test("artifacts of a direct need are taken", () => {
   });
 });
 
-test("without a name all that fit are taken; a name and a pattern together are refused", () => {
+test("without a name all matches are selected, and a name with a pattern is rejected", () => {
   const from = "jobs.build.artifacts";
   const { references, errors } = check(
     { from, path: "all" },
@@ -160,7 +160,7 @@ test("the destination may start with ./, and is the same path without it", () =>
   ]);
 });
 
-test("the destination is no expression", () => {
+test("the destination cannot be an expression", () => {
   const { errors } = check({ from: "jobs.build.artifacts.x", path: `\${{ steps.a.outputs.x }}` });
   expect(errors).toMatchObject([{ message: expect.stringMatching(/not an expression/) }]);
 });
@@ -169,7 +169,7 @@ test.each([
   ["a", "a"],
   ["a", "a/b"],
   ["a/b/c", "a/b"],
-])("%s and %s are in each other's way", (first, second) => {
+])("%s and %s conflict", (first, second) => {
   const { errors } = check(
     { from: "jobs.build.artifacts.x", path: "other" },
     { from: "jobs.build.artifacts.x", path: first },
@@ -180,7 +180,7 @@ test.each([
   ]);
 });
 
-test("paths that only begin alike are apart", () => {
+test("paths that only share a prefix do not conflict", () => {
   const { errors } = check(
     { from: "jobs.build.artifacts.x", path: "a" },
     { from: "jobs.build.artifacts.y", path: "a.txt" },

@@ -6,23 +6,23 @@ import type { Scope } from "./expressions/scopes.ts";
 import { type FieldError, listOf, under } from "./field-error.ts";
 import type { JobGraph } from "./graph.ts";
 
-/** An artifact of another job that a step takes. */
+/** An artifact that a step downloads from another job. */
 export interface ArtifactReference {
   /** The producing job. */
   readonly job: string;
   /** Name of the artifact in that job; known when the job is ready. */
   readonly name: Template;
-  /** The name is a pattern, and `path` the directory of all artifacts that fit it. */
+  /** Set if the name is a pattern. `path` is then the directory for all matching artifacts. */
   readonly isPattern?: true;
-  /** Where it goes, relative to the working directory. */
+  /** The destination, relative to the working directory. */
   readonly path: string;
 }
 
 const form = /^jobs\.([A-Za-z][A-Za-z0-9_-]{0,62})\.artifacts(?:\.(.+))?$/s;
 
 /**
- * The parts of `jobs.JOB.artifacts.NAME`. A job id has no dot, so everything after `.artifacts.` is the name, dots included.
- * Without a name all artifacts of the job are meant. `undefined` when the text has another form.
+ * Parses `jobs.JOB.artifacts.NAME`. A job id has no dot, so everything after `.artifacts.` is the name, including dots. Without
+ * a name, it refers to all of the job's artifacts. Returns `undefined` if the string has another form.
  */
 export function parseArtifactReference(from: string): { job: string; name?: string } | undefined {
   const match = form.exec(from);
@@ -128,11 +128,14 @@ function checkSource(
   return violation ?? reference;
 }
 
-/** Whether a name fits a pattern in which `*` is any text and `?` one character. It takes at most their lengths multiplied. */
+/**
+ * Reports whether a name matches a pattern, in which `*` is any string and `?` is one character. The running time is at most the
+ * product of their lengths.
+ */
 export function fitsPattern(name: string, pattern: string): boolean {
   const [text, wanted] = [[...name], [...pattern]];
   let [at, next] = [0, 0];
-  /** Behind the last `*`, and how far that reaches. */
+  /** The position after the last `*`, and how far that star matches. */
   let star: { next: number; at: number } | undefined;
   while (at < text.length) {
     if (wanted[next] === "*") star = { next: ++next, at };

@@ -55,7 +55,7 @@ function again(text: string, jobs: Record<string, JobStatus>) {
   return chosen.ok ? Object.fromEntries(chosen.set) : chosen.message;
 }
 
-test("a job that its if has skipped stays skipped; one whose needs failed has its turn", () => {
+test("a job that its if skipped stays skipped, and a job whose needs failed runs", () => {
   const text = `{jobs: {a: ${job("")}, b: ${job("needs: [a],")}, c: ${job("if: '1 == 2',")}}}`;
   const jobs: Record<string, JobStatus> = {
     a: failed,
@@ -72,7 +72,7 @@ test.each([
   ["job=good", true, ["good"]],
   ["step=s", false, ["bad", "other"]],
   ["step=s", true, ["bad", "good", "other"]],
-])("the selector %s, with restartSuccessful %s, means %j", (text, restartSuccessful, meant) => {
+])("the selector %s, with restartSuccessful %s, selects %j", (text, restartSuccessful, meant) => {
   const parsed = parseNodeFieldSelector(text);
   if (!parsed.ok) throw new Error(parsed.message);
   const three = plan(`{jobs: {bad: ${job("")}, good: ${job("")}, other: ${job("")}}}`);
@@ -86,7 +86,7 @@ test.each(Object.entries(used))("a job that uses the input in %s runs again", (_
   expect(again(text, { j: succeeded })).toEqual({ j: "all" });
 });
 
-test.each(Object.entries(unused))("a job that only uses %s does not", (_, fields) => {
+test.each(Object.entries(unused))("a job that only uses %s does not run again", (_, fields) => {
   expect(again(`{${inputs}, jobs: {j: ${fields}}}`, { j: succeeded })).toEqual({});
 });
 
@@ -100,7 +100,7 @@ const fan = (more = "") =>
 const instance = (n: unknown, status: JobStatus): JobStatus => ({ ...status, matrix: { n } });
 const ended = { a: succeeded, m: { ...succeeded, instances: 2 } };
 
-test("a matrix that uses the input keeps the instances whose values stay, as far as they succeeded", () => {
+test("a matrix that uses the input keeps successful instances whose values are unchanged", () => {
   const jobs = { ...ended, "m.0": instance("1", succeeded), "m.1": instance(9, succeeded) };
   const kept = { values: { n: 9 }, from: "m.1", runs: false };
   expect(again(fan(), jobs)).toEqual({ m: [{ values: { n: "2" }, runs: true }, kept] });
@@ -113,13 +113,13 @@ test("a matrix that uses the input keeps the instances whose values stay, as far
   });
 });
 
-test("a matrix that comes out as it was is left alone; behind a job that runs again it is known later, and runs wholly", () => {
+test("an unchanged matrix is kept, but one that follows a rerun job is computed later and runs in full", () => {
   const same = { ...ended, "m.0": instance("2", succeeded), "m.1": instance(9, succeeded) };
   expect(again(fan(), same)).toEqual({});
   expect(again(fan(), { ...same, a: failed })).toEqual({ a: "all", m: "all" });
 });
 
-test("a matrix whose values come in another order keeps its instances, at their new places", () => {
+test("a reordered matrix keeps its instances at their new positions", () => {
   const jobs = { ...ended, "m.0": instance(9, succeeded), "m.1": instance("2", succeeded) };
   expect(again(fan(), jobs)).toEqual({
     m: [
@@ -129,13 +129,13 @@ test("a matrix whose values come in another order keeps its instances, at their 
   });
 });
 
-test("a matrix that has no values with the new input is no retry, and says which", () => {
+test("a matrix that has no values with the new input is rejected by name", () => {
   const text = `{inputs: {x: {}}, jobs: {m: ${job("strategy: {matrix: {n: '${{ fromJSON(inputs.x) }}'}},")}}}`;
   const jobs = { m: { ...succeeded, instances: 1 }, "m.0": instance("1", succeeded) };
   expect(again(text, jobs)).toMatch(/^strategy\.matrix.* of job "m": /);
 });
 
-test("values that two instances share are two instances", () => {
+test("two instances with the same values stay separate", () => {
   const text = `{inputs: {x: {}}, jobs: {m: ${job(`strategy: {matrix: {n: ["\${{ inputs.x }}", "2"]}},`)}}}`;
   const jobs = { m: { ...succeeded, instances: 2 }, "m.0": instance("1", succeeded), "m.1": instance("2", succeeded) };
   expect(again(text, jobs)).toEqual({
@@ -165,7 +165,7 @@ test.each([
     /but the Run that produced it has been deleted$/,
   ],
   ["the instance that has it runs again", failed, succeeded, "gone", undefined],
-])("an artifact of a matrix that runs again in part: %s", (_, first, second, uid, want) => {
+])("an artifact of a partially rerun matrix: %s", (_, first, second, uid, want) => {
   const jobs = {
     m,
     t: skipped,

@@ -1,4 +1,4 @@
-/** Which jobs of a run that has ended are to run again. */
+/** Selects the jobs of a finished run that run again. */
 
 import { jsonEqual } from "#api/json.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
@@ -14,12 +14,12 @@ type Jobs = Readonly<Record<string, JobStatus>>;
 
 export interface RetryChoice {
   readonly selector?: NodeFieldSelector;
-  /** The selector also means jobs that succeeded. */
+  /** Whether the selector also matches successful jobs. */
   readonly restartSuccessful: boolean;
-  /** Some inputs have other values from now on. */
+  /** New values for some inputs. */
   readonly override?: {
     readonly changed: ReadonlySet<string>;
-    /** What expressions of the new attempt see. */
+    /** The values that expressions see in the new attempt. */
     readonly values: RunValues;
   };
 }
@@ -27,18 +27,18 @@ export interface RetryChoice {
 /** An instance of a matrix in the new attempt. */
 export interface Placed {
   readonly values: Readonly<Record<string, unknown>>;
-  /** Id of the instance that had these values; absent when none had. */
+  /** Id of the instance that previously had these values, if any. */
   readonly from?: string;
-  /** Whether it runs; otherwise it stays as it was. */
+  /** Whether the instance runs again. Otherwise, it is kept unchanged. */
   readonly runs: boolean;
 }
 
-/** How a job runs again: wholly, or, of a matrix, as these instances; of the others that it had nothing is left but their history. */
+/** How a job runs again, either in full or as these matrix instances. Its other previous instances remain only in the history. */
 export type Rerun = "all" | readonly Placed[];
 
 export type RetrySet =
   | { readonly ok: true; readonly set: ReadonlyMap<string, Rerun> }
-  /** With the new inputs a matrix has no values. */
+  /** A matrix has no values with the new inputs. */
   | { readonly ok: false; readonly message: string };
 
 /**
@@ -70,12 +70,15 @@ function entryOf(set: ReadonlyMap<string, Rerun>, id: string): [string, Rerun][]
 
 const dependsOnRerun = ({ needs }: JobPlan, set: ReadonlyMap<string, Rerun>) => needs.some((need) => set.has(need));
 
-/** Ids of the instances of a job with a matrix as its status lists them. */
+/** Returns the ids of a matrix job's instances in its status. */
 export function instanceKeys(jobs: Jobs, id: string): string[] {
   return Array.from({ length: memberOf(jobs, id)?.instances ?? 0 }, (_, index) => instanceKey(id, index));
 }
 
-/** How the job runs again by itself; undefined when it is kept, and the text of a matrix that has no values now. */
+/**
+ * Returns how the job runs again, regardless of its needs. Returns undefined if it is kept, or a message if its matrix now has
+ * no values.
+ */
 function chosenOf(
   plan: WorkflowPlan,
   job: JobPlan,
@@ -127,7 +130,7 @@ function isChosen(job: JobPlan, id: string, status: JobStatus | undefined, choic
   return (isOpen(status) || restartSuccessful) && nodes.some((node) => matchesNode(selector, node));
 }
 
-/** Whether a job has something left to do: it failed, was ended, or never came to its turn. */
+/** Reports whether a job has unfinished work, because it failed, was ended, or never started. */
 function isOpen(status: JobStatus | undefined): boolean {
   switch (status?.phase) {
     case "Succeeded":
@@ -142,10 +145,10 @@ function isOpen(status: JobStatus | undefined): boolean {
 }
 
 /**
- * What a job that runs again takes from one that is kept and that is not there any more; undefined when all is there. Of a matrix that
- * runs again in part, the instances that are kept must still have theirs.
+ * Finds an artifact that a rerun job needs from a kept job and that no longer exists. Returns undefined if none is missing. In a
+ * partially rerun matrix, the kept instances must still have their artifacts.
  *
- * @param runUids UIDs of the Runs of the WorkflowRun that still exist
+ * @param runUids UIDs of the WorkflowRun's Runs that still exist
  */
 export function missingArtifact(
   plan: WorkflowPlan,
@@ -157,7 +160,7 @@ export function missingArtifact(
     const job = plan.jobs.get(id);
     for (const step of job === undefined ? [] : stepsOf(job)) {
       for (const { job: producer, name: template, isPattern } of step.artifacts) {
-        // What is computed or a pattern is looked for when the job is ready.
+        // Computed names and patterns are resolved when the job is ready.
         if (isPattern || template.expressions.length > 0) continue;
         const name = template.text;
         const why = missingOf(jobs, set.get(producer), producer, name, runUids);

@@ -1,4 +1,4 @@
-/** The inputs of a WorkflowRun: those of its spec, or those that a Retry gave it since. */
+/** The inputs of a WorkflowRun, from its spec or from a later Retry. */
 import type { FieldError } from "#api/field-error.ts";
 import { jsonEqual } from "#api/json.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -8,11 +8,11 @@ import { type InputPlan, type InputsResult, type InputValue, inputValues } from 
 
 type Given = Readonly<Record<string, unknown>>;
 
-/** What a WorkflowRun was given, by name. All that reads its inputs takes them from here. */
+/** Returns the values that a WorkflowRun was given, by name. All code reads the inputs through this function. */
 export const givenInputs = ({ spec, status }: Pick<WorkflowRun, "spec" | "status">): Given =>
   status?.inputs ?? spec.inputs ?? {};
 
-/** The context `inputs` of a WorkflowRun. */
+/** Builds a WorkflowRun's `inputs` context. */
 export function inputsOfRun(inputs: ReadonlyMap<string, InputPlan>, run: WorkflowRun): InputsResult {
   return inputValues(inputs, givenInputs(run), usedBy(run), "spec.inputs");
 }
@@ -20,20 +20,20 @@ export function inputsOfRun(inputs: ReadonlyMap<string, InputPlan>, run: Workflo
 export type Override =
   | {
       readonly ok: true;
-      /** What the WorkflowRun is given from now on. */
+      /** The WorkflowRun's new given values. */
       readonly given: Given;
-      /** The context `inputs` from now on. */
+      /** The new `inputs` context. */
       readonly values: Readonly<Record<string, InputValue>>;
-      /** Names of the inputs whose values are others than before. */
+      /** Names of the inputs whose values changed. */
       readonly changed: ReadonlySet<string>;
     }
   | { readonly ok: false; readonly errors: readonly FieldError[] };
 
 /**
- * Gives a WorkflowRun other values for some of its inputs.
+ * Overrides some inputs of a WorkflowRun.
  *
- * @param inputs as its Workflow declares them
- * @param path of the overrides, for messages
+ * @param inputs the inputs that its Workflow declares
+ * @param path the path of the overrides, for messages
  */
 export function overrideInputs(
   inputs: ReadonlyMap<string, InputPlan>,

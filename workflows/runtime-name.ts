@@ -5,7 +5,10 @@ import { isMap, type Map_ } from "./github/model.ts";
 
 const label = new RegExp(patterns.label);
 
-/** The Runtime for the label of a runner or for an image: `ubuntu-24.04` is `ubuntu-24-04`, `ghcr.io/org/node:20` is `node-20`. */
+/**
+ * Converts a runner label or an image to a Runtime name. `ubuntu-24.04` becomes `ubuntu-24-04`, and `ghcr.io/org/node:20`
+ * becomes `node-20`.
+ */
 export const namedLike = (text: string): string =>
   (
     text
@@ -36,9 +39,9 @@ export function writtenRuntime(job: unknown): string | undefined {
 }
 
 /**
- * The name of the Runtime of a job, or of an instance of its matrix.
+ * Returns the Runtime name of a job or matrix instance.
  *
- * @param values what `runs-on` may refer to: `matrix`, `strategy`, `needs`, `inputs` and `run`
+ * @param values the contexts that `runs-on` may use: `matrix`, `strategy`, `needs`, `inputs` and `run`
  */
 export function runtimeName(runsOn: Template, values: ContextValues, isImage = false): Evaluated {
   const result = evaluateTemplate(runsOn, values);

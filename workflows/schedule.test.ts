@@ -3,7 +3,7 @@ import { dueTime, nextTime } from "./schedule.ts";
 
 const at = (text: string) => Date.parse(`2026-${text}Z`);
 
-test("times are those of the zone, once a day also when its clocks are set", () => {
+test("times follow the time zone, and occur once a day even when the clocks change", () => {
   const entry = { cron: "30 2 * * *", timeZone: "Europe/Berlin" };
   expect(nextTime({ cron: entry.cron }, at("07-01T00:00"))).toBe(at("07-01T02:30"));
   expect(nextTime(entry, at("07-01T00:00"))).toBe(at("07-01T00:30"));
@@ -18,6 +18,6 @@ test.each([
   [{ cron: "0 * * * *", startingDeadlineSeconds: 1300 }, "06-06T10:00"],
   [{ cron: "0 * * * *", startingDeadlineSeconds: 1200 }, undefined],
   [{ cron: "0 0 1 1 *" }, undefined],
-])("of the times that were missed the last one is due: %j", (entry, due) => {
+])("the latest missed time is due: %j", (entry, due) => {
   expect(dueTime(entry, at("01-01T00:00"), at("06-06T10:20:30"))).toBe(due && at(due));
 });

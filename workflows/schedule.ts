@@ -1,4 +1,4 @@
-/** The times of `on.schedule`; milliseconds since the epoch. */
+/** Computes the times of `on.schedule`, in milliseconds since the epoch. */
 import { invalid } from "#api/validation/rule.ts";
 import { cronProblem, parseCron } from "./cron.ts";
 import { type FieldError, under } from "./field-error.ts";
@@ -7,21 +7,27 @@ import type { Schedule } from "./plain/triggers.ts";
 
 const minute = 60_000;
 
-/** The first time after that one; undefined when none comes. @throws when {@link scheduleErrors} has some */
+/**
+ * Returns the first time after `after`, or undefined if there is none.
+ * @throws if {@link scheduleErrors} reports errors
+ */
 export function nextTime({ cron, timezone = "UTC", timeZone = timezone }: Schedule, after: number): number | undefined {
   const times = parseCron(cron, timeZone);
-  // In the hour that comes twice in autumn it answers with times of the first one.
+  // In the repeated hour in autumn, the library returns times from the first occurrence.
   for (let from = after; ; from += minute) {
     const next = times.nextRun(new Date(from))?.getTime();
     if (next === undefined || next > after) return next;
   }
 }
 
-/** Of the times after `since` up to `now` the last one, unless it is too late for that: a CronJob makes up for no more either. */
+/**
+ * Returns the latest time after `since` and up to `now`, unless it is too late to start. Like a CronJob, it catches up on only
+ * one time.
+ */
 export function dueTime(schedule: Schedule, since: number, now: number): number | undefined {
   const { startingDeadlineSeconds = Number.POSITIVE_INFINITY } = schedule;
   let due: number | undefined;
-  // By halving: a year has half a million minutes.
+  // Use binary search, because a year has half a million minutes.
   for (let [low, high] = [Math.max(since, now - startingDeadlineSeconds * 1000), now]; low < high; ) {
     const from = due === undefined || high - low <= minute ? low : Math.floor((low + high) / 2);
     const next = nextTime(schedule, from);
@@ -46,7 +52,7 @@ export function timeErrors(schedule: Schedule, path: string): readonly FieldErro
   }
 }
 
-/** What keeps an entry from ever starting a run. */
+/** Returns the errors that keep an entry from ever starting a run. */
 export function scheduleErrors(
   schedule: Schedule,
   inputs: ReadonlyMap<string, InputPlan>,

@@ -19,10 +19,10 @@ const action: Action = { metadata: { name: "lint", uid: "a1" }, spec: { steps: [
 
 const reused: Workflow = { metadata: { name: "publish", uid: "w2", generation: 1 }, spec: workflow.spec };
 
-/** As it comes back from the API server. */
+/** Returns the revision as it comes back from the API server. */
 const stored = (revision: ControllerRevision): ControllerRevision => JSON.parse(JSON.stringify(revision));
 
-test("what is frozen is read back, whatever becomes of the templates", () => {
+test("frozen templates are read back regardless of later changes", () => {
   const revision = stored(withUid(snapshotOf(owner, workflow, { workflows: [reused], actions: [action] })));
   expect(readSnapshot(revision, owner)).toEqual({
     ok: true,
@@ -34,7 +34,7 @@ test("what is frozen is read back, whatever becomes of the templates", () => {
   });
 });
 
-test("jobs of the WorkflowRun itself are not frozen: they cannot change", () => {
+test("inline jobs are not frozen, because they are immutable", () => {
   const revision = stored(withUid(snapshotOf(owner, undefined, { workflows: [], actions: [action] })));
   expect(readSnapshot(revision, owner)).toMatchObject({
     ok: true,
@@ -43,7 +43,7 @@ test("jobs of the WorkflowRun itself are not frozen: they cannot change", () => 
   expect(revision.metadata.labels).not.toHaveProperty(["workflows.kruntimes.io/workflow"]);
 });
 
-test("a snapshot belongs to its WorkflowRun and is found by it", () => {
+test("a snapshot belongs to its WorkflowRun and can be found from it", () => {
   const { metadata, apiVersion, kind } = snapshotOf(owner, workflow);
   expect({ apiVersion, kind }).toEqual({ apiVersion: "apps/v1", kind: "ControllerRevision" });
   expect(metadata).toMatchObject({
@@ -77,7 +77,7 @@ const strangers: Record<string, { change: (revision: ControllerRevision) => void
   },
 };
 
-test.each(Object.entries(strangers))("a ControllerRevision %s is refused", (_, { change, want }) => {
+test.each(Object.entries(strangers))("a ControllerRevision %s is rejected", (_, { change, want }) => {
   const revision = stored(withUid(snapshotOf(owner, workflow)));
   change(revision);
   expect(readSnapshot(revision, owner)).toEqual({ ok: false, message: expect.stringMatching(want) });

@@ -9,33 +9,33 @@ import { apiVersionOf, type ControllerRevision, controllerReference, controllerR
 import { isChildOf } from "./child-meta.ts";
 import type { Collected } from "./collect-templates.ts";
 
-/** A template as it was when a WorkflowRun took it. */
+/** A template as it was when a WorkflowRun froze it. */
 export interface FrozenTemplate<Spec> {
   readonly name: string;
-  /** Which object of that name it was, and in which state. */
+  /** Identifies the object and its version. */
   readonly uid: string;
   readonly generation: number;
   readonly spec: Spec;
 }
 
-/** Everything that a WorkflowRun refers to, frozen: later edits of the templates do not reach a run that has begun. */
+/** A frozen copy of everything that a WorkflowRun refers to, so that later template edits do not affect a started run. */
 export interface Snapshot {
-  /** The Workflow of `workflowRef`; absent where the WorkflowRun has jobs of its own. */
+  /** The Workflow of `workflowRef`. Absent if the WorkflowRun has inline jobs. */
   readonly workflow?: FrozenTemplate<WorkflowSpec>;
-  /** The Workflows that jobs use, directly and by others. */
+  /** The Workflows that jobs use, directly or indirectly. */
   readonly workflows: readonly FrozenTemplate<WorkflowSpec>[];
   /** The Actions that steps use. */
   readonly actions: readonly FrozenTemplate<ActionSpec>[];
 }
 
-/** Form of the data; a reader refuses forms that it does not know. */
+/** The data format version. Readers reject unknown versions. */
 const format = 1;
 
 /**
- * The object that keeps a snapshot; it lives as long as the WorkflowRun. The WorkflowRuns of jobs that are Workflows read it, too.
+ * Builds the object that stores a snapshot. It lives as long as the WorkflowRun, and child WorkflowRuns also read it.
  *
- * @param workflow of `workflowRef`
- * @param used by it or by the jobs of the WorkflowRun
+ * @param workflow the Workflow of `workflowRef`
+ * @param used the templates that the Workflow or the WorkflowRun's jobs use
  */
 export function snapshotOf(
   owner: WorkflowRun,
@@ -73,7 +73,7 @@ export function snapshotOf(
 
 export type SnapshotResult =
   | { readonly ok: true; readonly snapshot: Snapshot }
-  /** The object is somebody else's, or nothing that this version can read. */
+  /** The object has another owner, or this version cannot read it. */
   | { readonly ok: false; readonly message: string };
 
 /**
@@ -111,7 +111,7 @@ function isSnapshot(data: unknown): data is Stored {
 
 let compiled: ValidateFunction | undefined;
 
-/** Compiled at first use: few programs read snapshots. */
+/** Compiled on first use, because few programs read snapshots. */
 function validator(): ValidateFunction {
   compiled ??= new Ajv({ strict: false, validateFormats: false }).compile({
     type: "object",

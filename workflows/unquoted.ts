@@ -11,7 +11,7 @@ const problem = {
   advice: "Put double quotes around the expression. To split the value into words instead, wrap it in words(...).",
 };
 
-/** Values in scripts of which the author may think that the shell splits them. What never has a space is not mentioned. */
+/** Warns about unquoted values that the author may expect the shell to split. Values that never contain a space are skipped. */
 export function unquotedWarnings(plan: WorkflowPlan, { languageOf: runtime }: Pick<Where, "languageOf">): FieldError[] {
   return [...plan.jobs.values()].flatMap((job) => {
     const runsOn = chainOf(job)?.runsOn;

@@ -4,7 +4,7 @@ import type { FieldError } from "./field-error.ts";
 
 const subdomain = new RegExp(patterns.subdomain);
 
-/** What GitHub has after `uses` and how one comes by without it. */
+/** The forms of `uses` that only GitHub supports, with their alternatives. */
 const foreign: readonly (readonly [form: RegExp, message: string, advice: string])[] = [
   [
     /^docker:\/\//,

@@ -10,18 +10,18 @@ import type { ActionPlan, WorkflowPlan } from "./plan.ts";
  */
 export const maxLevels = 4;
 
-/** What came of a name after `uses`. */
+/** The result of resolving a name in `uses`. */
 export type Used<Plan> =
   | { readonly kind: "plan"; readonly plan: Plan }
-  /** Nobody looked: what is used may come later. */
+  /** The name was not looked up, because the template may be created later. */
   | { readonly kind: "unchecked" }
   | { readonly kind: "wrong"; readonly message: string; readonly advice: string };
 
-/** Finds what jobs and steps use. */
+/** Resolves the templates that jobs and steps use. */
 export interface Uses {
   action(name: string): Used<ActionPlan>;
   workflow(name: string): Used<WorkflowPlan>;
-  /** Compiles all that jobs use, step by step, so that the answers are there when they are asked for. */
+  /** Incrementally compiles all templates that the jobs use, so that the results are ready when requested. */
   prepare(jobs: Readonly<Record<string, JobSpec>>): Work<void>;
 }
 
@@ -32,7 +32,7 @@ export const unchecked: Uses = {
   *prepare() {},
 };
 
-/** The error of a `uses` that leads nowhere, if it does. */
+/** Returns the error for a `uses` that cannot be resolved, if any. */
 export function useErrors(used: Used<unknown>, path: string): FieldError[] {
   return used.kind === "wrong" ? [invalid(path, used.message, used.advice)] : [];
 }

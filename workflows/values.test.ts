@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { compileWorkflow } from "./compile-workflow.ts";
 import { headValues, outcomeOf, resultOf, runValues, stepsValues } from "./values.ts";
 
-test("a step sees the steps that have ended, and no others", () => {
+test("a step sees only the steps that have ended", () => {
   const steps = stepsValues([
     { name: "a", phase: "Succeeded" },
     { name: "b", phase: "Running" },
@@ -10,7 +10,7 @@ test("a step sees the steps that have ended, and no others", () => {
   expect(steps).toEqual({ a: { outputs: {}, outcome: "success", conclusion: "success" } });
 });
 
-test("run.reason and run.message say why the run will fail as soon as a job has", () => {
+test("run.reason and run.message explain why the run will fail as soon as a job fails", () => {
   const spec = { jobs: { a: { "runs-on": "bash", steps: [{ name: "one", run: "true" }] } } };
   const compiled = compileWorkflow(spec);
   const job = (compiled.ok && compiled.plan.jobs.get("a")) || expect.unreachable();
@@ -28,7 +28,7 @@ test.each([
   ["Cancelled", "cancelled", "cancelled"],
   ["Skipped", "skipped", "skipped"],
   ["Running", undefined, undefined],
-] as const)("%s is %s in GitHub's words, and %s with continue-on-error", (phase, outcome, continued) => {
+] as const)("%s is %s in GitHub's terms, and %s with continue-on-error", (phase, outcome, continued) => {
   expect([outcomeOf({ phase }), resultOf({ phase })]).toEqual([outcome, outcome]);
   expect(resultOf({ phase, continued: true })).toBe(continued);
 });

@@ -9,7 +9,7 @@ import type { JobPlan, WorkflowPlan } from "./plan.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>> | undefined;
 
-/** How a job or a step ended, in GitHub's words. */
+/** How a job or step ended, in GitHub's terms. */
 export type Result = "success" | "failure" | "cancelled" | "skipped";
 
 /** Returns the `outcome` of a job or step, before `continue-on-error` is applied, or undefined if it has not ended. */
@@ -28,12 +28,15 @@ export function outcomeOf({ phase }: Pick<JobStatus | StepStatus, "phase">): Res
   }
 }
 
-/** What others go by: `result` of a job, `conclusion` of a step. A failure with `continue-on-error` is none. */
+/**
+ * Returns a job's `result` or a step's `conclusion`, which other jobs and steps act on. A failure with `continue-on-error` does
+ * not count as a failure.
+ */
 export function resultOf(member: Pick<JobStatus | StepStatus, "phase" | "continued">): Result | undefined {
   return member.phase === "Failed" && member.continued === true ? "success" : outcomeOf(member);
 }
 
-/** What every expression of a WorkflowRun can see. */
+/** The values that every expression in a WorkflowRun can use. */
 export interface RunValues extends Partial<GithubValues> {
   readonly inputs: Readonly<Record<string, InputValue>>;
   readonly run: Readonly<Record<string, unknown>>;
@@ -45,12 +48,12 @@ export function runValues(run: WorkflowRun, inputs: RunValues["inputs"], plan?: 
   const { name, namespace = "", uid } = run.metadata;
   const workflow = run.spec.workflowRef?.name ?? "";
   const { phase, attempt = 1, reason = "", message = "" } = run.status ?? {};
-  // Other words are about a run that is over, or about what it waits for.
+  // In other phases, the reason describes a finished run or what the run is waiting for.
   const why = phase === "Stopping" ? { reason, message } : { reason: "", message: "" };
   return { inputs, run: { name, uid, namespace, workflow, attempt, ...why } };
 }
 
-/** The context `run` with why the run ends, or will end, badly. Few ask for it, so the jobs are gone through when somebody does. */
+/** Adds the reason why the run fails, or will fail, to the `run` context. It is rarely used, so the jobs are scanned lazily. */
 function withFailure(run: RunValues["run"], jobs: Jobs): RunValues["run"] {
   if (jobs === undefined || run.reason !== "") return run;
   return {
@@ -75,7 +78,7 @@ export interface Instance {
 }
 
 /**
- * What the fields of a job itself can see: the jobs that it needs, and of an instance of a matrix its values.
+ * Returns the values for a job's own fields: the jobs that it needs and, for a matrix instance, its matrix values.
  *
  * @param jobs `status.jobs` of the WorkflowRun
  */
@@ -96,7 +99,7 @@ export function headValues(job: JobPlan, jobs: Jobs, run: RunValues, instance?: 
 /** The `strategy` context of a GitHub job that has no matrix. */
 const withoutMatrix = { "fail-fast": true, "job-index": 0, "job-total": 1, "max-parallel": 1 };
 
-/** Results and outputs of jobs that have ended. */
+/** Returns the results and outputs of finished jobs. */
 export function jobValues(
   ids: readonly string[],
   jobs: Jobs,
@@ -113,7 +116,7 @@ export function jobValues(
   return Object.fromEntries(members);
 }
 
-/** What steps can see of the ones before them: those that have ended. */
+/** Returns the values that a step can use from the finished steps before it. */
 export function stepsValues(steps: readonly StepStatus[]): Readonly<Record<string, unknown>> {
   return Object.fromEntries(
     steps
@@ -125,7 +128,7 @@ export function stepsValues(steps: readonly StepStatus[]): Readonly<Record<strin
   );
 }
 
-/** A member of a map from the API: ids may be names like `constructor`, which every object has. */
+/** Returns an own member of a map from the API. Ids may collide with inherited names such as `constructor`. */
 export function memberOf<T>(map: Readonly<Record<string, T>> | undefined, id: string): T | undefined {
   return map !== undefined && Object.hasOwn(map, id) ? map[id] : undefined;
 }

@@ -12,7 +12,7 @@ test.each([
   expect(quotesAdvice(name, declared)).toBe(want);
 });
 
-test("an input whose name was read as a truth value is refused, even if no expression uses it", () => {
+test("an input whose name was read as a boolean is rejected, even if no expression uses it", () => {
   const { errors } = compileInputs({ false: {}, ok: {} }, "spec.inputs");
   expect(errors).toMatchObject([
     {

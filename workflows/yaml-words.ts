@@ -1,10 +1,10 @@
-/** Words that YAML 1.1, which kubectl reads, takes for a truth value; as keys they need quotes. */
+/** Words that YAML 1.1, which kubectl uses, reads as booleans. As keys, they need quotes. */
 export const truthWords: ReadonlyMap<string, readonly string[]> = new Map([
   ["true", ["y", "yes", "on"]],
   ["false", ["n", "no", "off"]],
 ]);
 
-/** Whether YAML 1.1 reads a word without quotes as a truth value. */
+/** Reports whether YAML 1.1 reads an unquoted word as a boolean. */
 export const isTruthWord = (word: string): boolean => [...truthWords.values()].flat().includes(word.toLowerCase());
 
 /**

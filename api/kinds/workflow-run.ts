@@ -141,7 +141,7 @@ export const StepStatus = Type.Object({
 });
 export type StepStatus = Static<typeof StepStatus>;
 
-/** Attempts of a job that are remembered. */
+/** The maximum number of attempts that are recorded for a job. */
 export const maxJobAttempts = 10;
 
 const JobAttempt = Type.Object({
@@ -152,7 +152,7 @@ const JobAttempt = Type.Object({
   completionTime: Type.Optional(Time("Time at which the attempt ended.")),
 });
 
-/** Instances of a matrix that are remembered after they left it; as many as a matrix can have. */
+/** The maximum number of instances that stay recorded after they leave a matrix. It equals the maximum size of a matrix. */
 export const maxFormerInstances = 256;
 
 const FormerInstance = Type.Object({
@@ -166,7 +166,7 @@ const FormerInstance = Type.Object({
 export type FormerInstance = Static<typeof FormerInstance>;
 export type JobAttempt = Static<typeof JobAttempt>;
 
-/** Artifacts that the steps of one job may leave, by different names. */
+/** The maximum number of distinct artifact names that the steps of one job may produce. */
 export const maxJobArtifacts = 64;
 
 export const JobStatus = Type.Object({
@@ -263,7 +263,10 @@ export const ConcurrencyStatus = Type.Object({
 });
 export type ConcurrencyStatus = Static<typeof ConcurrencyStatus>;
 
-/** Actions that are recorded and whose own status is not known to be written; with so many, further ones wait. */
+/**
+ * The maximum number of recorded WorkflowActions whose own status may not have been written yet. At this limit, further
+ * WorkflowActions wait.
+ */
 export const maxAppliedActions = 32;
 
 export const WorkflowRunStatus = Type.Object(

@@ -1,4 +1,4 @@
-/** Every server component by the name under which `kruntimes` starts it; each is loaded only when it is started. */
+/** The server components, keyed by the name that `kruntimes` accepts. Each component is loaded only when it starts. */
 export const components: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   scheduler: async (args) => (await import("../../controllers/scheduler/main.ts")).main(args),
   controller: async (args) => (await import("../../controllers/main.ts")).main(args),
@@ -7,12 +7,12 @@ export const components: Readonly<Record<string, (args: readonly string[]) => Pr
   "run-extension-api": async (args) => (await import("../../extension-api/server/main.ts")).main(args),
   gateway: async (args) => (await import("../../gateway/main.ts")).main(args),
   agent: async (args) => {
-    // Nobody is left to drain for.
+    // The cluster has exited, so there is no reason to drain.
     whenParentEnds(() => process.exit(1));
     return (await import("../../runtime/agent/main.ts")).main(args);
   },
   executor: async (args) => {
-    // As a container's stop: the programs are ended before the process is.
+    // Behave like a stopping container, which ends its programs before the process exits.
     whenParentEnds(() => process.kill(process.pid, "SIGTERM"));
     return (await import("../../runtime/executor/command.ts")).main(args);
   },
@@ -26,7 +26,7 @@ export const components: Readonly<Record<string, (args: readonly string[]) => Pr
   inject: async (args) => (await import("../../runtime/injector/main.ts")).main(args),
 };
 
-/** Under a local cluster a channel to it is open; when the cluster goes, however it goes, its processes go too. */
+/** A process in a local cluster has an open channel to the cluster, so it exits whenever the cluster exits, for any reason. */
 function whenParentEnds(end: () => void): void {
   process.once("disconnect", end);
   process.channel?.unref();

@@ -71,7 +71,7 @@ async function currentWorkflow(client: Client, run: WorkflowRun): Promise<Workfl
   return (await orNothing(client.of(workflows).get({ name, namespace: run.metadata.namespace })))?.spec;
 }
 
-/** What may not be read, or is there no more, is missing in the picture and no reason to show none. */
+/** An object that is unreadable or deleted is left out of the graph, instead of failing the request. */
 async function orNothing<T>(reading: Promise<T>): Promise<T | undefined> {
   try {
     return await reading;

@@ -23,28 +23,31 @@ import { observeRun, withOutputs } from "./observe-run.ts";
 import type { Seen } from "./seen.ts";
 import { observeSpec } from "./spec-fields.ts";
 
-/** What is to be done once the status is stored, with the job that it is for. */
+/** An effect to perform after the status is stored, with the job that it belongs to. */
 export type Effect = (WorkflowRunEffect & { readonly job?: undefined }) | EffectOfJob;
 
 export interface Advanced {
   readonly status: WorkflowRunStatus;
   readonly changed: boolean;
   readonly effects: readonly Effect[];
-  /** What was made of the actions of this pass. */
+  /** The results of the actions in this pass. */
   readonly answers: readonly AppliedAction[];
-  /** Those of them that changed something. */
+  /** The actions that changed something. */
   readonly applied: readonly AppliedAction[];
 }
 
 /**
- * One pass over a WorkflowRun, bottom-up: steps, then their job, then the run, each by its own machine. Jobs are taken
- * in an order in which every job comes after those it needs, so that whatever became possible happens in this pass.
+ * Runs one pass over a WorkflowRun, bottom-up. It advances the steps, then their job, and then the run, each with its own
+ * statechart. Jobs are processed in dependency order, so everything that becomes possible happens in this pass.
  */
 export function advance(seen: Seen, now: number): Advanced {
   return finish(advancing(seen, now));
 }
 
-/** The same, job by job: hundreds of instances that begin at once would keep a controller from everything else for too long. */
+/**
+ * Runs the same pass, but yields after each job. Otherwise hundreds of instances that start at once would block the controller
+ * for too long.
+ */
 export function* advancing(seen: Seen, now: number): Work<Advanced> {
   const before = restoreWorkflowRun(seen.run.status);
   const effects = new Map<string, Effect>();
@@ -88,7 +91,7 @@ export function* advancing(seen: Seen, now: number): Work<Advanced> {
   });
   for (const effect of settled.effects) add(effect);
   const { answers, applied } = drained;
-  // A replay after a crash must find all of them: one that changed nothing would perhaps change something the next time.
+  // Record all of them for a replay after a crash. An action that changed nothing might change something when it is replayed.
   const recorded =
     settled.snapshot !== before && answers.length > 0
       ? step(workflowRunMachine, settled.snapshot, { type: "RECORD_ACTIONS", records: answers }).snapshot
@@ -100,7 +103,7 @@ export function* advancing(seen: Seen, now: number): Work<Advanced> {
   return { status, changed: recorded !== before, effects: due, answers, applied };
 }
 
-/** Moves the jobs, as far as the concurrency group of the run lets them. */
+/** Advances the jobs as far as the run's concurrency group allows. */
 function* advanceMembers(
   over: Pick<Pass, "seen" | "plan" | "now" | "add">,
   status: WorkflowRunStatus,
@@ -122,7 +125,7 @@ function* advanceMembers(
     : { type: "JOBS", jobs, concurrency };
 }
 
-/** Whether the status at the end of the pass still asks for a child that was ordered on the way there. */
+/** Whether the status at the end of the pass still needs a child that was requested during the pass. */
 function isDue(effect: Effect, { jobs }: WorkflowRunStatus): boolean {
   switch (effect.type) {
     case "createWorkspace": {
@@ -143,7 +146,7 @@ function isDue(effect: Effect, { jobs }: WorkflowRunStatus): boolean {
   }
 }
 
-/** A workspace comes before the Runs that name it, and a Run that is replaced goes before its successor comes. */
+/** A workspace is created before the Runs that refer to it, and a replaced Run is removed before its successor is created. */
 const order: readonly Effect["type"][] = [
   "createSnapshot",
   "createWorkspace",
@@ -153,7 +156,7 @@ const order: readonly Effect["type"][] = [
   "cancelRun",
 ];
 
-/** The step of a job, or of the Action that a step of it uses. */
+/** Returns a step of a job, or of an Action that one of its steps uses. */
 export function stepOf(
   job: JobStatus | undefined,
   { step, parent }: { readonly step: string; readonly parent?: string },
@@ -166,7 +169,7 @@ function endingOf({ phase, reason, message }: WorkflowRunStatus, mayWork: boolea
   if (phase !== "Stopping") return undefined;
   return {
     reason: cancelReasons.find((each) => each === reason) ?? "TimedOut",
-    // The whole text stands in the status of the run; each of its jobs repeats the beginning.
+    // The run's status has the full message. Each job repeats only its beginning.
     message: clip(message ?? "the run is stopping", 2 * shortMessage),
     ...(reason === "Stopped" && mayWork && { cleansUp: true }),
   };

@@ -11,7 +11,7 @@ import type { NodeLayout } from "./layout.ts";
 import { followLines } from "./lines.ts";
 import { type Process, type Processes, podMark, type StartRequest } from "./processes.ts";
 
-/** Variables of our own environment that the processes of Pods may see; everything else stays here. */
+/** The only variables that Pod processes inherit from this process. */
 const inherited = ["PATH", "LANG", "LC_ALL", "TZ", "HOME", "USER", "TMPDIR"];
 
 /**
@@ -22,7 +22,7 @@ export function systemProcesses(entry: readonly string[], layout: NodeLayout, cl
   return {
     start: (request) => startProcess(entry, request),
     async endPod(podUid, except = new Set()) {
-      // What is signalled may have forked meanwhile: look again until nothing is left.
+      // A process may fork before it is signalled, so repeat until none is left.
       for (;;) {
         const pids = (await markedProcesses(`${podMark}=${podUid}`)).filter((pid) => !except.has(pid));
         if (pids.length === 0) break;
@@ -55,7 +55,7 @@ function startProcess(entry: readonly string[], request: StartRequest): Process 
     child = spawn(node, [...nodeArguments, ...program, ...request.args], {
       cwd: request.workingDirectory,
       detached: true,
-      // The channel tells the process when we are gone, however we went.
+      // The IPC channel lets the child detect when this process exits, for any reason.
       stdio: ["ignore", "pipe", errors, "ipc"],
       env: {
         ...Object.fromEntries(inherited.flatMap((name) => (process.env[name] ? [[name, process.env[name]]] : []))),
@@ -88,11 +88,11 @@ function signalProcess(pid: number, name: "SIGTERM" | "SIGKILL"): void {
   try {
     process.kill(pid, name);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error; // gone already is what we wanted
+    if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error; // the process has already exited, which is fine
   }
 }
 
-/** Process ids whose environment has the variable; zombies have none and do not count. */
+/** Returns the IDs of the processes whose environment has the variable. Zombies have no environment, so they are excluded. */
 async function markedProcesses(variable: string): Promise<number[]> {
   const wanted = Buffer.from(`\0${variable}\0`);
   const entries = (await readdir("/proc")).filter((name) => /^[0-9]+$/.test(name));

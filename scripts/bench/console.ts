@@ -1,6 +1,6 @@
 /**
- * `npm run bench:console`: how soon the console shows much, in the Chromium of this machine. Processor time is what counts on a busy
- * machine: the clock tells how busy it was.
+ * `npm run bench:console` measures how quickly the console renders large amounts of data in the local Chromium. On a busy
+ * machine, rely on CPU time, because wall-clock time reflects the load.
  */
 import { parseArgs } from "node:util";
 import type { Browser } from "playwright-core";
@@ -45,7 +45,7 @@ async function fill(): Promise<void> {
   await client.of(workflowRuns).update({ ...created, status: { phase: "Running", startTime: time, jobs } }, "status");
 }
 
-/** Processor time that all pages have taken so far, in milliseconds. */
+/** Returns the CPU time that all pages have used so far, in milliseconds. */
 async function pageTime(browser: Browser): Promise<number> {
   const session = await browser.newBrowserCDPSession();
   const { processInfo } = await session.send("SystemInfo.getProcessInfo");

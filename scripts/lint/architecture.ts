@@ -1,6 +1,6 @@
 /**
- * The two rules that keep the architecture what the folder names say: dependencies point one way, and only adapters
- * touch the world (clock, randomness, timers, files, sockets, processes).
+ * Enforces two architecture rules. Dependencies point in one direction, and only adapters have side effects (clock, randomness,
+ * timers, files, sockets, processes).
  */
 import { posix } from "node:path";
 import manifest from "../../package.json" with { type: "json" };
@@ -55,7 +55,7 @@ const hosts: Readonly<Record<string, readonly string[]>> = {
   "cli/commands/console.ts": ["console", "local"],
 };
 
-/** Front ends follow and wait by `sdk/typescript/`. The console's server passes watches on as they are, whatever their kind. */
+/** Front ends use `sdk/typescript/` to follow and wait. The console's server forwards watches of any kind unchanged. */
 const watching = {
   pattern: /\b(watchObject|createInformer)\(/,
   refusedIn: ["cli/", "console/"],
@@ -68,7 +68,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   machines: ["xstate"],
 };
 
-/** Files whose business is to touch the world; a trailing `/` names a folder. Everything else takes a port. */
+/** Files that may have side effects. A trailing `/` denotes a folder. All other files must use a port. */
 export const adapters: readonly string[] = [
   "kube/system-clock.ts",
   "kube/system-random.ts",
@@ -205,7 +205,7 @@ export interface Finding {
   readonly message: string;
 }
 
-/** Blanks comments, keeps strings and line numbers. */
+/** Blanks out comments, and preserves strings and line numbers. */
 export function withoutComments(source: string): string {
   return source.replace(
     /("(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|`(?:[^`\\]|\\.)*`)|(\/\*[\s\S]*?\*\/|\/\/[^\n]*)/g,
@@ -225,7 +225,7 @@ export function importsOf(source: string): { name: string; line: number }[] {
 const isIn = (file: string, place: string) => (place.endsWith("/") ? file.startsWith(place) : file === place);
 const isAdapter = (file: string) => adapters.some((place) => isIn(file, place));
 
-/** Whether a file touches the world. One in {@link adapters} that does not needs no place there. */
+/** Reports whether a file has side effects. A file without any does not belong in {@link adapters}. */
 export function touchesWorld(text: string): boolean {
   const source = withoutComments(text);
   return (

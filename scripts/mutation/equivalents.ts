@@ -1,9 +1,9 @@
-/** A fault that changes nothing that anybody could see. */
+/** A mutant that has no observable effect. */
 export interface Equivalent {
   readonly file: string;
-  /** The line as it stands there, without what is around it. */
+  /** The source line, without surrounding whitespace. */
   readonly line: string;
-  /** What stood in its place instead. */
+  /** The replacements that the mutants used. */
   readonly replacements: readonly string[];
   readonly why: string;
 }

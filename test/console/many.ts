@@ -9,7 +9,7 @@ import { silentLogger, systemClock, systemRandom } from "#kube/system.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { type ApiRequest, failure, StatusError, type Transport } from "#kube/transport.ts";
 
-/** Tokens that the cluster knows, each with the namespaces that it may look into. */
+/** The tokens that the cluster knows, each with the namespaces that it can access. */
 export type Tokens = Map<string, readonly string[]>;
 
 /** All replicas have this certificate. */
@@ -21,7 +21,10 @@ interface Options {
   readonly assets?: Assets;
 }
 
-/** A replica of the team console, before a cluster that knows these tokens only: the local one has a single user, who may do everything. */
+/**
+ * Creates a team console replica for a cluster that accepts only these tokens. The local cluster itself has a single user with
+ * all permissions.
+ */
 export function consoleForMany(transport: Transport, tokens: Tokens, options: Options = {}): Promise<Console> {
   const { singleSignOn, clock = systemClock, assets = new Map() } = options;
   return serveConsole({
@@ -78,7 +81,7 @@ export class SkippingClock implements Clock {
 /** The tokens `ann` and `ann.2` belong to the same user. */
 const nameOf = (token: string): string => token.split(".")[0] ?? "";
 
-/** What an API server with users and RBAC says no to. */
+/** Rejects the requests that an API server with users and RBAC would deny. */
 function guarded(transport: Transport, token: string, tokens: Tokens): Transport {
   const check = ({ path }: ApiRequest) => {
     const allowed = tokens.get(token);

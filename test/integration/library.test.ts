@@ -64,11 +64,11 @@ test("a Run is created, followed, waited for, and leaves outputs and artifacts",
   await expect(run.download("other", { to })).rejects.toThrow(
     'whole has no artifact named "other"; available artifacts: report.txt',
   );
-  // Another program finds it again by its name.
+  // Another program can look it up by name.
   expect((await cluster.run("whole").wait()).status.phase).toBe("Succeeded");
 });
 
-test("a WorkflowRun tells of its jobs and steps", async () => {
+test("a WorkflowRun reports its jobs and steps", async () => {
   const run = await cluster.createWorkflowRun({
     jobs: {
       build: {
@@ -89,7 +89,7 @@ test("a WorkflowRun tells of its jobs and steps", async () => {
   expect(await run.download("build/dist", { to: join(directory, "dist.tgz") })).toBe(join(directory, "dist.tgz"));
 });
 
-test("the output of a step is followed whose Run is created long after the status has named it", async () => {
+test("a step's output is followed even if its Run is created long after the status names it", async () => {
   const { faults } = server.cluster.api;
   faults.onRequest = ({ verb, resource }) =>
     verb === "create" && resource === "runs.kruntimes.io" ? { kind: "delay", ms: 300 } : undefined;
@@ -105,7 +105,7 @@ test("the output of a step is followed whose Run is created long after the statu
   expect(await textOf(run.logs())).toEqual(["j a late", "j b late"]);
 });
 
-test("the signal that a Run is created with cancels it; other signals end what they are given to, and not the Run", async () => {
+test("the creation signal cancels a Run, and other signals abort only their own operation", async () => {
   const stop = new AbortController();
   const run = await cluster.createRun(script("echo started; sleep 600"), { signal: stop.signal });
   const reading = new AbortController();
@@ -127,7 +127,7 @@ test("the signal that a Run is created with cancels it; other signals end what t
   await expect(cluster.run("never").get()).rejects.toSatisfy(isNotFound);
 });
 
-test("a signal has no meaning any more after the end, not even for another Run of that name", async () => {
+test("a signal has no effect after the Run ends, even on another Run with the same name", async () => {
   const stop = new AbortController();
   const name = "again";
   const run = await cluster.createRun(script("true"), { name, signal: stop.signal });
@@ -140,7 +140,7 @@ test("a signal has no meaning any more after the end, not even for another Run o
   expect((await other.wait()).status.phase).toBe("Succeeded");
 });
 
-test("cancel has a message, and leaves what has ended as it is", async () => {
+test("cancel takes a message and leaves a finished Run unchanged", async () => {
   const run = await cluster.createRun(script("sleep 600"));
   await run.cancel("not needed");
   const { status } = await run.wait();
@@ -149,7 +149,7 @@ test("cancel has a message, and leaves what has ended as it is", async () => {
   expect((await run.get()).status).toEqual(status);
 });
 
-test("what goes wrong is told by errors that a program can tell apart", async () => {
+test("failures throw errors that a program can tell apart", async () => {
   await expect(cluster.createRun({ ...script("true"), runtime: "none" })).rejects.toSatisfy(isNotFound);
   const wrong = cluster.createRun({ ...script("true"), priority: "high" } as never);
   await expect(wrong).rejects.toThrow(StatusError);

@@ -21,7 +21,7 @@ afterAll(async () => {
   await rm(outside, { recursive: true, force: true });
 });
 
-/** A script that tells that it runs and then waits until the test lets it end. */
+/** A script that reports that it is running, and then waits until the test releases it. */
 const waiting = (name: string) =>
   `touch ${outside}/${name}.started; until test -e ${outside}/${name}.end; do sleep 0.05; done`;
 const release = (name: string) => writeFile(`${outside}/${name}.end`, "");
@@ -46,7 +46,7 @@ async function named<T extends KubeObject>(resource: ResourceType<T>, prefix: st
   return items.filter(({ metadata }) => metadata.name.startsWith(prefix));
 }
 
-test("deleting a WorkflowRun while it runs ends its programs and leaves nothing: no Run, no workspace, no directory", async () => {
+test("deleting a running WorkflowRun ends its programs and removes its Runs, workspaces and directories", async () => {
   await cluster.create(runtimes, bashRuntime({}, "one"));
   await cluster.ready("one", 1);
   await cluster.create(
@@ -65,12 +65,12 @@ test("deleting a WorkflowRun while it runs ends its programs and leaves nothing:
   await gone(persistentWorkspaces, workspace?.metadata.name ?? "");
   await gone(workflowRuns, "doomed");
   await expect(readFile(`${directory}/${workspace?.metadata.name}/file`)).rejects.toThrow("ENOENT");
-  // Its place is free again: the program is gone.
+  // The program has exited, so its slot is free again.
   await cluster.create(runs, bashRun("fits", "true", { runtime: "one", resources: { requests: { runs: 8 } } }));
   expect((await cluster.finished("fits")).status?.phase).toBe("Succeeded");
 });
 
-test("a Runtime that is deleted while Runs run ends them with RuntimeDeleted; one that was never placed waits", async () => {
+test("deleting a Runtime ends its running Runs with RuntimeDeleted, and an unscheduled Run waits", async () => {
   await cluster.create(
     runtimes,
     bashRuntime({ capacity: { resources: { runs: 1 } }, drain: { timeout: "1s" } }, "two"),
@@ -93,7 +93,7 @@ test("a Runtime that is deleted while Runs run ends them with RuntimeDeleted; on
   expect((await cluster.finished("waits")).status).toMatchObject({ phase: "Succeeded", attempt: 1 });
 });
 
-test("a Runtime that is deleted and made again at once gets Pods of its own; Runs of the old ones follow their retry policy", async () => {
+test("a Runtime that is recreated at once gets new Pods, and Runs on the old Pods follow their retry policy", async () => {
   await cluster.create(runtimes, bashRuntime({ drain: { timeout: "500ms" } }, "again"));
   const [before] = await cluster.ready("again", 1);
   const retryPolicy = { maxAttempts: 2, backoff: "100ms" };
@@ -107,7 +107,7 @@ test("a Runtime that is deleted and made again at once gets Pods of its own; Run
   expect((await cluster.finished("again", 30_000)).status).toMatchObject({ phase: "Succeeded", attempt: 2 });
 });
 
-test("a pool scaled to zero and back runs what waited for it", async () => {
+test("a pool scaled to zero and back executes the waiting Runs", async () => {
   await cluster.create(runtimes, bashRuntime({ replicas: 2 }, "scaled"));
   await cluster.ready("scaled", 2);
   const scale = (replicas: number) =>
@@ -121,7 +121,7 @@ test("a pool scaled to zero and back runs what waited for it", async () => {
   await cluster.ready("scaled", 2);
 });
 
-test("a new template while a job runs: the job goes on where its files are, new jobs go to new Pods, then the old Pod goes", async () => {
+test("after a template change, a running job stays on its Pod, new jobs use new Pods, and the old Pod is removed", async () => {
   await cluster.create(runtimes, bashRuntime({}, "rolled"));
   const [old] = await cluster.ready("rolled", 1);
   await cluster.create(
@@ -168,7 +168,7 @@ async function draining(runtime: string) {
   );
 }
 
-test("two Runtimes on one claim do not touch each other's files, also when an agent starts anew", async () => {
+test("two Runtimes on one claim do not touch each other's files, even when an agent restarts", async () => {
   const volume = { metadata: { name: "shared", namespace }, spec: claim.spec };
   await cluster.create(persistentVolumeClaims, volume);
   const workspace = { persistentVolumeClaim: { claimName: "shared" } };
@@ -189,7 +189,7 @@ test("two Runtimes on one claim do not touch each other's files, also when an ag
   expect((await cluster.finished("keeps")).status?.phase).toBe("Succeeded");
 });
 
-test("a namespace with everything in it works, and goes when it is deleted", async () => {
+test("a namespace with every kind of object works and can be deleted", async () => {
   const where = "team-a";
   const place = <T extends New<KubeObject>>(object: T): T => ({
     ...object,

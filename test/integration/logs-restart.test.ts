@@ -32,7 +32,7 @@ function textOf(items: readonly LogItem[], stream: LogItem["stream"]): string {
 }
 const texts = (items: readonly LogItem[]) => ({ stdout: textOf(items, "stdout"), stderr: textOf(items, "stderr") });
 
-/** What agents print while one after the other is killed: before or after these of all their writes, counted from 1. */
+/** Returns the agents' output when they are killed before or after the given writes, counted from 1 across all agents. */
 async function printed(when: "before" | "after", kills: readonly number[]) {
   const made = new AgentWorld();
   world = made;
@@ -55,7 +55,7 @@ async function printed(when: "before" | "after", kills: readonly number[]) {
   return { lines, deaths };
 }
 
-/** All ways in which the log API gives the log. */
+/** Reads the log in every way that the log API supports. */
 async function readings(lines: readonly string[]): Promise<Record<string, readonly LogItem[]>> {
   const logs = new LogWorld();
   logs.run("a", logs.on("p", { phase: "Succeeded" }));
@@ -80,7 +80,7 @@ async function readings(lines: readonly string[]): Promise<Record<string, readon
 }
 
 test.each(["before", "after"] as const)(
-  "agents that are killed %s they print: the log API gives every byte once",
+  "the log API returns every byte once when agents are killed %s they print",
   async (when) => {
     let deaths = 0;
     let records = 0;

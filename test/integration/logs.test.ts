@@ -35,7 +35,7 @@ const messages = (items: readonly LogItem[]) => items.map(({ message }) => messa
 const bytesOf = (items: readonly LogItem[]) =>
   Buffer.concat(items.map((item) => recordBytes({ run: "x", seq: 1, ...item } as LogRecord)));
 
-/** A plain request, to see what is on the wire. */
+/** Sends a plain request, to inspect the raw response. */
 function raw(path: string, headers: Record<string, string> = { authorization: `Bearer ${token}` }) {
   return new Promise<IncomingMessage>((resolve, reject) => {
     get(`${cluster.cluster.url}${path}`, { headers }, resolve).on("error", reject);
@@ -62,14 +62,14 @@ test("a Run is followed from before its start to its end, over HTTP", async () =
   expect((await cluster.get(runs, "hello")).status?.phase).toBe("Succeeded");
 });
 
-test("nothing of a Run's last words is missing when its log ends, however fast it is", async () => {
+test("the end of a Run's output is never missing from its log, however fast the Run is", async () => {
   const names = Array.from({ length: 20 }, (_, n) => `last-words-${n}`);
   await Promise.all(names.map((name) => cluster.create(runs, bashRun(name, `printf 'a\\nb\\nc'; exit 0`))));
   const all = await Promise.all(names.map((name) => follow(name)));
   expect(all.map((items) => bytesOf(items).toString())).toEqual(names.map(() => "a\nb\nc"));
 });
 
-test("a program that leaves another one in the background reads in its log that this one has ended, too", async () => {
+test("the log reports that a program's leftover background process was also ended", async () => {
   await cluster.create(runs, bashRun("server", "sleep 600 & echo started"));
   await cluster.finished("server");
   expect(await logs.getLogs(namespace, "server").do().raw()).toMatch(
@@ -77,7 +77,7 @@ test("a program that leaves another one in the background reads in its log that 
   );
 });
 
-test("output is byte-exact: carriage returns, empty lines, bytes that are no text, a long line, no line end", async () => {
+test("output is byte-exact: carriage returns, empty lines, binary data, a long line, no final newline", async () => {
   const script = [
     "printf 'progress 10%%\\rprogress 20%%\\r\\n\\n\\n'",
     "printf '\\xff\\xfe\\x00raw\\n'",
@@ -113,7 +113,7 @@ test("a program that prints records of another Run shows them in its own log onl
   expect(await logs.getLogs(namespace, "forger").do().raw()).not.toContain("secret of the victim");
 });
 
-test("attempts of a Run follow each other, also when its Pod is lost between them", async () => {
+test("a Run's attempts appear in order, even if its Pod is lost between them", async () => {
   await cluster.create(
     runtimes,
     bashRuntime(
@@ -131,7 +131,7 @@ test("attempts of a Run follow each other, also when its Pod is lost between the
   expect((await stream.next()).value).toMatchObject({ message: "attempt 2", attempt: 2 });
   expect((await stream.next()).done).toBe(true);
 
-  // The first Pod's log went with it, and the log says so.
+  // The first Pod's log was lost with it, and the log reports that.
   const later = (await logs.getLogs(namespace, "lost").do().snapshot()).items;
   expect(later.map(({ stream, message }) => `${stream}: ${message}`)).toEqual([
     `system: the log of attempt 1 was deleted with Pod ${pod?.metadata.name}`,
@@ -148,7 +148,7 @@ test("attempts of a Run follow each other, also when its Pod is lost between the
   }
 });
 
-test("an agent that is killed while a Run is followed loses nothing that came before, and goes on", async () => {
+test("killing the agent while a Run is followed loses no earlier output, and the log continues", async () => {
   const killed = `${cluster.directory}/killed`;
   const script = `for n in $(seq 1 40); do echo line $n; until [ $n != 30 -o -e ${killed} ]; do sleep 0.02; done; sleep 0.02; done`;
   await cluster.create(runs, bashRun("agent-killed", script, { runtime: "other" }));
@@ -163,7 +163,7 @@ test("an agent that is killed while a Run is followed loses nothing that came be
   }
   const restart = items.findIndex((item) => item.stream === "system" && item.message.includes("the agent restarted"));
   expect(restart).toBeGreaterThanOrEqual(10);
-  // What the dead agent had printed and not acknowledged comes again behind that word; nothing is missing.
+  // Output that the dead agent printed but did not acknowledge is repeated after that notice, so nothing is missing.
   const numbers = (part: readonly LogItem[]) => part.map(({ message }) => Number(message.split(" ")[1]));
   const before = numbers(items.slice(0, restart));
   const after = numbers(items.slice(restart + 1));
@@ -173,7 +173,7 @@ test("an agent that is killed while a Run is followed loses nothing that came be
   expect(after[0]).toBeLessThanOrEqual(before.length + 1);
 });
 
-test("on the wire: one JSON record a line, with a cursor; headers before the Run has a Pod", async () => {
+test("the response has one JSON record per line with a cursor, and sends headers before the Run has a Pod", async () => {
   await cluster.create(runs, bashRun("waits", "echo hi", { runtime: "missing" }));
   const waiting = await raw(`${logPath(namespace, "waits")}?follow=true`);
   expect(waiting.statusCode).toBe(200);
@@ -208,34 +208,34 @@ const refusals: Record<string, { path: string; headers?: Record<string, string>;
   "no log": { path: `${logPath(namespace, "hello")}s`, code: 404, reason: "NotFound" },
 };
 
-test.each(Object.entries(refusals))("refused with a Status: %s", async (_, { path, headers, code, reason }) => {
+test.each(Object.entries(refusals))("rejects with a Status: %s", async (_, { path, headers, code, reason }) => {
   const answer = await raw(path, headers);
   expect(answer.statusCode).toBe(code);
   expect(JSON.parse(await text(answer))).toMatchObject({ kind: "Status", status: "Failure", code, reason });
 });
 
-test("in the process of the cluster the same client works without a wire", async () => {
+test("the same client works in the cluster's process, without a network", async () => {
   await cluster.create(runs, bashRun("inside", "echo from inside"));
   const inside = createLogs({ transport: cluster.client.transport, clock: systemClock, random: systemRandom });
   const items = await collect(await inside.getLogs(namespace, "inside", { follow: true }).stream());
   expect(messages(items)).toEqual(["from inside"]);
 });
 
-test("a line is at the client while the program that printed it still waits", async () => {
+test("a line reaches the client while the program that printed it is still waiting", async () => {
   await cluster.create(runs, bashRun("prompt", "echo first; until [ -e go ]; do sleep 0.02; done; echo second"));
   const run = await cluster.until(runs, "prompt", ({ status }) => status?.phase === "Running");
   const [pod] = await cluster.pods("bash");
   const seen: string[] = [];
   for await (const { message } of await logs.getLogs(namespace, "prompt", { follow: true }).stream()) {
     seen.push(message);
-    // The program goes on only because its first line has arrived; after the second one its directory goes.
+    // The program continues only after its first line has arrived. Its directory is removed after the second line.
     if (seen.length === 1)
       await writeFile(`${cluster.directory}/pods/${pod?.metadata.uid}/workspace/runs/${run.metadata.uid}/go`, "");
   }
   expect(seen).toEqual(["first", "second"]);
 });
 
-test("many followers of one Run each get everything; one that does not read harms nobody", async () => {
+test("many followers of one Run each get the whole log, and a stalled follower does not affect the others", async () => {
   const followers = 40;
   const lines = 300;
   const go = `${cluster.directory}/watched-go`;
@@ -245,7 +245,7 @@ test("many followers of one Run each get everything; one that does not read harm
   ].join("\n");
   await cluster.create(runs, bashRun("watched", script));
   await cluster.until(runs, "watched", ({ status }) => status?.phase === "Running");
-  // Somebody who connects and never reads.
+  // A client that connects and never reads.
   const stuck = await raw(`${logPath(namespace, "watched")}?follow=true`);
   stuck.pause();
   const streams = await Promise.all(

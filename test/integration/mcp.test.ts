@@ -38,7 +38,7 @@ const textOf = async (answer: Promise<unknown>) => {
   return { text: content.map(({ text }) => text).join(""), isError: isError === true };
 };
 
-/** All sessions have ended, in good order. */
+/** Checks that all sessions have ended cleanly. */
 async function allClosed(): Promise<void> {
   const phases = async () =>
     (await cluster.client.of(runs).list({ namespace })).items.map(({ status }) => status?.phase);
@@ -119,7 +119,7 @@ interface ToolCaller {
 const run = (client: ToolCaller, command: string) =>
   textOf(client.callTool({ name: "run_command", arguments: { command } }));
 
-test("clients over HTTP need the token, and each has a sandbox of its own", async () => {
+test("HTTP clients need the token, and each gets a separate sandbox", async () => {
   const { server, connect } = await overHttp();
   await expect(connect("wrong")).rejects.toThrow();
   const [one, other] = [await connect("secret"), await connect("secret")];
@@ -130,7 +130,7 @@ test("clients over HTTP need the token, and each has a sandbox of its own", asyn
   await allClosed();
 });
 
-test("clients that leave without a word make room for others, and who is still there keeps the files", async () => {
+test("clients that vanish free their capacity, and remaining clients keep their files", async () => {
   const { server, connect } = await overHttp();
   const staying = await connect("secret");
   await run(staying, "touch mine");
@@ -140,7 +140,7 @@ test("clients that leave without a word make room for others, and who is still t
   await allClosed();
 });
 
-test("too much output costs no files, and a file that is cut says where it goes on", async () => {
+test("excessive output loses no files, and a truncated file reports where to continue", async () => {
   const { server, connect } = await overHttp();
   const client = await connect("secret");
   expect(await run(client, "seq 20000 > long; yes")).toMatchObject({ isError: true });

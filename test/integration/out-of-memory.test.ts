@@ -11,7 +11,7 @@ async function started(): Promise<AgentWorld> {
   return world;
 }
 
-/** Begins the next attempt of these Runs, and ends their container as the node does. */
+/** Starts the next attempt of these Runs, and kills their container as the node would. */
 async function endContainer(world: AgentWorld, names: readonly string[], reason: string, largestBefore = "") {
   const later = world.clock.now() + 60_000;
   await world.until(() => world.clock.now() > later);
@@ -28,7 +28,7 @@ async function endContainer(world: AgentWorld, names: readonly string[], reason:
   world.executor.boot();
 }
 
-test("when the kernel ends the container the largest Run says OutOfMemory, and the others lose no attempt, three times", async () => {
+test("when the kernel kills the container, the largest Run gets OutOfMemory and others lose no attempt, three times", async () => {
   const world = await started();
   const greedy = await world.createRun("greedy");
   await world.createRun("modest");
@@ -41,7 +41,7 @@ test("when the kernel ends the container the largest Run says OutOfMemory, and t
   expect(await world.untilOver("modest")).toMatchObject({ phase: "Failed", reason: "PodOutOfMemory" });
 });
 
-test("after that a Run has all attempts of its policy, and a container that ends for another reason costs one", async () => {
+test("afterwards a Run still has all its attempts, and a container exit for another reason costs one", async () => {
   const world = await started();
   const { metadata } = await world.createRun("one", { retryPolicy: { maxAttempts: 2 } });
   const phases = [];
@@ -52,7 +52,7 @@ test("after that a Run has all attempts of its policy, and a container that ends
   expect([...phases, (await world.status("one")).reason]).toEqual(["Pending", "Pending", "Failed", "AttemptLost"]);
 });
 
-test("a program that is killed alone says OutOfMemory, which a policy for ExitNonZero repeats", async () => {
+test("a program that is killed alone reports OutOfMemory, which a policy for ExitNonZero retries", async () => {
   const world = await started();
   await world.createRun("one", { retryPolicy: { maxAttempts: 2, retryableReasons: ["ExitNonZero"] } });
   world.programs.set("one", () => ({ durationMs: 10, signal: "SIGKILL", outOfMemory: true }));

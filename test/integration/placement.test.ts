@@ -1,4 +1,4 @@
-/** What the data-sharing specification says of placement, one test for each sentence: workspaces, affinity, priority, messages. */
+/** One test for each statement about placement in the data-sharing specification: workspaces, affinity, priority and messages. */
 import { afterEach, expect, test } from "vitest";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
@@ -19,7 +19,7 @@ const inWorkspace = { workspace: { name: "ws" } };
 const bare = (name = "ws", runtime = "bash") =>
   world.client.of(persistentWorkspaces).create({ metadata: { name, namespace }, spec: { runtime } });
 
-/** Another workspace of that name, as after a delete and a create: with its own UID. */
+/** Replaces the workspace with one that has the same name and a new UID, as deleting and recreating it would. */
 async function replaceWorkspace(pod: Pod): Promise<PersistentWorkspace> {
   const client = world.client.of(persistentWorkspaces);
   await client.patch({ namespace, name: "ws" }, { metadata: { finalizers: null } });
@@ -29,11 +29,11 @@ async function replaceWorkspace(pod: Pod): Promise<PersistentWorkspace> {
 }
 
 interface State {
-  /** Brings the workspace into the state. */
+  /** Puts the workspace in the state under test. */
   arrange(pod: Pod): Promise<unknown>;
   readonly reason: string;
   readonly message: RegExp;
-  /** What lets the Run go on; default: another workspace of that name on the ready Pod. */
+  /** Unblocks the Run. By default, recreates the workspace on the ready Pod. */
   mend?(pod: Pod): Promise<unknown>;
 }
 
@@ -104,7 +104,7 @@ const states: Record<string, State> = {
 };
 
 test.each(Object.entries(states))(
-  "a Run that refers to %s stays Pending with a clear message, and goes on with its change",
+  "a Run that refers to %s stays Pending with a clear message, and proceeds when that changes",
   async (_, { arrange, reason, message, mend = replaceWorkspace }) => {
     const [pod] = (await world.pool(2)) as [Pod];
     await arrange(pod);
@@ -117,7 +117,7 @@ test.each(Object.entries(states))(
       message: expect.stringMatching(message),
       conditions: [{ type: "Scheduled", status: "False", reason }],
     });
-    // None of these is an end, however long it lasts, and it is told once.
+    // None of these states ends the Run, however long it lasts, and each is reported once.
     const writes = world.statusWrites();
     await world.elapse(3_600_000);
     expect(await world.status("a")).toMatchObject({ phase: "Pending", reason });
@@ -129,7 +129,7 @@ test.each(Object.entries(states))(
   },
 );
 
-test("a workspace is a reference within the namespace: one of that name elsewhere is none", async () => {
+test("a workspace reference does not match a workspace in another namespace", async () => {
   const [pod] = (await world.pool(1)) as [Pod];
   await world.client.of(namespaces).create({ metadata: { name: "other" } });
   const made = await world.client
@@ -142,7 +142,7 @@ test("a workspace is a reference within the namespace: one of that name elsewher
   expect(await world.status("a")).toMatchObject({ phase: "Pending", reason: "WorkspaceNotFound" });
 });
 
-test("another workspace of that name, with a new UID and on another Pod, is the one from then on", async () => {
+test("a recreated workspace with a new UID on another Pod is used from then on", async () => {
   const [p1, p2] = (await world.pool(2)) as [Pod, Pod];
   await world.boundWorkspace("ws", p1);
   await world.start();
@@ -168,7 +168,7 @@ test("a change of the workspace wakes the Runs that name it, and no others", asy
   await world.settle();
   for (let n = 0; n < 3; n++) expect(await world.status(`in-${n}`)).toMatchObject({ phase: "Scheduled" });
   const after = world.scheduler?.metrics();
-  // Nobody was asked again that waits for the other one.
+  // Runs that wait for the other workspace were not evaluated again.
   expect((after?.waited ?? 0) - (before?.waited ?? 0)).toBe(0);
   expect(await world.status("elsewhere-0")).toMatchObject({ phase: "Pending", reason: "WorkspaceNotFound" });
 });
@@ -185,7 +185,7 @@ const podOf = async (name: string) => (await world.status(name)).assignedPod;
 
 type Affinity = NonNullable<RunSpec["affinity"]>;
 
-/** `first` with that label on one Pod, then `second` with that affinity. */
+/** Places `first` with the label on one Pod, and then creates `second` with the affinity. */
 async function pair(affinity: Affinity, own: Record<string, string> = {}, first: Affinity = {}) {
   await world.pool(3, 4);
   await world.start();
@@ -196,12 +196,12 @@ async function pair(affinity: Affinity, own: Record<string, string> = {}, first:
   return Promise.all([podOf("first"), podOf("second")]);
 }
 
-test("required affinity: the Run goes where the named one is", async () => {
+test("required affinity: the Run is placed with the matching Run", async () => {
   const [first, second] = await pair({ runAffinity: required("x") });
   expect(second).toBe(first);
 });
 
-test("required affinity that nobody satisfies: the Run waits, and goes on when such a Run is there", async () => {
+test("unsatisfied required affinity: the Run waits until a matching Run exists", async () => {
   await pair({ runAffinity: required("y") });
   expect(await world.status("second")).toMatchObject({
     phase: "Pending",
@@ -213,19 +213,19 @@ test("required affinity that nobody satisfies: the Run waits, and goes on when s
   expect(await podOf("second")).toBe(await podOf("y"));
 });
 
-test("required anti-affinity: the Run keeps off the Pod of the named one", async () => {
+test("required anti-affinity: the Run avoids the Pod of the matching Run", async () => {
   const [first, second] = await pair({ runAntiAffinity: required("x") });
   expect(second).toBeDefined();
   expect(second).not.toBe(first);
 });
 
-test("anti-affinity is symmetric: one that is there keeps off those that it names, and no others", async () => {
+test("anti-affinity is symmetric: a placed Run repels only the Runs that it matches", async () => {
   const [first, second] = await pair(
     { runAffinity: preferred("x") },
     { team: "y" },
     { runAntiAffinity: required("y") },
   );
-  // It wishes to be there and may not.
+  // It prefers that Pod but is not allowed there.
   expect(second).toBeDefined();
   expect(second).not.toBe(first);
   await world.run("third", { affinity: { runAffinity: required("x") } }, { team: "z" });
@@ -233,7 +233,7 @@ test("anti-affinity is symmetric: one that is there keeps off those that it name
   expect(await podOf("third")).toBe(first);
 });
 
-test("preferred affinity: the Run goes there if it can, and elsewhere if not", async () => {
+test("preferred affinity: the Run is placed there if possible, and elsewhere otherwise", async () => {
   const [first, second] = await pair({ runAffinity: preferred("x") });
   expect(second).toBe(first);
   await world.run("no-such", { affinity: { runAffinity: preferred("nobody") } });
@@ -241,7 +241,7 @@ test("preferred affinity: the Run goes there if it can, and elsewhere if not", a
   expect(await podOf("no-such")).toBeDefined();
 });
 
-test("preferred anti-affinity: the Run keeps off if it can, and shares if not", async () => {
+test("preferred anti-affinity: the Run avoids the Pod if possible, and shares it otherwise", async () => {
   await world.pool(2, 4);
   await world.start();
   const apart = { affinity: { runAntiAffinity: preferred("x") } };
@@ -253,7 +253,7 @@ test("preferred anti-affinity: the Run keeps off if it can, and shares if not", 
   expect(await podOf("c")).toBeDefined();
 });
 
-test("affinity is for scheduling: what runs stays where it is when its company goes or changes", async () => {
+test("affinity affects only scheduling: a running Run stays when its peers leave or change", async () => {
   await pair({ runAffinity: required("x") });
   await world.claim("first");
   await world.claim("second");
@@ -262,7 +262,7 @@ test("affinity is for scheduling: what runs stays where it is when its company g
   expect(await world.status("second")).toMatchObject({ phase: "Running" });
 });
 
-test("affinity and a workspace hold together: a Run goes to the Pod of its workspace or waits", async () => {
+test("affinity and a workspace both apply: a Run is placed on its workspace's Pod or waits", async () => {
   const [p1] = (await world.pool(2, 4)) as [Pod];
   await world.boundWorkspace("ws", p1);
   await world.start();
@@ -276,7 +276,7 @@ test("affinity and a workspace hold together: a Run goes to the Pod of its works
   expect(await world.status("quiet")).toMatchObject({ phase: "Scheduled", assignedPod: "p1" });
 });
 
-test("the higher priority is placed first, whatever the order in which Runs came; nobody is driven out", async () => {
+test("the higher priority is placed first regardless of arrival order, without preemption", async () => {
   await world.pool(1, 1);
   await world.start();
   await world.run("running");
@@ -324,7 +324,7 @@ test("a message counts how many Pods each filter rejected, and why: full, draini
   );
 });
 
-test("many waiting Runs cost one status write each, and changed counts at most one in a minute", async () => {
+test("many waiting Runs cost one status write each, and changed counts at most one per minute", async () => {
   await world.pool(1, 1);
   await world.start();
   await world.run("first");
@@ -341,11 +341,11 @@ test("many waiting Runs cost one status write each, and changed counts at most o
     await world.client.of(pods).create({ ...(one as Pod), metadata: { ...metadata, name: `more-${minute}` } });
     await world.elapse(60_000);
   }
-  // The first in line is told how many Pods there are now; the others wait for the same.
+  // Only the first Run in the queue gets the new Pod count. The others wait for the same reason.
   expect(world.statusWrites() - writes).toBeLessThanOrEqual(20 + 11);
 });
 
-test("watch events that come twice, late and in bursts change nothing but latency", async () => {
+test("duplicate, late and bursty watch events affect only latency", async () => {
   const all = (await world.pool(3, 4)) as Pod[];
   await world.start();
   let turn = 0;
@@ -374,7 +374,7 @@ test("watch events that come twice, late and in bursts change nothing but latenc
   }
   const ended = (await world.client.of(runs).list({ namespace })).items;
   expect(ended.filter(({ status }) => status?.phase !== "Succeeded").map(({ metadata }) => metadata.name)).toEqual([]);
-  // Each was assigned once: no event that came again made a second assignment.
+  // Each Run was assigned once, so no duplicate event caused a second assignment.
   expect(ended.filter(({ status }) => status?.assignmentEpoch !== 1)).toEqual([]);
   for (const { spec, status } of ended) {
     if (spec.workspace !== undefined) expect(status?.assignedPod).toBe(spec.workspace.name === "ws-0" ? "p1" : "p2");

@@ -20,7 +20,7 @@ afterAll(async () => {
   await rm(outside, { recursive: true, force: true });
 });
 
-/** A script that tells that it runs and then waits until the test lets it end. */
+/** A script that reports that it is running, and then waits until the test releases it. */
 const waiting = (name: string) =>
   `echo "$KRUNTIME_ATTEMPT" >> ${outside}/${name}.started; until test -e ${outside}/${name}.end; do sleep 0.05; done`;
 const release = (name: string) => writeFile(`${outside}/${name}.end`, "");
@@ -50,7 +50,7 @@ test("without a retry policy it fails with the reason", async () => {
   expect((await cluster.finished("once")).status).toMatchObject({ phase: "Failed", reason: "PodDeleted", attempt: 1 });
 });
 
-test("the workspace of a killed Pod is Lost for good; Runs that refer to it stay Pending with the reason", async () => {
+test("the workspace of a killed Pod is permanently Lost, and its Runs stay Pending with the reason", async () => {
   await cluster.ready("bash", 2);
   await cluster.create(persistentWorkspaces, { metadata: { name: "ws", namespace }, spec: { runtime: "bash" } });
   const bound = await cluster.until(persistentWorkspaces, "ws", (one) => one.status?.phase === "Bound");
@@ -60,7 +60,7 @@ test("the workspace of a killed Pod is Lost for good; Runs that refer to it stay
   await cluster.create(runs, bashRun("stranded", "true", { workspace: { name: "ws" } }));
   const stranded = await cluster.until(runs, "stranded", (run) => run.status?.reason !== undefined);
   expect(stranded.status).toMatchObject({ phase: "Pending", reason: "WorkspaceLost" });
-  // The pool is whole again, and still nothing binds.
+  // The pool has recovered, but the workspace is still not bound.
   await cluster.ready("bash", 2);
   const { phase, boundPodUID, message } = lost.status ?? {};
   expect((await cluster.get(persistentWorkspaces, "ws")).status).toMatchObject({ phase, boundPodUID, message });
@@ -124,7 +124,7 @@ test("a job whose Pod is killed fails and skips its other steps; artifacts of ea
   expect((await cluster.finished("after")).status?.phase).toBe("Succeeded");
 });
 
-test("a Runtime that is scaled down lets Runs finish before their Pod goes", async () => {
+test("scaling down a Runtime lets Runs finish before their Pod is deleted", async () => {
   await cluster.ready("bash", 2);
   await cluster.create(runs, bashRun("left", waiting("left")));
   await cluster.create(runs, bashRun("right", waiting("right")));

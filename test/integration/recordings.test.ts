@@ -10,7 +10,7 @@ import { systemClock, systemRandom } from "#kube/system.ts";
 import { comparable, type Recording, readRecordings } from "#test/conformance/recording.ts";
 import { Bindings, symbolsIn } from "#test/conformance/symbols.ts";
 
-/** A server on which nothing else works. */
+/** Creates a server with no other clients. */
 function newServer(): HttpHandler {
   return createFront({
     api: createApiServer({ crds: platformCrds(), clock: systemClock, random: systemRandom }),
@@ -21,7 +21,7 @@ function newServer(): HttpHandler {
   });
 }
 
-/** Protobuf bodies are recorded as the JSON that says the same. */
+/** Protobuf bodies are recorded as equivalent JSON. */
 const sendable = (contentType: string | undefined) =>
   contentType === "application/vnd.kubernetes.protobuf" ? "application/json" : contentType;
 
@@ -35,7 +35,7 @@ async function send(server: HttpHandler, request: Exchange["request"], bindings:
     body: Buffer.from(request.body === undefined ? "" : JSON.stringify(bindings.fill(request.body))),
     signal: leaving.signal,
   });
-  // Of a stream it counts that it is opened.
+  // For a stream, only check that it opens.
   if (typeof answer.body !== "string") leaving.abort();
   return answer;
 }
@@ -45,10 +45,10 @@ const hint = "if the change is meant, run `npm run record` and look at what it c
 const isWrite = ({ method }: Exchange["request"]) => method !== "GET";
 
 /**
- * Differences of a replay, a line each.
+ * Replays recordings and returns one line per difference.
  *
- * @param ordered whether reads saw what the requests before them had written. Those of components ran beside writes, so of
- *   them only the code counts, and what symbols stand for where no write tells it.
+ * @param ordered whether each read saw the writes of the preceding requests. Component reads ran concurrently with writes, so
+ * only their status codes are compared, and their bodies only bind symbols that no write defines.
  */
 async function replay(recordings: readonly Recording[], ordered: boolean): Promise<string[]> {
   const server = newServer();
@@ -71,7 +71,7 @@ async function replay(recordings: readonly Recording[], ordered: boolean): Promi
   return found;
 }
 
-describe("the embedded API server answers as it was recorded", () => {
+describe("the embedded API server responds as recorded", () => {
   const { "kubectl.jsonl": kubectl = [], "components.jsonl": components = [], ...others } = readRecordings();
 
   test("to kubectl", async () => {
@@ -79,7 +79,7 @@ describe("the embedded API server answers as it was recorded", () => {
     expect(await replay(kubectl, true), hint).toEqual([]);
   });
 
-  test("to our components", async () => {
+  test("to the kruntimes components", async () => {
     expect(components.length).toBeGreaterThan(3);
     expect(await replay(components, false), hint).toEqual([]);
   });
@@ -103,7 +103,7 @@ describe("the embedded API server answers as it was recorded", () => {
       }),
       'not "{name-9}"',
     ],
-  ])("unless it gives %s", async (_sentence, change, difference) => {
+  ])("unless it returns %s", async (_sentence, change, difference) => {
     const [first] = kubectl;
     const at = first?.exchanges.findIndex(({ request }) => request.method === "POST") ?? -1;
     const exchanges = first?.exchanges.map((one, index) =>

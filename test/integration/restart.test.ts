@@ -28,10 +28,10 @@ const reach = (name: string, holds: (run: Run) => boolean) =>
   until(server.client, runs, { name, namespace }, holds, 60_000);
 const ended = (run: Run) => run.status?.completionTime !== undefined;
 
-/** Lines that a script wrote beside the cluster. */
+/** Reads the lines that a script wrote outside the cluster. */
 const lines = async (file: string) => (await readFile(file, "utf8").catch(() => "")).split("\n").filter(Boolean);
 
-test("after kill -9 and a restart ended Runs are as they were, others go on, and no attempt runs twice", async () => {
+test("after kill -9 and a restart, finished Runs are unchanged, others continue, and no attempt runs twice", async () => {
   const file = join(directory, "started");
   const script = `echo $KRUNTIME_ATTEMPT >> ${file}; test $KRUNTIME_ATTEMPT -gt 1 || sleep 60`;
   const retryPolicy = { maxAttempts: 3, backoff: "100ms" };
@@ -62,7 +62,7 @@ test("after kill -9 and a restart ended Runs are as they were, others go on, and
 });
 
 test.each(["stop", "SIGKILL"] as const)(
-  "a job that waits at a gate goes on with its files after %s and a restart",
+  "a job that waits at a gate resumes with its files after %s and a restart",
   async (how) => {
     const { client } = server;
     const steps = [

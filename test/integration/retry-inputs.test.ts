@@ -1,4 +1,4 @@
-/** The example of a Retry with other inputs, with real programs and as people type it. */
+/** Runs the example of a Retry with different inputs, with real programs and the commands that users type. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { namespace, TestCluster } from "./support/cluster.ts";
@@ -14,7 +14,7 @@ afterAll(() => cluster.stop());
 const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, ["workflow", ...args]);
 const wider = ["--restart-successful", "--node-field-selector", "job=report"];
 
-test("krt workflow retry --set: a value that does not fit is refused with what would, and leaves no action behind", async () => {
+test("krt workflow retry --set rejects an invalid value, explains what is valid, and creates no action", async () => {
   await cluster.workflowFinished("regions");
   const refused = await krt("retry", "regions", ...wider, "--set", "region=east");
   expect(refused.code).toBe(1);
@@ -24,7 +24,7 @@ test("krt workflow retry --set: a value that does not fit is refused with what w
   expect((await cluster.client.of(workflowActions).list({ namespace })).items).toEqual([]);
 });
 
-test("krt workflow retry --set: only what is new in the matrix runs, and what used the value", async () => {
+test("krt workflow retry --set runs only new matrix instances and the jobs that used the value", async () => {
   const before = await cluster.workflowFinished("regions");
   const retried = await krt("retry", "regions", ...wider, "--set", 'regions=["north","east"]');
   expect(retried).toMatchObject({

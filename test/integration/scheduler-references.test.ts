@@ -35,7 +35,7 @@ const newPod = () =>
 test.each([
   ["a variable", { env }],
   ["the credentials of its source", credentials],
-])("a Run whose Runtime lists a Secret by now waits for a Pod that has it: %s", async (_, spec) => {
+])("a Run whose Runtime now lists a Secret waits for a Pod that has it: %s", async (_, spec) => {
   await list();
   await world.settle();
   await world.run("a", spec);
@@ -47,7 +47,7 @@ test.each([
   expect(await world.status("a")).toMatchObject({ phase: "Scheduled", assignedPod: "new", assignmentEpoch: 1 });
 });
 
-test("also while the change of the Runtime is on its way to the scheduler, however long that takes", async () => {
+test("the Run also waits until the Runtime change reaches the scheduler, however long that takes", async () => {
   world.server.faults.onWatchEvent = ({ resource }) =>
     resource === "runtimes.kruntimes.io" ? { delayMs: 30_000 } : undefined;
   await list();
@@ -59,14 +59,14 @@ test("also while the change of the Runtime is on its way to the scheduler, howev
   expect(await world.status("a")).toMatchObject({ phase: "Scheduled", assignedPod: "new", assignmentEpoch: 1 });
 });
 
-test("what the Runtime does not list is for the agent to tell: the Run is placed on any Pod", async () => {
+test("a Run with an unlisted reference is placed on any Pod, for the agent to report", async () => {
   await world.run("a", { env });
   await world.settle();
   expect(await world.status("a")).toMatchObject({ phase: "Scheduled", assignedPod: "old" });
   expect(world.server.counters.count("get", "runtimes.kruntimes.io")).toBe(1);
 });
 
-test("a Runtime that cannot be read now is read again, and nothing is guessed meanwhile", async () => {
+test("a failed read of the Runtime is retried, and nothing is guessed in the meantime", async () => {
   const faults: Fault[] = [{ kind: "internal" }, { kind: "lost" }, { kind: "forbidden" }];
   world.server.faults.onRequest = ({ verb, resource }) =>
     verb === "get" && resource === "runtimes.kruntimes.io" ? faults.shift() : undefined;
@@ -78,7 +78,7 @@ test("a Runtime that cannot be read now is read again, and nothing is guessed me
   expect(await world.status("a")).toMatchObject({ phase: "Scheduled", assignedPod: "old", assignmentEpoch: 1 });
 });
 
-test("a Run that refers to nothing costs no read", async () => {
+test("a Run without references needs no read", async () => {
   await world.run("a");
   await world.settle();
   expect(await world.status("a")).toMatchObject({ phase: "Scheduled" });
@@ -102,7 +102,7 @@ test.each([
   expect(await phases()).toEqual(["Scheduled", "Scheduled"]);
 });
 
-test("a fault of our own while the Runtime is read is logged as an error, not as trouble of the API server", async () => {
+test("an internal error while reading the Runtime is logged as an error, not as an API server problem", async () => {
   const { transport } = world.client;
   const { request } = transport;
   transport.request = (asked) =>

@@ -26,10 +26,10 @@ test("a Run is placed by one status write that names the Pod, its UID and the fi
     assignmentEpoch: 1,
   });
   expect(world.statusWrites()).toBe(1);
-  expect(world.server.counters.writes("runs.kruntimes.io")).toBe(2); // with its creation
+  expect(world.server.counters.writes("runs.kruntimes.io")).toBe(2); // including its creation
 });
 
-test("many Runs fill the Pods evenly, none beyond its capacity, and the next ones follow as places become free", async () => {
+test("many Runs fill the Pods evenly within capacity, and the rest follow as slots become free", async () => {
   await world.pool(2, 4);
   await world.start();
   for (let i = 0; i < 20; i++) await world.run(`r${String(i).padStart(2, "0")}`);
@@ -57,7 +57,7 @@ test("a higher priority goes first", async () => {
   expect(await world.status("low")).toMatchObject({ phase: "Pending" });
 });
 
-test("a Run without a Runtime says so at once, waits, and is placed when the Runtime and its Pods come", async () => {
+test("a Run without a Runtime reports that at once, and is placed when the Runtime and its Pods appear", async () => {
   await world.start();
   await world.run("a");
   await world.elapse(200);
@@ -79,7 +79,7 @@ test("a Run without a Runtime says so at once, waits, and is placed when the Run
   expect(world.statusWrites()).toBe(2);
 });
 
-test("no ready Pod is worth a word after 5 s, a full pool after 30 s, and neither twice", async () => {
+test("no ready Pod is reported after 5 s and a full pool after 30 s, each only once", async () => {
   const set = await world.replicaSet(await world.runtime("bash", 1));
   const pod = await world.pod(set, "p1", 1, false);
   await world.start();
@@ -111,7 +111,7 @@ test("no ready Pod is worth a word after 5 s, a full pool after 30 s, and neithe
   expect(world.statusWrites()).toBe(4);
 });
 
-test("a Run with a workspace goes to the very Pod that holds it, also while that one drains", async () => {
+test("a Run with a workspace is placed on the Pod that holds it, even while that Pod drains", async () => {
   const [p1, p2] = await world.pool(2);
   await world.boundWorkspace("ws", p2 as Pod);
   await world.client.of(pods).patch(
@@ -128,7 +128,7 @@ test("a Run with a workspace goes to the very Pod that holds it, also while that
   expect(await world.status("b")).toMatchObject({ assignedPod: "p1", assignedPodUID: p1?.metadata.uid });
 });
 
-test("a Run whose workspace is not there yet waits with the reason and follows each of its changes", async () => {
+test("a Run whose workspace does not exist yet waits with a reason that follows the workspace's changes", async () => {
   const [pod] = await world.pool(1);
   await world.start();
   await world.run("a", { workspace: { name: "ws" } });
@@ -175,7 +175,7 @@ test("required affinity keeps a cohort on one Pod, anti-affinity keeps Runs apar
   expect(await world.status("a4")).toMatchObject({ phase: "Scheduled" });
 });
 
-test("a Run that nobody claims for 15 s is taken back and goes to another Pod", async () => {
+test("a Run that is unclaimed for 15 s is reassigned to another Pod", async () => {
   await world.pool(2);
   await world.start();
   await world.run("a");
@@ -213,7 +213,7 @@ test("a Pod that carries the label of a Runtime without being owned by it gets n
   expect(await world.status("a")).toMatchObject({ assignedPod: "p1" });
 });
 
-test("what can never be given fails with the field, and termination before placement cancels", async () => {
+test("an impossible request fails and names the field, and termination before placement cancels", async () => {
   await world.pool(1);
   await world.start();
   await world.run("half", { resources: { requests: { runs: "500m" } } });
@@ -235,7 +235,7 @@ test("what can never be given fails with the field, and termination before place
   expect(world.scheduler?.metrics()).toMatchObject({ pending: 0, active: 0 });
 });
 
-test("a request larger than any Pod waits and says at once that it is hopeless; others pass it", async () => {
+test("a request larger than any Pod waits and reports at once that it cannot fit, and others pass it", async () => {
   await world.pool(1, 2);
   await world.start();
   await world.run("huge", { resources: { requests: { runs: 3 } } });
@@ -261,7 +261,7 @@ test("a large request does not starve behind small ones that keep coming", async
   for (let i = 0; i < 4; i++) await small();
   await world.settle();
   let ended = 0;
-  // One small Run ends at a time, so two places on one Pod are never free together by themselves.
+  // Small Runs end one at a time, so two slots on one Pod never become free together on their own.
   while ((await world.status("large")).phase === "Pending" && ended < 60) {
     await world.agent(`s${String(ended++).padStart(3, "0")}`, { phase: "Succeeded" });
     await small();
@@ -272,7 +272,7 @@ test("a large request does not starve behind small ones that keep coming", async
   expect(ended).toBeLessThan(30);
 });
 
-/** Answers the next status writes of Runs with faults, in order. */
+/** Injects faults into the next status writes of Runs, in order. */
 function failNext(...kinds: ("conflict" | "internal" | "lost" | "timeoutAfterCommit")[]): void {
   world.server.faults.onRequest = (request: FaultRequest) => {
     if (request.verb !== "patch" || request.subresource !== "status") return undefined;
@@ -282,7 +282,7 @@ function failNext(...kinds: ("conflict" | "internal" | "lost" | "timeoutAfterCom
 }
 
 test.each(["conflict", "internal", "lost", "timeoutAfterCommit"] as const)(
-  "an assignment that ends with %s is settled: one Pod, one epoch, no place leaked",
+  "an assignment that ends with %s is resolved to one Pod and one epoch, without leaking a slot",
   async (kind) => {
     await world.pool(1, 1);
     await world.start();
@@ -299,7 +299,7 @@ test.each(["conflict", "internal", "lost", "timeoutAfterCommit"] as const)(
   },
 );
 
-test("an assignment that reaches the API server long after it was given up gives nobody a place twice", async () => {
+test("an abandoned assignment that reaches the API server much later does not allocate a slot twice", async () => {
   await world.pool(1, 1);
   await world.start();
   const late = [{ kind: "delay", ms: 31_000 }] as const;
@@ -314,7 +314,7 @@ test("an assignment that reaches the API server long after it was given up gives
   expect(world.scheduler?.metrics()).toMatchObject({ active: 1, inFlight: 0 });
 });
 
-test("nothing is decided before all caches are filled", async () => {
+test("nothing is decided before all caches have synced", async () => {
   await world.pool(1);
   await world.run("a");
   world.server.faults.onRequest = ({ verb, resource }: FaultRequest) =>
@@ -329,7 +329,7 @@ test("nothing is decided before all caches are filled", async () => {
   expect(world.statusWrites()).toBe(1);
 });
 
-test("assignments are written side by side, but no more than 25 at a time", async () => {
+test("assignments are written concurrently, at most 25 at a time", async () => {
   await world.pool(10, 10);
   await world.start();
   let most = 0;
@@ -346,7 +346,7 @@ test("assignments are written side by side, but no more than 25 at a time", asyn
   expect(most).toBe(25);
 });
 
-test("stop waits for the writes that are under way and begins no other", async () => {
+test("stop waits for in-flight writes and starts no new ones", async () => {
   await world.pool(1, 1);
   await world.start();
   world.server.faults.onRequest = ({ verb, subresource }: FaultRequest) =>
@@ -369,7 +369,7 @@ test("stop waits for the writes that are under way and begins no other", async (
   world.scheduler = undefined;
 });
 
-test("an API server that is away is not stormed", async () => {
+test("an unavailable API server is not flooded with requests", async () => {
   await world.pool(10, 10);
   await world.start();
   let tries = 0;
@@ -388,7 +388,7 @@ test("an API server that is away is not stormed", async () => {
   expect(list.items).toHaveLength(50);
 });
 
-test("a new scheduler knows from the objects alone what is taken", async () => {
+test("a new scheduler derives the used capacity from the objects alone", async () => {
   await world.pool(2, 2);
   await world.start();
   for (const name of ["a", "b", "c"]) await world.run(name);
@@ -404,7 +404,7 @@ test("a new scheduler knows from the objects alone what is taken", async () => {
   expect(byPod.get(undefined)?.map((run) => run.metadata.name)).toEqual(["e", "f"]);
 });
 
-test("a Run that backs off is placed when its time has come, not before", async () => {
+test("a Run in back-off is placed when it is due, not before", async () => {
   await world.pool(1);
   await world.start();
   await world.run("a");

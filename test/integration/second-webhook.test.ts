@@ -1,6 +1,6 @@
 /**
- * What admission says of workflows, field by field: of their graphs, of the artifacts that steps take, and of what they refer to.
- * `krt workflow lint` says the same of a file, if the files have what is referred to.
+ * Tests the field errors that admission reports for a workflow's graph, artifact inputs and references. `krt workflow lint`
+ * reports the same errors if the files contain the referenced objects.
  */
 import { expect, test } from "vitest";
 import { parse } from "yaml";
@@ -22,7 +22,7 @@ const header = "apiVersion: kruntimes.io/v1alpha1";
 const manifest = (kind: string, name: string, spec: string) =>
   `${header}\nkind: ${kind}\nmetadata: {name: ${name}}\nspec: ${spec}\n`;
 
-/** What the cases refer to. */
+/** The objects that the cases refer to. */
 const templates = {
   lint: manifest(
     "Action",
@@ -174,7 +174,7 @@ interface Answer {
   readonly warnings: readonly string[];
 }
 
-/** What the webhook answers an API server, `PATH: MESSAGE` for each error. */
+/** Returns the webhook's response as one `PATH: MESSAGE` per error. */
 async function answerOf(kind: string, spec: object, old?: object): Promise<Answer> {
   const { client, handler } = arrange();
   for (const text of Object.values(templates)) {
@@ -205,7 +205,7 @@ async function answerOf(kind: string, spec: object, old?: object): Promise<Answe
   return { errors: causes.map(({ field, message }) => `${field}: ${message}`), warnings };
 }
 
-/** What `krt workflow lint` says of one file, in the same form. */
+/** Returns the findings of `krt workflow lint` for one file, in the same format. */
 async function lintOf(kind: string, spec: string, known: readonly string[]): Promise<string[]> {
   const runtime = manifest("Runtime", "bash", "{template: {spec: {containers: [{name: runtime, image: x}]}}}");
   const files = { "t.yaml": manifest(kind, "t", spec), "known.yaml": [runtime, ...known].join("---\n") };
@@ -219,15 +219,15 @@ async function lintOf(kind: string, spec: string, known: readonly string[]): Pro
     .map(({ message, advice }) => `${message.replace(/^\S+ t: /, "")}${advice === undefined ? "" : `. ${advice}`}`);
 }
 
-/** Without the place within a text, and the line there: lint tells them as the place in the file. */
+/** Removes the position within a string and the quoted line, because lint reports a file position instead. */
 const plainly = (text: string) => text.replace(/: \d+:\d+: /, ": ").replace(/\n[\s\S]*$/, "");
 
 const all = { ...graphs, ...artifacts, ...references };
-/** A spec with nothing wrong. */
+/** A valid spec. */
 const sound = parse(`{jobs: {a: {${plain}}}}`);
 
 test.each(Object.entries(all))(
-  "%s: refused with the path of the field, by admission and by lint alike",
+  "%s: rejected with the field path by both admission and lint",
   async (_, { spec, want }) => {
     const known = Object.values(templates);
     const ofRun = await answerOf("WorkflowRun", parse(spec));
@@ -239,7 +239,7 @@ test.each(Object.entries(all))(
 );
 
 test.each(Object.entries({ ...graphs, ...artifacts }))(
-  "%s: refused in a Workflow, too, when it is made and when it is changed",
+  "%s: also rejected in a Workflow, on create and on update",
   async (_, { spec, want }) => {
     const made = await answerOf("Workflow", parse(spec));
     expect(made.errors.map((text) => text.slice(0, text.indexOf(": ")))).toEqual(want.map(([path]) => path));
@@ -251,7 +251,7 @@ test.each(Object.entries({ ...graphs, ...artifacts }))(
 );
 
 test.each(Object.entries(references))(
-  "%s: a Workflow is warned with that path, since what it uses may change first",
+  "%s: a Workflow gets a warning with that path, because its references may still change",
   async (_, { spec, want }) => {
     const { errors, warnings } = await answerOf("Workflow", parse(spec));
     expect(errors).toEqual([]);
@@ -267,7 +267,7 @@ const absent = {
 } as const;
 
 test.each(Object.entries(absent))(
-  "%s that is not there: refused for a WorkflowRun, which is frozen with it, and a warning for a Workflow",
+  "a missing %s: rejected for a WorkflowRun, which freezes it, and a warning for a Workflow",
   async (what, [spec, path]) => {
     const says = `${path}: there is no ${what.replace(/^an? /, "")} "gone"`;
     const { errors } = await answerOf("WorkflowRun", parse(spec));
@@ -278,7 +278,7 @@ test.each(Object.entries(absent))(
   },
 );
 
-test("what is in order is admitted, and lint has nothing to say", async () => {
+test("a valid spec is admitted and passes lint", async () => {
   const spec = taking("from: jobs.make.artifacts.x, path: in/x", "from: jobs.make.artifacts.dist.tgz, path: dist.tgz");
   for (const kind of ["Workflow", "WorkflowRun"]) {
     expect(await answerOf(kind, parse(spec))).toEqual({ errors: [], warnings: [] });

@@ -8,7 +8,7 @@ import { bashRun, bashRuntime, claim, namespace, TestCluster } from "./support/c
 import { type GitServer, startGitServer } from "./support/git-server.ts";
 
 const password = "correct horse battery";
-/** Longer than any message quotes, and no part of it twice. */
+/** Longer than any quotation in a message, with no repeated parts. */
 const long = Array.from({ length: 30 }, (_, index) => `${index}q${index * 7}`).join("z");
 const keyLines = ["-----BEGIN PRIVATE KEY-----", "MIIEvQIBADANBgkqhkiG9w0BAQEF", "AASCBKcwggSjAgEAAoIBAQC7VJTU"];
 let cluster: TestCluster;
@@ -50,7 +50,7 @@ const fromConfigMap = (variable: string, name: string, key: string, optional?: t
   valueFrom: { configMapKeyRef: { name, key, ...(optional && { optional }) } },
 });
 
-/** A Run that has ended, and what it has logged. */
+/** Runs a Run to completion, and returns it with its log. */
 async function outcome(name: string, spec: Partial<RunSpec>, script = "true"): Promise<{ run: Run; log: string }> {
   await cluster.create(runs, bashRun(name, script, spec));
   const run = await cluster.finished(name);
@@ -82,7 +82,7 @@ test("a program has the values of Secrets and ConfigMaps, and its log has none o
   expect(log).not.toMatch(/horse|MIIabc/);
 });
 
-test("neither status nor Events repeat a value, whatever the program does with it", async () => {
+test("neither status nor Events reveal a value, whatever the program does with it", async () => {
   const env = [fromSecret("PASSWORD", "db", "password")];
   const { run } = await outcome("loud", { env }, 'echo "cannot log in with $PASSWORD" >&2; exit 3');
   expect(run.status).toMatchObject({ phase: "Failed", reason: "ExitNonZero" });
@@ -141,7 +141,7 @@ test.each(Object.entries(slips))(
   },
 );
 
-test("a Run that fails before its program begins keeps its Secrets to itself, too", async () => {
+test("a Run that fails before its program starts does not reveal its Secrets", async () => {
   const env = [fromSecret("PASSWORD", "db", "password")];
   const { run } = await outcome("no-script", {
     env,
@@ -168,21 +168,21 @@ const missing: Record<string, { env: EnvVar; says: string }> = {
   },
 };
 
-test.each(Object.entries(missing))("%s fails the Run at once, with what to do", async (what, { env, says }) => {
+test.each(Object.entries(missing))("%s fails the Run immediately, with advice", async (what, { env, says }) => {
   const name = what.replaceAll(" ", "-").toLowerCase();
   const { run } = await outcome(name, { env: [env], retryPolicy: { maxAttempts: 3 } });
   expect(run.status).toMatchObject({ phase: "Failed", reason: "SecretNotAvailable", attempt: 1 });
   expect(run.status?.message).toContain(says);
 });
 
-test("what the Runtime does not list is refused at creation", async () => {
+test("a reference that the Runtime does not list is rejected at creation", async () => {
   const creating = cluster.create(runs, bashRun("unlisted", "true", { env: [fromSecret("V", "other", "key")] }));
   await expect(creating).rejects.toThrow(
     "spec.env[0].valueFrom.secretKeyRef.name: Forbidden: Runtime bash does not list Secret other.",
   );
 });
 
-test("a Run that was there before its Runtime is told by the agent", async () => {
+test("the agent reports the error for a Run that was created before its Runtime", async () => {
   await cluster.create(runs, {
     metadata: { name: "early", namespace },
     spec: { runtime: "later", source: { inline: "true" }, env: [fromSecret("V", "other", "key")] },
@@ -193,7 +193,7 @@ test("a Run that was there before its Runtime is told by the agent", async () =>
   expect(status?.message).toContain("Secret other is not available to Runs of Runtime later; add it to spec.secrets");
 });
 
-test("a Run that comes with the change of its Runtime waits for a Pod that has what was added", async () => {
+test("a Run created along with a Runtime change waits for a Pod with the added reference", async () => {
   await cluster.create(secrets, secret("added", { key: "value" }));
   await cluster.create(runtimes, bashRuntime({}, "growing"));
   const [before] = await cluster.ready("growing", 1);
@@ -207,7 +207,7 @@ test("a Run that comes with the change of its Runtime waits for a Pod that has w
   expect(status?.assignedPod).not.toBe(before?.metadata.name);
 });
 
-test("a Secret that is changed, deleted and made again is seen by later Runs of the same Pod, and not by one that runs", async () => {
+test("changing, deleting or recreating a Secret affects later Runs on the Pod, but not a running Run", async () => {
   await expect.poll(() => cluster.pods("bash")).toHaveLength(1);
   const [pod] = await cluster.pods("bash");
   const env = [fromSecret("V", "changing", "key")];
@@ -243,11 +243,11 @@ test("a private repository is the source of a Run: branch, and commit by its ful
   expect(branch.log).toMatch(/^two$/m);
   const commit = await outcome("commit", source({ credentialsSecretName: "git", commitSHA: git.commits[0] }));
   expect(commit.log).toMatch(/^one$/m);
-  // The program gets nothing of what opened the repository.
+  // The program receives none of the repository's credentials.
   expect(branch.log + commit.log).not.toMatch(/horse|KRUNTIMES_|GIT_/);
 });
 
-test("in a workspace a Git source lies beside the shared files, and the program begins among those", async () => {
+test("with a workspace, a Git source is placed next to the shared files, and the program starts in the workspace", async () => {
   await cluster.create(persistentWorkspaces, { metadata: { name: "work", namespace }, spec: { runtime: "bash" } });
   const workspace = { workspace: { name: "work" } };
   await outcome("before", workspace, "echo mine > script");
@@ -260,14 +260,14 @@ test("in a workspace a Git source lies beside the shared files, and the program 
   expect(after.run.status, after.log).toMatchObject({ phase: "Succeeded" });
 });
 
-test("a wrong password fails with git's own words", async () => {
+test("a wrong password fails with git's message", async () => {
   const { run } = await outcome("wrong", source({ credentialsSecretName: "stale" }));
   expect(run.status).toMatchObject({ phase: "Failed", reason: "SourceFailed" });
   expect(run.status?.message).toMatch(/Authentication failed/);
   expect(JSON.stringify(run)).not.toContain("wr0ng");
 });
 
-test("credentials that are none for this kind of repository are named", async () => {
+test("credentials of the wrong type for the repository are reported", async () => {
   const { run } = await outcome("unfit", source({ credentialsSecretName: "later" }));
   expect(run.status).toMatchObject({ phase: "Failed", reason: "SecretNotAvailable" });
   expect(run.status?.message).toContain("Secret later is missing or has no key token");

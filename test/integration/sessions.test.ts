@@ -37,7 +37,7 @@ async function gather<T>(items: AsyncIterable<T>): Promise<T[]> {
   return all;
 }
 
-test("files stay between the commands of a session, and its close ends it well", async () => {
+test("files persist between a session's commands, and closing it succeeds", async () => {
   const session = await open();
   await session.writeFile("a/b.txt", "hello\n");
   expect(await session.exec("cat a/b.txt; echo bad >&2; exit 3")).toEqual({
@@ -56,7 +56,7 @@ test("files stay between the commands of a session, and its close ends it well",
   expect((await session.run.wait()).status).toMatchObject({ phase: "Succeeded", exitCode: 0 });
 });
 
-test("a command takes input, and on a terminal it has one that can be resized", async () => {
+test("a command accepts input, and its terminal can be resized", async () => {
   await using session = await open();
   expect(await session.exec(["cat"], { input: "typed" })).toMatchObject({ exitCode: 0, stdout: "typed" });
   const shell = session.spawn(["sh"], { input: true, terminal: { columns: 101, rows: 33 } });
@@ -117,19 +117,19 @@ test("a connection that breaks again and again loses nothing, and nothing runs t
   expect(log.sort((one, other) => one - other)).toEqual(Array.from({ length: 40 }, (_, index) => index));
 });
 
-test("a program that was paused for a slow reader goes on when the reader does", async () => {
+test("a program that was paused for a slow reader resumes when the reader does", async () => {
   await using session = await open();
   const command = session.spawn(["head", "-c", "4000000", "/dev/zero"], { timeoutMs: 20_000 });
   let bytes = 0;
   for await (const { data } of command.output) {
     bytes += data.byteLength;
-    // Other requests make it slow on any machine.
+    // Other requests make the reader slow on any machine.
     for (let again = 0; again < 5; again++) await gather(session.listFiles());
   }
   expect(bytes).toBe(4_000_000);
 });
 
-test("large files go both ways", async () => {
+test("large files transfer in both directions", async () => {
   await using session = await open();
   const piece = Buffer.alloc(1024 * 1024, "0123456789abcdef");
   await session.writeFile(
@@ -143,7 +143,7 @@ test("large files go both ways", async () => {
   expect(size).toBe(16 * 1024 * 1024);
 });
 
-test("one operation goes on in another client", async () => {
+test("another client can continue an operation", async () => {
   await using session = await open();
   const other = await joinSession(session.run, placeOf(cluster.transport));
   const first = session.spawn("read line; echo got $line", { input: true, id: "reader" });
@@ -173,7 +173,7 @@ test("a restart of the agent interrupts no command, and none runs twice", async 
   expect((await session.exec("cat log")).stdout).toBe("begin\n");
 });
 
-test("a session ends with its Pod, and says so", async () => {
+test("a session ends with its Pod and reports that", async () => {
   const session = await open();
   const sleeping = session.exec("sleep 100");
   sleeping.catch(() => {}); // told below
@@ -187,23 +187,23 @@ test("a session ends with its Pod, and says so", async () => {
   await cluster.ready("bash", 1);
 });
 
-test("what fails says why", async () => {
+test("failures report their reason", async () => {
   await using session = await open({ spec: { mode: { session: { queueSize: 1 } } } });
   await expect(session.readFile("none")).rejects.toMatchObject({ reason: "NotFound" });
   await expect(session.writeFile("../out", "x")).rejects.toMatchObject({
     reason: "Invalid",
     message: expect.stringContaining("operation.writeFile.path"),
   });
-  // One mistake does not end the others.
+  // One failure does not affect the other operations.
   expect((await session.exec("echo on")).stdout).toBe("on\n");
-  // They fail while the session is closed.
+  // They fail when the session closes.
   const accepted = Promise.allSettled([session.exec("sleep 100"), session.exec("true")]);
   await expect(session.exec("true")).rejects.toMatchObject({ reason: "QueueFull" });
   await session.close();
   expect((await accepted)[0].status).toBe("rejected");
 });
 
-test("a client cannot have more operations at work than the agent has room for", async () => {
+test("a client cannot exceed the agent's limit on running operations", async () => {
   await using session = await open();
   const uploads = Array.from({ length: 256 }, (_, index) =>
     session.writeFile(
@@ -218,24 +218,24 @@ test("a client cannot have more operations at work than the agent has room for",
   await expect(session.writeFile("one-more", "x")).rejects.toMatchObject({ reason: "QueueFull" });
 });
 
-test("a command that is aborted is ended, and one that is too slow as well", async () => {
+test("a command ends when it is aborted or times out", async () => {
   await using session = await open();
   await expect(session.exec("sleep 100", { timeoutMs: 50 })).rejects.toMatchObject({ reason: "TimedOut" });
   const abort = new AbortController();
   const sleeping = session.exec("sleep 100", { signal: abort.signal });
   abort.abort(new Error("enough"));
   await expect(sleeping).rejects.toThrow("enough");
-  // The place is free again.
+  // The slot is free again.
   expect((await session.exec("echo next")).stdout).toBe("next\n");
 });
 
-test("a session that nobody uses ends by its idle timeout, with phase Timeout", async () => {
+test("an unused session ends with phase Timeout after its idle timeout", async () => {
   const session = await open({ idleTimeoutSeconds: 1 });
   expect((await session.run.wait()).status).toMatchObject({ phase: "Timeout", reason: "Timeout" });
   await expect(session.exec("true")).rejects.toMatchObject({ name: "SessionEndedError" });
 });
 
-test("a message that makes no sense closes the connection, with the field", async () => {
+test("an invalid message closes the connection and names the field", async () => {
   await using session = await open();
   const path = sessionPath(namespace, session.run.name);
   const socket = await cluster.transport.openSocket?.({ path, protocols: [sessionProtocol] });
@@ -246,7 +246,7 @@ test("a message that makes no sense closes the connection, with the field", asyn
   await expect(read()).rejects.toMatchObject({ code: 4001, reason: expect.stringMatching(/^id:/) });
 });
 
-test("a session with a client is cancelled also for a long reason", async () => {
+test("a session with a client can be cancelled with a long reason", async () => {
   const session = await open();
   const { result } = session.spawn("sleep 600");
   await cancelRun(session.run.name, "überflüssig ".repeat(20), placeOf(cluster.transport));

@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-/** What a Run printed. */
+/** Returns a Run's output. */
 async function outputOf({ metadata }: Run): Promise<string[]> {
   return (await cluster.logOf(metadata.name)).map(({ message }) => message);
 }
@@ -28,17 +28,17 @@ function run(name: string, runtime: string, inline: string, change: Partial<Run[
   return cluster.create(runs, { metadata: { name, namespace }, spec: { runtime, source: { inline }, ...change } });
 }
 
-test("bash, python and node run scripts without a first line `#!`", async () => {
+test("bash, python and node run scripts without a `#!` line", async () => {
   expect(await outputOf(await run("b", "bash", "echo $((20 + 1))"))).toEqual(["21"]);
   expect(await outputOf(await run("p", "python", "print(20 + 2)"))).toEqual(["22"]);
   expect(await outputOf(await run("n", "node", "console.log(20 + 3)"))).toEqual(["23"]);
 });
 
-test("a first line `#!` is honoured, whatever the Runtime's interpreter is", async () => {
+test("a `#!` line takes precedence over the Runtime's interpreter", async () => {
   expect(await outputOf(await run("shebang", "bash", "#!/usr/bin/env python3\nprint('python')"))).toEqual(["python"]);
 });
 
-test("a command of the Runtime's own gets the script's path and the arguments", async () => {
+test("a Runtime's custom command gets the script's path and the arguments", async () => {
   const mode = { task: { args: ["one", "two words"] } };
   expect(await outputOf(await run("a", "argv", 'echo "$2"', { mode }))).toContain("two words");
 });
@@ -51,7 +51,7 @@ test("without a source the arguments are the command", async () => {
   expect(await outputOf(made)).toEqual(["a b-$HOME"]);
 });
 
-test("a command that does not exist is StartFailed, with what to look at", async () => {
+test("a missing command fails as StartFailed, with advice", async () => {
   await cluster.create(runs, {
     metadata: { name: "nothing", namespace },
     spec: { runtime: "bash", mode: { task: { args: ["no-such-program"] } } },
@@ -67,7 +67,7 @@ test("a script of 256 KiB runs", async () => {
   expect(await outputOf(await run("large", "bash", script))).toEqual(["begin", "end"]);
 });
 
-test("the environment: the Run's variables win over the container's, ours over both, and no token is near", async () => {
+test("Run variables override the container's, built-in variables override both, and no token is exposed", async () => {
   const script =
     'echo "$GREETING|$KRUNTIME_RUN_NAME|$KRUNTIME_ATTEMPT|$KRUNTIME_NAMESPACE"; test -w "$HOME" && test -w "$TMPDIR"; env';
   const [first, ...rest] = await outputOf(
@@ -81,7 +81,7 @@ test("the environment: the Run's variables win over the container's, ours over b
   expect((await cluster.get(runs, "env")).status?.phase).toBe("Succeeded");
 });
 
-/** The state of a process as the kernel tells it. */
+/** Returns a process's state as the kernel reports it. */
 async function stateOf(pid: number): Promise<string> {
   const stat = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => undefined);
   return stat === undefined ? "gone" : (/\) (\w) /.exec(stat)?.[1] ?? "");
@@ -139,7 +139,7 @@ test.each(Object.entries(hostile))("%s is a final failure with its reason", asyn
   expect(status?.message).toContain(says);
 });
 
-test("output that is no UTF-8 neither harms the Run nor gets lost", async () => {
+test("output that is not UTF-8 is preserved and does not harm the Run", async () => {
   await run("binary", "bash", "printf 'a\\xff\\xfeb\\n'");
   const records = await cluster.logOf("binary");
   expect((await cluster.get(runs, "binary")).status?.phase).toBe("Succeeded");
@@ -166,7 +166,7 @@ test("a program that leaves the process group and ignores SIGTERM is gone before
   await rm(directory, { recursive: true });
 });
 
-test("a Git source that cannot be reached is SourceFailed with the error of git", async () => {
+test("an unreachable Git source fails as SourceFailed with git's error", async () => {
   await cluster.create(runs, {
     metadata: { name: "git", namespace },
     spec: { runtime: "bash", source: { repoURL: "https://127.0.0.1:1/repo.git" }, timeout: "20s" },

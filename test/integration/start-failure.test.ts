@@ -24,7 +24,7 @@ const failures: Record<string, { begin?: () => Promise<unknown>; options?: Parti
 const servers = () => process.getActiveResourcesInfo().filter((resource) => resource === "TCPServerWrap").length;
 
 test.each(Object.entries(failures))(
-  "a cluster that does not start leaves no listener behind and its directory to the next: %s",
+  "a cluster that fails to start leaves no listener and releases its directory: %s",
   async (_, { begin, options }) => {
     await begin?.();
     const base: ClusterOptions = {

@@ -5,7 +5,7 @@ import { FilesError } from "#files/port.ts";
 import { StoreUnavailableError } from "#stores/port.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 
-/** What volumes and stores do at night: full, away, slow. The Run says what happened, and nothing else suffers. */
+/** Tests full, unavailable and slow volumes and stores. The Run reports what happened, and nothing else is affected. */
 let world: AgentWorld;
 afterEach(() => world.crash());
 
@@ -14,12 +14,12 @@ const leavesArtifact = () => ({
   writesFiles: [{ path: "$KRUNTIME_ARTIFACTS_DIR/f", content: "x" }],
 });
 
-/** These calls fail as what `fault` gives does, or wait for it. */
+/** Makes these calls wait for the result of `fault`, and fail if it fails. */
 function disturb(points: readonly string[], fault: () => Promise<void> | undefined): void {
   world.hold = (point) => (points.includes(point) ? fault() : undefined);
 }
 
-test("a store that is away for a minute costs a Run the minute, and no attempt", async () => {
+test("a one-minute store outage delays a Run but costs no attempt", async () => {
   world = new AgentWorld();
   world.programs.set("a", leavesArtifact);
   await world.createRun("a");
@@ -34,7 +34,7 @@ test("a store that is away for a minute costs a Run the minute, and no attempt",
   expect(world.clock.now()).toBeGreaterThanOrEqual(back);
 });
 
-test("a slow store holds up the Runs that use it, and no other", async () => {
+test("a slow store delays only the Runs that use it", async () => {
   world = new AgentWorld();
   const ended = Promise.withResolvers<void>();
   let storing = false;
@@ -65,7 +65,7 @@ async function* bytes(text: string) {
   yield Buffer.from(text);
 }
 
-test("a store that is away for a minute when inputs are staged costs a Run the minute, and no attempt", async () => {
+test("a one-minute store outage while staging inputs delays a Run but costs no attempt", async () => {
   world = new AgentWorld();
   await consumer("a");
   const back = world.clock.now() + 60_000;
@@ -78,7 +78,7 @@ test("a store that is away for a minute when inputs are staged costs a Run the m
   expect(world.clock.now()).toBeGreaterThanOrEqual(back);
 });
 
-test("a slow store holds up the Runs that wait for their inputs, and no other", async () => {
+test("a slow store delays only the Runs that wait for their inputs", async () => {
   world = new AgentWorld();
   const ended = Promise.withResolvers<void>();
   let opening = 0;
@@ -99,7 +99,7 @@ test("a slow store holds up the Runs that wait for their inputs, and no other", 
   for (const name of waiting) expect(await world.untilOver(name)).toMatchObject({ phase: "Succeeded" });
 });
 
-test("nobody waits for a store that hangs: neither a Run that is not wanted any more, nor one that is out of time", async () => {
+test("a hanging store blocks neither a cancelled Run nor a timed-out Run", async () => {
   world = new AgentWorld();
   const hanging = Promise.withResolvers<void>();
   let calls = 0;
@@ -122,7 +122,7 @@ test("nobody waits for a store that hangs: neither a Run that is not wanted any 
   expect(late.message).toContain("the artifact store is not responding");
   await world.assign("beside");
   expect(await world.untilOver("beside")).toMatchObject({ phase: "Succeeded" });
-  // What the store says much later changes nothing of what has ended.
+  // A late response from the store does not change the finished Runs.
   hanging.resolve();
   await world.until(async () => (await world.executor.list()).length === 0);
   expect((await world.status("late")).artifactRefs).toBeUndefined();
@@ -130,7 +130,7 @@ test("nobody waits for a store that hangs: neither a Run that is not wanted any 
   expect(await world.files.list("/workspace/runs", 10)).toEqual([]);
 });
 
-test("a full store is asked again until there is room", async () => {
+test("a full store is retried until it has space", async () => {
   world = new AgentWorld();
   world.programs.set("a", leavesArtifact);
   await world.createRun("a");
@@ -143,7 +143,7 @@ test("a full store is asked again until there is room", async () => {
   expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
 });
 
-test("a full workspace volume fails the Run before it begins, says so, and the next one works when there is room", async () => {
+test("a full workspace volume fails the Run before it starts, and the next Run works once there is space", async () => {
   world = new AgentWorld();
   let full = true;
   disturb(["files.makeDirectory", "files.writeFile"], () =>
@@ -160,7 +160,7 @@ test("a full workspace volume fails the Run before it begins, says so, and the n
   expect(await world.untilOver("b")).toMatchObject({ phase: "Succeeded" });
 });
 
-test("a workspace in memory whose node was restarted is lost: the next Run says so and does not begin anew", async () => {
+test("an in-memory workspace is lost after a node restart, and the next Run reports that instead of starting over", async () => {
   world = new AgentWorld();
   await world.createWorkspace("ws");
   world.programs.set("a", () => ({ durationMs: 5, writesFiles: [{ path: "kept", content: "x" }] }));

@@ -1,4 +1,4 @@
-/** Sweepers whose clocks are hours apart, over a volume that has a time of its own. */
+/** Tests sweepers whose clocks are hours apart, on a volume with a separate clock. */
 import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
@@ -47,7 +47,7 @@ const skews: Record<string, Skews> = {
 };
 
 test.each(Object.entries(skews))(
-  "clocks that are %s remove nothing that is referred to, and all that is not",
+  "clocks that are %s remove all unreferenced data and no referenced data",
   async (_, skew) => {
     const clock = new VirtualClock();
     const random = seededRandom(5);
@@ -118,9 +118,9 @@ test.each(Object.entries(skews))(
       await pass(hour);
       expect((await left()).filter((uid) => uid !== "orphan")).toEqual(wanted);
     }
-    // A volume ahead of the sweepers makes everything look young for as long as that.
+    // If the volume's clock is ahead of the sweepers, everything looks recent for that long.
     expect(await left()).toEqual(wanted);
-    // Wrong clocks cost sweeps, but not more than one each in an interval.
+    // Wrong clocks cause extra sweeps, but at most one per sweeper and interval.
     expect(sweeps).toBeGreaterThan(0);
     expect(sweeps).toBeLessThanOrEqual(2 * 50);
     api.close();

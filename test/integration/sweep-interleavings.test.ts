@@ -1,6 +1,6 @@
 /**
- * Sweeps, uploads, deletions, retries and crashes at the same time, call by call in an order that is drawn. Everything counts as old
- * enough to be removed, as with clocks that are far apart: only references protect it.
+ * Interleaves sweeps, uploads, deletions, retries and crashes call by call, in random order. Everything counts as old enough to
+ * remove, as with badly skewed clocks, so only references protect data.
  */
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -35,7 +35,7 @@ async function* bytes() {
   yield Buffer.from("data");
 }
 
-/** What failed is tried again, or looked at; who was killed does neither. */
+/** A failed call is retried or inspected, unless the actor was killed. */
 function unlessKilled(error: unknown): undefined {
   if (error instanceof Killed) throw error;
 }
@@ -46,13 +46,16 @@ class Episode {
   readonly api;
   readonly order;
   readonly volume = memoryVolume({ now: () => this.clock.now() });
-  /** Looks at everything at once. */
+  /** A client that sees everything immediately. */
   readonly god: Client;
-  /** UIDs of Runs that are there, or whose artifacts have been referred to without a break since they were; and whether they have any. */
+  /**
+   * UIDs of Runs that exist, or whose artifacts have been referenced continuously since they existed, and whether each has
+   * artifacts.
+   */
   readonly #referred = new Map<string, boolean>();
-  /** Those to which nobody referred for a moment: whoever refers to them later has found a name, and no promise. */
+  /** Runs that were unreferenced at some point. A later reference to them has no guarantee that the data exists. */
   readonly #given = new Set<string>();
-  /** How many of the actors that refer to something are at work. */
+  /** The number of running actors that hold references. */
   #working = 0;
 
   constructor(seed: number) {
@@ -76,7 +79,7 @@ class Episode {
     return (await this.god.of(resource).list({ namespace })).items;
   }
 
-  /** UIDs of all Runs whose artifacts somebody has a right to find. */
+  /** Returns the UIDs of all Runs whose artifacts must still exist. */
   async referred(): Promise<Set<string>> {
     const found = new Set<string>();
     const add = (refs: Iterable<Pick<ArtifactRef, "location">>) => {
@@ -93,7 +96,7 @@ class Episode {
     return found;
   }
 
-  /** After each call: what is referred to without a break is there. */
+  /** Checks after each call that continuously referenced data still exists. */
   async #check(call: string): Promise<void> {
     if (call === "request") {
       const referred = await this.referred();
@@ -115,7 +118,7 @@ class Episode {
     return (await this.volume.stat(`${this.volume.root}/runs/${uid}/artifacts/out`)) !== undefined;
   }
 
-  /** The agent of a Run: stages its inputs, stores an artifact, and reports. Killed at some calls, it begins again. */
+  /** Simulates a Run's agent, which stages inputs, stores an artifact and reports. It starts over if it is killed. */
   async agent(name: string): Promise<void> {
     for (;;) {
       try {
@@ -137,7 +140,7 @@ class Episode {
       if (opened !== undefined) await opened.close();
       else if (this.#referred.get(runUidOf(ref) ?? "")) throw new Error(`the input of ${name} is gone`);
     }
-    // As an agent does with a store that fails: it asks again as long as the Run is there.
+    // Like a real agent, retry a failing store for as long as the Run exists.
     const stored = await store.put({ runUid: uid, name: "out" }, bytes(), { maxBytes: 100 }).catch(unlessKilled);
     if (stored === undefined) return false;
     const ref: ArtifactRef = { name: "out", driver: "Filesystem", type: "File", ...stored };
@@ -168,7 +171,10 @@ class Episode {
     }
   }
 
-  /** A WorkflowRun: a Run makes an artifact, the status takes the reference over, another Run consumes it; perhaps again. */
+  /**
+   * Simulates a WorkflowRun. A Run produces an artifact, the status records the reference, and another Run consumes it, possibly
+   * in several attempts.
+   */
   async workflow(name: string, attempts: number): Promise<void> {
     this.#working++;
     const client = this.client();
@@ -196,13 +202,13 @@ class Episode {
       if (refs.length === 0 || !(await this.#record(client, name, refs))) continue;
       await child(`${name}-${attempt}-take`, refs);
     }
-    // What Kubernetes does some time after the owner has gone.
+    // Simulate the garbage collection that follows some time after the owner is deleted.
     while (await isThere()) if (this.random.next() < 0.3) await this.#remove(client, workflowRuns, name);
     for (const title of children) await this.#remove(client, runs, title);
     this.#working--;
   }
 
-  /** Takes references over into the status, if the WorkflowRun is still there. */
+  /** Records references in the status if the WorkflowRun still exists. */
   async #record(client: Client, name: string, refs: readonly ArtifactRef[]): Promise<boolean> {
     for (;;) {
       const flow = await orNothing(client.of(workflowRuns).get({ name, namespace }));
@@ -218,7 +224,7 @@ class Episode {
     }
   }
 
-  /** Deletes Runs of others, whatever they are at; and makes Runs that take the artifacts of others before it deletes those. */
+  /** Deletes other actors' Runs at any stage, sometimes after creating Runs that consume their artifacts. */
   async meddler(): Promise<void> {
     const client = this.client();
     for (let n = 0; this.#working > 0; n++) {
@@ -250,7 +256,7 @@ class Episode {
       });
   }
 
-  /** Sweeps one time after the other, killed now and then. */
+  /** Sweeps repeatedly, and is occasionally killed. */
   async sweeper(): Promise<void> {
     while (this.#working > 0) {
       const deps = { client: this.client(0.02), store: this.store(0.02) };
@@ -273,7 +279,7 @@ class Episode {
       () => this.sweeper(),
       () => this.sweeper(),
     ]);
-    // Two Pods share a Runtime, nobody is at work any more: what is left is what somebody refers to.
+    // Two Pods share a Runtime and all actors have finished, so only referenced data should remain.
     const store = createFilesystemStore({ files: this.volume, owner, random: this.random, volumeClaimName: "store" });
     await this.sweep({ client: this.god, store });
     const left = await this.volume.list(`${this.volume.root}/runs`, 1000).catch(() => []);
@@ -283,7 +289,7 @@ class Episode {
   }
 }
 
-test("however sweep, upload, deletion, retry and crash interleave: nothing that is referred to goes, nothing else stays", {
+test("in any interleaving of sweep, upload, deletion, retry and crash, exactly the referenced data remains", {
   timeout: 120_000,
 }, async () => {
   await fc.assert(

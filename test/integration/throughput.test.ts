@@ -59,6 +59,6 @@ test("60 Runs on 2 Pods with 8 slots all succeed in three status writes each, an
     ({ metadata, status }) =>
       (parseTime(status?.startTime) ?? 0) - (parseTime(metadata.creationTimestamp) ?? 0) > 30_000,
   ).length;
-  // The last answer is counted a moment after its watch event.
+  // The last response is counted shortly after its watch event.
   await expect.poll(writes).toBe(3 * count + waitedLong);
 });

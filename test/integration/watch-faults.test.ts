@@ -1,4 +1,4 @@
-/** Watch events that come twice, late, in bursts, or after a break: agents and the controller of workspaces end up at the same. */
+/** Agents and the workspace controller reach the same result when watch events are duplicated, late, bursty or interrupted. */
 import { afterEach, expect, test } from "vitest";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
@@ -36,7 +36,7 @@ const faults: Record<string, () => EventFault> = {
 };
 
 test.each(Object.entries(faults))(
-  "an agent whose events come %s starts each Run once, ends each, and removes a workspace when nobody uses it",
+  "an agent whose events arrive %s starts and ends each Run once, and removes an unused workspace",
   async (_, fault) => {
     const world = new AgentWorld();
     cleanups.push(() => {
@@ -62,7 +62,7 @@ test.each(Object.entries(faults))(
 
     await api.delete({ name: "ws", namespace });
     expect(await world.untilOver("writer")).toMatchObject({ phase: "Succeeded", attempt: 1 });
-    // Longer than any event is late: the workspace is still used.
+    // Wait longer than any event's delay. The workspace is still in use.
     const since = world.clock.now();
     await world.until(() => world.clock.now() > since + 20_000);
     expect(await world.files.stat("/workspace/persistent/ws/kept")).toBeDefined();
@@ -78,7 +78,7 @@ test.each(Object.entries(faults))(
 );
 
 test.each(Object.entries(faults))(
-  "a controller whose events come %s binds a workspace once, counts its TTL from the last use, and loses it for good",
+  "a controller whose events arrive %s binds a workspace once, counts its TTL from the last use, and never rebinds it",
   async (_, fault) => {
     const plane = new ControlPlane();
     cleanups.push(() => plane.stop());
@@ -107,7 +107,7 @@ test.each(Object.entries(faults))(
     const find = (name: string) => plane.find(persistentWorkspaces, name);
     const phaseOf = async (name: string) => (await find(name))?.status?.phase;
     for (const name of ["used", "lost", "deleted"]) {
-      // A lost one would go after its TTL, too: this one is to stay.
+      // A lost workspace would also be deleted after its TTL, but this one must stay.
       const ttl = name === "lost" ? {} : { ttlSecondsAfterUnused: 60 };
       const made = { metadata: { name, namespace }, spec: { runtime: "bash", ...ttl } };
       await plane.create(persistentWorkspaces, made);
@@ -137,7 +137,7 @@ test.each(Object.entries(faults))(
     expect(parseTime(lastUsedTime)).toBe(ended);
     await plane.client.of(persistentWorkspaces).delete({ name: "deleted", namespace });
     await plane.until(async () => (await phaseOf("deleted")) === "Released");
-    // The agent of the Pod is done with one of them when the Pod goes.
+    // The Pod's agent has finished with one of the workspaces when the Pod is deleted.
     const finalizers = { metadata: { finalizers: [] } };
     await plane.client.of(persistentWorkspaces).patch({ name: "deleted", namespace }, finalizers);
     await plane.client.of(pods).delete({ name: "p", namespace }, { gracePeriodSeconds: 0 });
@@ -147,7 +147,7 @@ test.each(Object.entries(faults))(
     await endUse("lost");
     await plane.elapse(600_000);
     expect(await find("deleted")).toBeUndefined();
-    // Lost for good, whatever events still came of Pods of that name.
+    // The workspace stays lost, despite later events for Pods with the same name.
     expect((await find("lost"))?.status).toMatchObject({ phase: "Lost", boundPodUID: pod.metadata.uid });
   },
 );

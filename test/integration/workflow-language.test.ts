@@ -11,7 +11,7 @@ const cases = readdirSync(directory)
   .map((file): [string, Case] => [file.slice(0, -5), readCase(readFileSync(`${directory}/${file}`, "utf8"))]);
 
 let cluster: TestCluster;
-/** What became of the request to start each case. All of them start at once. */
+/** The outcome of each case's start request. All cases start at once. */
 const started = new Map<string, Promise<string | undefined>>();
 
 beforeAll(async () => {
@@ -23,7 +23,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-test("there are enough of them", () => {
+test("there are enough cases", () => {
   expect(cases.length).toBeGreaterThanOrEqual(60);
 });
 

@@ -56,11 +56,11 @@ test.each([
   { env: { B: "Bearer ${{ secrets.TOKEN }}" } },
   { run: "echo ${{ secrets.TOKEN || 'none' }}" },
   { run: "echo ${{ secrets[run.name] }}" },
-])("%j is refused", async (step) => {
+])("%j is rejected", async (step) => {
   await expect(stepOf(step)).rejects.toThrow("Pass the secret unchanged");
 });
 
-test("a later step shows neither a secret that it finds in a file, nor what ::add-mask:: has named", async () => {
+test("a later step masks both a secret that it finds in a file and values from ::add-mask::", async () => {
   const steps = [
     { name: "one", run: 'echo "${{ secrets.TOKEN }} battery" > kept; echo ::add-mask::battery' },
     { name: "two", run: "cat kept; cat kept >&2; exit 1" },

@@ -1,4 +1,4 @@
-/** The life of a workspace with real programs and files: what its Runs leave, how it goes, and what comes after it. */
+/** Tests a workspace's lifecycle with real programs and files: what its Runs leave, its deletion, and its successor. */
 import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -28,7 +28,7 @@ afterAll(async () => {
   await rm(outside, { recursive: true, force: true });
 });
 
-/** Resolves when it is bound, with the directory of its files on this machine. */
+/** Creates a workspace, waits until it is bound, and returns its directory on this machine. */
 async function workspace(name: string, spec: Partial<PersistentWorkspaceSpec> = {}): Promise<string> {
   await cluster.create(persistentWorkspaces, { metadata: { name, namespace }, spec: { runtime: "bash", ...spec } });
   const bound = await cluster.until(persistentWorkspaces, name, ({ status }) => status?.phase === "Bound");
@@ -52,7 +52,7 @@ const gone = (name: string) =>
     )
     .toBe(true);
 
-/** A program that tells that it has begun, and goes on until {@link release}. */
+/** A program that reports that it has started, and runs until {@link release} is called. */
 const held = (name: string) =>
   `echo $$ > ${outside}/${name}.new; mv ${outside}/${name}.new ${outside}/${name}.begun; until test -e ${outside}/${name}.end; do sleep 0.05; done`;
 const begun = (name: string) => expect.poll(() => existsSync(`${outside}/${name}.begun`)).toBe(true);
@@ -60,9 +60,9 @@ const isAlive = async (name: string) =>
   existsSync(`/proc/${(await readFile(`${outside}/${name}.begun`, "utf8")).trim()}`);
 const release = (name: string) => writeFile(`${outside}/${name}.end`, "");
 
-test("however a Run ends, the files in its workspace stay: failed, out of time, cancelled, deleted", async () => {
+test("a workspace keeps its files when a Run fails, times out, is cancelled or is deleted", async () => {
   const directory = await workspace("kept");
-  // What is out of time may not have come to write anything.
+  // A Run that times out may not have written anything.
   await cluster.create(runs, inWorkspace("fails", "kept", "echo 1 > failed; echo 2 > late; exit 1"));
   await cluster.finished("fails");
   await cluster.create(runs, inWorkspace("late", "kept", held("late"), { timeout: "1s" }));
@@ -84,7 +84,7 @@ test("however a Run ends, the files in its workspace stay: failed, out of time, 
   expect(existsSync(`${directory}/.kruntimes`)).toBe(false);
 });
 
-test("deleted while a Run is at work in it: that one finishes with its files, no other begins, and then it goes", async () => {
+test("a workspace in use is deleted after its Run finishes with its files, and no new Run starts", async () => {
   const directory = await workspace("used");
   await cluster.create(runs, inWorkspace("worker", "used", `echo mine > file; ${held("worker")}; cat file`));
   await begun("worker");
@@ -99,14 +99,14 @@ test("deleted while a Run is at work in it: that one finishes with its files, no
   expect((await cluster.finished("worker")).status?.phase).toBe("Succeeded");
   await gone("used");
   expect(existsSync(directory)).toBe(false);
-  // Another one of that name lets the Run go on, and begins empty.
+  // A new workspace with the same name unblocks the Run, and starts empty.
   await cluster.until(runs, "next", ({ status }) => status?.reason === "WorkspaceNotFound");
   await workspace("used");
   expect((await cluster.finished("next")).status?.phase).toBe("Succeeded");
   expect(await readFile(`${directory}/seen`, "utf8")).toBe("seen\n");
 });
 
-test("unused for its TTL it goes with its files; with Retain and without a TTL it stays until somebody deletes it", async () => {
+test("an unused workspace and its files are deleted after the TTL, but kept with Retain or no TTL", async () => {
   const retained = await workspace("retained", { ttlSecondsAfterUnused: 0, cleanupPolicy: "Retain" });
   const unlimited = await workspace("unlimited");
   const short = await workspace("short");
@@ -114,7 +114,7 @@ test("unused for its TTL it goes with its files; with Retain and without a TTL i
     await cluster.create(runs, inWorkspace(`in-${name}`, name, "touch file"));
     expect((await cluster.finished(`in-${name}`)).status?.phase).toBe("Succeeded");
   }
-  // Only now: on a slow machine it would be over before the Run began.
+  // Set the TTL only now. On a slow machine, it would expire before the Run started.
   const ttl = { spec: { ttlSecondsAfterUnused: 1 } };
   await cluster.client.of(persistentWorkspaces).patch({ name: "short", namespace }, ttl);
   await gone("short");
@@ -127,7 +127,7 @@ test("unused for its TTL it goes with its files; with Retain and without a TTL i
   expect([retained, unlimited].map(existsSync)).toEqual([false, false]);
 });
 
-test("on a claim a lost workspace leaves nothing to the next one of its name", async () => {
+test("a lost workspace on a claim leaves no files to a successor with the same name", async () => {
   const name = "durable";
   await workspace(name, { runtime: "claimed" });
   const on = { runtime: "claimed" };
@@ -145,7 +145,7 @@ test("on a claim a lost workspace leaves nothing to the next one of its name", a
   expect((await cluster.finished("after")).status?.phase).toBe("Succeeded");
 });
 
-test("bound workspaces take no place: as many as one likes, and every Run has all the room", async () => {
+test("bound workspaces use no capacity, however many there are", async () => {
   await cluster.create(runtimes, bashRuntime({ capacity: { resources: { runs: 1 } } }, "narrow"));
   await cluster.ready("narrow", 1);
   for (let n = 0; n < 5; n++) await workspace(`idle-${n}`, { runtime: "narrow" });

@@ -1,4 +1,4 @@
-/** What an agent that has just started takes for a workspace that was used: its files are not to be taken for leftovers. */
+/** Tests how a newly started agent recognizes a used workspace, whose files it must not mistake for leftovers. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
@@ -25,7 +25,7 @@ afterEach(() => {
 const note = (change: object) =>
   world.client.of(persistentWorkspaces).patch({ name: "ws", namespace }, { status: change }, { subresource: "status" });
 
-/** What says whose the files are is gone: somebody tidied up the volume. */
+/** Removes the ownership records, as if someone had cleaned up the volume. */
 const cleanOurs = () => world.files.remove("/workspace/.kruntimes/persistent");
 
 async function restart(): Promise<void> {
@@ -40,7 +40,7 @@ test.each([
   ["an hour ahead", hour],
   ["an hour behind", -hour],
   ["right", 0],
-])("with the clock of the controller %s the next Run finds the files of the one before", async (_, aheadMs) => {
+])("with the controller's clock %s, the next Run finds the previous Run's files", async (_, aheadMs) => {
   await note({ boundTime: timestamp(world.clock.now() + aheadMs) });
   await world.assign("writer");
   expect(await world.untilOver("writer")).toMatchObject({ phase: "Succeeded" });
@@ -52,7 +52,7 @@ test.each([
   expect(await isKept()).toBe(true);
 });
 
-test("files are kept when the controller has not written down yet that the workspace was used", async () => {
+test("files are kept if the controller has not yet recorded that the workspace was used", async () => {
   await world.assign("writer");
   expect(await world.untilOver("writer")).toMatchObject({ phase: "Succeeded" });
   await cleanOurs();
@@ -62,7 +62,7 @@ test("files are kept when the controller has not written down yet that the works
   expect(await isKept()).toBe(true);
 });
 
-test("files are kept under a Run that is at work while its agent is replaced", async () => {
+test("a running Run keeps its files while its agent is replaced", async () => {
   world.programs.set("writer", () => ({ durationMs: 60_000, writesFiles: [{ path: "kept", content: "x" }] }));
   await world.assign("writer");
   await world.until(isKept);
@@ -73,7 +73,7 @@ test("files are kept under a Run that is at work while its agent is replaced", a
   expect(await isKept()).toBe(true);
 });
 
-test("files in memory that went with a restart of the node are lost, also for a Run that waited meanwhile", async () => {
+test("in-memory files are lost in a node restart, even for a Run that was waiting", async () => {
   world.programs.set("writer", () => ({ durationMs: 60_000, writesFiles: [{ path: "kept", content: "x" }] }));
   await world.assign("writer");
   await world.until(isKept);
@@ -88,7 +88,7 @@ test("files in memory that went with a restart of the node are lost, also for a 
   expect(await world.untilOver("reader")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });
 
-test("a Run on an earlier Pod of the same name has not used the workspace of this one", async () => {
+test("a Run on an earlier Pod with the same name does not count as a use of this Pod's workspace", async () => {
   const now = world.clock.now();
   await world.move("writer", { type: "ASSIGN", pod: world.identity.name, podUID: "earlier", now });
   await world.move("writer", { type: "CLAIM", now });

@@ -1,4 +1,4 @@
-/** The volume of a Runtime's workspace on a local cluster: what it has, and what it refuses. */
+/** Tests which workspace volumes a local cluster supports and which it rejects. */
 
 import { existsSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -36,7 +36,7 @@ test("an emptyDir with limit and medium is a directory of the Pod", async () => 
   expect(existsSync(`${cluster.directory}/pods/${pod?.metadata.uid}/workspace/runs`)).toBe(true);
 });
 
-test("a claim that does not exist is told in status and Events, and the Pod comes when it is made", async () => {
+test("a missing claim is reported in status and Events, and the Pod starts once it is created", async () => {
   await cluster.create(runtimes, withWorkspace("kept", { persistentVolumeClaim: { claimName: "files" } }));
   const told = await cluster.until(runtimes, "kept", (one) => degraded(one)?.status === "True");
   expect(degraded(told)).toMatchObject({ reason: "PodsFailing" });
@@ -51,7 +51,7 @@ test("a claim that does not exist is told in status and Events, and the Pod come
   expect(degraded(healed)?.reason).toBe("Healthy");
 });
 
-test("a volume that a local cluster has not is named, and the Runtime recovers with another one", async () => {
+test("an unsupported volume is reported, and the Runtime recovers with another volume", async () => {
   await cluster.create(runtimes, withWorkspace("remote", { nfs: { server: "nfs.example.com", path: "/runs" } }));
   const told = await cluster.until(runtimes, "remote", (one) => degraded(one)?.status === "True");
   expect(degraded(told)?.message).toContain(
@@ -64,7 +64,7 @@ test("a volume that a local cluster has not is named, and the Runtime recovers w
   await succeeds("in-another", "remote", "true");
 });
 
-test("two sources at once are refused at creation", async () => {
+test("two sources at once are rejected at creation", async () => {
   const both = { emptyDir: {}, persistentVolumeClaim: { claimName: "files" } };
   await expect(cluster.create(runtimes, withWorkspace("both", both))).rejects.toThrow(
     "at most one volume source may be set",

@@ -1,4 +1,4 @@
-/** WorkflowActions by a real kubectl alone: every verb, what is shown of them, what is refused, and how fast it is said. */
+/** Tests WorkflowActions with only a real kubectl: every verb, their display, rejections, and how quickly results appear. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import { runtimes, workflowRuns } from "#api/resources.ts";
@@ -26,7 +26,7 @@ const gated: JobSpec = {
   ],
 };
 
-/** The manifest of an action; `spec` is what stands beside its target. */
+/** Builds an action's manifest. `spec` holds the fields other than the target. */
 const manifest = (target: string, spec: string, metadata = `generateName: ${target}-`) => `
 apiVersion: kruntimes.io/v1alpha1
 kind: WorkflowAction
@@ -36,7 +36,7 @@ spec:
   ${spec}
 `;
 
-/** Creates an action, waits for its answer, and tells what it is. */
+/** Creates an action, waits for its result, and returns it. */
 async function ask(target: string, spec: string) {
   const name = (await kubectl("create -o name -f -", manifest(target, spec))).trim();
   await kubectl(`wait ${name} --for=condition=Finished --timeout=20s`);
@@ -49,7 +49,7 @@ async function begin(name: string, job: JobSpec, phase: "Running" | "Suspended")
   await cluster.cluster.until(workflowRuns, name, ({ status }) => status?.jobs?.a?.phase === phase);
 }
 
-test("create and wait: every verb is answered, and the run is what was asked for", async () => {
+test("create and wait: every verb completes and has its effect on the run", async () => {
   await begin("ci", sleeping, "Running");
   const phase = () => kubectl(["get", "wfr/ci", "-o", "jsonpath={.status.phase} {.status.reason}"]);
   expect((await ask("ci", "action: Suspend")).said).toBe("Succeeded ActionApplied: WorkflowRun ci is suspended");
@@ -69,7 +69,7 @@ test("create and wait: every verb is answered, and the run is what was asked for
   );
 });
 
-test("a gate is answered with values, and its other steps read them", async () => {
+test("a gate is resumed with values that the other steps read", async () => {
   await begin("gate", gated, "Suspended");
   const selector = "nodeFieldSelector: name=a/approve";
   const without = await ask("gate", `action: Resume\n  resume: {${selector}}`);
@@ -89,17 +89,17 @@ test("a Stop with a selector fails a gate with its message", async () => {
   expect(await kubectl("get wfr declined -o jsonpath={.status.jobs.a.steps[0].message}")).toBe("not today");
 });
 
-test("create and wait on a Resume with nothing suspended: the error is there at once", async () => {
+test("create and wait on a Resume with nothing suspended reports the error immediately", async () => {
   await begin("busy", sleeping, "Running");
   expect((await ask("busy", "action: Resume")).said).toContain(
     "Failed NothingToResume: WorkflowRun busy is not suspended",
   );
-  // Who waits for a success is told at once, too, by the condition.
+  // A client that waits for success also learns the result immediately, from the condition.
   const name = (await kubectl("create -o name -f -", manifest("busy", "action: Resume"))).trim();
   expect(await kubectl(`wait ${name} --for=condition=Succeeded=False --timeout=5s`)).toContain("condition met");
 });
 
-test("get wfa shows target, action, phase and age, and wide why", async () => {
+test("get wfa shows target, action, phase and age, and wide output adds the reason", async () => {
   await ask("nobody", "action: Stop");
   const table = async (args: string) =>
     (await kubectl(args))
@@ -145,11 +145,11 @@ const refusals: Record<string, { spec: string; says: string }> = {
   "a typo": { spec: "action: Stop\n  stop: {mesage: x}", says: 'unknown field "spec.stop.mesage"' },
 };
 
-test.each(Object.entries(refusals))("create refuses %s", async (_, { spec, says }) => {
+test.each(Object.entries(refusals))("create rejects %s", async (_, { spec, says }) => {
   expect(await cluster.refused("create -f -", manifest("ci", spec === "{}" ? "" : spec))).toContain(says);
 });
 
-test("what was asked for cannot be changed, and can be taken away", async () => {
+test("an action cannot be changed, but can be deleted", async () => {
   await kubectl("create -f -", manifest("later", "action: Stop", "name: fixed"));
   const change = (spec: object) => ["patch", "wfa", "fixed", "--type=merge", "-p", JSON.stringify({ spec })];
   expect(await cluster.refused(change({ action: "Terminate" }))).toContain(
@@ -161,7 +161,7 @@ test("what was asked for cannot be changed, and can be taken away", async () => 
   expect(await kubectl("delete wfa fixed")).toContain('workflowaction.kruntimes.io "fixed" deleted');
 });
 
-test("an action of no known value is created, since others may know it, and answered", async () => {
+test("an action with an unknown value is created, because other versions may know it, and gets a result", async () => {
   await begin("skipped", sleeping, "Running");
   expect((await ask("skipped", "action: Skip")).said).toBe(
     "Failed UnsupportedAction: this controller does not support the action Skip",

@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-test("trouble of a Run is shown by get events and describe; a Run that goes well has no Events", async () => {
+test("get events and describe show a Run's problems, and a successful Run has no Events", async () => {
   const api = cluster.cluster;
   await api.create(runs, bashRun("well", "true"));
   await api.finished("well");

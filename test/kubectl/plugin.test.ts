@@ -14,7 +14,7 @@ beforeAll(async () => {
   cluster = await KubectlCluster.start();
   await cluster.cluster.create(runs, bashRun("hello-world", "true"));
   directory = await mkdtemp(join(tmpdir(), "krt-plugin-"));
-  // As npm installs them: links to what package.json names.
+  // Install the commands as npm does, as links to the files in package.json.
   const { bin } = createRequire(import.meta.url)("../../package.json") as { bin: Record<string, string> };
   for (const name of ["kubectl-krt", "kubectl_complete-krt"]) {
     await symlink(resolve(bin[name] ?? "missing"), join(directory, name));
@@ -26,14 +26,14 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-test("kubectl finds krt as a plug-in, and krt uses the kubeconfig of kubectl and its own name there", async () => {
+test("kubectl finds krt as a plug-in, and krt uses kubectl's kubeconfig and its plug-in name", async () => {
   expect((await cluster.run(["plugin", "list"], "", env)).out).toContain(join(directory, "kubectl-krt"));
   const { code, out } = await cluster.run(["krt", "list", "-n", "default"], "", env);
   expect([code, out]).toEqual([0, expect.stringMatching(/^hello-world /m)]);
   expect((await cluster.run(["krt", "list", "--help"], "", env)).out).toMatch(/^Usage: kubectl krt list/);
 });
 
-/** What kubectl's completion offers behind these words, and whether the shell may offer names of files. */
+/** The completions that kubectl offers after these words, and whether the shell may offer file names. */
 const cases: Record<string, { words: string[]; want: string[] }> = {
   "a command": { words: ["descr"], want: ["describe", ":4"] },
   "a name of what is in the cluster": { words: ["logs", "-n", "default", "hel"], want: ["hello-world", ":4"] },
@@ -43,7 +43,7 @@ const cases: Record<string, { words: string[]; want: string[] }> = {
   "a file": { words: ["workflow", "lint", ""], want: [":0"] },
 };
 
-test.each(Object.entries(cases))("kubectl completes %s behind kubectl krt", async (_, { words, want }) => {
+test.each(Object.entries(cases))("kubectl completes %s after kubectl krt", async (_, { words, want }) => {
   const { code, out } = await cluster.run(["__complete", "krt", ...words], "", env);
   expect([code, out.split("\n").filter((line) => line !== "" && !line.startsWith("Completion ended"))]).toEqual([
     0,

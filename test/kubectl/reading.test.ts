@@ -21,14 +21,14 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-/** Words of each line of a table. */
+/** Splits each line of a table into words. */
 const table = (text: string): string[][] =>
   text
     .trimEnd()
     .split("\n")
     .map((line) => line.trim().split(/ {2,}/));
 
-test("version and health are answered", async () => {
+test("the version and health endpoints respond", async () => {
   expect(await kubectl("version")).toContain("Server Version: v1.34.4+krt.local");
   expect(await kubectl("get --raw /readyz")).toBe("ok");
   expect(JSON.parse(await kubectl("get --raw /apis/kruntimes.io/v1alpha1/namespaces/default/runs"))).toMatchObject({
@@ -87,7 +87,7 @@ test("built-in kinds have their usual columns", async () => {
   }
 });
 
-test("lists can be selected, sorted, paged and printed as one likes", async () => {
+test("lists can be filtered, sorted, paged and formatted", async () => {
   expect(await kubectl("get runs -l kind=nice -o name")).toBe("run.kruntimes.io/good\n");
   expect(await kubectl("get runs --field-selector status.phase=Failed -o name")).toBe("run.kruntimes.io/bad\n");
   expect(table(await kubectl("get runs --sort-by=.status.exitCode")).map(([name]) => name)).toEqual([
@@ -104,7 +104,7 @@ test("lists can be selected, sorted, paged and printed as one likes", async () =
   expect(table(await kubectl("get runs -A"))[1]?.[0]).toBe("default");
 });
 
-test("what does not exist is said in the usual words", async () => {
+test("missing objects are reported with the usual messages", async () => {
   expect(await cluster.refused("get run nobody")).toBe(
     'Error from server (NotFound): runs.kruntimes.io "nobody" not found\n',
   );
@@ -128,7 +128,7 @@ test("get -w of one object, with events and as JSON", async () => {
   const watch = cluster.watch("get run good --watch-only --output-watch-events -o json");
   try {
     await cluster.cluster.until(runs, "good", () => true);
-    // Changes until one is seen: nothing tells when the watch has begun.
+    // Keep making changes until one is seen, because nothing signals that the watch has started.
     let n = 0;
     const seen = watch.line(/"type": ?"MODIFIED"/);
     const change = setInterval(() => {
@@ -152,7 +152,7 @@ test("describe shows the object and its Events", async () => {
   expect(await kubectl("describe pvc artifacts")).toMatch(/^Name: +artifacts$/m);
 });
 
-test("explain describes fields of our kinds and of built-in ones", async () => {
+test("explain describes fields of kruntimes kinds and built-in kinds", async () => {
   const workspace = await kubectl("explain run.spec.workspace");
   expect(workspace).toMatch(/^GROUP: +kruntimes.io\nKIND: +Run\nVERSION: +v1alpha1$/m);
   expect(workspace).toMatch(/name\t<string> -required-/);
@@ -172,7 +172,7 @@ test("api-resources and api-versions list what is served", async () => {
   );
 });
 
-test("auth answers what one may and who one is", async () => {
+test("auth reports the user's permissions and identity", async () => {
   expect(await kubectl("auth can-i create runs")).toBe("yes\n");
   expect(await kubectl("auth can-i get runs.logs.kruntimes.io --subresource=log")).toBe("yes\n");
   expect(await kubectl("auth whoami")).toContain("krt-local");
@@ -199,7 +199,7 @@ test("logs shows what the agent of a Pod printed", async () => {
   expect(await cluster.refused(`logs ${pod?.[0]} -c nothing`)).toContain("container nothing is not valid for pod");
 });
 
-test("what the local cluster does not have is refused clearly", async () => {
+test("features that the local cluster lacks are clearly rejected", async () => {
   expect(await cluster.refused("top pods")).toContain("Metrics API not available");
   expect(await cluster.refused("get nodes")).toContain(`doesn't have a resource type "nodes"`);
   const [, pod] = table(await kubectl("get pods"));

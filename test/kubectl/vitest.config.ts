@@ -1,6 +1,9 @@
 import { defineConfig } from "vitest/config";
 
-/** Tests with a real kubectl: `npm run test:kubectl`. Apart from `npm test`, because kubectl may have to be built first. */
+/**
+ * `npm run test:kubectl` runs tests with a real kubectl. It is separate from `npm test`, because kubectl may have to be built
+ * first.
+ */
 export default defineConfig({
   test: {
     name: "kubectl",

@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-test("wait --for=condition=Finished returns when a Run ends, however it does", async () => {
+test("wait --for=condition=Finished returns when a Run ends in any phase", async () => {
   await cluster.cluster.create(runs, bashRun("waited", "sleep 0.5; exit 3"));
   expect(await kubectl("wait run/waited --for=condition=Finished --timeout=30s")).toBe(
     "run.kruntimes.io/waited condition met\n",
@@ -23,7 +23,7 @@ test("wait --for=condition=Finished returns when a Run ends, however it does", a
   expect(await cluster.refused("wait run/waited --for=condition=Succeeded --timeout=1s")).toContain("timed out");
 });
 
-test("wait --for=jsonpath returns when a field has a value, or any", async () => {
+test("wait --for=jsonpath returns when a field has a given value, or any value", async () => {
   await cluster.cluster.create(runs, bashRun("phased", "sleep 0.5"));
   expect(await kubectl("wait run/phased --for=jsonpath={.status.phase}=Succeeded --timeout=30s")).toContain(
     "condition met",

@@ -41,7 +41,7 @@ spec:
           image: debian
 `;
 
-test("apply creates, then says unchanged, then configured", async () => {
+test("apply reports created, then unchanged, then configured", async () => {
   expect(await apply(runtime(0))).toBe("runtime.kruntimes.io/other created\n");
   expect(await apply(runtime(0))).toBe("runtime.kruntimes.io/other unchanged\n");
   expect(await apply(runtime(1))).toBe("runtime.kruntimes.io/other configured\n");
@@ -49,15 +49,15 @@ test("apply creates, then says unchanged, then configured", async () => {
   expect(await apply(runtime(0))).toBe("runtime.kruntimes.io/other configured\n");
 });
 
-test("of a kind that is not served kubectl says that", async () => {
+test("kubectl reports a kind that is not served", async () => {
   const role = "{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: r}}";
   await expect(apply(role)).rejects.toThrow(/no matches for kind "Role"/);
 });
 
-test("what get shows as a list is applied as it is", async () => {
+test("a list that get prints can be applied unchanged", async () => {
   const shown = await kubectl("get runtimes --field-selector metadata.name=bash -o yaml");
   expect(shown).toMatch(/^kind: List$/m);
-  // The Runtime was not made by apply, of which kubectl warns.
+  // kubectl warns because the Runtime was not created with apply.
   const { code, out } = await cluster.run(["apply", "-f", "-"], shown);
   expect({ code, out }).toEqual({ code: 0, out: expect.stringMatching(/^runtime.kruntimes.io\/bash configured$/m) });
   const bad = shown.replace(/^( +)replicas: /m, "$1replicsa: ");
@@ -133,17 +133,17 @@ test("containers of a Pod are patched one by one", async () => {
   await kubectl(["patch", "pod", "p", "-p", '{"spec":{"containers":[{"name":"b","image":"b:2"}]}}']);
   const pod = await cluster.cluster.get(pods, "p");
   expect(pod.spec.containers.map(({ image }) => image)).toEqual(["a:1", "b:2"]);
-  await kubectl("delete pod p --grace-period=0 --force --wait=false").catch(() => {}); // warns that it is immediate
+  await kubectl("delete pod p --grace-period=0 --force --wait=false").catch(() => {}); // kubectl warns that the deletion is immediate
 });
 
-test("create makes objects of manifests and refuses to make them twice", async () => {
+test("create creates objects from manifests and rejects duplicates", async () => {
   expect(await kubectl("create -f -", run("created"))).toBe("run.kruntimes.io/created created\n");
   expect(await cluster.refused("create -f -", run("created"))).toContain('runs.kruntimes.io "created" already exists');
   const generated = run("x").replace("name: x", "generateName: many-");
   expect(await kubectl("create -f - -o name", generated)).toMatch(/^run.kruntimes.io\/many-[a-z0-9]{5}\n$/);
 });
 
-test("create has its own words for the small kinds", async () => {
+test("create's subcommands work for the simple kinds", async () => {
   const words: Record<string, string> = {
     "create namespace words": "namespace/words created\n",
     "create configmap words --from-literal=a=b": "configmap/words created\n",
@@ -157,7 +157,7 @@ test("create has its own words for the small kinds", async () => {
   expect((await cluster.cluster.get(configMaps, "words")).data).toEqual({ a: "b" });
 });
 
-test("a typo in a field is refused, and can be ignored", async () => {
+test("a misspelled field is rejected, and can be ignored", async () => {
   const typo = run("typo", "timeut: 5m");
   expect(await cluster.refused("apply -f -", typo)).toContain('unknown field "spec.timeut"');
   const warned = await cluster.run(["apply", "--validate=warn", "-f", "-"], typo);
@@ -167,7 +167,7 @@ test("a typo in a field is refused, and can be ignored", async () => {
   expect(await cluster.refused("apply -f -", pod)).toContain('unknown field "spec.containrs"');
 });
 
-test("what a Run may not be is refused with the field", async () => {
+test("an invalid Run is rejected with the field", async () => {
   expect(await cluster.refused("apply -f -", run("wrong", "timeout: soon"))).toContain("spec.timeout: Invalid value");
   await kubectl("create -f -", run("fixed"));
   const change = ["patch", "run", "fixed", "--type=merge", "-p", '{"spec":{"runtime":"x"}}'];
@@ -185,7 +185,7 @@ test("edit changes an object", async () => {
   expect((await cluster.cluster.get(runtimes, "other")).spec.replicas).toBe(1);
 });
 
-test("patch takes merge and JSON patches of our kinds, and no strategic ones", async () => {
+test("patch accepts merge and JSON patches for kruntimes kinds, but not strategic patches", async () => {
   await apply(runtime(0));
   expect(await kubectl(["patch", "runtime", "other", "--type=merge", "-p", '{"spec":{"replicas":0}}'])).toBe(
     "runtime.kruntimes.io/other patched (no change)\n",
@@ -196,7 +196,7 @@ test("patch takes merge and JSON patches of our kinds, and no strategic ones", a
   expect(await cluster.refused(["patch", "runtime", "other", "-p", "{}"])).toContain("application/merge-patch+json");
 });
 
-test("replace wants the version that it read", async () => {
+test("replace requires the version that it read", async () => {
   await kubectl("delete runtime other --ignore-not-found");
   await kubectl("create -f -", runtime(0));
   const object = await cluster.json<{ metadata: { labels?: object } }>("get runtime other");
@@ -206,7 +206,7 @@ test("replace wants the version that it read", async () => {
   await kubectl("delete runtime other");
 });
 
-test("label and annotate change metadata alone", async () => {
+test("label and annotate change only metadata", async () => {
   await apply(runtime(0));
   const before = await cluster.cluster.get(runtimes, "other");
   expect(await kubectl("label runtime other a=b")).toBe("runtime.kruntimes.io/other labeled\n");
@@ -271,7 +271,7 @@ test("delete waits until objects are gone, by name, label, file and all at once"
   expect((await cluster.run(["get", "runs"])).err).toContain("No resources found");
 });
 
-test("deleting a Runtime takes its Pods along", async () => {
+test("deleting a Runtime deletes its Pods", async () => {
   await apply(runtime(1));
   await cluster.cluster.ready("other", 1);
   expect(await kubectl("delete runtime other --cascade=foreground")).toContain("deleted");

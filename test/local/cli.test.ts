@@ -83,7 +83,7 @@ afterAll(() => rm(directory, { recursive: true, force: true }));
 const nothing = { directories: [], processes: [] };
 const local = (...args: string[]) => krt(["local", "run", "--timeout", "40s", ...args], { cwd: directory });
 
-test("failures end the command with 1 and say why, with the last words on stderr", async () => {
+test("failures exit with 1 and show the reason and the end of stderr", async () => {
   const { code, out, err, left } = await local("runtime.yaml", "failing.yaml");
   expect({ code, err, left }).toEqual({ code: 1, err: "", left: nothing });
   const [progress = "", summary = ""] = out.split("\n\n");
@@ -103,7 +103,7 @@ test("failures end the command with 1 and say why, with the last words on stderr
   expect(out).not.toContain("all is well so far");
 });
 
-test("what the API server refuses is told with file, line and advice, and nothing is run", async () => {
+test("API server rejections are reported with file, line and advice, and nothing runs", async () => {
   const { code, out, err, left } = await local("runtime.yaml", "refused.yaml");
   expect({ code, out, left }).toEqual({ code: 2, out: "", left: nothing });
   expect(err).toMatch(
@@ -111,16 +111,16 @@ test("what the API server refuses is told with file, line and advice, and nothin
   );
 });
 
-test("YAML that cannot be read is told with its place, from standard input too", async () => {
+test("invalid YAML is reported with its position, including from standard input", async () => {
   const { code, out, err, left } = await krt(["local", "run", "-"], { input: "kind: Run\nmetadata: {name: a\n" });
   expect({ code, out, left }).toEqual({ code: 2, out: "", left: nothing });
   expect(err).toMatch(/^stdin:3:1: .+\nkrt: 1 problem in the manifests; nothing was run\n$/);
 });
 
-// A key press comes twice when a program in front of us passes it on: that is no second one.
+// A wrapper program that forwards the signal makes one key press arrive twice, which must not count as a second press.
 const signals = { "Ctrl-C": ["SIGINT"], "Ctrl-C, passed on": ["SIGINT", "SIGINT"], "a kill": ["SIGTERM"] } as const;
 
-test.each(Object.entries(signals))("%s ends everything, and the command with 130", async (_, names) => {
+test.each(Object.entries(signals))("%s stops everything and exits with 130", async (_, names) => {
   const process = await Krt.start(["local", "run", "runtime.yaml", "forever.yaml", "--follow"], { cwd: directory });
   await process.until("forever | started\n");
   expect((await processesBelow(process.temporary)).length).toBeGreaterThan(2);
@@ -133,7 +133,7 @@ test.each(Object.entries(signals))("%s ends everything, and the command with 130
   expect(out).toMatch(/\n● forever {2}Running {2}.*\n$/);
 });
 
-test("a second Ctrl-C leaves at once, and nothing behind", async () => {
+test("a second Ctrl-C exits immediately and leaves nothing behind", async () => {
   const process = await Krt.start(["local", "run", "runtime.yaml", "forever.yaml", "--follow"], { cwd: directory });
   await process.until("forever | started\n");
   process.child.kill("SIGINT");
@@ -143,7 +143,7 @@ test("a second Ctrl-C leaves at once, and nothing behind", async () => {
   await process.cleanUp();
 });
 
-test("killed hard, it takes its processes with it", async () => {
+test("killing the command also kills its processes", async () => {
   const process = await Krt.start(["local", "run", "runtime.yaml", "forever.yaml", "--follow"], { cwd: directory });
   await process.until("forever | started\n");
   process.child.kill("SIGKILL");
@@ -152,7 +152,7 @@ test("killed hard, it takes its processes with it", async () => {
   await process.cleanUp();
 });
 
-test("a reader that goes away ends it, and everything", async () => {
+test("closing the output stops the command and everything it started", async () => {
   const process = await Krt.start(["local", "run", "runtime.yaml", "forever.yaml", "--follow"], { cwd: directory });
   await process.until("Created Run forever\n");
   process.child.stdout?.destroy();
@@ -162,7 +162,7 @@ test("a reader that goes away ends it, and everything", async () => {
   await process.cleanUp();
 });
 
-test("what waits for long is named, with what it waits for", async () => {
+test("long waits are reported with their cause", async () => {
   const process = await Krt.start(["local", "run", "idle.yaml"], { cwd: directory });
   await process.until("waiting is waiting: NoReadyPods: Runtime bash has no ready Pod. ");
   process.child.kill("SIGINT");
@@ -170,13 +170,13 @@ test("what waits for long is named, with what it waits for", async () => {
   await process.cleanUp();
 });
 
-test("what is not over in time is named", async () => {
+test("objects that do not finish in time are named", async () => {
   const { code, err, left } = await local("idle.yaml", "--timeout", "1s");
   expect({ code, left }).toEqual({ code: 3, left: nothing });
   expect(err).toMatch(/^krt: some runs did not finish within 1s\n {5}waiting \(.+\)\n {5}.*increase --timeout/);
 });
 
-test("with --keep the directory stays, and artifacts and workspaces are where it says", async () => {
+test("--keep keeps the directory, with artifacts and workspaces at the reported paths", async () => {
   const process = await Krt.start(["local", "run", "examples/data-sharing", "--keep", "-n", "own"]);
   const { code, out } = await process.ended;
   expect(code).toBe(0);

@@ -32,7 +32,7 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-/** A shell of this machine; it is installed where it is missing and that is possible. */
+/** Returns the path of a shell, and installs it if it is missing and that is possible. */
 function shell(name: string): string {
   try {
     return execFileSync("which", [name], { encoding: "utf8" }).trim();
@@ -42,7 +42,7 @@ function shell(name: string): string {
   }
 }
 
-/** What a shell makes of a line at whose end Tab is pressed: the words that may stand there. */
+/** For each shell, returns the completions that Tab offers at the end of a line. */
 const shells: Record<string, (line: string) => Promise<string[]>> = {
   async bash(line) {
     const script = `eval "$(krt completion bash)"
@@ -54,7 +54,7 @@ const shells: Record<string, (line: string) => Promise<string[]>> = {
     const script = `krt completion fish | source; complete -C '${line}'`;
     return lines((await run(shell("fish"), ["--no-config", "-c", script], { env })).stdout);
   },
-  // The completion of zsh works in its line editor only, so it gets a terminal, and the line is read when Tab has changed it.
+  // zsh completes only in its line editor, so it runs in a terminal, and the line is read after Tab has changed it.
   async zsh(line) {
     const inner = join(directory, "inner.zsh");
     await writeFile(
@@ -79,7 +79,7 @@ const shells: Record<string, (line: string) => Promise<string[]>> = {
 
 const lines = (text: string) => text.split("\n").filter(Boolean);
 
-/** The beginning of a line, and the word that its last one becomes. */
+/** Each partial line, and the completion of its last word. */
 const cases: Record<string, string> = {
   "krt work": "workflow",
   "krt get hel": "hello-world",
@@ -91,13 +91,13 @@ const cases: Record<string, string> = {
   "krt list --context krt-l": "krt-local",
 };
 
-test.each(Object.keys(shells))("%s completes commands, and names of what is in the cluster", async (name) => {
+test.each(Object.keys(shells))("%s completes commands and the names of cluster objects", async (name) => {
   for (const [line, word] of Object.entries(cases)) {
     expect([line, await shells[name]?.(line)]).toEqual([line, [word]]);
   }
 });
 
-test("all names are offered where nothing is typed yet", async () => {
+test("all names are offered when nothing is typed yet", async () => {
   for (const name of ["bash", "fish"]) {
     const words = await shells[name]?.("krt get ");
     expect(words).toEqual(expect.arrayContaining(["hello-world"]));

@@ -1,4 +1,4 @@
-/** What the first release took and stored, with that release itself as the witness. */
+/** Checks compatibility with what the first release accepted and stored, using that release itself as the reference. */
 import { mkdtempDisposable, readdir, readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ import { firstRelease, hasFirstRelease } from "#test/support/first-release.ts";
 import { acrossUpgrade } from "#test/support/upgrade-workflow.ts";
 import { narrowings } from "./support/narrowings.ts";
 
-describe.runIf(hasFirstRelease)("of the first release", () => {
+describe.runIf(hasFirstRelease)("compatibility with the first release", () => {
   let first: string;
   beforeAll(async () => {
     first = await firstRelease();
@@ -23,7 +23,7 @@ describe.runIf(hasFirstRelease)("of the first release", () => {
   const both = (path: string) =>
     Promise.all([first, "."].map(async (root) => parse(await readFile(join(root, path), "utf8"))));
 
-  test("every field of every kind is still there, and takes what it took", async () => {
+  test("every field of every kind still exists and accepts the same values", async () => {
     const folder = "charts/kruntimes/generated/crds";
     const files = await readdir(join(first, folder));
     expect(files).toContain("kruntimes.io_runs.yaml");
@@ -33,12 +33,12 @@ describe.runIf(hasFirstRelease)("of the first release", () => {
     }
   });
 
-  test.each(["kruntimes", "kruntimes-runtimes"])("every value of the chart %s is still taken", async (chart) => {
+  test.each(["kruntimes", "kruntimes-runtimes"])("every value of the %s chart is still accepted", async (chart) => {
     const [then, now] = await both(`charts/${chart}/values.schema.json`);
     expect(narrowings(then, now, chart)).toEqual([]);
   });
 
-  test("a state directory opens whole: objects, logs, artifacts, and a workflow that goes on", async () => {
+  test("a state directory opens with its objects, logs, artifacts and a workflow that continues", async () => {
     await using directory = await mkdtempDisposable(join(tmpdir(), "krt-first-"));
     await using cleanup = new AsyncDisposableStack();
     let server = await ServerProcess.start(directory.path, first);

@@ -6,7 +6,7 @@ import { systemClock } from "#kube/system-clock.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
 import { krtHere } from "../integration/support/krt-in-process.ts";
 
-/** `KRT_EVERY=1` leaves no step out. */
+/** Set `KRT_EVERY=1` to test every step. */
 const stride = Number(process.env.KRT_EVERY ?? 23);
 
 function commandOf(pid: number): string {
@@ -17,9 +17,9 @@ function commandOf(pid: number): string {
   }
 }
 
-// A step is a timer that is set: every request, retry and wait of the cluster has one.
+// Each timer that is set counts as a step. Every request, retry and wait in the cluster sets one.
 test.each(["a new directory", "what the one before has left"])(
-  "krt local up ends, and leaves no process, at whichever step of its start it is interrupted: on %s",
+  "krt local up exits and leaves no process when interrupted at any step of startup: on %s",
   async (place) => {
     const top = await mkdtemp("/tmp/up-");
     onTestFinished(() => rm(top, { recursive: true, force: true }));

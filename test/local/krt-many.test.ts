@@ -14,7 +14,7 @@ import { krtHere } from "../integration/support/krt-in-process.ts";
 
 const count = 10_000;
 
-/** What the server may hold at most. Times are printed, not judged: how long something takes is up to the machine. */
+/** The server's memory limit. Times are only printed, because they depend on the machine. */
 const memoryBytes = 400 * 1024 * 1024;
 
 let directory: string;
@@ -36,7 +36,7 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-/** A Run as the platform leaves it. */
+/** Builds a finished Run as the platform would leave it. */
 function endedRun(name: string) {
   const time = "2026-01-01T00:00:00.000000Z";
   const condition = (type: string) => ({
@@ -73,7 +73,7 @@ function endedRun(name: string) {
   };
 }
 
-/** Processor time of a process so far, in milliseconds; the kernel counts in hundredths of a second. */
+/** Returns a process's CPU time so far, in milliseconds. The kernel counts in hundredths of a second. */
 function processorMs(pid: number): number {
   const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1]?.split(" ") ?? [];
   return (Number(fields[11]) + Number(fields[12])) * 10;
@@ -90,12 +90,12 @@ interface Cost {
   readonly processorMs: number;
 }
 
-/** Runs `krt` and counts what it costs here and in the server. */
+/** Runs `krt` and measures its cost in the client and in the server. */
 async function list(args: readonly string[]): Promise<Cost & { readonly out: string }> {
   const before = processorMs(serverPid());
   const command = [process.execPath, join(root, "bin/krt.mjs"), "list", ...args, "--kubeconfig"];
   const began = performance.now();
-  // Only the shell tells what a process has cost that is over: in the last line.
+  // Only the shell can report the CPU time of an exited process. It prints it on the last line.
   const { stdout, stderr } = await promisify(execFile)(
     "bash",
     ["-c", 'TIMEFORMAT="%U %S"; time "$0" "$@"', ...command, join(directory, "kubeconfig")],

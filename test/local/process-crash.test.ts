@@ -22,7 +22,7 @@ afterAll(async () => {
   await rm(outside, { recursive: true, force: true });
 });
 
-/** Lines that the programs themselves have written: one for each start that really happened. */
+/** Returns the lines that the programs wrote, one for each actual start. */
 async function started(): Promise<string[]> {
   return (await readFile(`${outside}/starts`, "utf8")).trim().split("\n");
 }
@@ -42,7 +42,7 @@ test("agents and executors killed with SIGKILL at random: everything ends, and n
   }
   let kills = 0;
   for (let n = 0; n < 100 && kills < 8; n++) {
-    // The moments differ from run to run of this test; what must hold does not depend on them.
+    // The timing differs between test runs, but the invariants do not depend on it.
     await pause(20 + random.next() * 250);
     for (const pod of await cluster.pods("bash")) {
       const container = random.next() < 0.7 ? "runtimed" : "runtime";

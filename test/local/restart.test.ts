@@ -19,10 +19,10 @@ import { krtHere } from "../integration/support/krt-in-process.ts";
 
 const kills = 20;
 
-/** Longest time from the creation of work to the kill, in milliseconds: a workflow here takes about as long. */
+/** The maximum time from creating work to the kill, in milliseconds. A workflow here takes about that long. */
 const longestMs = 2500;
 
-/** Longest time until everything has ended after the last kill. */
+/** The time limit for everything to finish after the last kill. */
 const endMs = 120_000;
 
 let directory: string;
@@ -42,7 +42,7 @@ async function up(): Promise<{ client: Client; close(): Promise<void> }> {
   return systemConnect({ file: join(directory, "kubeconfig") });
 }
 
-/** One line for each start of a program that really happened. */
+/** Writes one line for each actual start of a program. */
 const script = () => `echo "$KRUNTIME_RUN_UID $KRUNTIME_ATTEMPT" >> ${starts}\nsleep 0.2\n`;
 
 function work(n: number) {
@@ -53,7 +53,7 @@ function work(n: number) {
   });
 }
 
-test("killed with SIGKILL at random moments and started again: everything ends well or with a stated reason, and no attempt number starts twice", async () => {
+test("after random SIGKILLs and restarts, everything succeeds or fails with a reason, and no attempt starts twice", async () => {
   const machine = systemMachine(programOf("krt"));
   const moments: number[] = [];
   for (let n = 0; n < kills; n++) {
@@ -62,7 +62,7 @@ test("killed with SIGKILL at random moments and started again: everything ends w
     if (typeof pid !== "number") throw new Error("it is not known which process to kill");
     await client.of(workflowRuns).create(work(n));
     await client.of(runs).create(bashRun(`r-${n}`, script(), { retryPolicy: { maxAttempts: 20, backoff: "10ms" } }));
-    // The moments differ from run to run of this test; what must hold does not depend on them.
+    // The timing differs between test runs, but the invariants do not depend on it.
     const moment = systemRandom.next() * longestMs;
     moments.push(Math.round(moment));
     await pause(moment);

@@ -1,4 +1,4 @@
-/** A Retry of 300 failed jobs: how long it takes, and that each of them runs once more whenever the controller dies on the way. */
+/** Measures a Retry of 300 failed jobs, and checks that each job runs exactly once more, whenever the controller dies. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { Run } from "#api/kinds/run.ts";
@@ -21,7 +21,7 @@ const fan: JobSpec = {
 };
 
 let plane: ControlPlane;
-/** Processor time of the start: from the request until all Runs were there. */
+/** CPU time from the request until all Runs existed. */
 let startMs: number;
 beforeEach(async () => {
   plane = new ControlPlane();
@@ -44,7 +44,7 @@ beforeEach(async () => {
 });
 afterEach(() => plane.stop());
 
-/** Everything runs in this process, so what else the machine does makes no difference. */
+/** Everything runs in this process, so other load on the machine does not affect the result. */
 function processorMs(since: NodeJS.CpuUsage): number {
   const { user, system } = process.cpuUsage(since);
   return (user + system) / 1000;
@@ -60,7 +60,7 @@ const ask = () =>
   });
 const isAnswered = async () => (await plane.find(workflowActions, "again"))?.status?.phase === "Succeeded";
 
-/** Ends so many child Runs, once they are there, as scheduler and agent would. */
+/** Waits for the given number of child Runs and finishes them, as the scheduler and agent would. */
 async function finish(end: "Succeeded" | "Failed", many: number): Promise<void> {
   await plane.until(async () => (await open()).length === many);
   const now = timestamp(plane.clock.now());
@@ -78,7 +78,7 @@ async function finish(end: "Succeeded" | "Failed", many: number): Promise<void> 
   }
 }
 
-test("300 failed jobs run again at once, with two writes of the status for all of them", async () => {
+test("300 failed jobs run again at once, with two status writes in total", async () => {
   const { counters } = plane.api;
   const life = new Life(plane);
   await plane.settle();
@@ -95,7 +95,7 @@ test("300 failed jobs run again at once, with two writes of the status for all o
     `Retry of ${count} jobs: answered after ${answered.toFixed(0)} ms of processor, all Runs there after ${all.toFixed(0)} ms ` +
       `(at the start ${startMs.toFixed(0)} ms), ${waited} ms of waiting, ${counters.count("create", "runs.kruntimes.io")} Runs and ${counters.count("create", "persistentworkspaces.kruntimes.io")} workspaces created`,
   );
-  // The Retry, and the pass that orders all of it.
+  // One write for the Retry, and one for the pass that starts all jobs.
   expect(statusWrites).toBeLessThanOrEqual(2);
   expect(waited).toBeLessThan(2000);
   expect(counters.count("create", "runs.kruntimes.io")).toBe(count);
@@ -103,7 +103,7 @@ test("300 failed jobs run again at once, with two writes of the status for all o
 });
 
 test.each([2, 60, 310, 590])(
-  "dead after %i writes: each job has one new Run and one new workspace, and no old one runs",
+  "after a crash at %i writes, each job has one new Run and one new workspace, and no old Run is running",
   async (writes) => {
     await ask();
     const first = new Life(plane, writes);

@@ -1,4 +1,4 @@
-/** The S3 store against a server that is not ours. */
+/** Tests the S3 store against a third-party server. */
 import { CreateMultipartUploadCommand, ListMultipartUploadsCommand } from "@aws-sdk/client-s3";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { runtimes, workflowRuns } from "#api/resources.ts";
@@ -21,7 +21,7 @@ import {
 } from "#test/support/s3/versitygw.ts";
 
 let server: Versitygw;
-// The first time it is built.
+// The server has to be built on the first run.
 beforeAll(async () => {
   server = await startVersitygw();
 }, 1_800_000);
@@ -38,14 +38,14 @@ const options = (name = bucket, values = keys) => ({
 const put = (...given: Parameters<typeof options>) =>
   createS3Store(options(...given)).put({ runUid: "u", name: "a" }, stream("x"), { maxBytes: 1 });
 
-test("its refusals are understood", async () => {
+test("the server's errors are understood", async () => {
   await expect(put("missing")).rejects.toThrow("bucket missing does not exist");
   await expect(put(bucket, { ...keys, AWS_SECRET_ACCESS_KEY: "wrong" })).rejects.toThrow(
     "does not recognize the credentials",
   );
 });
 
-test("no upload of the tests above is open, and one that an agent has left is swept", async () => {
+test("the earlier tests leave no open upload, and an agent's abandoned upload is swept", async () => {
   const client = createS3Client(options());
   const open = async () => (await client.send(new ListMultipartUploadsCommand({ Bucket: bucket }))).Uploads ?? [];
   await put();

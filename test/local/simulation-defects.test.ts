@@ -12,13 +12,13 @@ import {
 } from "../simulation/defects.ts";
 import { simulate } from "../simulation/simulate.ts";
 
-/** Worlds that are tried until one shows the defect. */
+/** The number of worlds to try until one shows the defect. */
 const maxWorlds = 25;
 
 interface Planted {
   readonly defect: Defect;
   readonly rule: string;
-  /** The world that is tried first: it has shown the defect before, and may not any more when the code changes. */
+  /** The world to try first. It has shown the defect before, but a code change may alter that. */
   readonly world: number;
 }
 
@@ -61,7 +61,7 @@ const defects: Record<string, Planted> = {
   },
 };
 
-test.each(Object.entries(defects))("%s is found out", async (_, { defect, rule, world }) => {
+test.each(Object.entries(defects))("detects %s", async (_, { defect, rule, world }) => {
   const broken = new Set<string>();
   const others = Array.from({ length: maxWorlds }, (_, index) => index + 1).filter((seed) => seed !== world);
   for (const seed of [world, ...others]) {

@@ -16,7 +16,7 @@ import { pageThrough } from "./support/pages.ts";
 const count = 10_000;
 const ended = "2026-01-01T00:00:01.000000Z";
 
-/** A Run that is over, as large as one with a script of twenty lines and some outputs. */
+/** Builds a finished Run with the size of a twenty-line script and some outputs. */
 function finishedRun(n: number): Draft {
   const text = "the program ended with exit code 0";
   const condition = (type: string) => ({
@@ -68,7 +68,7 @@ afterAll(async () => {
   for (const directory of directories) await rm(directory, { recursive: true, force: true });
 });
 
-test("a cluster with 10,000 Runs starts, is listed while others write, and stays small", async () => {
+test("a cluster with 10,000 Runs starts, lists them during concurrent writes, and uses little memory", async () => {
   const directory = await mkdtemp(join(tmpdir(), "krt-many-"));
   directories.push(directory);
   const storage = createSqliteStorage({
@@ -84,7 +84,7 @@ test("a cluster with 10,000 Runs starts, is listed while others write, and stays
   server = await ServerProcess.start(directory);
   const startMs = performance.now() - begin;
 
-  // Others write all the while.
+  // Other clients keep writing throughout.
   let writing = true;
   let writes = 0;
   const load = (async () => {

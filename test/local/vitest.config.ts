@@ -1,12 +1,15 @@
 import { defineConfig } from "vitest/config";
 
-/** Long tests, most of them of whole programs as processes: `npm run test:local`. Apart from `npm test`, because they take minutes. */
+/**
+ * `npm run test:local` runs long tests, mostly of whole programs as processes. It is separate from `npm test`, because it takes
+ * minutes.
+ */
 export default defineConfig({
   test: {
     name: "local",
     include: ["test/local/**/*.test.ts"],
     globalSetup: ["test/setup/programs.ts"],
-    // Much of their time they wait for a process.
+    // The tests spend much of their time waiting for processes.
     maxWorkers: 3,
     testTimeout: 420_000,
     hookTimeout: 60_000,

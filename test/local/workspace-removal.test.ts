@@ -1,4 +1,4 @@
-/** The removal of a workspace's directory, on a real file system, by an agent that is killed in the middle of it. */
+/** Kills an agent while it removes a workspace's directory on a real file system. */
 import { chmod, link, lstat, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
@@ -9,7 +9,7 @@ import { openSystemFiles } from "#files/system-files.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { AgentWorld } from "../integration/support/agent-world.ts";
 
-/** Called before and after each call of the system by which the agent changes or opens something. */
+/** Called before and after each system call with which the agent changes or opens something. */
 const system = vi.hoisted(() => ({ watcher: (_name: string, _when: "before" | "after") => {} }));
 
 vi.mock("node:fs/promises", async (original) => {
@@ -23,7 +23,7 @@ vi.mock("node:fs/promises", async (original) => {
       try {
         system.watcher(name, "after");
       } catch (death) {
-        // What a process had open is closed when it dies.
+        // A process's open files are closed when it dies.
         if (name === "open" || name === "opendir") await (result as { close(): Promise<void> }).close();
         throw death;
       }
@@ -47,7 +47,7 @@ async function end(): Promise<void> {
   if (base !== "") await rm(base, { recursive: true, force: true });
 }
 
-/** A volume with the workspace `doomed`, another one beside it, files of a Run, and something outside of the volume. */
+/** Creates a volume with the workspace `doomed`, a second workspace and a Run's files, plus data outside the volume. */
 async function arrange(depth: number): Promise<{ world: AgentWorld; root: string }> {
   base = await mkdtemp(join(tmpdir(), "krt-removal-"));
   const root = join(base, "workspace");
@@ -55,7 +55,7 @@ async function arrange(depth: number): Promise<{ world: AgentWorld; root: string
   await mkdir(root);
   const made = new AgentWorld({ files: await openSystemFiles(root) });
   world = made;
-  // Pods may share a volume: this Run is at work in another one.
+  // Pods may share a volume. This Run is running in another Pod.
   const { metadata } = await made.createRun("elsewhere");
   for (const name of ["outside", "workspace/persistent/beside/.kruntimes", `workspace/runs/${metadata.uid}/src`]) {
     await mkdir(join(base, name), { recursive: true });
@@ -82,7 +82,7 @@ async function arrange(depth: number): Promise<{ world: AgentWorld; root: string
 const workspace = (name: string): Promise<PersistentWorkspace | undefined> =>
   orNothing((world as AgentWorld).client.of(persistentWorkspaces).get({ name, namespace }));
 
-/** Everything below a directory but the doomed workspace: path, kind, mode, content. */
+/** Lists the path, type, mode and content of everything under a directory, except the doomed workspace. */
 async function contentOf(directory: string, from = directory): Promise<string[]> {
   const found: string[] = [];
   for (const name of (await readdir(directory)).sort()) {
@@ -97,7 +97,7 @@ async function contentOf(directory: string, from = directory): Promise<string[]>
 }
 
 interface Death {
-  /** Which of the calls that have this in their names, from 0. */
+  /** The zero-based index among the calls whose names match. */
   readonly target: number;
   readonly among?: RegExp;
   readonly when: "before" | "after";
@@ -105,7 +105,7 @@ interface Death {
   readonly depth?: number;
 }
 
-/** Kills the agent at that call, and lets another one go on. Tells at which call it was, or that there was none. */
+/** Kills the agent at the given call, and lets another agent continue. Returns which call it was, if there was one. */
 async function killAt({ target, among = /./, when, depth = 0 }: Death): Promise<string | undefined> {
   const { world: made, root } = await arrange(depth);
   const before = await contentOf(base);
@@ -117,7 +117,7 @@ async function killAt({ target, among = /./, when, depth = 0 }: Death): Promise<
     if (!removing || killedAt !== undefined || where !== when || !among.test(name) || seen++ !== target) return;
     killedAt = name;
     made.crash();
-    // What a dead process was about to do does not happen, and it does not learn what happened.
+    // A dead process neither makes its next call nor sees the result of its last one.
     throw new Error("the agent is dead");
   };
   system.watcher = (name, where) => point(`system ${name}`, where);
@@ -126,7 +126,7 @@ async function killAt({ target, among = /./, when, depth = 0 }: Death): Promise<
     try {
       point(name, where);
     } catch {
-      // The world ends its calls itself.
+      // The world ends the agent's calls itself.
     }
   };
   made.start();
@@ -148,7 +148,7 @@ async function killAt({ target, among = /./, when, depth = 0 }: Death): Promise<
   return killedAt;
 }
 
-test("an agent killed at any call of a removal is followed by one that removes exactly that directory, then the finalizer", {
+test("after an agent is killed at any call of a removal, the next agent removes only that directory, then the finalizer", {
   timeout: 120_000,
 }, async () => {
   const killed = new Map<string, number>();
@@ -165,7 +165,7 @@ test("an agent killed at any call of a removal is followed by one that removes e
   }
 });
 
-test("the same in a tree so deep that parts of it are moved up before they are removed", {
+test("removal also recovers in a tree so deep that parts of it are moved up first", {
   timeout: 60_000,
 }, async () => {
   const killed: (string | undefined)[] = [];

@@ -11,11 +11,11 @@ type Modelled = (typeof modelled)[number];
 export interface ArrangedStep {
   readonly event: Event;
   readonly from: string;
-  /** Undefined when the guards of every branch refuse. */
+  /** Undefined if every branch's guard rejects the event. */
   readonly transition: TransitionModel | undefined;
 }
 
-/** A path of a chart through one scene. */
+/** A path through a statechart in one scene. */
 export interface ArrangedPath {
   readonly scene: Scene;
   readonly steps: readonly ArrangedStep[];
@@ -26,13 +26,10 @@ interface PathPrefix {
   readonly steps: readonly ArrangedStep[];
 }
 
-/** More events than any component sends by itself in a row. */
+/** More events than any component sends in a row on its own. */
 const maxFollowing = 12;
 
-/**
- * The shortest path to each snapshot that the events of a scene lead to, continued by each event that the scene has
- * there, for all scenes.
- */
+/** For every scene, returns the shortest path to each reachable snapshot, extended by each event that the scene offers there. */
 export function arrangedPaths(of: Modelled, arrangements: AnyArrangements): ArrangedPath[] {
   return arrangements.scenes.flatMap((scene) => {
     const essence = (snapshot: AnyMachineSnapshot) => stableJson(of.walk.essence(snapshot));
@@ -53,7 +50,7 @@ export function arrangedPaths(of: Modelled, arrangements: AnyArrangements): Arra
   });
 }
 
-/** An event, and all that the components do by themselves after it. */
+/** Applies an event, and then the events that the components send automatically after it. */
 function follow(of: Modelled, scene: Scene, from: PathPrefix, first: Event): PathPrefix {
   let { snapshot } = from;
   const steps = [...from.steps];
@@ -68,12 +65,12 @@ function follow(of: Modelled, scene: Scene, from: PathPrefix, first: Event): Pat
   return { snapshot, steps };
 }
 
-/** What a path shows: transitions by their id, refusals by state and event. */
+/** Returns what a path covers: transitions by id, and rejections by state and event. */
 export function shownBy({ steps }: ArrangedPath): string[] {
   return steps.map(({ event, from, transition }) => transition?.id ?? `${from} ${event.type} refused`);
 }
 
-/** Few of the paths, such that everything that one of them shows, as far as it is wanted, is shown. */
+/** Selects a small subset of the paths that still covers everything that is wanted. */
 export function cover(paths: readonly ArrangedPath[], isWanted: (id: string) => boolean = () => true): ArrangedPath[] {
   const left = new Set(paths.flatMap(shownBy).filter(isWanted));
   const chosen: ArrangedPath[] = [];
@@ -89,7 +86,7 @@ export function cover(paths: readonly ArrangedPath[], isWanted: (id: string) => 
   return chosen;
 }
 
-/** For the name of a test. */
+/** Formats a path for a test name. */
 export function nameOf(path: ArrangedPath): string {
   return `${path.scene.name}: ${shownBy(path).join(", ")}`;
 }

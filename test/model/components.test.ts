@@ -6,7 +6,7 @@ import { modelled } from "./models.ts";
 import { judge, play } from "./play.ts";
 import { Replay } from "./replay.ts";
 
-/** All paths that can be arranged (`npm run test:model:full`), or so few that they show everything. */
+/** Whether to run all paths that can be arranged (`npm run test:model:full`), or only enough to cover everything. */
 const isFull = process.env.KRT_MODEL === "full";
 
 const replays = new Map(modelled.map((each) => [each.name, new Replay(each)]));
@@ -16,7 +16,7 @@ afterAll(() => {
   process.stdout.write(coverageTable(rows));
 });
 
-test("every chart has arrangements, and no others have", () => {
+test("every statechart has arrangements, and none are obsolete", () => {
   expect([...arrangedCharts].sort()).toEqual(modelled.map(({ name }) => name).sort());
 });
 
@@ -27,12 +27,12 @@ describe.each(modelled)("$name", (each) => {
   const all = arrangedPaths(each, arrangements);
   const paths = isFull ? all : cover(all);
 
-  test("every event of the chart has an arrangement, and every arrangement is of an event", () => {
+  test("the statechart's events and arrangements match one to one", () => {
     const events = new Set(replay.chart.transitions.map(({ event }) => event));
     expect([...arrangements.events].sort()).toEqual([...events].sort());
   });
 
-  test("the paths that can be arranged show every transition, and are not fewer than they were", () => {
+  test("the arrangeable paths cover every transition, and their number has not dropped", () => {
     const shown = new Set(paths.flatMap(shownBy));
     expect(replay.chart.transitions.map(({ id }) => id).filter((id) => !shown.has(id))).toEqual([]);
     expect(all.length).toBeGreaterThanOrEqual(minimums.arrangedPaths);
@@ -43,7 +43,7 @@ describe.each(modelled)("$name", (each) => {
     played.set(name, (played.get(name) ?? 0) + 1);
   });
 
-  test("the real components came to every state, by every transition", () => {
+  test("the real components reached every state and took every transition", () => {
     const { taken, states, refused } = replays.get(name) ?? replay;
     expect([...taken].sort()).toEqual(replay.chart.transitions.map(({ id }) => id).sort());
     expect([...states].sort()).toEqual(replay.chart.states.map((state) => state.name).sort());

@@ -3,7 +3,7 @@ import type { Replay } from "./replay.ts";
 
 const head = ["chart", "replay", "states", "transitions", "refusals", "paths", "events"];
 
-/** What a replay has shown of its chart so far, as a row of the table that a run of the model tests prints. */
+/** Returns a replay's coverage of its statechart so far, as a row of the table that the model tests print. */
 export function coverageOf(kind: "pure" | "status" | "components", replay: Replay, paths: number): string[] {
   const { name, states, transitions } = replay.chart;
   const parts = [

@@ -1,4 +1,4 @@
-/** Components and a chart that disagree, by a fault in one of them, must not turn in circles without end. */
+/** If a bug makes a component and a statechart disagree, they must not loop forever. */
 import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
 import { arrangementsOf } from "./arrangements/index.ts";
@@ -9,7 +9,7 @@ import { deleted } from "./mutants.ts";
 let undo = () => {};
 afterEach(() => undo());
 
-test("a scheduler whose placements the chart refuses tries again after a pause, not at once", async () => {
+test("a scheduler whose placements the statechart rejects retries after a delay", async () => {
   const run = modelled.find(({ name }) => name === "run");
   const mutant = run && deleted(run).find(({ name }) => name === "run: Pending ASSIGN is gone");
   if (run === undefined || mutant === undefined) throw new RangeError("no such fault");

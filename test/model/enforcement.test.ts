@@ -1,4 +1,4 @@
-/** The embedded API server, with the definitions as they are generated, against the charts: writes that really arrive. */
+/** Checks real writes to the embedded API server, with the generated definitions, against the statecharts. */
 
 import { beforeEach, expect, describe as group, test } from "vitest";
 import { workspacePhases } from "#api/kinds/persistent-workspace.ts";
@@ -57,7 +57,7 @@ function connect() {
 
 const ref = { name: "subject", namespace };
 
-/** An object as some other version may have left it: written past every rule. */
+/** Stores an object without applying any rules, as another version might have left it. */
 function store(of: (typeof kinds)[number], status: object | undefined): void {
   const resource = of.resource as unknown as ResourceType<Subject>;
   storage.put(`${resource.plural}.${resource.group}`, {
@@ -89,7 +89,7 @@ group.each(kinds)("$chart", (kind) => {
   const put = async (status: unknown) => api().update({ ...(await api().get(ref)), status } as Subject, "status");
   const patch = (body: unknown) => api().patch(ref, body, { subresource: "status" });
 
-  test("every pair of phases is answered as the chart says, by PUT and by PATCH", async () => {
+  test("every pair of phases is accepted or rejected as in the statechart, for PUT and PATCH", async () => {
     for (const from of phases) {
       for (const to of phases) {
         for (const write of [() => put({ phase: to }), () => patch({ status: { phase: to } })]) {
@@ -100,7 +100,7 @@ group.each(kinds)("$chart", (kind) => {
     }
   });
 
-  test("a status that is taken away is one that begins anew: refused wherever the chart has no way back", async () => {
+  test("removing a status counts as starting over, and is rejected where the statechart has no way back", async () => {
     for (const from of Object.keys(moves)) {
       const writes = [() => put(null), () => put(undefined), () => patch({ status: null })];
       for (const write of writes) {
@@ -112,7 +112,7 @@ group.each(kinds)("$chart", (kind) => {
     }
   });
 
-  test("a status without a phase, or with one that is none, is refused", async () => {
+  test("a status with a missing or unknown phase is rejected", async () => {
     for (const status of noStatuses) {
       store(kind, { phase: "Pending" });
       expect(await answer(put(status)), JSON.stringify(status)).not.toBe(200);
@@ -120,12 +120,12 @@ group.each(kinds)("$chart", (kind) => {
     expect(await answer(patch({ status: { phase: null } }))).toBe(422);
   });
 
-  test("what is created is Pending, whatever it says of itself", async () => {
+  test("a new object is Pending, whatever status it specifies", async () => {
     const made = await api().create({ metadata: ref, spec: kind.spec, status: { phase: "Running" } } as New<Subject>);
     expect(made.status).toEqual({ phase: "Pending" });
   });
 
-  test("the first write to what was just created goes where the chart goes from its beginning", async () => {
+  test("the first write to a new object must follow the statechart from its initial state", async () => {
     for (const [index, to] of phases.entries()) {
       const made = await api().create({
         metadata: { name: `new-${index}`, namespace },
@@ -137,7 +137,7 @@ group.each(kinds)("$chart", (kind) => {
     }
   });
 
-  test("an object that never had a status begins as Pending and as nothing else", async () => {
+  test("an object that never had a status can start only as Pending", async () => {
     for (const to of phases) {
       store(kind, undefined);
       expect(await answer(put({ phase: to })), to).toBe(to === "Pending" ? 200 : 422);

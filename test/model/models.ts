@@ -32,17 +32,17 @@ import { workflowActionWalk } from "./samples/workflow-action.ts";
 import { workflowRunWalk } from "./samples/workflow-run.ts";
 
 /**
- * Counts below which a walk is not what it was when it was committed. Raise them with a chart; lower them only when a
- * chart really lost something.
+ * Minimum counts from when the walk was committed. Raise them as a statechart grows, and lower them only if it really lost
+ * something.
  */
 export interface Minimums {
   readonly states: number;
   readonly transitions: number;
-  /** Guards that refused an event for which no other branch stood ready. */
+  /** Guards that rejected an event with no other branch to handle it. */
   readonly refusals: number;
   readonly coveringPaths: number;
   readonly simplePaths: number;
-  /** Of the replay by the real components: paths that can be arranged, and refusals that they bring about. */
+  /** For the replay with real components, the number of arrangeable paths and of the rejections that they cause. */
   readonly arrangedPaths: number;
   readonly arrangedRefusals: number;
 }
@@ -50,7 +50,7 @@ export interface Minimums {
 export interface Model {
   readonly walk: Walk;
   readonly oracle: Oracle;
-  /** What the API server would hold the status against. */
+  /** The schema against which the API server would validate the status. */
   readonly schema?: TSchema;
   readonly minimums: Minimums;
 }
@@ -251,7 +251,7 @@ const models: Readonly<Record<string, Model>> = {
   },
 };
 
-/** Every chart with its model; a chart without one fails the run. */
+/** Every statechart with its model. A statechart without a model fails the run. */
 export const modelled: readonly (Lifecycle & Model)[] = lifecycles.map((each) => {
   const model = models[each.name];
   if (model === undefined) throw new RangeError(`test/model has no model of the ${each.name} chart`);

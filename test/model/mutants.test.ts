@@ -7,8 +7,8 @@ import { deleted, Hunt, type Mutant, negated, retargeted, unchanged, unguarded }
 import { isFoundByComponents } from "./mutation.ts";
 
 /**
- * One wrong target for each transition; which one depends on its place, so that all states have their turn.
- * `npm run test:mutation` tries every one of them.
+ * Picks one wrong target for each transition, based on its position, so that all states are used. `npm run test:mutation` tries
+ * every target.
  */
 function sample(mutants: readonly Mutant[], states: number): Mutant[] {
   const targets = states - 1;
@@ -21,29 +21,29 @@ describe.each(modelled)("$name", (each) => {
   const survivors = (mutants: readonly Mutant[]) =>
     mutants.filter((mutant) => !hunt.finds(mutant, "memory")).map(({ name }) => name);
 
-  test("where nothing is wrong nothing is found", () => {
+  test("an unchanged statechart has no findings", () => {
     for (const each of control) expect(hunt.finds(each, "memory"), each.name).toBe(false);
   });
 
-  test("a transition that is gone is found", () => {
+  test("detects a deleted transition", () => {
     const mutants = deleted(each);
     expect(mutants.length).toBe(each.minimums.transitions);
     expect(survivors(mutants)).toEqual([]);
   });
 
-  test("a transition that leads somewhere else is found", () => {
+  test("detects a transition with a wrong target", () => {
     const mutants = sample(retargeted(each), Object.keys(each.machine.states).length);
     expect(mutants.length).toBe(each.minimums.transitions);
     expect(survivors(mutants)).toEqual([]);
   });
 
-  test("a wrong target is found through the status too", () => {
+  test("also detects a wrong target through the status", () => {
     if (each.persistence === undefined) return;
     const few = retargeted(each).filter((_, index) => index % 20 === 0);
     expect(few.filter((mutant) => !hunt.finds(mutant, "status")).map(({ name }) => name)).toEqual([]);
   });
 
-  test("the real components do not get along with a transition that is gone", async () => {
+  test("the real components fail with a deleted transition", async () => {
     const mutants = deleted(each);
     const [mutant] = mutants.slice(Math.floor(mutants.length / 2));
     if (mutant === undefined) throw new RangeError(each.name);
@@ -51,7 +51,7 @@ describe.each(modelled)("$name", (each) => {
     expect(await isFoundByComponents(each, mutant, paths), mutant.name).toBe(true);
   });
 
-  test("a guard that says the opposite, or lets everything pass, is found", () => {
+  test("detects a negated or always-true guard", () => {
     const mutants = [...negated(each), ...unguarded(each)];
     expect(mutants.length > 0).toBe(describeChart(each.machine).guards.length > 0);
     expect(survivors(mutants)).toEqual([]);

@@ -6,13 +6,13 @@ import { coveringPaths, type Paths } from "./walk.ts";
 
 type Modelled = (typeof modelled)[number];
 
-/** A chart with one fault in it. */
+/** A statechart with one mutation. */
 export interface Mutant {
   readonly name: string;
-  /** Where the fault is: nothing else of the chart behaves differently. */
+  /** The location of the mutation. The rest of the statechart is unchanged. */
   readonly state: string;
   readonly event: string;
-  /** Which of the branches of that event, from 0. */
+  /** The zero-based index of the event's branch. */
   readonly branch: number;
   readonly machine: AnyStateMachine;
 }
@@ -33,17 +33,17 @@ interface Config {
   states: Record<string, { on?: Record<string, Branch | Branch[]> }>;
 }
 
-/** Not faulty at all: what is found in these is wrong with the hunt. */
+/** Returns mutants without any mutation. A finding in these is a bug in the detection. */
 export function unchanged({ machine }: Modelled): Mutant[] {
   return placesOf(machine).map((place) => mutant(machine, place, "is as it was", [place.branch]));
 }
 
-/** One mutant for each transition that is not there any more. */
+/** Returns one mutant for each deleted transition. */
 export function deleted({ machine }: Modelled): Mutant[] {
   return placesOf(machine).map((place) => mutant(machine, place, "is gone", []));
 }
 
-/** One mutant for each way to lead one transition somewhere else. */
+/** Returns one mutant for each way to redirect a transition. */
 export function retargeted({ machine }: Modelled): Mutant[] {
   const states = Object.keys(machine.states);
   return placesOf(machine).flatMap((place) =>
@@ -53,7 +53,7 @@ export function retargeted({ machine }: Modelled): Mutant[] {
   );
 }
 
-/** One mutant for each guard that says the opposite. */
+/** Returns one mutant for each negated guard. */
 export function negated({ machine }: Modelled): Mutant[] {
   type Guard = (args: unknown, params: unknown) => boolean;
   const known = machine.implementations.guards as Readonly<Record<string, Guard>>;
@@ -67,7 +67,7 @@ export function negated({ machine }: Modelled): Mutant[] {
   });
 }
 
-/** One mutant for each guard that is always taken for true. */
+/** Returns one mutant for each guard that is made always true. */
 export function unguarded({ machine }: Modelled): Mutant[] {
   return guardedPlacesOf(machine).map((place) => {
     const { guard: _, ...branch } = place.branch;
@@ -86,7 +86,7 @@ function placesOf(machine: AnyStateMachine): TransitionRef[] {
 const guardedPlacesOf = (machine: AnyStateMachine) =>
   placesOf(machine).filter(({ branch }) => branch.guard !== undefined);
 
-/** The chart with other branches in one place. */
+/** Returns the statechart with the branches at one location replaced. */
 function mutant(
   machine: AnyStateMachine,
   place: TransitionRef,
@@ -108,20 +108,20 @@ function mutant(
   return { name, state, event, branch: index, machine: made };
 }
 
-/** A path and where it passes: `STATE EVENT` of each step of its beginning, and the state in which that ends. */
+/** A path with the `STATE EVENT` of each step of its prefix, and the state in which the prefix ends. */
 interface Trace {
   readonly paths: Paths;
   readonly passes: ReadonlySet<string>;
   readonly end: string;
 }
 
-/** Looks for faults on the generated paths, which are the faultless chart's: the walk of a faulty one may never end. */
+/** Detects mutants on the paths of the original statechart, because walking a mutant may never end. */
 export class Hunt {
   readonly #of: Modelled;
   readonly #traces: readonly Trace[];
 
   constructor(of: Modelled) {
-    // Without the schema, which knows all phases alike and takes long to compile.
+    // Omit the schema, which treats all phases alike and is slow to compile.
     const { schema: _, ...rest } = of;
     this.#of = rest;
     this.#traces = coveringPaths(of.machine, of.walk, [of.initial(), ...(of.walk.starts ?? [])]).map((paths) =>
@@ -129,7 +129,7 @@ export class Hunt {
     );
   }
 
-  /** Whether the oracle finds the fault; only paths that come by its place can tell. */
+  /** Reports whether the oracle detects the mutant. Only paths through the mutated location can detect it. */
   finds(mutant: Mutant, carrier: Carrier): boolean {
     const { machine, state, event } = mutant;
     const replay = new Replay({ ...this.#of, machine });

@@ -9,24 +9,24 @@ import { Replay } from "./replay.ts";
 
 type Modelled = (typeof modelled)[number];
 
-/** The replays: each looks for faults by itself. */
+/** The replays, each of which detects mutants independently. */
 export type Finder = "pure" | "status" | "components";
 
 export interface Tally {
   readonly chart: string;
   readonly faults: number;
   readonly by: Readonly<Record<Finder, { readonly tried: number; readonly missed: readonly string[] }>>;
-  /** Names of the faults that no replay has found. */
+  /** Names of the mutants that no replay detected. */
   readonly survivors: readonly string[];
 }
 
-/** An event that does not come is not waited for longer than this, in virtual milliseconds: no scene takes two minutes. */
+/** How long to wait for an event, in virtual milliseconds. Every scene takes less than two minutes. */
 const patienceMs = 180_000;
 
 /**
- * Looks for every fault of one chart. Each is looked for on the pure machine and through the status. The real components
- * are given every transition that is gone, every guard that says the opposite, and one wrong target for each transition;
- * most guards that let everything pass they cannot see, since their observers look before they send.
+ * Tests every mutant of one statechart, on the pure machine and through the status. The real components get every deleted
+ * transition, every negated guard, and one wrong target per transition. They cannot detect most always-true guards, because
+ * their observers check before sending.
  */
 export async function huntAll(of: Modelled): Promise<Tally> {
   const hunt = new Hunt(of);
@@ -60,13 +60,13 @@ function note(count: Count, { name }: Mutant, isFound: boolean): boolean {
   return isFound;
 }
 
-/** The first for each transition is always the same state; which one depends on its place instead. */
+/** Picks one mutant per transition by its position, because the first target would always be the same state. */
 function oneForEachPlace(mutants: readonly Mutant[]): Mutant[] {
   const places = Map.groupBy(mutants, ({ state, event, branch }) => `${state} ${event} ${branch}`);
   return [...places.values()].flatMap((group, index) => group.slice(index % group.length, (index % group.length) + 1));
 }
 
-/** Lets the real components work by the faulty chart, on the paths that come by the place of the fault. */
+/** Runs the real components with the mutant, on the paths through the mutated location. */
 export async function isFoundByComponents(
   of: Modelled,
   { state, event, machine }: Mutant,
@@ -91,7 +91,7 @@ export async function isFoundByComponents(
   }
 }
 
-/** Plays a path while the components work by another chart; what they did is judged by the real one afterwards. */
+/** Plays a path while the components use another statechart, and then checks their behaviour against the original. */
 async function playBy(of: Modelled, machine: AnyStateMachine, path: ArrangedPath): Promise<readonly Recorded[]> {
   const undo = substitute(of.machine, machine);
   try {

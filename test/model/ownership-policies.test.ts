@@ -1,4 +1,4 @@
-/** Whose objects may be written, evaluated as an API server does. */
+/** Tests the ownership policies, evaluated as an API server would. */
 import { expect, test } from "vitest";
 import { refusals, type Write } from "./evaluate-policy.ts";
 
@@ -39,9 +39,12 @@ const children: Record<string, { write: Omit<Write, "resource">; refused: unknow
   "a step by the controller": { write: { object: ofWorkflow }, refused: [] },
 };
 
-test.each(Object.entries(children))("who makes what a WorkflowRun controls: %s", (_, { write, refused }) => {
-  expect(refusals("workflowruns-children", { ...write, resource: "runs" })).toEqual(refused);
-});
+test.each(Object.entries(children))(
+  "who may create objects that a WorkflowRun controls: %s",
+  (_, { write, refused }) => {
+    expect(refusals("workflowruns-children", { ...write, resource: "runs" })).toEqual(refused);
+  },
+);
 
 const runtime = owner("Runtime");
 const template = (serviceAccountName: string) => ({
@@ -138,7 +141,7 @@ const marks: Record<string, { object: object; oldObject: object; refused: boolea
   "a Pod of somebody else": { object: pod(draining, {}), oldObject: pod({ note: "a" }, {}), refused: true },
 };
 
-test.each(Object.entries(marks))("what the controller may change of Pods: %s", (_, { refused, ...objects }) => {
+test.each(Object.entries(marks))("what the controller may change in Pods: %s", (_, { refused, ...objects }) => {
   expect(refusals("controller-pods", { resource: "pods", operation: "UPDATE", ...objects }).length > 0).toBe(refused);
 });
 

@@ -5,10 +5,10 @@ import { modelled } from "./models.ts";
 import { Replay } from "./replay.ts";
 import { count, coveringPaths, simplePaths } from "./walk.ts";
 
-/** Simple paths replayed of each chart, at most. */
+/** The maximum number of simple paths to replay per statechart. */
 const simplePathLimit = 5000;
 
-/** All paths go through the status too (`npm run test:model:full`), or one in five. */
+/** Either all paths are also replayed through the status (`npm run test:model:full`), or one in five. */
 const statusShare = process.env.KRT_MODEL === "full" ? 1 : 5;
 
 const rows: string[][] = [];
@@ -22,7 +22,7 @@ describe.each(modelled)("$name", (each) => {
   const covering = coveringPaths(machine, walk, starts);
   const simple = simplePaths(machine, walk, each.initial(), simplePathLimit);
   const replay = new Replay(each);
-  /** The statuses in which the paths end on the pure machine; walked once for all tests. */
+  /** The final statuses of the paths on the pure machine, computed once for all tests. */
   let ends: string[][] | undefined;
   const pureEnds = () => {
     ends ??= [...covering, ...simple].map((paths) =>
@@ -31,7 +31,7 @@ describe.each(modelled)("$name", (each) => {
     return ends;
   };
 
-  test("every event of the chart has a sample, and every sample is an event of the chart", () => {
+  test("the statechart's events and samples match one to one", () => {
     const events = new Set(replay.chart.transitions.map((transition) => transition.event));
     expect(Object.keys(walk.samples).sort()).toEqual([...events].sort());
     for (const samples of Object.values(walk.samples)) expect(samples.length).toBeGreaterThan(0);
@@ -41,13 +41,13 @@ describe.each(modelled)("$name", (each) => {
     expect(pureEnds().flat()).toHaveLength(count(covering) + count(simple));
   });
 
-  test("every state, transition and guard outcome lies on a path", () => {
+  test("the paths cover every state, transition and guard outcome", () => {
     expect([...replay.states].sort()).toEqual(replay.chart.states.map((state) => state.name).sort());
     expect([...replay.taken].sort()).toEqual(replay.chart.transitions.map((transition) => transition.id).sort());
     expect([...replay.refused].sort()).toEqual([...replay.refusable].sort());
   });
 
-  test("the walk is not smaller than it was", () => {
+  test("the walk has not shrunk", () => {
     expect(replay.states.size).toBeGreaterThanOrEqual(minimums.states);
     expect(replay.taken.size).toBeGreaterThanOrEqual(minimums.transitions);
     expect(replay.refused.size).toBeGreaterThanOrEqual(minimums.refusals);
@@ -56,7 +56,7 @@ describe.each(modelled)("$name", (each) => {
     rows.push(coverageOf("pure", replay, count(covering) + count(simple)));
   });
 
-  // The attempt's chart has no status; restart.test.ts crashes its agent at every step instead.
+  // The attempt's statechart has no status. restart.test.ts crashes its agent at every step instead.
   if (each.persistence === undefined) return;
   test("a path ends the same when each step goes through the status", () => {
     const stored = new Replay(each);

@@ -7,15 +7,14 @@ import { drawnTransition, type Replay } from "./replay.ts";
 
 type Modelled = (typeof modelled)[number];
 
-/** How long an event may take to come, in virtual milliseconds. */
+/** How long to wait for an event, in virtual milliseconds. */
 const patienceMs = 600_000;
 
 /**
- * Plays one path with the real components: arranges event by event and waits for the component to fire it. The moves
- * that the chart makes must be those of the path, in its order and no others; the subject in the API server must be
- * where the path ends.
+ * Plays one path with the real components, by arranging each event and waiting for a component to fire it. The statechart must
+ * make exactly the path's transitions, in order, and the subject in the API server must end in the path's final state.
  *
- * @returns every event that a component sent to any chart on the way
+ * @returns every event that a component sent to any statechart
  */
 export async function play(
   of: Modelled,
@@ -54,7 +53,10 @@ function isStep(of: Modelled, { event, from, transition }: ArrangedStep, record:
   return wording(event) === wording(record.event);
 }
 
-/** What tells events of one type apart, as far as an arrangement can bring it about: the reason, the phases of members. */
+/**
+ * Returns the details that distinguish events of one type and that an arrangement can control: the reason and the members'
+ * phases.
+ */
 function wording(event: object): string {
   const { reason, steps, jobs } = event as { reason?: string; steps?: readonly unknown[]; jobs?: object };
   const phases = (members: object) =>
@@ -72,7 +74,7 @@ async function checkEnd(of: Modelled, stage: Stage, path: ArrangedPath, records:
   const wanted = path.steps.flatMap(({ transition }) =>
     transition?.moves ? [`${transition.from} -> ${transition.to}`] : [],
   );
-  // Jobs and steps have neighbours, whose moves are recorded too.
+  // Jobs and steps have siblings, whose transitions are also recorded.
   const extra = [...moves];
   for (const move of wanted) {
     const index = extra.indexOf(move);
@@ -84,7 +86,7 @@ async function checkEnd(of: Modelled, stage: Stage, path: ArrangedPath, records:
   }
 }
 
-/** Holds what the components did against the charts and their oracles; notes what was covered. */
+/** Checks the components' behaviour against the statecharts and their oracles, and records the coverage. */
 export function judge(records: readonly Recorded[], replays: ReadonlyMap<string, Replay>): void {
   for (const { chart, before, event, after, effects } of records) {
     const replay = replays.get(chart);

@@ -37,13 +37,13 @@ interface Request {
 }
 
 interface Answer {
-  /** Messages of what is refused. */
+  /** The rejection messages. */
   readonly refused: readonly string[];
-  /** What the audit log says; undefined when it cannot be evaluated, which refuses. */
+  /** The audit log annotations. Undefined if evaluation fails, which rejects the request. */
   readonly audited: readonly unknown[];
 }
 
-/** Evaluates the parts of a policy as an API server does: what cannot be evaluated refuses. */
+/** Evaluates a policy as an API server does. An evaluation error rejects the request. */
 function review(name: string, { username, object, oldObject, pod, override = false }: Request): Answer {
   const policy = policies.find((each) => each.name === name);
   if (policy === undefined) throw new RangeError(name);
@@ -91,7 +91,7 @@ for (const { chart, policy, phases } of kinds) {
           const request = { username, object: run(to), oldObject: run(from), pod: own };
           const expected = moves[writer as keyof typeof users]?.[from]?.includes(to) ?? false;
           expect(refusals(policy, request).length === 0, `${writer}: ${from} to ${to}`).toBe(expected);
-          // By override everything is admitted, and what would have been refused is marked in the audit log.
+          // An override admits everything, and marks would-be rejections in the audit log.
           expect(review(policy, { ...request, override: true })).toEqual({
             refused: [],
             audited: [expected ? "" : expect.stringMatching(` from ${from} to ${to}$`)],
@@ -104,7 +104,7 @@ for (const { chart, policy, phases } of kinds) {
   });
 }
 
-test("a refused move says who, from where, to where", () => {
+test("a rejected transition names the writer and both phases", () => {
   const request = { username: users.scheduler, object: run("Succeeded"), oldObject: run("Running") };
   expect(refusals("runs-status", request)).toEqual([
     `${users.scheduler} (as scheduler) may not move this Run from Running to Succeeded; see docs/statecharts/run.md`,
@@ -146,7 +146,7 @@ test.each(Object.entries(fence))("%s", (_, { request, refused }) => {
   expect(refusals("runs-status", { username: users.agent, ...request })).toEqual(refused);
 });
 
-test("an override works on a phase that the chart does not have, and is audited", () => {
+test("an override works on a phase that the statechart lacks, and is audited", () => {
   const request = { username: "somebody", object: run("Failed"), oldObject: run("Paused"), override: true };
   expect(review("runs-status", request)).toEqual({
     refused: [],
@@ -218,7 +218,7 @@ const workspaceFence: Record<string, { request: Omit<Request, "username">; refus
   },
 };
 
-test.each(Object.entries(workspaceFence))("of a workspace: %s", (_, { request, refused }) => {
+test.each(Object.entries(workspaceFence))("for a workspace: %s", (_, { request, refused }) => {
   expect(refusals("persistentworkspaces-agents", { username: users.agent, ...request })).toEqual(refused);
 });
 

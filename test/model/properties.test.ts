@@ -10,7 +10,7 @@ interface Event {
   readonly type: string;
 }
 
-/** Any event of the chart: a sample, at any time, with any text, in a chart that may not expect it. */
+/** Generates a sample event with an arbitrary time and text, which the statechart may not expect. */
 function anyEvent(samples: Readonly<Record<string, readonly Event[]>>): fc.Arbitrary<Event> {
   return fc
     .record({
@@ -29,7 +29,7 @@ describe.each(modelled)("$name", (each) => {
   const { walk, persistence } = each;
   const replay = new Replay(each);
 
-  test("no sequence of events leaves the chart, throws or breaks an invariant", () => {
+  test("no sequence of events leaves the statechart, throws or breaks an invariant", () => {
     fc.assert(
       fc.property(fc.array(anyEvent(walk.samples), { minLength: 5, maxLength: 30 }), (events) => {
         let snapshot = each.initial();
@@ -42,7 +42,7 @@ describe.each(modelled)("$name", (each) => {
   if (persistence === undefined) return;
   const { restore, toStatus } = persistence;
 
-  test("what is restored is what was stored, for every status that a sequence of events leads to", () => {
+  test("every reachable status is restored exactly as it was stored", () => {
     fc.assert(
       fc.property(fc.array(anyEvent(walk.samples), { maxLength: 20 }), (events) => {
         let snapshot = each.initial();
@@ -56,7 +56,7 @@ describe.each(modelled)("$name", (each) => {
     );
   });
 
-  test("fields that the chart does not use survive it", () => {
+  test("fields that the statechart does not use are preserved", () => {
     const phases = fc.constantFrom(...Object.keys(each.machine.states));
     const status = fc.record({ name: fc.constant("step"), phase: phases, observedGeneration: fc.nat() });
     fc.assert(
@@ -67,7 +67,7 @@ describe.each(modelled)("$name", (each) => {
     );
   });
 
-  test("any other value is refused with an error that says where", () => {
+  test("any other value is rejected with an error that gives its location", () => {
     const known = Object.keys(each.machine.states);
     fc.assert(
       fc.property(

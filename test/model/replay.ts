@@ -20,7 +20,7 @@ const placeOf = ({ from, event }: TransitionModel) => `${from} ${event}`;
 
 const charts = new WeakMap<AnyStateMachine, ChartModel>();
 
-/** The transition that a machine picks, as its model has it; undefined when it picks none. */
+/** Returns the model of the transition that a machine selects, or undefined if it selects none. */
 export function drawnTransition(
   machine: AnyStateMachine,
   snapshot: AnyMachineSnapshot,
@@ -37,15 +37,15 @@ export function drawnTransition(
   return drawn;
 }
 
-/** Replays paths of one chart and holds every step against its oracle. */
+/** Replays the paths of one statechart, and checks every step against its oracle. */
 export class Replay {
   readonly chart: ChartModel;
   /** Ids of the transitions taken. */
   readonly taken = new Set<string>();
-  /** `STATE EVENT` where every branch had a guard and all of them refused. */
+  /** Each `STATE EVENT` at which the guards of all branches rejected the event. */
   readonly refused = new Set<string>();
   readonly states = new Set<string>();
-  /** `STATE EVENT` where every branch has a guard, so that all of them may refuse. */
+  /** Each `STATE EVENT` at which every branch has a guard, so that the event may be rejected. */
   readonly refusable: ReadonlySet<string>;
   steps = 0;
   /** Types of the effects of the last step. */
@@ -61,7 +61,7 @@ export class Replay {
     this.#fitsSchema = of.schema && ajv.compile(of.schema);
   }
 
-  /** The status of a snapshot; a chart that is not stored shows its context instead. */
+  /** Returns a snapshot's status, or its context if the statechart is not stored. */
   statusOf(snapshot: AnyMachineSnapshot): Status {
     const { persistence } = this.#of;
     if (persistence !== undefined) return persistence.toStatus(snapshot) as Status;
@@ -90,7 +90,7 @@ export class Replay {
     return tails.map((event) => follow(middle, [event]));
   }
 
-  /** One event: the move must be one that the chart draws, and the oracle must find nothing wrong with it. */
+  /** Applies one event. The transition must be in the statechart and must satisfy the oracle. */
   step(snapshot: AnyMachineSnapshot, event: { readonly type: string }): AnyMachineSnapshot {
     this.steps++;
     const drawn = this.#drawn(snapshot, event);
@@ -122,7 +122,7 @@ export class Replay {
     return next;
   }
 
-  /** The transition that the machine picks, as the model has it; notes what was taken or refused. */
+  /** Returns the model of the selected transition, and records whether the event was taken or rejected. */
   #drawn(snapshot: AnyMachineSnapshot, event: { readonly type: string }): TransitionModel | undefined {
     const drawn = drawnTransition(this.#of.machine, snapshot, event);
     if (drawn !== undefined) this.taken.add(drawn.id);
@@ -151,12 +151,12 @@ export class Replay {
     return wrong;
   }
 
-  /** Stored, forgotten, read again. */
+  /** Round-trips a snapshot through its stored status. */
   throughStatus(snapshot: AnyMachineSnapshot): AnyMachineSnapshot {
     const { persistence } = this.#of;
     if (persistence === undefined) return snapshot;
     const { value, context } = persistence.restore(JSON.parse(JSON.stringify(persistence.toStatus(snapshot))));
-    // Into this machine, which may be another one than the one that is in use.
+    // Restore into this machine, which may differ from the machine in use.
     return this.#of.machine.resolveState({ value, context });
   }
 }

@@ -19,7 +19,7 @@ import { at } from "./samples/samples.ts";
 interface Plan {
   readonly exitCode: number;
   readonly artifacts: number;
-  /** Termination is asked for once the program runs. */
+  /** Whether termination is requested once the program is running. */
   readonly cancelled: boolean;
 }
 
@@ -28,14 +28,14 @@ type Crash = "agent" | "both";
 const once: Retry = { maxAttempts: 1, backoffMs: 1000, reasons: [] };
 
 /**
- * The smallest world around an attempt: a Run, an executor that keeps results until it is told to forget, and an agent
- * that can lose its memory before any of its effects, or between an effect and its answer.
+ * A minimal world for an attempt. It has a Run, an executor that keeps results until it is asked to forget them, and an agent
+ * that can lose its memory before any effect or between an effect and its response.
  */
 class World {
   run: RunStatus = runStatus(
     step(runMachine, restoreRun(undefined), { type: "ASSIGN", pod: "p", podUID: "u", now: at(0) }).snapshot,
   );
-  /** Programs started, by attempt number: the side effect that must not happen twice. */
+  /** The programs that were started, by attempt number. This side effect must not happen twice. */
   readonly started: number[] = [];
   killedBeforeReport = true;
   #now = 1;
@@ -53,7 +53,7 @@ class World {
     return this.#attempt.value === "Done";
   }
 
-  /** One effect, or one event from outside. `crash` happens after the effect and before its answer. */
+  /** Performs one effect or external event. `crash` happens between the effect and its response. */
   tick(crash: Crash | undefined): void {
     const effect = this.#effects.shift();
     const answer = effect === undefined ? this.#outside() : this.#execute(effect);
@@ -77,11 +77,11 @@ class World {
     const listed = this.#execution?.attempt === this.run.attempt && this.#execution !== undefined;
     const event = resumption(this.run, listed, this.#bootTime);
     if (event !== undefined) this.#send(event);
-    // Nothing of an ended Run is looked at again.
+    // A finished Run is never examined again.
     else if (this.run.phase !== "Scheduled") this.#send({ type: "FENCED" });
   }
 
-  /** What the agent sees when nothing of its own is under way. */
+  /** Returns the event that the agent observes when it has no work in progress. */
   #outside(): AttemptEvent | undefined {
     switch (this.#attempt.value) {
       case "Assigned":
@@ -138,7 +138,7 @@ class World {
     }
   }
 
-  /** For messages of failed tests. */
+  /** Formats the world for test failure messages. */
   toString(): string {
     return `${this.#attempt.value} at ${timestamp(at(this.#now))}: ${JSON.stringify(this.run)}`;
   }
@@ -154,7 +154,7 @@ const plans: Record<string, Plan> = {
 /** More ticks than any attempt needs, crashes included. */
 const maxTicks = 60;
 
-/** Runs the plan with crashes before the answers of the ticks named. */
+/** Runs the plan, with a crash before the response at each of the given ticks. */
 function live(plan: Plan, crashes: ReadonlyMap<number, Crash>): { world: World; ticks: number } {
   const world = new World(plan);
   for (let tick = 0; tick < maxTicks; tick++) {

@@ -1,4 +1,4 @@
-/** The rights of the parts that no simulation has, held against the calls that their code makes. */
+/** Checks the permissions of the components that are not simulated against the calls that their code makes. */
 
 import { expect, test } from "vitest";
 import { tlsLink } from "#agent-link/links.ts";
@@ -27,7 +27,7 @@ import { liveLookups } from "#webhook/lookups.ts";
 const namespace = "n";
 const clock = systemClock;
 
-/** An API server that notes what is asked of it. */
+/** Creates an API server that records its requests. */
 function arrange() {
   const api = new TinyApi();
   const asked = new Set<string>();
@@ -48,7 +48,7 @@ function arrange() {
 
 type Deps = ReturnType<typeof arrange>["deps"];
 
-/** One Event, and a repetition of it. */
+/** Emits one Event and then repeats it. */
 async function warn(deps: Deps, asked: ReadonlySet<string>): Promise<void> {
   const recorder = createRecorder({ ...deps, component: "kruntimes.io/test", instance: "a" });
   const about = { apiVersion: "v1", kind: "Pod", name: "a", namespace };
@@ -60,17 +60,17 @@ async function warn(deps: Deps, asked: ReadonlySet<string>): Promise<void> {
 
 const sorted = (rights: Iterable<string>) => [...new Set(rights)].sort();
 
-test("the webhook may do what its code asks for, and nothing else", async () => {
+test("the webhook has exactly the permissions that its code needs", async () => {
   const { asked, deps } = arrange();
   const { inSlices: _, mayUse, mayStart, ...reads } = liveLookups(() => deps.client, clock);
   for (const read of Object.values(reads)) expect(await read(namespace, "a")).toBeUndefined();
   await mayStart({ username: "ann", groups: [] }, namespace).catch(() => {});
-  await mayUse({ username: "ann", groups: [] }, namespace, "a").catch(() => {}); // the answer is none
+  await mayUse({ username: "ann", groups: [] }, namespace, "a").catch(() => {}); // the response is not meaningful
   await warn(deps, asked);
   expect(sorted(asked)).toEqual(sorted(chartRights("rbac/webhook.yaml")));
 });
 
-test("the run-extension-api may do what its code asks for, and nothing else", async () => {
+test("the run-extension-api has exactly the permissions that its code needs", async () => {
   const { api, asked, deps } = arrange();
   const stopping = new AbortController();
   const { signal } = stopping;
@@ -118,7 +118,7 @@ test("the run-extension-api may do what its code asks for, and nothing else", as
   stopping.abort();
 });
 
-test("the gateway may do what its code asks for, and nothing else: all else it does with the token of the caller", async () => {
+test("the gateway has exactly the permissions that its code needs, and otherwise uses the caller's token", async () => {
   const { asked, deps } = arrange();
   const stopping = new AbortController();
   const places = new FunctionEndpoints(deps);
@@ -126,14 +126,14 @@ test("the gateway may do what its code asks for, and nothing else: all else it d
   await expect(places.find(namespace, "a")).rejects.toThrow('function "a" not found');
   const { transport } = deps.client;
   const access = new AccessControl({ transport, clock, authenticate: tokenReviews(transport) });
-  await access.user("Bearer x").catch(() => {}); // the answers are none
+  await access.user("Bearer x").catch(() => {}); // the responses are not meaningful
   await access.demand({ username: "ann", groups: [] }, "call", { namespace, name: "a" }).catch(() => {});
   await eventually("Runs are watched", () => asked.has("watch runs.kruntimes.io"));
   expect(sorted(asked)).toEqual(sorted(chartRights("rbac/gateway.yaml")));
   stopping.abort();
 });
 
-test("of a replica that stands by for others, the Lease is what its code asks for", async () => {
+test("a standby replica has the Lease permissions that its code needs", async () => {
   const { asked, deps } = arrange();
   const identity = { namespace, name: "kruntimes-scheduler", identity: "a" };
   const election = createLeaseElection({ ...deps, ...identity, retryPeriodMs: 10 });

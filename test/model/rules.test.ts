@@ -31,7 +31,7 @@ interface Part {
   readonly attempt?: number;
 }
 
-/** What the API server says to a write; a rule that cannot be evaluated refuses. */
+/** Evaluates a write as the API server does. A rule that cannot be evaluated rejects the write. */
 function evaluator(rule: string): (before: Part | undefined, after: Part) => boolean {
   const program = compileCel(rule, { self: status, oldSelf: optionalOf(status) });
   return (before, after) => {
@@ -52,11 +52,11 @@ const kinds = [
 ] as const;
 
 test.each(kinds)(
-  "for every pair of phases of $kind, the rule says what the machine really does",
+  "for every pair of phases of $kind, the rule matches the machine's behaviour",
   ({ kind, chart, phases }) => {
     const each = modelled.find(({ name }) => name === chart);
     if (each === undefined) throw new RangeError(chart);
-    // From every phase, in whatever way it was reached, all phases that events lead to: no model is consulted.
+    // Collect every phase that events lead to from each phase, however it was reached, without consulting a model.
     const reached = new Set<string>();
     const starts = [each.initial(), ...(each.walk.starts ?? [])];
     const paths = coveringPaths(each.machine, each.walk, starts);
@@ -66,7 +66,7 @@ test.each(kinds)(
       for (const event of prefix) {
         const before = snapshot;
         snapshot = step(each.machine, before, event).snapshot;
-        // Another attempt is judged by its number, not by where the one before was.
+        // A new attempt is validated by its number, not by the previous attempt's phase.
         if (isReopened(before, snapshot)) passed.clear();
         passed.add(String(snapshot.value));
       }
@@ -90,9 +90,9 @@ test.each(kinds)(
 );
 
 test.each(modelled)(
-  "for every pair of phases and every writer of $name, the table says what its moves really come to",
+  "for every pair of phases and every writer of $name, the table matches the actual transitions",
   (each) => {
-    // By writer, the moves that the machine made and that the oracle, not the chart, knows to be that writer's.
+    // The machine's transitions, grouped by the writer that the oracle, not the statechart, assigns them to.
     const made = new Map<string, Set<string>>();
     const replay = new Replay(each);
     const note = (before: AnyMachineSnapshot, event: { readonly type: string }) => {
@@ -125,11 +125,11 @@ test.each(modelled)(
   },
 );
 
-/** Whether a move left the end. */
+/** Reports whether a transition left a terminal phase. */
 const isReopened = (before: AnyMachineSnapshot, after: AnyMachineSnapshot): boolean =>
   before.hasTag("terminal") && !after.hasTag("terminal");
 
-/** Several moves in a row may stand in one write. */
+/** One write may contain several consecutive transitions. */
 function closure(pairs: ReadonlySet<string>): Set<string> {
   const all = new Set(pairs);
   for (let size = 0; size !== all.size; ) {
@@ -145,7 +145,7 @@ test.each(kinds)("a status of $kind begins as Pending", ({ kind, phases }) => {
   for (const phase of phases) expect(admits(undefined, { phase }), phase).toBe(phase === "Pending");
 });
 
-test("what the last release admitted is admitted by the rule, and what neither has is not", () => {
+test("the rule admits what the last release admitted, and rejects what neither release allows", () => {
   const model = modelled.find(({ name }) => name === "run");
   if (model === undefined) throw new RangeError("run");
   const before = { initial: "Pending", moves: { Scheduled: ["Paused"], Paused: ["Running"] }, reopens: {} };
@@ -157,7 +157,7 @@ test("what the last release admitted is admitted by the rule, and what neither h
   expect(admits({ phase: "Running" }, { phase: "Paused" })).toBe(false);
 });
 
-test("a reopening edge is admitted exactly with the next attempt", () => {
+test("a reopening edge is admitted only with the next attempt", () => {
   const edge = {
     event: "GO",
     description: "",

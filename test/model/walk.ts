@@ -7,14 +7,14 @@ interface Event {
   readonly type: string;
 }
 
-/** Paths with a common beginning: `prefix` from `start`, then each of `tails` by itself. */
+/** Paths with a common prefix. Each path is `prefix` from `start`, followed by one of `tails`. */
 export interface Paths {
   readonly start: AnyMachineSnapshot;
   readonly prefix: readonly Event[];
   readonly tails: readonly Event[];
 }
 
-/** How many paths these are. */
+/** Counts the paths. */
 export function count(list: readonly Paths[]): number {
   return list.reduce((sum, { tails }) => sum + tails.length, 0);
 }
@@ -23,15 +23,14 @@ interface GraphStep {
   readonly event: Event;
 }
 
-/** The first step of every generated path only says where it begins. */
+/** The first step of a generated path only marks its start. */
 function eventsOf(steps: readonly GraphStep[]): Event[] {
   return steps.map((step) => step.event).filter((event) => event.type !== "xstate.init");
 }
 
 /**
- * Shortest paths to everything: to each snapshot that the samples can lead to (told apart by `essence`), and from each
- * of them every sample once, whether the chart takes it or not. So each transition and each refusal of a guard lies on
- * a path.
+ * Returns the shortest path to each snapshot that the samples can reach (distinguished by `essence`), extended by every sample,
+ * whether or not the statechart handles it. The paths therefore cover every transition and every guard rejection.
  */
 export function coveringPaths(machine: AnyStateMachine, walk: Walk, starts: readonly AnyMachineSnapshot[]): Paths[] {
   const events = Object.values(walk.samples).flat();
@@ -48,8 +47,8 @@ export function coveringPaths(machine: AnyStateMachine, walk: Walk, starts: read
 }
 
 /**
- * Paths that never come back to a state they were in, one for each order of states and each way between two of them,
- * at most `limit`. Snapshots are told apart by state only.
+ * Returns up to `limit` paths that never revisit a state, one for each order of states and each transition between two of them.
+ * Snapshots are distinguished only by state.
  */
 export function simplePaths(machine: AnyStateMachine, walk: Walk, start: AnyMachineSnapshot, limit: number): Paths[] {
   const options = {

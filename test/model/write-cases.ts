@@ -1,6 +1,6 @@
-/** Writes of a status whose answer is the same from the embedded API server and from a real one. */
+/** Status writes that get the same response from the embedded API server and a real one. */
 
-/** None of them is a status of any kind. */
+/** Values that are not a valid status of any kind. */
 export const noStatuses: readonly unknown[] = [
   {},
   { phase: null },
@@ -11,7 +11,7 @@ export const noStatuses: readonly unknown[] = [
   [],
 ];
 
-/** Parts of the status of a WorkflowRun that runs, and the code of the answer to a PUT. */
+/** Parts of a running WorkflowRun's status, and the expected response code for a PUT. */
 export const memberCases: Readonly<Record<string, { readonly status: object; readonly code: number }>> = {
   "jobs and steps with phases": {
     status: { jobs: { build: { phase: "Running", steps: [{ name: "test", phase: "Running" }] } } },

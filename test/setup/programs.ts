@@ -5,16 +5,16 @@ import { promisify } from "node:util";
 import { programsVariable } from "../integration/support/entry.ts";
 
 /**
- * Compiles the programs once for all test files: krt, agents and executors start in a third of the time that they need from their
- * sources, and a test cluster starts two for each Pod.
+ * Compiles the programs once for all test files. Compiled, krt, agents and executors start three times faster, and a test
+ * cluster starts two of them per Pod.
  */
 export default async function compilePrograms(): Promise<() => Promise<void>> {
   const cache = resolve(".cache");
   await mkdir(cache, { recursive: true });
-  // Below the checkout, where the packages are found that cannot be compiled in.
+  // Build inside the checkout, so that packages that cannot be bundled still resolve.
   const directory = await mkdtemp(join(cache, "programs-"));
   await promisify(execFile)(process.execPath, [resolve("scripts/build/app.ts"), join(directory, "dist/app")]);
-  // As in the package: without their sources beside them, the commands start what is compiled.
+  // As in the package, the commands run the compiled code when there are no sources next to them.
   await cp("bin", join(directory, "bin"), { recursive: true, filter: (path) => path !== "bin/programs" });
   await cp("package.json", join(directory, "package.json"));
   process.env[programsVariable] = directory;

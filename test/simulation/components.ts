@@ -14,20 +14,20 @@ import type { World } from "./world.ts";
 export const componentNames = ["scheduler", "controllers", "replicaSets", "node"] as const;
 export type ComponentName = (typeof componentNames)[number];
 
-/** TTL of the workspace of a job that is over, in seconds. */
+/** TTL of a finished job's workspace, in seconds. */
 const workspaceTtlSeconds = 20;
 
-/** Longer than the controllers are ever away, so that what a Run has stored is recorded before it is old enough. */
+/** Longer than any controller outage, so that a Run's stored data is recorded before it is old enough to sweep. */
 const sweepIntervalMs = 60_000;
-/** How long an answered WorkflowAction is kept, in seconds. */
+/** How long a completed WorkflowAction is kept, in seconds. */
 export const actionTtlSeconds = 60;
 
-/** The longest that a component that crashed stays away, in milliseconds. */
+/** The maximum downtime of a crashed component, in milliseconds. */
 const longestAbsenceMs = 25_000;
 
 /**
- * The processes that are there once: scheduler, controllers, ReplicaSet controller, node. Each can die at any call and
- * comes back some time later, knowing nothing.
+ * The singleton processes: scheduler, controllers, ReplicaSet controller and node. Each can die at any call, and restarts later
+ * with no state.
  */
 export class Components {
   readonly #world: World;
@@ -43,7 +43,7 @@ export class Components {
     this.#defect = defect;
   }
 
-  /** Starts a component that does not run. */
+  /** Starts a component that is not running. */
   start(name: ComponentName): void {
     if (this.#living.has(name)) return;
     const life = this.#world.birth(name, name, name === "node" ? nodeMachine : name);

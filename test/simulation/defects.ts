@@ -5,25 +5,25 @@ import type { Files } from "#files/port.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
 import type { ExecutorClient } from "#runtime/executor-client.ts";
 
-/** Something wrong that is built in on purpose, to prove that the rules would notice. */
+/** A deliberate bug, which proves that the rules would detect it. */
 export interface Defect {
   readonly plugins?: Plugins;
-  /** What each agent talks to in place of its executor. */
+  /** Wraps each agent's executor client. */
   readonly executor?: (executor: ExecutorClient) => ExecutorClient;
-  /** What each agent has in place of its workspace volume. */
+  /** Wraps each agent's workspace volume. */
   readonly files?: (files: Files) => Files;
-  /** What each agent talks to in place of the API server. */
+  /** Wraps each agent's connection to the API server. */
   readonly agents?: (transport: Transport) => Transport;
-  /** What the controllers talk to in place of the API server. */
+  /** Wraps the controllers' connection to the API server. */
   readonly controllers?: (transport: Transport) => Transport;
 }
 
-/** A scheduler that looks at everything but room. */
+/** A scheduler that ignores capacity. */
 export const noCapacityFilter: Defect = {
   plugins: { ...defaultPlugins, filters: defaultPlugins.filters.filter(({ name }) => name !== "capacity") },
 };
 
-/** An agent that takes every executor for one that was always there: what it does not list was never started. */
+/** An agent that ignores executor restarts, and assumes that an unlisted attempt was never started. */
 export const ageOfExecutorIgnored: Defect = {
   executor: (executor) => ({
     ...executor,
@@ -31,7 +31,7 @@ export const ageOfExecutorIgnored: Defect = {
   }),
 };
 
-/** An agent that hears of good ends only. */
+/** An agent that sees every exit as successful. */
 export const exitCodesIgnored: Defect = {
   executor: (executor) => ({
     ...executor,
@@ -49,7 +49,7 @@ export const exitCodesIgnored: Defect = {
   }),
 };
 
-/** An agent that begins by tidying up what others need. */
+/** An agent that removes workspaces that are still needed when it starts. */
 export const workspacesRemovedAtStart: Defect = {
   files: (files) => {
     let tidied: Promise<void> | undefined;
@@ -67,7 +67,7 @@ export const workspacesRemovedAtStart: Defect = {
   },
 };
 
-/** Controllers that believe to have taken Runs away from lost Pods, and have not. */
+/** Controllers whose writes to recover Runs from lost Pods are silently dropped. */
 export const recoveryIsLost: Defect = {
   controllers: (transport) => ({
     ...transport,
@@ -78,13 +78,13 @@ export const recoveryIsLost: Defect = {
   }),
 };
 
-/** Controllers that apply actions and do not write down that they did. */
+/** Controllers that apply actions without recording them. */
 export const recordsAreLost: Defect = { controllers: withoutStatusField("appliedActions") };
 
 /** Controllers that change the phase of a WorkflowRun without storing its history. */
 export const historyIsLost: Defect = { controllers: withoutStatusField("history") };
 
-/** Agents to whose sweep every Run is gone. */
+/** Agents whose sweep sees every Run as deleted. */
 export const runsUnseenBySweep: Defect = {
   agents: (transport) => ({
     ...transport,

@@ -2,26 +2,29 @@ import { fnv1a32 } from "#api/hash.ts";
 import type { Random } from "#kube/ports.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 
-/** Throws dice on a {@link Random}; each purpose has its own, so that one kind of event does not shift all others. */
+/**
+ * Draws random values from a {@link Random}. Each purpose has a separate stream, so that one kind of event does not shift all
+ * others.
+ */
 export class Dice {
   readonly random: Random;
 
-  /** @param purpose tells this stream of numbers from the others of the seed */
+  /** @param purpose distinguishes this stream from others with the same seed */
   constructor(seed: number, purpose: string) {
     this.random = seededRandom(fnv1a32(`${seed}/${purpose}`));
   }
 
-  /** True with that probability. */
+  /** Returns true with the given probability. */
   chance(probability: number): boolean {
     return this.random.next() < probability;
   }
 
-  /** A whole number from `low` to `high`, both included. */
+  /** Returns an integer from `low` to `high`, inclusive. */
   int(low: number, high: number): number {
     return low + Math.floor(this.random.next() * (high - low + 1));
   }
 
-  /** Whole milliseconds with that mean, at most ten times as many. */
+  /** Returns whole milliseconds with the given mean, capped at ten times the mean. */
   around(meanMs: number): number {
     return Math.round(Math.min(10 * meanMs, -meanMs * Math.log(1 - this.random.next())));
   }
@@ -33,7 +36,7 @@ export class Dice {
     return item;
   }
 
-  /** One of the names, each as likely as its weight. */
+  /** Picks a name with a probability proportional to its weight. */
   weighted<N extends string>(weights: Readonly<Record<N, number>>): N {
     const entries = Object.entries(weights) as [N, number][];
     let left = this.random.next() * entries.reduce((sum, [, weight]) => sum + weight, 0);
@@ -44,7 +47,7 @@ export class Dice {
     throw new RangeError("nothing to pick from");
   }
 
-  /** Some of the items, each with that probability, in their order. */
+  /** Keeps each item with the given probability, in order. */
   some<T>(items: readonly T[], probability: number): T[] {
     return items.filter(() => this.chance(probability));
   }

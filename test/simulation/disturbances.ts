@@ -4,7 +4,7 @@ import { meanBetweenMs, type TimedFault } from "./faults.ts";
 import type { SimNode } from "./sim-node.ts";
 import { namespace, type World } from "./world.ts";
 
-/** What goes wrong from time to time, beside what happens to single requests and events. */
+/** Injects periodic faults, in addition to the faults of individual requests and events. */
 export class Disturbances {
   readonly #world: World;
   readonly #node: SimNode;
@@ -14,12 +14,12 @@ export class Disturbances {
     this.#node = node;
   }
 
-  /** Begins; it ends with the faults of the world. */
+  /** Starts injecting faults until the world's faults end. */
   start(): void {
     for (const kind of Object.keys(meanBetweenMs) as TimedFault[]) this.#schedule(kind);
   }
 
-  /** Everything that is broken works again. */
+  /** Repairs everything that is broken. */
   repair(): void {
     this.#world.network.restore();
     this.#node.breakStore(0);
@@ -38,7 +38,7 @@ export class Disturbances {
     });
   }
 
-  /** False when there was nothing to strike. */
+  /** Returns false if the fault had no target. */
   #strike(kind: TimedFault): boolean {
     const world = this.#world;
     const { trace, network, faults } = world;
@@ -101,7 +101,7 @@ export class Disturbances {
     return true;
   }
 
-  /** Somebody deletes a Pod: in good order, or at once as when its node is lost. */
+  /** Deletes a Pod, either gracefully or immediately, as when its node is lost. */
   #losePod(): boolean {
     const { faults, user, trace } = this.#world;
     const dice = faults.dice("podLoss");

@@ -1,16 +1,16 @@
 import { type FaultKind, faultKinds } from "./faults.ts";
 import { type SimulationOptions, type SimulationResult, simulate } from "./simulate.ts";
 
-/** Simulations that making a failure shorter may take. */
+/** The maximum number of simulations for shrinking a failure. */
 const maxTries = 40;
 
-/** Words of a violation that name something, to find it in the trace. */
+/** Extracts the names in a violation, to search for them in the trace. */
 const wordsOf = (result: SimulationResult) =>
   result.violations.slice(0, 3).flatMap(({ subject }) => subject.split(" ").filter((word) => /[a-z].*-/.test(word)));
 
 /**
- * A failed simulation for people: fewer faults and deeds that still break the same rule, the part of its trace that matters,
- * and how to see it again.
+ * Explains a failed simulation. Shows a smaller set of faults and user actions that still breaks the same rule, the relevant
+ * part of the trace, and how to reproduce it.
  */
 export async function explainFailure(failed: SimulationResult, options: SimulationOptions): Promise<string> {
   const { result, options: short } = await shorten(failed, options);
@@ -36,7 +36,7 @@ interface Shortened {
   readonly options: SimulationOptions;
 }
 
-/** Leaves out what is not needed to break the same rule. */
+/** Removes everything that is not needed to break the same rule. */
 async function shorten(failed: SimulationResult, options: SimulationOptions): Promise<Shortened> {
   const rule = failed.violations[0]?.rule;
   let best: Shortened = { result: failed, options };

@@ -1,7 +1,7 @@
 import type { Fault, FaultRequest, WatchEventFault, WatchInfo } from "#apiserver/index.ts";
 import { Dice } from "./dice.ts";
 
-/** Everything that goes wrong in a simulation; any of them can be left out. */
+/** All faults in a simulation. Each can be disabled. */
 export const faultKinds = [
   "conflict",
   "tooManyRequests",
@@ -44,7 +44,7 @@ const perEvent = { watchDuplicate: 0.02, watchDisconnect: 0.01, watchSilence: 0.
 
 const writes = new Set(["create", "update", "patch", "delete"]);
 
-/** How often the faults of a seed that has them come, beside every request: mean milliseconds between two. */
+/** The mean milliseconds between timed faults, for seeds that have them. They occur in addition to per-request faults. */
 export const meanBetweenMs = {
   compaction: 30_000,
   outage: 60_000,
@@ -62,11 +62,11 @@ export const meanBetweenMs = {
 export type TimedFault = keyof typeof meanBetweenMs;
 
 /**
- * Decides what goes wrong. Each seed has some kinds of faults often, some seldom and some not at all: worlds with one
- * dominant fault show things that the even mixture hides.
+ * Decides which faults occur. Each seed makes some kinds frequent, some rare and some absent, because a dominant fault reveals
+ * bugs that an even mix hides.
  */
 export class Faults {
-  /** How often each kind came. */
+  /** How often each kind occurred. */
   readonly counts = new Map<FaultKind, number>();
   readonly #seed: number;
   readonly #dice = new Map<string, Dice>();
@@ -74,7 +74,7 @@ export class Faults {
   readonly #silent = new Set<number>();
   #active = true;
 
-  /** @param without kinds that do not come at all */
+  /** @param without the kinds to disable */
   constructor(seed: number, without: ReadonlySet<FaultKind>) {
     this.#seed = seed;
     const dice = new Dice(seed, "intensity");
@@ -88,12 +88,12 @@ export class Faults {
     return this.#active;
   }
 
-  /** From now on nothing goes wrong any more. Watches that are silent stay so: nobody has told their readers. */
+  /** Stops all faults. Silent watches stay silent, because their readers were never notified. */
   end(): void {
     this.#active = false;
   }
 
-  /** From 0 (does not come in this seed) to 1. */
+  /** Returns a value from 0 (absent in this seed) to 1. */
   intensity(kind: FaultKind): number {
     return this.#intensity.get(kind) ?? 0;
   }
@@ -111,7 +111,7 @@ export class Faults {
     this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);
   }
 
-  /** Whether a fault comes now. */
+  /** Decides whether a fault occurs now. */
   strikes(kind: FaultKind, probability: number): boolean {
     const rate = probability * this.intensity(kind);
     if (!this.#active || rate === 0 || !this.dice(kind).chance(rate)) return false;
@@ -119,7 +119,7 @@ export class Faults {
     return true;
   }
 
-  /** What the API server does to a request; for {@link FaultHooks.onRequest}. */
+  /** Chooses the fault for a request. Implements {@link FaultHooks.onRequest}. */
   onRequest(request: FaultRequest): Fault | undefined {
     if (request.user === undefined) return undefined;
     const { verb } = request;
@@ -133,14 +133,14 @@ export class Faults {
     if (this.strikes("lostRequest", perRequest.lostRequest)) return { kind: "lost" };
     if (write && this.strikes("timeoutAfterCommit", perRequest.timeoutAfterCommit))
       return { kind: "timeoutAfterCommit" };
-    // Longer than the deadline of the caller: it is carried out when nobody waits for the answer any more.
+    // The delay exceeds the caller's deadline, so the write commits after the caller has given up.
     if (write && this.strikes("lateCommit", perRequest.lateCommit)) {
       return { kind: "delay", ms: this.dice("lateCommit").int(30_500, 45_000) };
     }
     return undefined;
   }
 
-  /** What becomes of an event of a watch; for {@link FaultHooks.onWatchEvent}. */
+  /** Chooses the fault for a watch event. Implements {@link FaultHooks.onWatchEvent}. */
   onWatchEvent(watch: WatchInfo, type: string): WatchEventFault | undefined {
     if (watch.user === undefined) return undefined;
     if (this.#silent.has(watch.id)) return { drop: true };
@@ -155,7 +155,7 @@ export class Faults {
       : { delayMs };
   }
 
-  /** On its way to a process and back; milliseconds. Some time always passes: what is at once hides every race. */
+  /** Returns the round-trip latency in milliseconds. It is never zero, because instant responses would hide every race. */
   requestLatency(): number {
     const dice = this.dice("latency");
     if (dice.chance(0.5)) return 0;

@@ -1,14 +1,17 @@
 import type { Cancel, Clock } from "#kube/ports.ts";
 
-/** Told of each call that a process makes of the world, before and after it; may end the process there. */
+/** Called before and after each external call of a process. It may kill the process there. */
 export type PointWatcher = (life: Life, point: string, when: "before" | "after") => void;
 
-/** What a dead process waits for. A new one each time: one for all would keep every world that ever was. */
+/**
+ * A promise that a dead process waits on forever. Each call creates a new one, because a shared promise would retain every
+ * world.
+ */
 const never = () => new Promise<never>(() => {});
 
 /**
- * One process from its start to its end. It reaches the world only through ports that are guarded here: from the moment
- * it ends, none of its calls arrives, no answer reaches it, and its timers are gone, as after SIGKILL.
+ * The lifetime of one process. It reaches the world only through ports that are guarded here. Once it ends, its calls and their
+ * responses are dropped and its timers are cancelled, as after SIGKILL.
  */
 export class Life {
   /** For example `scheduler#2`. */
@@ -38,7 +41,7 @@ export class Life {
     return this.#alive;
   }
 
-  /** Ends it at once. */
+  /** Ends the process immediately. */
   end(): void {
     if (!this.#alive) return;
     this.#alive = false;
@@ -51,7 +54,7 @@ export class Life {
     this.#endings.push(ending);
   }
 
-  /** Lets a call through while the process lives; a dead one waits for its answer for ever. */
+  /** Performs a call while the process is alive. A dead process waits forever for the response. */
   async call<T>(point: string, work: () => Promise<T>): Promise<T> {
     this.#watcher(this, point, "before");
     if (!this.#alive) return never();
@@ -59,12 +62,12 @@ export class Life {
       return await work();
     } finally {
       if (this.#alive) this.#watcher(this, point, "after");
-      // Also in place of an error.
+      // A dead process does not receive errors either.
       if (!this.#alive) await never();
     }
   }
 
-  /** A port whose methods all give promises; objects with methods that they resolve with are guarded too. */
+  /** Guards a port whose methods all return promises. Resolved objects that have methods are also guarded. */
   guard<T extends object>(name: string, port: T): T {
     return new Proxy(port, {
       get: (target, key) => {
@@ -79,7 +82,7 @@ export class Life {
     });
   }
 
-  /** An opened file: its methods give promises, but for `read`, which gives an iterator. */
+  /** Guards an open file. Its methods return promises, except `read`, which returns an iterator. */
   guardHandle(name: string, handle: object): object {
     return new Proxy(handle, {
       get: (target, key) => {

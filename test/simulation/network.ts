@@ -6,26 +6,26 @@ import { type ApiRequest, type Transport, TransportError } from "#kube/transport
 import type { Faults } from "./faults.ts";
 import type { Life } from "./life.ts";
 
-/** How the line to a process is broken: requests fail at once, or nobody answers. */
+/** How a process's connection is broken. Requests either fail immediately or get no response. */
 interface Cut {
   readonly until: number;
   readonly refuses: boolean;
 }
 
-/** Deadline of a call that names none (`kube/call-limit.ts`). */
+/** The default deadline of a call (`kube/call-limit.ts`). */
 const defaultTimeoutMs = 30_000;
 
-/** The lines between the processes and the API server, which can be slow or cut. */
+/** The connections between the processes and the API server, which can be slow or cut. */
 export class Network {
   readonly #api: ApiServer;
   readonly #clock: Clock;
   readonly #faults: Faults;
   readonly #cuts = new Map<string, Cut>();
-  /** Who has sent the writes that the API server commits late, by the name of the object and that time. */
+  /** The senders of writes that the API server commits late, by object name and commit time. */
   readonly #late = new Map<string, string>();
   readonly #dead = new Set<string>();
   readonly #statusWrites = new Set<string>();
-  /** What processes of each kind have asked of the API server, as rights: `controllers patch runs.kruntimes.io/status`. */
+  /** The permissions that each kind of process has used, such as `controllers patch runs.kruntimes.io/status`. */
   readonly asked = new Set<string>();
 
   constructor(api: ApiServer, clock: Clock, faults: Faults) {
@@ -47,12 +47,12 @@ export class Network {
     this.asked.add(`${kind} ${verb} ${resource}${subresource === undefined ? "" : `/${subresource}`}`);
   }
 
-  /** Cuts the line of a process, or (without a name) of all, for so long. */
+  /** Cuts a process's connection for the given time, or all connections if no process is named. */
   cut(ms: number, refuses: boolean, process = ""): void {
     this.#cuts.set(process, { until: this.#clock.monotonic() + ms, refuses });
   }
 
-  /** Whether what is committed to the object at this moment was sent long ago, by a process that has died since. */
+  /** Reports whether the write that is being committed to the object was sent by a process that has since died. */
   isPosthumous(name: string): boolean {
     return this.#dead.has(this.#late.get(`${name} ${this.#clock.monotonic()}`) ?? "");
   }
@@ -62,12 +62,12 @@ export class Network {
     return this.#statusWrites.has(writeKey(kind, metadata));
   }
 
-  /** All lines work again. */
+  /** Restores all connections. */
   restore(): void {
     this.#cuts.clear();
   }
 
-  /** The transport of a process. Everything that is on its way to the server when the process ends is lost. */
+  /** Returns a process's transport. Requests that are in flight when the process ends are lost. */
   connect(life: Life): Transport {
     const transport = memoryTransport(this.#api.as({ username: life.name }), this.#clock);
     life.onEnd(() => {
@@ -109,7 +109,7 @@ export class Network {
     if (ms > 0) await sleep(life.clock, ms);
   }
 
-  /** What was sent into a cut line arrives when it is mended. */
+  /** Events that were sent over a cut connection arrive when it is restored. */
   #onWatchEvent(watch: WatchInfo, type: string): WatchEventFault | undefined {
     const fault = this.#faults.onWatchEvent(watch, type);
     const cut = this.#cutOf(watch.user?.username ?? "");
@@ -127,7 +127,7 @@ export class Network {
 const writeKey = (kind: string, metadata: ObjectMeta | undefined): string =>
   `${kind} ${metadata?.uid} ${metadata?.resourceVersion}`;
 
-/** Events reach a process only while it lives. */
+/** Delivers events only while the process is alive. */
 function guarded<T>(life: Life, source: AsyncIterable<T>): AsyncIterableIterator<T> {
   const iterator = source[Symbol.asyncIterator]();
   return {

@@ -1,9 +1,6 @@
 import type { Change, Storage } from "#apiserver/index.ts";
 
-/**
- * A storage that tells of every change at the moment it is committed: the view of the world without any delay, loss or
- * cache in between, which is what the invariants judge by.
- */
+/** Wraps a storage to report every change as it is committed. The invariants use this view, which has no delay, loss or cache. */
 export function observedStorage(storage: Storage, onChange: (change: Change) => void): Storage {
   const told = (change: Change): Change => {
     onChange(change);

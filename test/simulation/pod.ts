@@ -20,10 +20,10 @@ import type { World } from "./world.ts";
 /** Name of the machine that all Pods run on. */
 export const nodeMachine = "node";
 
-/** How often the executor does not answer in a world where that is common. */
+/** The probability that the executor does not respond, in a world where that fault is common. */
 const lossPerCall = 0.03;
 
-/** A Pod as it is on its node: a volume and an executor, which outlive the agent. */
+/** A Pod on its node, with a volume and an executor that outlive the agent. */
 export class SimPod implements PodFacts {
   readonly uid: string;
   readonly files: Files;
@@ -36,7 +36,7 @@ export class SimPod implements PodFacts {
   /** The executor process, while there is one. */
   #executorLife: Life | undefined;
 
-  /** @param root the directory that stands for /workspace */
+  /** @param root the directory that represents /workspace */
   constructor(uid: string, root: string, world: World) {
     this.uid = uid;
     this.#world = world;
@@ -70,7 +70,7 @@ export class SimPod implements PodFacts {
     return this.#programs.running;
   }
 
-  /** The executor of this life answers from now on. */
+  /** Makes this executor process handle requests from now on. */
   bootExecutor(life: Life): void {
     this.#executorLife = life;
     this.#programs.boot();
@@ -92,7 +92,7 @@ export class SimPod implements PodFacts {
     return script.program;
   }
 
-  /** Loses requests and answers, and is a point at which the executor may die. */
+  /** Drops requests and responses. The executor may also die at this point. */
   async #lose(what: "request" | "answer", method: ExecutorMethod, id: ExecutionId | undefined): Promise<void> {
     const { faults, clock } = this.#world;
     const life = this.#executorLife;
@@ -109,7 +109,7 @@ export class SimPod implements PodFacts {
     }
   }
 
-  /** Tells the rules of each end that an agent learns of. */
+  /** Notifies the rules of each exit that an agent observes. */
   #watchExits(executor: SimulatedExecutor): ExecutorClient {
     const told = (id: ExecutionId, exit: ExecutionExit) =>
       this.#world.tell((rule: Rule) => rule.exit?.(this, id, exit));

@@ -4,7 +4,10 @@ import { explainFailure } from "./failure.ts";
 import { simulate } from "./simulate.ts";
 import { World } from "./world.ts";
 
-/** Worlds that have shown a fault, with its kind. Changes of the code change what happens in them, so each fault has a test of its own, too. */
+/**
+ * Seeds that have revealed a bug, by description. Code changes alter what happens in a world, so each bug also has a dedicated
+ * test.
+ */
 const seeds: Record<string, number> = {
   "an agent dies before it has removed the files of an attempt, and the Run is elsewhere when the next one starts": 2101,
   "a Run and its workspace are deleted while no agent is there": 1349,
@@ -27,10 +30,10 @@ test.each([
   expect((await simulate({ seed, seconds: 50 })).violations).toEqual([]);
 });
 
-test("a world that is over is garbage, or no thread would get through thousands", async () => {
+test("a finished world is garbage-collected, so that a thread can run thousands", async () => {
   const count = () => queryObjects(World, { format: "count" });
   const before = count();
   for (const seed of [294, 639, 1349, 2101]) await simulate({ seed, seconds: 50 });
-  // V8 may hold on to what it has run last.
+  // V8 may retain the world that it ran last.
   await expect.poll(count, { interval: 1000 }).toBeLessThanOrEqual(before + 1);
 });

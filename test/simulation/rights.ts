@@ -1,10 +1,10 @@
-/** RBAC of the chart held against what the components do: no right too few, and none too many. */
+/** Checks that the chart's RBAC grants exactly the permissions that the components use. */
 import { chartRights } from "#test/support/chart-rights.ts";
 
 interface Component {
   readonly kind: string;
   readonly file: string;
-  /** Rights that no simulation needs, and what they are for. */
+  /** Permissions that no simulation uses, with their purpose. */
   readonly elsewhere: Readonly<Record<string, string>>;
 }
 
@@ -57,7 +57,7 @@ const components: Record<string, Component> = {
   },
 };
 
-/** What is wrong with the rights of the components that the chart installs, by all that they have asked of the API server. */
+/** Lists the missing and unused permissions of the chart's components, based on all their API requests. */
 export function wrongRights(asked: ReadonlySet<string>): string[] {
   return Object.entries(components).flatMap(([name, { kind, file, elsewhere }]) => {
     const used = [...asked].filter((one) => one.startsWith(`${kind} `)).map((one) => one.slice(kind.length + 1));

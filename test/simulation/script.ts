@@ -1,29 +1,27 @@
 import type { SimulatedFile, SimulatedOutput, SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 
 /**
- * The scripts of the simulation: what a program does, one command a line, in words that are a valid shell script too, so
- * that workflows can put expressions into them.
+ * A simulation script describes a program with one command per line. It is also a valid shell script, so that workflows can put
+ * expressions in it.
  *
- * ```
- * sim lasts 1500            milliseconds
- * sim exits 3               exit code
- * sim fails-until 2         exit code 1 before that attempt
- * sim killed-by SIGKILL     ends by itself with that signal
- * sim ignores-sigterm
- * sim prints TEXT
- * sim output KEY TEXT
- * sim artifact NAME
- * sim file PATH TEXT
- * sim cannot-start
- * ```
+ * - `sim lasts 1500`: the duration in milliseconds
+ * - `sim exits 3`: the exit code
+ * - `sim fails-until 2`: exits with 1 before that attempt
+ * - `sim killed-by SIGKILL`: ends on its own with that signal
+ * - `sim ignores-sigterm`
+ * - `sim prints TEXT`
+ * - `sim output KEY TEXT`
+ * - `sim artifact NAME`
+ * - `sim file PATH TEXT`
+ * - `sim cannot-start`
  */
 export interface Script {
   readonly program: SimulatedProgram;
-  /** What the outputs file says when it ends. */
+  /** The contents of the outputs file when the program ends. */
   readonly outputs: Readonly<Record<string, string>>;
   /** Names of the artifacts that it leaves. */
   readonly artifacts: readonly string[];
-  /** Files in the working directory, relative path to text. */
+  /** The contents of files in the working directory, by relative path. */
   readonly files: Readonly<Record<string, string>>;
 }
 
@@ -32,10 +30,10 @@ export interface Attempt {
   readonly attempt: number;
 }
 
-/** Content of an artifact: tells who made it. */
+/** Returns artifact content that identifies its producer. */
 export const artifactContent = (runUid: string, name: string): string => `artifact ${name} of Run ${runUid}\n`;
 
-/** The arguments of the command, in the order of its lines. */
+/** Parses a script's commands and their arguments, in line order. */
 export function readScript(text: string, env: Readonly<Record<string, string>>, { runUid, attempt }: Attempt): Script {
   const outputs: Record<string, string> = {};
   const files: Record<string, string> = {};
@@ -92,7 +90,7 @@ export function readScript(text: string, env: Readonly<Record<string, string>>, 
   return { program: { ...program, writesFiles, output }, outputs, artifacts, files };
 }
 
-/** Words of a line, with the variables in double quotes that a workflow puts in place of expressions. */
+/** Splits a line into words, and expands the double-quoted variables that a workflow substitutes for expressions. */
 function wordsOf(line: string, env: Readonly<Record<string, string>>): string[] {
   const replaced = line.trim().replaceAll(/"\$\{(\w+)\}"/g, (_, name: string) => env[name] ?? "");
   return replaced.split(" ");

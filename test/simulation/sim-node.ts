@@ -21,17 +21,20 @@ interface Running extends Process {
   readonly life: Life;
 }
 
-/** Milliseconds between the start of a process and its first deed. */
+/** Milliseconds between the start of a process and its first action. */
 const startup = { agent: [50, 600], executor: [20, 300] } as const;
 
 export const layout = nodeLayout("/state");
 
-/** The directory of the artifacts of a Run in a claim. */
+/** Matches the directory of a Run's artifacts in a claim. */
 const storedArtifacts = /\/runs\/([^/]+)\/artifacts$/;
 
 const nothing: Process = { pid: 0, ended: new Promise(() => {}), signal() {} };
 
-/** The machine that the Pods run on: their processes, volumes and claims. It stands below the real node of `local/`. */
+/**
+ * Simulates the machine that the Pods run on, with their processes, volumes and claims. The real node in `local/` runs on top of
+ * it.
+ */
 export class SimNode {
   readonly pods = new Map<string, SimPod>();
   readonly #world: World;
@@ -47,13 +50,14 @@ export class SimNode {
     this.#defect = defect;
   }
 
-  /** The port of a node process. What it started ends with it: the channel to it breaks. */
+  /** Returns the port for a node process. The processes that it started end with it, because their channel breaks. */
   processesFor(node: Life): Processes {
     node.onEnd(() => {
       for (const uid of this.#processes.keys()) this.#endPod(uid);
     });
     return {
-      // Only what waits for an answer stops at once when a process dies; a dead one starts nothing any more.
+      // When a process dies, only code that awaits a response stops immediately, so a dead process must be kept from starting
+      // anything.
       start: (request) => (node.alive ? this.#start(node, request) : nothing),
       endPod: (uid, except) => node.call("processes.endPod", async () => this.#endPod(uid, except)),
     };
@@ -68,7 +72,7 @@ export class SimNode {
     }
   }
 
-  /** Nobody can read or write a claim for so long. */
+  /** Makes all claims unreadable and unwritable for the given time. */
   breakStore(ms: number): void {
     this.#storeDownUntil = this.#world.clock.monotonic() + ms;
   }
@@ -86,7 +90,7 @@ export class SimNode {
     this.#processes.set(pod.uid, processes);
     life.onEnd(() => {
       processes.delete(pid);
-      // Who has died learns nothing any more.
+      // A dead node receives no notification.
       if (node.alive) resolve("signal SIGKILL");
     });
     let drain = () => life.end();
@@ -100,7 +104,7 @@ export class SimNode {
     return process;
   }
 
-  /** @returns what SIGTERM does */
+  /** @returns the SIGTERM handler */
   #startAgent(life: Life, pod: SimPod, request: StartRequest): () => void {
     const world = this.#world;
     const flags = parseFlags(request.args.slice(1), request.env);
@@ -168,7 +172,7 @@ export class SimNode {
     for (const { pid, life } of [...(this.#processes.get(uid)?.values() ?? [])]) if (!except.has(pid)) life.end();
   }
 
-  /** The volume of a claim, as an agent that mounts it sees it. */
+  /** Returns a claim's volume as an agent that mounts it sees it. */
   #claim(root: string): Files {
     const volume = this.#claims.get(root) ?? new MemoryFiles({ root, now: () => this.#world.clock.now() });
     this.#claims.set(root, volume);

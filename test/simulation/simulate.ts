@@ -23,13 +23,13 @@ import { namespace, type Violation, World } from "./world.ts";
 
 export interface SimulationOptions {
   readonly seed: number;
-  /** Faults that do not come. */
+  /** The faults to disable. */
   readonly without?: ReadonlySet<FaultKind>;
-  /** Deeds of people after which they rest; default: as many as they get to. */
+  /** The number of user actions after which the users stop. Unlimited by default. */
   readonly deeds?: number;
-  /** Virtual time in which people work and things go wrong. A shorter world is the beginning of the longer one. */
+  /** The virtual duration of user activity and faults. A shorter world is a prefix of a longer one. */
   readonly seconds?: number;
-  /** Something wrong that is built in. */
+  /** A deliberate bug to inject. */
   readonly defect?: Defect;
 }
 
@@ -38,26 +38,26 @@ export interface SimulationResult {
   readonly violations: readonly Violation[];
   readonly trace: Trace;
   readonly faults: ReadonlyMap<FaultKind, number>;
-  /** Deeds of people. */
+  /** The number of user actions. */
   readonly deeds: number;
   /** Virtual milliseconds. */
   readonly lasted: number;
-  /** How often objects of our kinds were written with a phase and reason, e.g. `Run Failed ExitNonZero`. */
+  /** How often kruntimes objects were written with each phase and reason, such as `Run Failed ExitNonZero`. */
   readonly seen: ReadonlyMap<string, number>;
-  /** What processes have asked of the API server, as rights. */
+  /** The API permissions that the processes used. */
   readonly asked: ReadonlySet<string>;
 }
 
 export const defaultSeconds = 150;
 
-/** Virtual time after the last fault in which everything must settle: drains, back-offs and dead watches take some. */
+/** The virtual time after the last fault in which everything must settle. It allows for drains, back-offs and dead watches. */
 const calmMs = 20 * 60_000;
 const lookEveryMs = 5000;
 
-/** Timers at one moment after which nobody believes that time will ever go on. */
+/** If this many timers fire at one instant, time is considered stuck. */
 const maxTimersAtOnce = 20_000;
 
-/** One world from its begin to its end: first everything goes wrong, then nothing any more, and all must settle. */
+/** Simulates one world. Faults are injected at first and then stop, after which everything must settle. */
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
   const { seed, without = new Set(), deeds = Number.POSITIVE_INFINITY, defect = {} } = options;
   const world = new World(seed, without);
@@ -97,7 +97,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     await operations.end();
     await settle(world, node);
   }
-  // Nobody is left to say anything more: what was written down by now is the whole story.
+  // End all processes, so that the trace is final.
   for (const life of [...world.lives]) life.end();
   world.api.close();
   return {
@@ -112,7 +112,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   };
 }
 
-/** Lets time pass up to a moment (milliseconds since the begin), or to the first violation. */
+/** Advances time to `until` (milliseconds since the start), or to the first violation. */
 async function runUntil(world: World, until: number): Promise<void> {
   const { clock } = world;
   let moment = -1;
@@ -132,7 +132,7 @@ async function runUntil(world: World, until: number): Promise<void> {
   }
 }
 
-/** Until everything is settled; what is not settled in time is a violation. */
+/** Runs until everything has settled. Anything that does not settle in time is a violation. */
 async function settle(world: World, node: SimNode): Promise<void> {
   const limit = world.clock.monotonic() + calmMs;
   for (;;) {
@@ -146,7 +146,7 @@ async function settle(world: World, node: SimNode): Promise<void> {
   }
 }
 
-/** Counts what was seen, so that a test can tell whether the worlds are eventful enough. */
+/** Counts observed states, so that a test can check that the worlds are eventful enough. */
 function counter(seen: Map<string, number>): Rule {
   return {
     change({ object, previous }) {

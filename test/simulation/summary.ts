@@ -5,7 +5,7 @@ import type { Change } from "#apiserver/index.ts";
 
 const verbs = { ADDED: "is created", MODIFIED: "changes", DELETED: "is gone" } as const;
 
-/** A change in one line: what of the status people would look at. */
+/** Summarizes a change in one line, with the most relevant status fields. */
 export function describeChange({ type, resource, object }: Change): string {
   const { name, deletionTimestamp, finalizers = [] } = object.metadata;
   const marks = [

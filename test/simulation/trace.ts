@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Clock } from "#kube/ports.ts";
 
-/** What happened in a simulation, one line each: `12.345 what it was`, in seconds since its begin. */
+/** A simulation's events, one per line, as `12.345 description` with the seconds since the start. */
 export class Trace {
   readonly lines: string[] = [];
   readonly #clock: Clock;
@@ -14,14 +14,14 @@ export class Trace {
     this.lines.push(`${(this.#clock.monotonic() / 1000).toFixed(3)} ${text}`);
   }
 
-  /** Two runs with the same hash went the same way. */
+  /** Two runs with the same hash behaved identically. */
   hash(): string {
     const hash = createHash("sha256");
     for (const line of this.lines) hash.update(`${line}\n`);
     return hash.digest("hex");
   }
 
-  /** The end of the trace, and before it what names one of the words. */
+  /** Returns the end of the trace, preceded by earlier lines that mention one of the words. */
   excerpt(words: readonly string[], last = 25): string[] {
     const from = Math.max(0, this.lines.length - last);
     const told = this.lines.slice(0, from).filter((line) => words.some((word) => line.includes(word)));

@@ -30,10 +30,10 @@ import { Trace } from "./trace.ts";
 /** The namespace in which everything happens. */
 export const namespace = "sim";
 
-/** Made once for all worlds: the definitions are never changed. */
+/** Shared by all worlds, because the definitions never change. */
 const crds = platformCrds();
 
-/** So few that watches fall behind now and then. */
+/** Small enough that watches occasionally fall behind. */
 const watchHistory = 500;
 
 /** The maximum error of a machine's clock, in milliseconds. */
@@ -41,27 +41,27 @@ export const maxSkewMs = 1500;
 
 const runsResource = resourceOf(runs);
 
-/** Questions for the time at one moment after which nobody believes that it will ever go on. */
+/** If the clock is read this many times at one instant, time is considered stuck. */
 const maxQuestions = 200_000;
 
-/** Something that must not happen has happened. */
+/** A violated invariant. */
 export interface Violation {
   readonly rule: string;
   readonly subject: string;
   readonly details: string;
 }
 
-/** A process is to be ended at one of its next calls. */
+/** A scheduled kill of a process at one of its next calls. */
 interface Arm {
   left: number;
   readonly when: "before" | "after";
 }
 
-/** Processes are users under their own names; admission has to know which of them is the controller. */
+/** Each process is a user with its own name. Admission needs to know which user is the controller. */
 const identify = (user: UserInfo = systemUser): UserInfo =>
   user.username.startsWith("controllers#") ? controllerUser : user;
 
-/** Clock, dice, API server, network, and the processes that live in it. */
+/** The clock, random source, API server, network and processes of a simulation. */
 export class World {
   readonly seed: number;
   readonly clock = new VirtualClock();
@@ -70,7 +70,7 @@ export class World {
   readonly storage: Storage;
   readonly api: ApiServer;
   readonly network: Network;
-  /** Somebody at a keyboard whose line never fails. */
+  /** A user whose connection never fails. */
   readonly user: Client;
   readonly violations: Violation[] = [];
   readonly lives = new Set<Life>();
@@ -97,7 +97,7 @@ export class World {
     this.network = new Network(this.api, this.clock, this.faults);
   }
 
-  /** The webhook for workflows may be away, and is not waited for: its failurePolicy is Ignore. */
+  /** The workflow webhook may be unavailable and is then skipped, because its failurePolicy is Ignore. */
   #admission(): AdmissionRule {
     const rule = localAdmission(() => this.user, this.clock, identify);
     const dice = new Dice(this.seed, "webhook");
@@ -118,7 +118,7 @@ export class World {
     for (const rule of this.#rules) hook(rule);
   }
 
-  /** All objects of a kind as they are now. */
+  /** Returns all current objects of a kind. */
   objects<T extends KubeObject>(kind: ResourceType<T>): T[] {
     return [...this.storage.list(resourceOf(kind), namespace)] as unknown as T[];
   }
@@ -127,7 +127,7 @@ export class World {
     return this.storage.get({ resource: resourceOf(kind), namespace, name }) as unknown as T | undefined;
   }
 
-  /** A process begins on a machine; processes of one machine share its clock, right or wrong. */
+  /** Starts a process on a machine. Processes on one machine share its clock, including any skew. */
   birth(kind: string, label = kind, machine = label): Life {
     const number = (this.#births.get(label) ?? 0) + 1;
     this.#births.set(label, number);
@@ -165,7 +165,7 @@ export class World {
     };
   }
 
-  /** Who goes round without letting time pass asks for it again and again. */
+  /** Detects a loop that keeps reading the clock without letting time pass. */
   #noteQuestion(machine: string): void {
     const moment = this.clock.monotonic();
     if (moment !== this.#questions.moment) this.#questions = { moment, count: 0 };
@@ -174,7 +174,7 @@ export class World {
     throw new Error("time stands still");
   }
 
-  /** Ends a living process of the kind at one of its next calls, before or after it; false when there is none. */
+  /** Arranges to kill a live process of this kind before or after one of its next calls. Returns false if there is none. */
   arm(kind: string, dice: Dice): boolean {
     const candidates = [...this.lives].filter((life) => life.kind === kind && !this.#arms.has(life));
     if (candidates.length === 0) return false;
@@ -182,7 +182,7 @@ export class World {
     return true;
   }
 
-  /** The log of a process. What nobody foresaw is logged as an error, so there must be none. */
+  /** Returns a process's logger. Unexpected conditions are logged as errors, so there must be no errors. */
   logger(life: Life): Logger {
     const line = (message: string, fields: Readonly<Record<string, unknown>> = {}) => {
       const { error, ...rest } = fields;
@@ -203,7 +203,7 @@ export class World {
     };
   }
 
-  /** A process is about to do something, or has done it: it may end here. */
+  /** Called before and after each action of a process. The process may be killed here. */
   atPoint(life: Life, point: string, when: "before" | "after"): void {
     const arm = this.#arms.get(life);
     if (arm === undefined || !this.faults.active || arm.when !== when || arm.left-- > 0) return;
@@ -211,7 +211,7 @@ export class World {
     life.end();
   }
 
-  /** A Run by UID, also after it was deleted. */
+  /** Returns a Run by UID, even after it was deleted. */
   runOf(uid: string): Run | undefined {
     return this.#runs.get(uid);
   }
@@ -223,7 +223,7 @@ export class World {
   }
 }
 
-/** The name under which the API server keeps a kind. */
+/** Returns the name under which the API server stores a kind. */
 export function resourceOf({ group, plural }: Pick<ResourceType<KubeObject>, "group" | "plural">): string {
   return group === "" ? plural : `${plural}.${group}`;
 }

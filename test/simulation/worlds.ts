@@ -1,11 +1,14 @@
-/** Declares the tests of a range of seeds. Imported by tests only: `npm test` has time for some, `npm run test:local` for more. */
+/**
+ * Declares the tests for a range of seeds. Only tests import it. `npm test` runs a few seeds, and `npm run test:local` runs
+ * more.
+ */
 import { expect, test } from "vitest";
 import { explainFailure } from "./failure.ts";
 import { faultKinds } from "./faults.ts";
 import { wrongRights } from "./rights.ts";
 import { simulate } from "./simulate.ts";
 
-/** What must have been seen in so many worlds; if not, the simulation has become harmless. */
+/** Events that must occur across enough worlds. If they do not, the simulation has become too tame. */
 const events = [
   "PersistentWorkspace Lost BoundPodDeleted",
   "PersistentWorkspace Lost BoundPodDeleting",
@@ -53,15 +56,15 @@ const events = [
 ];
 
 /**
- * @param from first seed
- * @param isWhole so many that everything which can happen has to happen in them
+ * @param from the first seed
+ * @param isWhole whether there are enough worlds that every possible event must occur
  */
 export function testWorlds(from: number, count: number, { isWhole }: { readonly isWhole: boolean }): void {
   const seen = new Set<string>();
   const faults = new Set<string>();
   const asked = new Set<string>();
 
-  test.each(Array.from({ length: count }, (_, index) => from + index))("world %i keeps all rules", async (seed) => {
+  test.each(Array.from({ length: count }, (_, index) => from + index))("world %i satisfies all rules", async (seed) => {
     const result = await simulate({ seed });
     for (const what of result.seen.keys()) seen.add(what);
     for (const kind of result.faults.keys()) faults.add(kind);
@@ -70,12 +73,12 @@ export function testWorlds(from: number, count: number, { isWhole }: { readonly 
   });
 
   if (!isWhole) return;
-  test("in these worlds everything goes wrong that can", () => {
+  test("every possible fault occurs in these worlds", () => {
     expect(faultKinds.filter((kind) => !faults.has(kind))).toEqual([]);
     expect(events.filter((event) => !seen.has(event))).toEqual([]);
   });
 
-  test("in these worlds each component uses all its rights, and needs no other right", () => {
+  test("in these worlds, each component uses all of its permissions and needs no others", () => {
     expect(wrongRights(asked)).toEqual([]);
   });
 }

@@ -1,4 +1,4 @@
-/** How long a WorkflowAction takes from its creation to its answer, beside what one bare status write takes in the same minute. */
+/** Measures the time from a WorkflowAction's creation to its result, next to a bare status write in the same minute. */
 
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { New } from "#api/meta.ts";
@@ -8,31 +8,31 @@ import type { Client } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
 
 export interface ActionLatency {
-  /** WorkflowRuns that were in phase Running meanwhile. */
+  /** The number of WorkflowRuns that were Running during the measurement. */
   readonly running: number;
-  /** Median milliseconds of a status write of a WorkflowRun that nobody else looks at. */
+  /** The median milliseconds of a status write to a WorkflowRun that nothing else processes. */
   readonly floorMs: number;
-  /** Median and 95th percentile of milliseconds from the call that creates the action to its answer as a watch shows it. */
+  /** The median and 95th percentile of the milliseconds from creating the action to seeing its result in a watch. */
   readonly p50Ms: number;
   readonly p95Ms: number;
-  /** `p50Ms` in `floorMs`. */
+  /** `p50Ms` divided by `floorMs`. */
   readonly ratio: number;
 }
 
 export interface LatencyOptions {
   readonly client: Client;
-  /** Where everything happens; it holds nothing else, and the caller deletes it. */
+  /** A dedicated namespace, which the caller deletes. */
   readonly namespace: string;
   readonly samples: number;
 }
 
-/** Creations at a time. */
+/** The number of concurrent creations. */
 const lanes = 16;
 
-/** Its finalizer keeps a run that is being deleted: no controller looks at it any more. */
+/** Keeps a run that is being deleted, which controllers then ignore. */
 const finalizer = "kruntimes.io/measured";
 
-/** Runs whose only job waits for a place for its files, since there is no such Runtime; and actions on them. */
+/** Measures actions on runs whose only job waits for a workspace, because its Runtime does not exist. */
 export class ActionBench {
   readonly #client: Client;
   readonly #namespace: string;
@@ -58,7 +58,7 @@ export class ActionBench {
     return this;
   }
 
-  /** Ends what it has begun; the runs stay. */
+  /** Stops the benchmark's background work. The runs remain. */
   async stop(): Promise<void> {
     this.#ending.abort();
     const ref = { namespace: this.#namespace, name: "held" };
@@ -71,9 +71,9 @@ export class ActionBench {
   }
 
   /**
-   * Resolves when so many runs are at work; not fewer than before.
+   * Waits until the given number of runs are running. The number cannot decrease.
    *
-   * @param client who creates them, where that can be faster than who is measured
+   * @param client creates the runs, and may be faster than the measured client
    */
   async prepare(running: number, client = this.#client): Promise<void> {
     const fresh = Array.from({ length: running }, (_, index) => `run-${index}`).slice(this.#running);
@@ -94,7 +94,7 @@ export class ActionBench {
     const floor: number[] = [];
     const times: number[] = [];
     const stride = Math.max(1, Math.floor(running / this.#samples));
-    // The first ones warm up, and do not count.
+    // The first samples are a warm-up and are not counted.
     for (let sample = -4; sample < this.#samples; sample++) {
       const name = `run-${(Math.abs(sample) * stride) % running}`;
       const bare = await this.#bareWrite();
@@ -114,7 +114,7 @@ export class ActionBench {
     return { metadata: { name, namespace: this.#namespace }, spec: { jobs: { a: { "runs-on": "none", steps } } } };
   }
 
-  /** Milliseconds until the action is answered. */
+  /** Returns the milliseconds until the action completes. */
   async #ask(name: string, action: "Suspend" | "Resume"): Promise<number> {
     const own = `ask-${++this.#asked}`;
     const answered = new Promise<number>((resolve) => this.#answers.set(own, resolve));
@@ -126,7 +126,7 @@ export class ActionBench {
     return (await answered) - begun;
   }
 
-  /** Milliseconds of status writes that follow one another. */
+  /** Measures consecutive status writes, in milliseconds. */
   async #bareWrite(): Promise<number> {
     const held = this.#client.of(workflowRuns);
     const live = await held.get({ namespace: this.#namespace, name: "held" });
@@ -174,7 +174,7 @@ export class ActionBench {
   }
 }
 
-/** The value at a share of the sorted list, from 0 to 1. */
+/** Returns the value at a quantile (0 to 1) of the sorted list. */
 function at(times: readonly number[], share: number): number {
   const sorted = times.toSorted((a, b) => a - b);
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN;

@@ -31,7 +31,7 @@ export interface RecordedEvent {
   readonly message: string;
 }
 
-/** WorkflowRuns and WorkflowActions under their real controllers; child Runs do what the tests say. */
+/** WorkflowRuns and WorkflowActions with their real controllers. The tests control the child Runs. */
 export class ActionWorld {
   readonly plane = new ControlPlane();
   readonly tally = createTally();
@@ -73,7 +73,7 @@ export class ActionWorld {
     return made;
   }
 
-  /** Creates an action and lets the controllers do what they do. */
+  /** Creates an action and lets the controllers process it. */
   async ask(
     target: string,
     action: string,
@@ -102,7 +102,7 @@ export class ActionWorld {
     });
   }
 
-  /** Changes the spec, as people do who do not know of actions. */
+  /** Changes the spec, as a user who does not know about actions would. */
   async change(name: string, spec: Pick<WorkflowRunSpec, "suspend" | "shutdown">): Promise<void> {
     await this.plane.client.of(workflowRuns).patch({ name, namespace }, { spec });
     await this.plane.settle();
@@ -120,7 +120,7 @@ export class ActionWorld {
     return (await this.target(name)).status ?? { phase: "Pending" };
   }
 
-  /** The child Run of a step, of its last attempt. */
+  /** Returns the child Run of a step's last attempt. */
   async child(of: string, jobId: string, stepName: string): Promise<Run | undefined> {
     const name = (await this.status(of)).jobs?.[jobId]?.steps?.find((each) => each.name === stepName)?.runName;
     return name === undefined ? undefined : this.plane.find(runs, name);

@@ -1,4 +1,4 @@
-/** The example of actions, played to its end on any cluster: every wish of it, and what becomes of the run. */
+/** Plays the actions example to its end on any cluster, and checks each action's effect on the run. */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
@@ -13,20 +13,23 @@ export const actionsExample = join(import.meta.dirname, "../../examples/actions"
 export interface ExampleStage {
   readonly client: Client;
   readonly namespace: string;
-  /** Resolves with the run once that holds. */
+  /** Waits until the run satisfies the condition, and returns it. */
   run(holds: (status: WorkflowRunStatus, run: WorkflowRun) => boolean): Promise<WorkflowRun>;
-  /** Resolves with an action once that holds. */
+  /** Waits until an action satisfies the condition, and returns it. */
   action(name: string, holds: (action: WorkflowAction) => boolean): Promise<WorkflowAction>;
 }
 
-/** The example for a test in which nobody is in a hurry: its gate waits for its answer. */
+/** Returns a variant of the example whose gate waits until it is resumed, for slow tests. */
 export async function patientExample(): Promise<string> {
   const text = await readFile(join(actionsExample, "workflow.yaml"), "utf8");
   expect(text).toContain("duration: 5s\n");
   return text.replace("duration: 5s\n", "duration: 1h\n");
 }
 
-/** Plays the wishes on the run `rollout`, which has just been created. @throws AssertionError */
+/**
+ * Applies the actions to the newly created run `rollout`.
+ * @throws AssertionError
+ */
 export async function playWishes({ client, namespace, run, action }: ExampleStage): Promise<void> {
   const left = new Set(await readdir(join(actionsExample, "requests")));
   async function wish(name: string): Promise<void> {

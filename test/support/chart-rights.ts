@@ -1,4 +1,4 @@
-/** The RBAC of the chart as rights in words, to be held against what the code asks of the API server. */
+/** Lists the chart's RBAC permissions as strings, to compare them with the code's API requests. */
 import { readFileSync } from "node:fs";
 import { parse } from "yaml";
 import type { ApiRequest } from "#kube/transport.ts";
@@ -9,10 +9,10 @@ interface Rule {
   readonly verbs: readonly string[];
 }
 
-/** All rights that a template of the chart gives, in whatever namespaces: `patch runs.kruntimes.io/status`. */
+/** Returns all permissions that a chart template grants in any namespace, such as `patch runs.kruntimes.io/status`. */
 export function chartRights(template: string): string[] {
   const text = readFileSync(`charts/kruntimes/templates/${template}`, "utf8");
-  // What stands between two lines of the template language is YAML.
+  // The text between two template directives is YAML.
   const pieces = text.split(/^\s*\{\{.*$/m).filter((piece) => piece.includes("- apiGroups:"));
   const rules = pieces.flatMap((piece) => {
     const read = parse(piece.replace(/\{\{.*?\}\}/g, "NAME")) as readonly Rule[] | { readonly rules: readonly Rule[] };
@@ -32,7 +32,7 @@ function inGroup(resource: string, group: string): string {
 
 const verbs = { POST: "create", PUT: "update", PATCH: "patch", DELETE: "delete" } as const;
 
-/** The right that a request needs. */
+/** Returns the permission that a request needs. */
 export function rightFor({ method, path, query }: Pick<ApiRequest, "method" | "path" | "query">): string {
   const [, root, ...parts] = path.split("/");
   const [group = ""] = root === "api" ? [] : parts;

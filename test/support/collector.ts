@@ -10,7 +10,7 @@ interface Span {
   readonly status: { readonly message?: string };
 }
 
-/** Takes traces by OTLP over HTTP; `paths` has each span as `root/child`, with its error behind it. */
+/** Receives traces by OTLP over HTTP. `paths` lists each span as `root/child`, followed by its error. */
 export async function collector(host = "127.0.0.1") {
   const spans: Span[] = [];
   const server = createServer(async (request, response) => {

@@ -8,7 +8,7 @@ import { systemClock } from "#kube/system.ts";
 import { type Certificate, makeCertificate } from "#kube/testing/certificates.ts";
 import type { LogWorld } from "./log-world.ts";
 
-/** The authority of the aggregation layer, and the certificate that it gave the API server. */
+/** The aggregation layer's CA, and the certificate that it issued to the API server. */
 export const frontProxyCa = makeCertificate("front-proxy-ca");
 export const frontProxy = makeCertificate("front-proxy-client", frontProxyCa);
 
@@ -26,7 +26,7 @@ export interface Answer {
   readonly status: () => ApiStatus;
 }
 
-/** The service of a world as the API server sees it. */
+/** A world's service, as the API server sees it. */
 export class ExtensionServer {
   readonly ending = new AbortController();
   readonly #serving = makeCertificate("localhost");
@@ -70,7 +70,7 @@ export class ExtensionServer {
     return this.#serving.cert;
   }
 
-  /** One request on a connection of its own, by default as the API server makes it for a user. */
+  /** Sends one request on a separate connection. By default, it looks like the API server's request for a user. */
   ask(
     path: string,
     options: { client?: Certificate | undefined; headers?: Record<string, string>; method?: string } = {},

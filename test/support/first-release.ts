@@ -1,4 +1,4 @@
-/** The release whose programs and data every later one keeps working: docs/development/compatibility.md. */
+/** The release whose programs and data must keep working with every later release. See docs/development/compatibility.md. */
 import { execFile, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
@@ -10,7 +10,7 @@ const commit = "051c863";
 /** False in a clone without history. */
 export const hasFirstRelease = spawnSync("git", ["cat-file", "-e", `${commit}^{commit}`]).status === 0;
 
-/** Its files with its own packages; made once on a machine. */
+/** Returns a checkout of the release with its own packages. It is created once per machine. */
 export async function firstRelease(): Promise<string> {
   const directory = join(process.env.XDG_CACHE_HOME ?? join(homedir(), ".cache"), "kruntimes", `release-${commit}`);
   if (existsSync(join(directory, ".whole"))) return directory;

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 
-/** A port that was free a moment ago, for programs that cannot choose one and tell it. */
+/** Returns a port that was free a moment ago, for programs that cannot choose and report a port. */
 export async function freePort(host = "127.0.0.1"): Promise<number> {
   await using probe = createServer().listen(0, host);
   await once(probe, "listening");

@@ -1,17 +1,17 @@
 import { setImmediate as turn } from "node:timers/promises";
 import type { Random } from "#kube/ports.ts";
 
-/** What a process throws that was killed at one of its calls. */
+/** Thrown when a process is killed at one of its calls. */
 export class Killed extends Error {}
 
 /**
- * Actors that work at the same time, one call of the world after the other, in an order that is drawn: each call through a
- * {@link guard}ed port waits for its turn. The same seed gives the same order.
+ * Interleaves concurrent actors one call at a time, in random order. Each call through a {@link guard}ed port waits for its
+ * turn. The same seed gives the same order.
  */
 export class Interleaving {
   readonly #random: Random;
   readonly #waiting: (() => void)[] = [];
-  /** Called after each turn, with what was called. */
+  /** Called after each turn with the name of the call. */
   onTurn: (call: string) => Promise<void> | void = () => {};
 
   constructor(random: Random) {
@@ -19,8 +19,8 @@ export class Interleaving {
   }
 
   /**
-   * A port whose calls wait for their turns.
-   * @param deathRate how many of the calls kill whoever makes them, from 0 to 1
+   * Wraps a port so that its calls wait for their turn.
+   * @param deathRate the fraction of calls that kill the caller, from 0 to 1
    */
   guard<T extends object>(port: T, deathRate = 0): T {
     return new Proxy(port, {
@@ -39,7 +39,7 @@ export class Interleaving {
     });
   }
 
-  /** Lets the actors work until they are done; fails as the first of them does. */
+  /** Runs the actors to completion. Rejects with the first failure. */
   async run(actors: readonly (() => Promise<unknown>)[]): Promise<void> {
     let left = actors.length;
     let failure: { readonly error: unknown } | undefined;

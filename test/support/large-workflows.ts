@@ -18,12 +18,12 @@ const steps = (count: number) =>
 
 export interface LargeWorkflow {
   readonly jobs: Readonly<Record<string, JobSpec>>;
-  /** Jobs, or instances of one. */
+  /** The number of jobs or matrix instances. */
   readonly parts: number;
   readonly stepsOfPart: number;
 }
 
-/** Workflows as large as they come. */
+/** Workflows of the maximum size. */
 export const largeWorkflows: Readonly<Record<string, LargeWorkflow>> = {
   "1,000 steps in 50 jobs": {
     jobs: Object.fromEntries(
@@ -50,7 +50,7 @@ export const runtime: Runtime = {
   spec: { template: { spec: { containers: [{ name: "runtime", image: "x" }] } } },
 };
 
-/** What a pass over the run sees when these are its children. */
+/** Builds what a pass over the run observes with these children. */
 export function seenOf(
   run: WorkflowRun,
   children: readonly Run[] = [],

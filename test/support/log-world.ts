@@ -26,11 +26,11 @@ import { podServer } from "./stored-pods.ts";
 
 export const namespace = "default";
 
-/** Where the logs of agents are: in files of a local cluster, or behind the API server of a real one. */
+/** Where agent logs come from: a local cluster's files, or a real cluster's API server. */
 export const worldKinds = ["file", "pods/log"] as const;
 export type WorldKind = (typeof worldKinds)[number];
 
-/** Time that runs a hundred times as fast: what waits for a moment does so, and no test notices. */
+/** Returns a clock that runs 100 times faster, so that short waits do not slow down tests. */
 function hurried(): Clock {
   const begun = performance.now();
   const elapsed = () => (performance.now() - begun) * 100;
@@ -44,7 +44,7 @@ function hurried(): Clock {
 /** Output of one agent, in memory. */
 export class MemoryPod {
   readonly uid: string;
-  /** The same as its node keeps it. */
+  /** The same output as its node stores it. */
   readonly stored: StoredLog;
   readonly listeners = new Set<() => void>();
   #files = 0;
@@ -65,7 +65,7 @@ export class MemoryPod {
     return this.#parts[0] ?? Buffer.alloc(0);
   }
 
-  /** Appends what the agent prints; `text` ends its lines itself. */
+  /** Appends agent output. `text` must include its line endings. */
   print(text: string | Uint8Array): void {
     this.#parts.push(Buffer.from(text as string));
     this.stored.print(Buffer.from(text as string));
@@ -92,7 +92,7 @@ export class MemoryPod {
   }
 }
 
-/** Runs and agents' logs in memory under the real service and the real readers of logs. */
+/** In-memory Runs and agent logs, with the real service and the real log readers. */
 export class LogWorld {
   readonly clock: Clock;
   readonly pods = new Map<string, MemoryPod>();
@@ -100,7 +100,7 @@ export class LogWorld {
   readonly podLogs: PodLogs;
   /** While set, logs cannot be opened. */
   unavailable = false;
-  /** Observers of Runs that are registered. */
+  /** The number of registered Run observers. */
   observers = 0;
   readonly #runs = new Map<string, Run>();
   readonly #observers = new Map<string, Set<(run: Run | undefined) => void>>();
@@ -143,7 +143,7 @@ export class LogWorld {
     this.service = createLogService({ runs, logs, clock: this.clock }, limits);
   }
 
-  /** A Pod with that name; its UID is made from the name. */
+  /** Returns the Pod with this name. Its UID is derived from the name. */
   pod(name: string): MemoryPod {
     const pod = this.pods.get(name) ?? new MemoryPod(`uid-of-${name}`, this.clock.now());
     this.pods.set(name, pod);
@@ -158,12 +158,12 @@ export class LogWorld {
     for (const observer of [...(this.#observers.get(name) ?? [])]) observer(structuredClone(run));
   }
 
-  /** The status of a Run that is on a Pod. */
+  /** Builds the status of a Run that is on a Pod. */
   on(pod: string, more: Partial<RunStatus> = {}): RunStatus {
     return { phase: "Running", attempt: 1, assignedPod: pod, assignedPodUID: this.pod(pod).uid, ...more };
   }
 
-  /** The Pod is deleted, and its log with it. */
+  /** Deletes a Pod and its log. */
   deletePod(name: string): void {
     this.pods.get(name)?.stored.end();
     this.pods.delete(name);
@@ -174,7 +174,7 @@ export class LogWorld {
     for (const observer of [...(this.#observers.get(name) ?? [])]) observer(undefined);
   }
 
-  /** The line of one record. */
+  /** Formats one record as a line. */
   line(run: string, seq: number, message: string, more: Partial<LogRecord> = {}): string {
     const time = timestamp(this.clock.now());
     return encodeRecord({ run: `run-${run}`, attempt: 1, seq, time, stream: "stdout", message, ...more });
@@ -196,12 +196,12 @@ export class LogWorld {
   }
 }
 
-/** A stream that somebody reads. */
+/** A log stream that a client is reading. */
 export class Followed {
   readonly #batches: AsyncIterator<readonly string[]>;
   readonly #leaving: AbortController;
   #items: readonly LogItem[] = [];
-  /** How many have come; a group is one. */
+  /** The number of lines received. A group counts as one. */
   lines = 0;
 
   constructor(batches: AsyncIterable<readonly string[]>, leaving: AbortController) {
@@ -223,14 +223,14 @@ export class Followed {
     return first;
   }
 
-  /** Everything to the end of the stream. */
+  /** Reads the rest of the stream. */
   async rest() {
     const items = [];
     for (let item = await this.next(); item !== undefined; item = await this.next()) items.push(item);
     return items;
   }
 
-  /** Goes away, as a caller whose connection closes. */
+  /** Disconnects, like a caller whose connection closes. */
   async leave(): Promise<void> {
     this.#leaving.abort();
     await this.#batches.return?.();

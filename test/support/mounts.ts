@@ -1,4 +1,4 @@
-/** Real volumes for tests, where this user may mount: as root, or by a sudo that asks for no password. */
+/** Real volumes for tests, if the user can mount as root or with passwordless sudo. */
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmdirSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,12 +11,12 @@ function run(...command: readonly string[]): void {
   execFileSync(program, args, { stdio: "pipe" });
 }
 
-/** A file system in memory of that many bytes, on a directory that exists. */
+/** Mounts a tmpfs of the given size on an existing directory. */
 export function mountTmpfs(directory: string, sizeBytes: number): void {
   run("mount", "-t", "tmpfs", "-o", `size=${sizeBytes},mode=0777`, "tmpfs", directory);
 }
 
-/** What is at `from` at `directory`, too: a mount with the device number of what it is mounted on. */
+/** Bind-mounts `from` on `directory`. The mount has the same device number as its parent. */
 export function mountBind(from: string, directory: string): void {
   run("mount", "--bind", from, directory);
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 const root = join(import.meta.dirname, "../..");
 const comment = /\/\*[\s\S]*?\*\/|(?<![:"'`])\/\/.*$/gm;
 
-/** The programs of a folder without their tests and comments, by path from the root of the repository. */
+/** Returns a folder's sources without tests and comments, by path from the repository root. */
 export async function sourcesOf(folder: string): Promise<ReadonlyMap<string, string>> {
   const files = await readdir(join(root, folder), { recursive: true });
   const sources = files.filter((file) => file.endsWith(".ts") && !/\.test\.ts$|(^|\/)testing\//.test(file)).sort();

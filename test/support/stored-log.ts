@@ -9,18 +9,18 @@ interface Line {
 type Query = Readonly<Record<string, string | undefined>>;
 
 /**
- * The log of one container as a node keeps it: each line with the time at which it was taken, one file for each run of the
- * container of which the last two are kept, and of a file that grew too large only what came after it was changed.
+ * A container's log as a node stores it. Each line has a timestamp. There is one file per container run, and the last two are
+ * kept. After a file is rotated, only the newer lines remain.
  */
 export class StoredLog {
-  /** Streams that somebody has open. */
+  /** The number of open streams. */
   open = 0;
   restarts = 0;
-  /** What was asked for. */
+  /** The queries received. */
   readonly asked: Query[] = [];
-  /** While set, streams that follow bring nothing, as those of a kubelet that has missed the end of a file. */
+  /** While set, following streams deliver nothing, like a kubelet that has missed the end of a file. */
   silent = false;
-  /** Pieces in which lines are sent, in bytes. */
+  /** The size of the chunks in which lines are sent, in bytes. */
   pieceBytes = 4096;
   #now: bigint;
   #count = 0;
@@ -34,7 +34,7 @@ export class StoredLog {
     this.#now = BigInt(Math.round(startMs)) * 1_000_000n;
   }
 
-  /** What the container writes; what is not a whole line waits for its end. */
+  /** Appends container output. An incomplete line is buffered until it ends. */
   print(bytes: Uint8Array): void {
     if (!bytes.includes(10)) {
       this.#rest.push(Buffer.from(bytes));
@@ -43,7 +43,7 @@ export class StoredLog {
     const data = Buffer.concat([...this.#rest, bytes]);
     let from = 0;
     for (let end = data.indexOf(10); end >= 0; end = data.indexOf(10, from)) {
-      // Several lines at the same moment, then a jump: within a second and over its border.
+      // Give several lines the same time and then jump ahead, both within a second and across seconds.
       if (++this.#count % 3 === 0) this.#now += 140_000_001n;
       this.#current.push({ time: this.#now, text: Buffer.from(data.subarray(from, end)) });
       from = end + 1;
@@ -52,17 +52,17 @@ export class StoredLog {
     this.#wake();
   }
 
-  /** Milliseconds since the epoch at which the next line is taken, about. */
+  /** The approximate timestamp of the next line, in milliseconds since the epoch. */
   get nowMs(): number {
     return Number(this.#now / 1_000_000n);
   }
 
-  /** Lets time pass. */
+  /** Advances time. */
   pass(ms: number): void {
     this.#now += BigInt(ms) * 1_000_000n;
   }
 
-  /** The container ends and another one begins. */
+  /** Restarts the container. */
   restart(): void {
     this.#now += 1_000n;
     this.#previous = this.#current;
@@ -73,10 +73,7 @@ export class StoredLog {
     this.#wake();
   }
 
-  /**
-   * The file has grown too large and a new one is begun. Followers go over to it at once: what they have not read of the old
-   * one they never see.
-   */
+  /** Rotates the log file. Followers switch to the new file immediately, and never see the unread part of the old file. */
   rotate(): void {
     this.#now += 1_000n;
     this.#current.length = 0;
@@ -85,21 +82,21 @@ export class StoredLog {
     this.#wake();
   }
 
-  /** Connections of followers break. */
+  /** Breaks the followers' connections. */
   cut(): void {
     this.#cuts++;
     this.#wake();
   }
   #cuts = 0;
 
-  /** The Pod is gone. */
+  /** Deletes the Pod. */
   end(): void {
     this.#ended = true;
     this.#wake();
   }
   #ended = false;
 
-  /** The answer to `GET .../log`; undefined when there is no such run of the container. */
+  /** Returns the response to `GET .../log`, or undefined if that container run does not exist. */
   read(query: Query, signal: AbortSignal | undefined): AsyncIterable<Buffer> | undefined {
     this.asked.push(query);
     const file = query.previous === "true" ? this.#previous : this.#current;
@@ -175,13 +172,13 @@ export class StoredLog {
 
 const newline = Buffer.from("\n");
 
-/** As the kubelet writes it: always nine digits. */
+/** Formats a timestamp as the kubelet does, always with nine fractional digits. */
 function stamp(time: bigint): string {
   const second = new Date(Number(time / 1_000_000n)).toISOString().slice(0, 19);
   return `${second}.${String(time % 1_000_000_000n).padStart(9, "0")}Z`;
 }
 
-/** No more than so many bytes; what is left is not read. */
+/** Yields at most `limit` bytes, and does not read the rest. */
 async function* limited(limit: number, pieces: AsyncGenerator<Buffer>): AsyncGenerator<Buffer> {
   let left = limit;
   for await (const piece of pieces) {

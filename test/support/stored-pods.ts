@@ -10,7 +10,7 @@ export interface StoredPod {
 
 const form = /^\/api\/v1\/namespaces\/[^/]+\/pods\/([^/]+)(\/log)?$/;
 
-/** An API server that knows Pods and the logs of their agents. */
+/** Creates an API server that serves Pods and their agents' logs. */
 export function podServer(pods: ReadonlyMap<string, StoredPod>, state: { unavailable: boolean }): Transport {
   const find = (request: ApiRequest) => {
     const name = form.exec(request.path)?.[1] ?? "";

@@ -4,18 +4,18 @@ import { actions, workflowRuns, workflows } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 
-/** A small workflow and what becomes of it, as the files in test/integration/workflows write it. */
+/** A small workflow and its expected outcome, in the format of the files in test/integration/workflows. */
 export interface Case {
-  /** Workflows and Actions that are there before. */
+  /** Workflows and Actions to create first. */
   readonly templates?: readonly {
     readonly kind: "Workflow" | "Action";
     readonly name: string;
     readonly spec: object;
   }[];
   readonly run: WorkflowRunSpec;
-  /** Part of what {@link shownOf} shows at the end; a job or step that is a text is its phase. */
+  /** A subset of the final result of {@link shownOf}. A job or step that is given as a string specifies its phase. */
   readonly expect: Record<string, unknown>;
-  /** Part of the message, for a run that admission refuses. */
+  /** Part of the error message, if admission rejects the run. */
   readonly refused?: string;
 }
 
@@ -24,7 +24,7 @@ export function readCase(text: string): Case {
   return { ...rest, expect: { ...expect, ...("jobs" in expect && { jobs: expanded(expect.jobs) }) } };
 }
 
-/** Members that are texts are phases. */
+/** Expands members that are strings into phases. */
 function expanded(members: unknown): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(members as object).map(([name, member]) => {
@@ -34,7 +34,7 @@ function expanded(members: unknown): Record<string, unknown> {
   );
 }
 
-/** Creates what a case consists of; answers with the message of a refusal. */
+/** Creates a case's objects. Returns the error message if they are rejected. */
 export async function start(
   client: Client,
   { namespace, name }: { readonly namespace: string; readonly name: string },

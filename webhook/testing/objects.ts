@@ -6,7 +6,7 @@ import type { NewMeta } from "#api/meta.ts";
 import { finish } from "#api/work.ts";
 import type { Lookups } from "../lookups.ts";
 
-/** Objects for the tests of this folder: a job `build` of WorkflowRun `w`, in namespace `n`. */
+/** Test objects for this folder, based on job `build` of WorkflowRun `w` in namespace `n`. */
 
 export const controller = "system:serviceaccount:kruntimes:kruntimes-controller";
 
@@ -25,7 +25,7 @@ export interface Child {
   readonly job?: string | undefined;
 }
 
-/** Metadata of a child as the workflow controller writes it, but for what is given. */
+/** Builds a child's metadata as the workflow controller writes it, with the given overrides. */
 export function childMeta(name: string, child: Child = {}): NewMeta {
   const { ownerUid = "w-uid" } = child;
   const uidLabel = "uidLabel" in child ? child.uidLabel : ownerUid;
@@ -68,7 +68,7 @@ const never = (what: string) => async (): Promise<never> => {
   throw new Error(`nobody should ask for ${what}`);
 };
 
-/** Lookups of which only the given ones may be asked. What is stored is remembered, too, unless another memory is given. */
+/** Builds lookups that allow only the given methods. Cached lookups default to the stored objects. */
 export const lookups = (given: Partial<Lookups>): Lookups => ({
   runtime: never("a Runtime"),
   workspace: never("a workspace"),

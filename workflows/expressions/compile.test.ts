@@ -200,7 +200,7 @@ test.each(Object.entries(refused))("refused: %s", (_, { text, want: [message, ad
   ]);
 });
 
-test("a caret stands under the place, tabs or not, and long lines are cut around it", () => {
+test("a caret marks the position, even with tabs, and long lines are truncated around it", () => {
   const [, excerpt, caret] = compile(`\techo \${{ env }}`).errors[0]?.advice?.split("\n") ?? [];
   expect([excerpt, caret]).toEqual([`     echo \${{ env }}`, "              ^"]);
   const [, long = "", far = ""] =
@@ -209,19 +209,19 @@ test("a caret stands under the place, tabs or not, and long lines are cut around
   expect(long.slice(far.indexOf("^"), far.indexOf("^") + 3)).toBe("env");
 });
 
-test("all faults of all expressions are reported", () => {
+test("all errors in all expressions are reported", () => {
   const { errors } = compile(`\${{ a }} \${{ steps.x.outputs.y == steps.z.outputs.y }} \${{ 'ok' }}`);
   expect(errors.map(({ message }) => message.slice(0, 5))).toEqual(["1:5: ", "1:20:", "1:41:"]);
 });
 
-test("more expressions than a field may have are refused once", () => {
+test("a field with too many expressions gets a single error", () => {
   const { errors } = compile(`\${{ 1 }}`.repeat(257));
   expect(errors).toMatchObject([
     { type: "FieldValueTooLong", message: "there are 257 expressions, but the limit is 256" },
   ]);
 });
 
-test("whatever is written, compiling ends with errors that point into the text", () => {
+test("for any input, compiling terminates and its errors point into the text", () => {
   const piece = fc.constantFrom(
     "${{",
     "}}",

@@ -10,33 +10,33 @@ import type { Scope } from "./scopes.ts";
 import { type SecretReference, secretNamedBy } from "./secrets.ts";
 import { type Span, splitTemplate } from "./template.ts";
 
-/** A compiled `${{ ... }}`: everything that it needs at run time is known to exist or named when it is missing. */
+/** A compiled `${{ ... }}`. Each value that it needs at run time is either known to exist or is named in an error if missing. */
 export interface Expression extends Span {
   readonly tree: Expr;
   readonly references: ReadonlyMap<Expr, Reference>;
-  /** It is `secrets.NAME`, and its tree says nothing. */
+  /** Set if the expression is `secrets.NAME`, in which case its tree is meaningless. */
   readonly secret?: SecretReference;
   /** Set if the expression follows GitHub's rules. `github-step` is a step's `if`, which the step runner evaluates again. */
   readonly dialect?: "github" | "github-step";
 }
 
-/** A text with its expressions, in order. What stands between them is literal. */
+/** A string and its expressions, in order. The text between them is literal. */
 export interface Template {
   readonly text: string;
   readonly expressions: readonly Expression[];
 }
 
-/** The whole of an `if`, or a field that is true or false. */
+/** A whole `if`, or a boolean field. */
 export interface Condition {
   /** The text of the field, for positions in messages. */
   readonly text: string;
   readonly expression: Expression;
-  /** Whether it calls success(), failure(), always() or cancelled(); otherwise `success() &&` goes before an `if`, as on GitHub. */
+  /** Whether it calls success(), failure(), always() or cancelled(). If not, an `if` implies `success() &&`, as on GitHub. */
   readonly asksStatus: boolean;
 }
 
 export interface CompileResult {
-  /** With errors: only the expressions that compiled. */
+  /** If there are errors, contains only the expressions that compiled. */
   readonly template: Template;
   readonly errors: readonly FieldError[];
 }
@@ -44,10 +44,10 @@ export interface CompileResult {
 const unclosed = "Add }} at the end of the expression.";
 
 /**
- * Compiles the `${{ }}` of one field.
+ * Compiles the `${{ }}` expressions of one field.
  *
- * @param path of the field, for errors
- * @param secrets where in the text a secret may stand
+ * @param path the field's path, for errors
+ * @param secrets where in the string a secret may appear
  */
 export function compileTemplate(
   text: string,
@@ -81,7 +81,7 @@ export type ConditionResult =
   | { readonly ok: true; readonly condition: Condition }
   | { readonly ok: false; readonly errors: readonly FieldError[] };
 
-/** Compiles a field that is one expression as a whole, with or without `${{ }}` around it. */
+/** Compiles a field that consists of a single expression, with or without `${{ }}` around it. */
 export function compileCondition(text: string, scope: Scope, path: string): ConditionResult {
   const span = wholeSpan(text);
   if ("message" in span) return { ok: false, errors: [located(path, text, span.offset, span)] };
@@ -98,7 +98,7 @@ function wholeSpan(text: string): Span | { offset: number; message: string; advi
   const [span, second] = split.spans;
   const rest = span === undefined ? "" : `${text.slice(0, span.start)}${text.slice(span.end)}`;
   if (span !== undefined && rest.trim() === "") return span;
-  // GitHub takes such a text as true, whatever the expression says.
+  // GitHub treats such a string as true, whatever the expression evaluates to.
   return {
     offset: second?.start ?? span?.start ?? 0,
     message: "a condition must be a single expression, with no text around it",

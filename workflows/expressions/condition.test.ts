@@ -32,7 +32,7 @@ const conditionOf = (text: string) => {
   return compiled.condition;
 };
 
-/** Whether it holds when all went well, when something failed, and when the run is being ended. */
+/** Whether each condition holds after success, after a failure, and while the run is being cancelled. */
 const cases: Record<string, [boolean, boolean, boolean]> = {
   true: [true, false, false],
   false: [false, false, false],
@@ -63,14 +63,14 @@ test.each(Object.entries(cases))("%s", (text, want) => {
   expect(found).toEqual(want.map((holds) => ({ ok: true, holds })));
 });
 
-test("a condition that has no value says where", () => {
+test("a condition that cannot be evaluated reports the position", () => {
   expect(evaluateCondition(conditionOf("fromJSON(env.V)"), values, well)).toEqual({
     ok: false,
     message: expect.stringMatching(/^fromJSON\(env\.V\) at 1:1: fromJSON cannot parse its argument/),
   });
 });
 
-test("a text that is one expression has its value, and every other text a text", () => {
+test("a string that is a single expression has its value, and any other string stays a string", () => {
   const given = {
     list: "${{ fromJSON('[1, {\"a\": null}]') }}",
     text: "v${{ inputs.count }}",
@@ -87,7 +87,7 @@ test("a text that is one expression has its value, and every other text a text",
   expect(compileValue({ a: ["x", { b: 1 }] }, scopes.strategy, "matrix").value).toMatchObject({ kind: "constant" });
 });
 
-test("errors in a value have the path of their text", () => {
+test("errors in a value have the path of their string", () => {
   const { errors } = compileValue({ a: ["x", { b: "${{ nope }}" }] }, scopes.strategy, "matrix");
   expect(errors.map(({ path, message }) => [path, message])).toEqual([["matrix.a[1].b", '1:5: unknown name "nope"']]);
   const missing = compileValue(["${{ needs.n.outputs.x }}"], scopes.strategy, "matrix");

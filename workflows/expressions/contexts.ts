@@ -1,20 +1,20 @@
 import { leaf, type Members, membersOf, type Shape, same, valuesOf } from "./shape.ts";
 
-/** A job that another one needs, as far as expressions see it. */
+/** A needed job, as expressions see it. */
 export interface NeededJob {
   readonly id: string;
-  /** Names of its declared outputs; absent when nobody knows them yet. */
+  /** Names of its declared outputs, or undefined if they are not known yet. */
   readonly outputs: readonly string[] | undefined;
 }
 
-/** A step, as far as later expressions see it. */
+/** A step, as later expressions see it. */
 export interface KnownStep {
   readonly name: string;
-  /** Names of its outputs, for a step that uses an Action or waits for a Resume; absent when it may write anything. */
+  /** Names of the outputs of a step that uses an Action or waits for a Resume. Absent if the step may write any output. */
   readonly outputs?: readonly string[] | undefined;
 }
 
-/** `run`: the WorkflowRun. */
+/** The `run` context, which describes the WorkflowRun. */
 export const runContext: Shape = membersOf(
   "property",
   ["name", "uid", "namespace", "workflow", "attempt", "reason", "message"].map((name) => [name, leaf]),
@@ -36,13 +36,13 @@ export const inputsContext = (names: readonly string[]): Shape => valuesOf("inpu
 
 export const envContext = (names: readonly string[]): Shape => valuesOf("variable", names);
 
-/** @param keys of the matrix; undefined when it is computed at run time */
+/** @param keys the matrix keys, or undefined if the matrix is computed at run time */
 export const matrixContext = (keys: readonly string[] | undefined): Shape => ({
   ...valuesOf("matrix value", keys),
   deep: true,
 });
 
-/** `needs` of a job: its direct needs. */
+/** Builds a job's `needs` context from its direct needs. */
 export function needsContext(job: string, jobs: readonly string[], needs: readonly NeededJob[]): Members {
   return {
     ...jobsContext(needs),
@@ -55,7 +55,7 @@ export function needsContext(job: string, jobs: readonly string[], needs: readon
   };
 }
 
-/** `jobs` of the outputs of a workflow: all of them. */
+/** Builds the `jobs` context for a workflow's outputs, which includes all jobs. */
 export const jobsContext = (jobs: readonly NeededJob[]): Members =>
   membersOf(
     "job",
@@ -83,7 +83,7 @@ const scriptContext = stepContext();
  * all steps.
  */
 export function stepsContext(steps: readonly KnownStep[]): (index: number) => Members {
-  // Few jobs refer to their steps, so the index is made when it is asked for.
+  // Few jobs refer to their steps, so the index is built lazily.
   let byName: Map<string, number> | undefined;
   const indexOf = (name: string) => {
     byName ??= new Map(steps.map((step, index): [string, number] => [step.name.toLowerCase(), index]).reverse());

@@ -1,7 +1,7 @@
 import { data } from "@actions/expressions";
 import { SecretInExpression, SecretReference } from "./secrets.ts";
 
-/** A JSON value as the expression engine holds it. */
+/** Converts a JSON value to the expression engine's representation. */
 export function toData(value: unknown): data.ExpressionData {
   if (value === null || value === undefined) return new data.Null();
   if (typeof value === "string") return new data.StringData(value);
@@ -10,13 +10,13 @@ export function toData(value: unknown): data.ExpressionData {
   if (value instanceof SecretReference) throw new SecretInExpression();
   if (Array.isArray(value)) return new data.Array(...value.map(toData));
   const dictionary = new data.Dictionary();
-  // The engine keeps its index in a plain object, in which `constructor` and the like seem to be there already.
+  // The engine's index is a plain object, in which inherited names such as `constructor` would appear to exist.
   Reflect.set(dictionary, "indexMap", Object.create(null));
   for (const [name, member] of Object.entries(value)) dictionary.add(name, toData(member));
   return dictionary;
 }
 
-/** The JSON value that the engine holds. */
+/** Converts an engine value to JSON. */
 export function fromData(value: data.ExpressionData): unknown {
   switch (value.kind) {
     case data.Kind.Array:

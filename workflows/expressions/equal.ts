@@ -1,13 +1,15 @@
 /**
- * Comparing without case. The engine compares capital letters, and the capital of `ß` is two letters; GitHub compares texts letter by
- * letter (.NET's OrdinalIgnoreCase).
+ * Case-insensitive comparison. The engine compares upper-case strings, and `ß` becomes two letters in upper case. GitHub
+ * compares strings letter by letter (.NET's OrdinalIgnoreCase).
  */
 import { data } from "@actions/expressions";
 import { equals } from "@actions/expressions/result";
 
 type Value = data.ExpressionData;
 
-/** Capitals, where a letter has one of its own: `ß` has two, and that of the dotless `ı` belongs to `i`. */
+/**
+ * Upper-cases only letters with a one-to-one mapping. `ß` maps to two letters, and the dotless `ı` shares its capital with `i`.
+ */
 const folded = (value: Value): string =>
   value.coerceString().replace(/[a-z]+|[^\p{ASCII}ı]/gu, (letters) => {
     const capitals = letters.toUpperCase();
@@ -23,7 +25,7 @@ export function isEqual(left: Value, right: Value): boolean {
 const inText = (method: "startsWith" | "endsWith" | "includes") => (whole: Value, part: Value) =>
   whole.primitive && part.primitive && folded(whole)[method](folded(part));
 
-/** The functions that look for one value in another, by their names in small letters. */
+/** The functions that search for one value in another, by lower-case name. */
 export const searches: ReadonlyMap<string, (whole: Value, part: Value) => boolean> = new Map([
   ["startswith", inText("startsWith")],
   ["endswith", inText("endsWith")],

@@ -106,13 +106,13 @@ test.each(Object.entries(failures))("fails: %s", (text, want) => {
   expect(evaluate(text)).toEqual({ ok: false, message: expect.stringMatching(want) });
 });
 
-test("a step whose outputs nobody knows has none", () => {
+test("a step with unknown outputs has none", () => {
   const { template } = compileTemplate(`\${{ steps.a.outputs.x }}`, scope, "run");
   expect(evaluateTemplate(template, {})).toEqual({
     ok: false,
     message: expect.stringMatching(/has no "steps"/),
   });
-  // What is no object has no members.
+  // A value that is not an object has no members.
   expect(evaluateTemplate(template, { steps: { a: "x" } })).toEqual({
     ok: false,
     message: expect.stringMatching(/steps\.a has no "outputs"$/),
@@ -125,7 +125,7 @@ const bombs: Record<string, string> = {
   join: `join(fromJSON('[${"1,".repeat(2000)}1]'), steps.b.outputs.big)`,
 };
 
-test.each(Object.entries(bombs))("a bomb of %s is refused before it is built", (_, source) => {
+test.each(Object.entries(bombs))("a bomb of %s is rejected before it is built", (_, source) => {
   expect(evaluate(`«${source}»`)).toEqual({
     ok: false,
     message: expect.stringMatching(/would be longer than 1048576 characters/),

@@ -23,7 +23,7 @@ import { isOr, type Reference } from "./resolve.ts";
 import { SecretInExpression } from "./secrets.ts";
 import { same } from "./shape.ts";
 
-/** What the contexts hold at run time: plain JSON, e.g. `{steps: {build: {outputs: {tag: "v1"}}}}`. */
+/** The run-time values of the contexts as plain JSON, such as `{steps: {build: {outputs: {tag: "v1"}}}}`. */
 export interface ContextValues {
   readonly [name: string]: unknown;
 }
@@ -33,15 +33,16 @@ export type Evaluated =
   /** `message` names the expression and the member that is missing; the reason is always ExpressionFailed. */
   | { readonly ok: false; readonly message: string };
 
-/** A name that does not exist at run time. `||` catches it, nothing else does. */
+/** Thrown for a name that does not exist at run time. Only `||` catches it. */
 class MissingValue extends Error {
   override readonly name = "MissingValue";
 }
 
 /**
- * The text of one expression. A value that is missing is an error, never the empty text: `a || 'default'` allows it.
+ * Evaluates one expression to a string. A missing value is an error instead of an empty string. Use `a || 'default'` to allow
+ * it.
  *
- * @param text of the field, for the position in messages
+ * @param text the field's text, for positions in messages
  */
 export function evaluateExpression(expression: Expression, values: ContextValues, text: string): Evaluated {
   const failed = (error: unknown): Evaluated => ({ ok: false, message: errorAt(expression, text, error) });
@@ -64,10 +65,10 @@ export function evaluateExpression(expression: Expression, values: ContextValues
 
 export type EvaluatedValue =
   | { readonly ok: true; readonly value: unknown }
-  /** As of {@link Evaluated}. */
+  /** See {@link Evaluated}. */
   | { readonly ok: false; readonly message: string };
 
-/** The JSON value of one expression; like its text, it is never missing. */
+/** Evaluates one expression to a JSON value. A missing value is an error here too. */
 export function evaluateValue(expression: Expression, values: ContextValues, text: string): EvaluatedValue {
   try {
     return { ok: true, value: fromData(new StrictEvaluator(expression, values).evaluate()) };
@@ -76,7 +77,7 @@ export function evaluateValue(expression: Expression, values: ContextValues, tex
   }
 }
 
-/** The text with every expression replaced by its value. Not for scripts: they take values as variables. */
+/** Replaces every expression in a string with its value. Do not use it for scripts, which receive values as variables. */
 export function evaluateTemplate(template: Template, values: ContextValues): Evaluated {
   let out = "";
   let from = 0;
@@ -91,7 +92,7 @@ export function evaluateTemplate(template: Template, values: ContextValues): Eva
 
 export type ConditionResult =
   | { readonly ok: true; readonly holds: boolean }
-  /** As of {@link Evaluated}. */
+  /** See {@link Evaluated}. */
   | { readonly ok: false; readonly message: string };
 
 /**
@@ -115,7 +116,7 @@ export function evaluateCondition(condition: Condition, values: ContextValues, p
   }
 }
 
-/** Whether the expression is one value of `matrix`, however deep. */
+/** Reports whether the expression is a single `matrix` value, at any depth. */
 function isOfMatrix({ tree, references }: Expression): boolean {
   let node = tree;
   while (node instanceof Grouping) node = node.group;
@@ -129,7 +130,7 @@ function errorAt(expression: Expression, text: string, error: unknown): string {
   return `${text.slice(expression.start, expression.end)} at ${line}:${column}: ${message}`;
 }
 
-/** The engine, except that names of contexts are looked up by us: own members only, and a missing one is an error. */
+/** Extends the engine with strict context lookups. Only own members count, and a missing member is an error. */
 class StrictEvaluator extends Evaluator {
   readonly #references: ReadonlyMap<Expr, Reference>;
   readonly #values: ContextValues;
@@ -168,7 +169,7 @@ class StrictEvaluator extends Evaluator {
     return new data.BooleanData(holds === (type === TokenType.EQUAL_EQUAL));
   }
 
-  /** `a || b`: a name that is missing in `a` counts as no value, because the author says what to take then. */
+  /** In `a || b`, a missing name in `a` counts as no value, because the author provided a fallback. */
   override visitLogical(node: Logical): data.ExpressionData {
     if (!isOr(node)) return super.visitLogical(node);
     for (const arg of node.args.slice(0, -1)) {
@@ -180,7 +181,7 @@ class StrictEvaluator extends Evaluator {
     return this.eval(last);
   }
 
-  /** `case(...)`: what is not chosen is not looked at. */
+  /** `case(...)` evaluates only the selected branch. */
   override visitFunctionCall(node: FunctionCall): data.ExpressionData {
     if (node.functionName.lexeme.toLowerCase() !== "case") return super.visitFunctionCall(node);
     for (let index = 0; index + 1 < node.args.length; index += 2) {
@@ -199,7 +200,7 @@ class StrictEvaluator extends Evaluator {
     try {
       return this.eval(node);
     } catch (error) {
-      // The engine wraps what an index throws.
+      // The engine wraps errors that an index throws.
       const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
       if (cause instanceof MissingValue) return undefined;
       throw error;
@@ -216,7 +217,7 @@ class StrictEvaluator extends Evaluator {
     return value;
   }
 
-  /** A reference to all values whose node has an index of its own takes the key from that index. */
+  /** If a reference to all values has its own index, the key comes from that index. */
   #computedKey(path: readonly string[], node: IndexAccess): string[] {
     if (node.index instanceof Literal) return [];
     const key = this.eval(node.index);
@@ -225,14 +226,14 @@ class StrictEvaluator extends Evaluator {
   }
 }
 
-/** For conditions: what is missing is no value. */
+/** Evaluates conditions, in which a missing name has no value instead of being an error. */
 class LenientEvaluator extends StrictEvaluator {
   protected override valueAt(path: readonly string[]): data.ExpressionData {
     try {
       return super.valueAt(path);
     } catch (error) {
       if (error instanceof MissingValue) return new data.Null();
-      // `if: env.TOKEN != ''` is how GitHub's manual asks whether there is a secret.
+      // GitHub's manual uses `if: env.TOKEN != ''` to check whether a secret is set.
       if (error instanceof SecretInExpression) return new data.StringData("***");
       throw error;
     }
@@ -240,8 +241,8 @@ class LenientEvaluator extends StrictEvaluator {
 }
 
 /**
- * What may well be missing is the empty text: a value that only some combinations of a matrix have, and the outputs of a step or job that
- * did not succeed, which may never have come to writing them.
+ * Reports whether a missing value is an empty string. This applies to values that only some matrix combinations have, and to
+ * outputs of a step or job that did not succeed and may not have written them.
  */
 function isEmptyWhenMissing([context = "", name, outputs, key]: readonly string[], values: ContextValues): boolean {
   if (context === "matrix") return name !== undefined;

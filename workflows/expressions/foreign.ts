@@ -1,6 +1,6 @@
 import { secretAdvice } from "./secrets.ts";
 
-/** Contexts and functions of GitHub Actions that are not here, with what to write instead. Names in lower case. */
+/** Unsupported contexts and functions of GitHub Actions, by lower-case name, with what to write instead. */
 export const foreignNames: ReadonlyMap<string, string> = new Map([
   ["github", "Use run.name, run.workflow or run.attempt, or pass the value as an input."],
   ["secrets", secretAdvice],

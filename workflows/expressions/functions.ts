@@ -5,7 +5,7 @@ import { toData } from "./data.ts";
 import { searches } from "./equal.ts";
 import { limits } from "./limits.ts";
 
-/** The functions that expressions may call, as people write them. Names are compared without case. */
+/** The functions that expressions may call, in their usual spelling. Names are case-insensitive. */
 export const functionNames = [
   "contains",
   "startsWith",
@@ -18,12 +18,12 @@ export const functionNames = [
   "words",
 ] as const;
 
-/** The functions of an `if` that ask how things went so far. */
+/** The functions with which an `if` checks the outcome so far. */
 export const statusFunctions = ["success", "failure", "always", "cancelled"] as const;
 
 const known: ReadonlyMap<string, string> = new Map(functionNames.map((name) => [name.toLowerCase(), name]));
 
-/** Whether there is a function of that name, in any case. */
+/** Reports whether a function with this name exists, ignoring case. */
 export function isFunction(name: string): boolean {
   return known.has(name.toLowerCase());
 }
@@ -40,7 +40,7 @@ export interface Progress {
   readonly cancelled: boolean;
 }
 
-/** The functions of an `if`: the same, and the status functions. */
+/** Returns the functions for an `if`, which include the status functions. */
 export function withStatus(progress: Progress): Map<string, FunctionDefinition> {
   const answer = (name: string, value: boolean): [string, FunctionDefinition] => [
     name,
@@ -62,8 +62,8 @@ export const ownFunctions: readonly FunctionDefinition[] = [
 ];
 
 /**
- * The engine's functions, with a bound on what they build: the length of a result is computed before it is made, because one
- * `format` of a few thousand characters could otherwise fill the memory.
+ * The engine's functions, with a limit on the size of their results. The length is computed before the result is built, because
+ * a single `format` of a few thousand characters could exhaust memory.
  */
 export const functions: Map<string, FunctionDefinition> = new Map(
   [...known.keys()].map((name) => [name, bounded(name)]),
@@ -84,7 +84,7 @@ function bounded(name: string): FunctionDefinition {
   return { ...original, call };
 }
 
-/** An upper bound of the length of what the function returns; 0 where it cannot be longer than what goes in. */
+/** Returns an upper bound for the length of a function's result, or 0 if it cannot be longer than its input. */
 function estimate(name: string, args: readonly data.ExpressionData[]): number {
   const [first, second] = args;
   if (first === undefined) return 0;
@@ -100,7 +100,7 @@ function estimate(name: string, args: readonly data.ExpressionData[]): number {
   return 0;
 }
 
-/** As the engine's, but members named like those of every JavaScript object (`constructor`) are not lost. */
+/** Like the engine's fromJSON, but preserves members with inherited names such as `constructor`. */
 function fromJSON(value: data.ExpressionData | undefined): data.ExpressionData {
   const text = value?.coerceString() ?? "";
   if (text.trim() === "") throw new Error("the argument of fromJSON is empty");

@@ -1,20 +1,20 @@
 /**
- * Bounds of expressions. They keep the work of one admission request and of one evaluation small whatever is written: all
- * numbers are far above what real workflows use.
+ * Limits on expressions. They keep each admission request and each evaluation cheap for any input, and are far above what real
+ * workflows use.
  */
 export const limits = {
-  /** Characters of one expression; as long as the longest field that is a single expression. */
+  /** Characters in one expression. Matches the longest field that is a single expression. */
   expressionLength: 8192,
-  /** Tokens of one expression; the parser recurses, so this also bounds its stack. */
+  /** Tokens in one expression. The parser is recursive, so this also limits its stack. */
   expressionTokens: 1000,
-  /** Expressions in one field; each one of a script becomes an environment variable. */
+  /** Expressions in one field. Each expression in a script becomes an environment variable. */
   expressionsInField: 256,
   /** Expressions in one workflow. */
   expressionsInWorkflow: 8192,
-  /** Characters of any value while evaluating; outputs have at most 8 KiB each and 64 KiB together. */
+  /** Characters in any value during evaluation. Outputs are limited to 8 KiB each and 64 KiB in total. */
   valueLength: 1_048_576,
-  /** Characters of the value of an environment variable of a Run (as in its schema). */
+  /** Characters in the value of a Run's environment variable. Matches the schema. */
   variableLength: 32_768,
-  /** Characters of all values that one script takes, so that the Run stays well below the size limit of objects. */
+  /** Characters in all values of one script, so that the Run stays well below the object size limit. */
   variablesLength: 262_144,
 } as const;

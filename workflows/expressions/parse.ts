@@ -8,10 +8,10 @@ import { functionNames, isFunction, isStatusFunction, ownFunctions, statusFuncti
 import { limits } from "./limits.ts";
 import type { Scope } from "./scopes.ts";
 
-/** All contexts that some place knows. */
+/** All contexts that are available in any scope. */
 const contextNames = new Set(["inputs", "env", "needs", "jobs", "steps", "matrix", "strategy", "run", "job"]);
 
-/** The tree of an expression; `column` of every token in it is its offset in the text, `line` is 0. */
+/** The syntax tree of an expression. Each token's `column` is its offset in the text, and its `line` is 0. */
 export type ParseResult =
   | { readonly ok: true; readonly tree: Expr }
   | { readonly ok: false; readonly offset: number; readonly message: string; readonly advice?: string };
@@ -31,9 +31,12 @@ export function parseExpression(source: string, scope: Scope): ParseResult {
   return result;
 }
 
-/** Workflows say the same again and again, and each is compiled several times: at admission, for its status, for each run. */
+/**
+ * Caches parse results. Workflows repeat expressions, and each workflow is compiled at admission, for its status, and for each
+ * run.
+ */
 const known = new Map<string, ParseResult>();
-/** With at most so many, of at most so many characters, that are a few megabytes. */
+/** These limits on the number and length of entries keep the cache to a few megabytes. */
 const maxKnown = 2000;
 const maxKnownLength = 200;
 
@@ -97,7 +100,7 @@ function strangerError({ lexeme, range }: Token, scope: Scope): ParseResult {
   };
 }
 
-/** Puts offsets into the tokens. Between tokens there is only white space, so each begins at the next other character. */
+/** Sets the tokens' offsets. Only white space separates tokens, so each starts at the next non-space character. */
 function placeTokens(tokens: readonly Token[], source: string): void {
   let offset = 0;
   for (const token of tokens) {

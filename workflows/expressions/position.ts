@@ -7,7 +7,7 @@ export interface Position {
   readonly column: number;
 }
 
-/** Longest part of a line that an excerpt shows. */
+/** The maximum length of a line in an excerpt. */
 const excerptWidth = 100;
 
 export function positionAt(text: string, offset: number): Position {

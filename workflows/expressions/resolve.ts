@@ -19,8 +19,8 @@ import { type Shape, same } from "./shape.ts";
 /** What an expression refers to. */
 export interface Reference {
   /**
-   * Names from the context on, spelled as the spec spells them, e.g. `["steps", "build", "outputs", "tag"]`. Without the last
-   * key it means all values together; what follows a whole context or a deep value is the evaluator's.
+   * The names, starting with the context and spelled as in the spec, such as `["steps", "build", "outputs", "tag"]`. Without the
+   * last key, it refers to all values. The evaluator handles anything after a whole context or a deep value.
    */
   readonly path: readonly string[];
 }
@@ -33,14 +33,14 @@ export interface ResolveError {
 }
 
 export interface Resolved {
-  /** The nodes of the tree that stand for values of contexts. A node with a key that is computed is followed at run time. */
+  /** The tree nodes that refer to context values. A node with a computed key is resolved at run time. */
   readonly references: ReadonlyMap<Expr, Reference>;
   readonly errors: readonly ResolveError[];
   /** Names of the functions that are called, in lower case. */
   readonly functions: ReadonlySet<string>;
 }
 
-/** One step of `a.b['c']`: the name, or a computed index, and where it stands. */
+/** One step of `a.b['c']`, which is a name or a computed index, with its position. */
 interface Link {
   readonly node: IndexAccess;
   readonly name: string | undefined;
@@ -48,12 +48,12 @@ interface Link {
   readonly offset: number;
 }
 
-/** Follows every context access of an expression through the scope. */
+/** Resolves every context access of an expression in the scope. */
 export function resolveReferences(tree: Expr, scope: Scope): Resolved {
   const references = new Map<Expr, Reference>();
   const errors: ResolveError[] = [];
   const functions = new Set<string>();
-  /** @param whole whether an object can stand there: as an argument of toJSON, for example. */
+  /** @param whole whether an object is allowed there, for example as an argument of toJSON */
   const visit = (node: Expr, whole = false): void => {
     if (node instanceof Grouping) visit(node.group, whole);
     else if (node instanceof Unary) visit(node.expr);
@@ -148,7 +148,10 @@ function follow(
   };
 }
 
-/** `needs.*.result`: the names after the star must be known to some member. The evaluator goes through the members. */
+/**
+ * Resolves a wildcard such as `needs.*.result`. At least one member must have the names after the star. The evaluator iterates
+ * over the members.
+ */
 function allMembers(
   links: readonly Link[],
   index: number,
@@ -168,7 +171,7 @@ function allMembers(
   };
 }
 
-/** The key of a value. There may be nothing after it: values of contexts are texts. */
+/** Resolves the key of a value. Nothing may follow it, because context values are strings. */
 function lastLink(
   links: readonly Link[],
   index: number,

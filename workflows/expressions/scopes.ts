@@ -17,9 +17,9 @@ import type { Shape } from "./shape.ts";
 export interface Scope {
   /** The contexts by name, e.g. `steps` and `needs`. */
   readonly contexts: ReadonlyMap<string, Shape>;
-  /** Whether success(), failure(), always() and cancelled() may be called: in `if` only, as on GitHub. */
+  /** Whether success(), failure(), always() and cancelled() may be called. As on GitHub, only an `if` allows them. */
   readonly status: boolean;
-  /** The place, for messages: `the if of a job`. */
+  /** Describes the field for messages, such as `the if of a job`. */
   readonly place: string;
 }
 
@@ -42,7 +42,7 @@ export function workflowScopes(inputs: readonly string[], jobs: readonly NeededJ
 
 /** The scopes of the steps in a job or an Action. */
 export interface StepScopes {
-  /** The `if`. It is asked before the variables of the step itself are computed. */
+  /** The scope of `if`, which is evaluated before the step's own variables. */
   readonly condition: Scope;
   readonly env: Scope;
   /** `run`, `with` and everything else. */
@@ -54,7 +54,7 @@ export interface JobScopes {
   readonly strategy: Scope;
   /** `env`, `runs-on`, `with` and `continue-on-error`. */
   readonly head: Scope;
-  /** @param variables of the step itself */
+  /** @param variables the step's own variables */
   step(index: number, variables: readonly string[]): StepScopes;
   readonly outputs: Scope;
 }
@@ -69,7 +69,7 @@ export interface JobScopeOptions {
   readonly steps: readonly KnownStep[];
   /** Variables of the workflow and of the job. */
   readonly variables: readonly string[];
-  /** Whether it has a matrix, and its keys as far as they are known. */
+  /** The job's matrix, if it has one, with its keys if they are known. */
   readonly matrix: { readonly keys: readonly string[] | undefined } | undefined;
 }
 
@@ -110,7 +110,7 @@ export function actionScopes(inputs: readonly string[], steps: readonly KnownSte
   };
 }
 
-/** Most steps have few expressions or none, so each scope is made when it is asked for. */
+/** Most steps have few expressions or none, so each scope is built lazily. */
 function stepScopes(
   known: Readonly<Record<string, Shape>>,
   variables: readonly string[],

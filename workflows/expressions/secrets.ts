@@ -1,6 +1,6 @@
-/** `secrets.NAME`. No controller ever has its value: it is handed on as a reference, which the agent of the Pod resolves. */
+/** Handles `secrets.NAME`. Controllers never have the value. They pass on a reference, which the Pod's agent resolves. */
 
-/** Stands for the value. A class, so that no text or JSON of a user can pass for one. */
+/** A placeholder for the value. It is a class, so that no user string or JSON can imitate it. */
 export class SecretReference {
   readonly key: string;
 
@@ -12,13 +12,13 @@ export class SecretReference {
 export const secretAdvice =
   "Pass the secret unchanged: use ${{ secrets.NAME }} in a script, or as the entire value of a variable in env.";
 
-/** An expression has tried to compute with one. */
+/** Thrown when an expression tries to compute with a secret. */
 export class SecretInExpression extends Error {
   override readonly name = "SecretInExpression";
   override readonly message = `the value is a secret, which expressions cannot read. ${secretAdvice}`;
 }
 
-/** The secret that an expression is, and nothing else. Keys are in upper case, as GitHub keeps them. */
+/** Returns the secret if the expression consists only of a secret reference. Keys are upper-case, as on GitHub. */
 export function secretNamedBy(source: string): SecretReference | undefined {
   const [, name] = /^secrets\.([a-z_]\w{0,252})$/i.exec(source.trim()) ?? [];
   return name === undefined ? undefined : new SecretReference(name.toUpperCase());

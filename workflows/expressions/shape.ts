@@ -10,11 +10,11 @@ export interface Members {
   readonly kind: "members";
   /** What a member is called, e.g. `step`. */
   readonly noun: string;
-  /** The member of that name in any case, spelled as the spec spells it. */
+  /** Finds a member by name, ignoring case, and returns the name as the spec spells it. */
   find(name: string): { readonly name: string; readonly shape: Shape } | undefined;
   /** Names of all members. */
   names(): readonly string[];
-  /** Why a name that people may expect is not there, e.g. because the step comes later. */
+  /** Explains why an expected name is unavailable, for example because the step comes later. */
   explain?(name: string): string | undefined;
 }
 
@@ -23,9 +23,12 @@ export interface Values {
   readonly kind: "values";
   /** What a value is called, e.g. `output`. */
   readonly noun: string;
-  /** The keys that can be there; absent when anything can. */
+  /** The possible keys. Absent if any key is possible. */
   readonly keys?: readonly string[];
-  /** Values may be objects and lists, with members that only the run time knows. Otherwise they are texts, numbers and truth values. */
+  /**
+   * Set if values may be objects and lists whose members are known only at run time. Otherwise, they are strings, numbers and
+   * booleans.
+   */
   readonly deep?: true;
 }
 
@@ -36,13 +39,13 @@ export interface Leaf {
 
 export const leaf: Leaf = { kind: "leaf" };
 
-/** Names in expressions are compared without case. */
+/** Names in expressions are case-insensitive. */
 export function same(a: string, b: string): boolean {
   return a === b || a.toLowerCase() === b.toLowerCase();
 }
 
 export function membersOf(noun: string, members: readonly (readonly [name: string, shape: Shape])[]): Members {
-  // Names that differ only in case do not occur together where the spec is right; where it is not, the first one is meant.
+  // A valid spec has no names that differ only in case. In an invalid spec, the first name wins.
   const byName = new Map(members.toReversed().map(([name, shape]) => [name.toLowerCase(), { name, shape }]));
   return {
     kind: "members",

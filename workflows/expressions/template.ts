@@ -28,7 +28,10 @@ export function splitTemplate(text: string): SplitResult {
   return { ok: true, spans };
 }
 
-/** Offset of the `}}` that ends the expression, or -1. A doubled quote leaves a string and enters it again, which is the same. */
+/**
+ * Returns the offset of the `}}` that ends the expression, or -1. A doubled quote needs no special handling, because it leaves
+ * the string and enters it again.
+ */
 function closingOf(text: string, from: number): number {
   let quoted = false;
   for (let i = from; i < text.length; i++) {

@@ -14,7 +14,7 @@ export type ValueTemplate =
   | { readonly kind: "list"; readonly items: readonly ValueTemplate[] }
   | { readonly kind: "map"; readonly members: readonly (readonly [name: string, value: ValueTemplate])[] };
 
-/** Compiles every text in a JSON value. */
+/** Compiles every string in a JSON value. */
 export function compileValue(
   value: unknown,
   scope: Scope,
@@ -46,7 +46,7 @@ export type ValueResult =
   | { readonly ok: true; readonly value: unknown }
   | { readonly ok: false; readonly message: string };
 
-/** The JSON value with all expressions filled in. */
+/** Returns the JSON value with all expressions evaluated. */
 export function evaluateValueTemplate(value: ValueTemplate, values: ContextValues): ValueResult {
   switch (value.kind) {
     case "constant":

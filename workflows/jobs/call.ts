@@ -8,7 +8,7 @@ import { checkUsedName } from "../used-name.ts";
 import { useErrors } from "../uses.ts";
 import type { JobCompileContext, JobKind } from "./kind.ts";
 
-/** A job with `uses`: a Workflow, which becomes a child WorkflowRun. */
+/** A job with `uses`, which runs a Workflow as a child WorkflowRun. */
 export const callJob: JobKind<WorkflowWork> = {
   foreign: {
     "runs-on": "Remove it. Each job in the called Workflow sets its own runs-on.",
@@ -25,7 +25,7 @@ function* compile(job: PlainJob, { path, scopes, workflow }: JobCompileContext):
   const { uses: name = "" } = job;
   const wrong = checkUsedName("Workflow", name, under(path, "uses"));
   if (wrong.length > 0) return { work: { kind: "workflow", workflow: name, with: new Map() }, errors: wrong };
-  // Compiling what is used may be long work: others get their turn before it.
+  // Compiling the used Workflow may take long, so yield first.
   yield;
   const used = workflow.uses.workflow(name);
   const inputs = used.kind === "plan" ? used.plan.inputs : undefined;

@@ -27,13 +27,13 @@ export interface JobCompileContext {
   readonly workflow: Workflow;
 }
 
-/** One kind of job: all that the language of workflows knows of it. */
+/** Everything that the workflow language knows about one kind of job. */
 export interface JobKind<JobWork> {
-  /** Fields of a job that mean nothing here, and what to do instead. */
+  /** The job fields that do not apply to this kind, with what to do instead. */
   readonly foreign: Readonly<Partial<Record<keyof PlainJob, string>>>;
-  /** Whether it has the variables of the workflow. */
+  /** Whether the job inherits the workflow's variables. */
   readonly inheritsEnv: boolean;
   compile(spec: PlainJob, context: JobCompileContext): Work<CompiledWork<JobWork>>;
-  /** All texts of it that may have expressions, without those of its steps. */
+  /** Returns the job's strings that may contain expressions, excluding its steps. */
   templates(work: JobWork): readonly Template[];
 }

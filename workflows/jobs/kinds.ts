@@ -10,7 +10,7 @@ import { stepsJob } from "./steps.ts";
 
 type JobWork = JobPlan["work"];
 
-/** All kinds of jobs, by the field of the job that says which one it is. */
+/** All kinds of jobs, by the field that selects the kind. */
 const byField = { steps: stepsJob, uses: callJob } as const;
 const fields = Object.keys(byField) as (keyof typeof byField)[];
 
@@ -19,7 +19,7 @@ const byWork: { readonly [Kind in JobWork["kind"]]: JobKind<Extract<JobWork, { k
   workflow: callJob,
 };
 
-/** The kind of a job that compiled. */
+/** Returns the kind of a compiled job. */
 export const jobKind = (work: JobWork): JobKind<JobWork> => byWork[work.kind];
 
 const nothing: StepsWork = { kind: "steps", runsOn: { text: "", expressions: [] }, steps: [] };

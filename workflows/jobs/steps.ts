@@ -10,7 +10,7 @@ import { runtimeFor, runtimeName } from "../runtime-name.ts";
 import type { CompiledWork } from "../steps/kind.ts";
 import type { JobCompileContext, JobKind } from "./kind.ts";
 
-/** A job with `steps`: a chain of them on one Runtime. */
+/** A job with `steps`, which run in sequence on one Runtime. */
 export const stepsJob: JobKind<StepsWork> = {
   foreign: { with: "Use env to set variables. The with field only passes inputs to a called Workflow." },
   inheritsEnv: true,

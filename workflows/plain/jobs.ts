@@ -31,7 +31,10 @@ const Service = Type.Object(
   closed("a map with image and, optionally, env, ports and options"),
 );
 
-/** The jobs of a workflow in their plain form; what is wrong with another one is added to `errors`. @param path of the jobs */
+/**
+ * Normalizes a workflow's jobs to their plain form, and adds any problems to `errors`.
+ * @param path the field path of the jobs
+ */
 export function plainJobs(
   { jobs, defaults }: Pick<WorkflowSpec, "jobs" | "defaults">,
   path = "spec.jobs",
@@ -99,6 +102,6 @@ function githubSteps(job: JobSpec): PlainStep[] {
   });
 }
 
-/** Ids of jobs that admission has taken, each after those that it needs. */
+/** Returns the ids of admitted jobs in topological order. */
 export const jobOrder = (jobs: WorkflowSpec["jobs"]): readonly string[] =>
   buildGraph(plainJobs({ jobs }), "").graph.order;

@@ -1,4 +1,7 @@
-/** A workflow has many ways to say one thing, as on GitHub. The compiler knows one, the plain one; this folder brings the others there. */
+/**
+ * As on GitHub, a workflow can express the same thing in many ways. The compiler understands only the plain form, and this
+ * folder normalizes the others to it.
+ */
 import type { Static, TSchema } from "@sinclair/typebox";
 import { Errors } from "@sinclair/typebox/errors";
 import type { FieldError, PathSegment } from "#api/field-error.ts";
@@ -9,7 +12,7 @@ import type { StepTask } from "../github/contract.ts";
 
 export interface PlainStep extends StepSpec {
   readonly name: string;
-  /** Where it is written, from its job or Action. */
+  /** The path at which it is written, relative to its job or Action. */
   readonly origin: readonly PathSegment[];
   /** The name to display, which can contain spaces and expressions. */
   readonly title?: string;
@@ -41,5 +44,8 @@ export function hasForm<Form extends TSchema>(
   return false;
 }
 
-/** Options of a form that has no other keys. @param description what to write */
+/**
+ * Returns the options for a form that allows no other keys.
+ * @param description what to write
+ */
 export const closed = (description = "") => ({ additionalProperties: false, description });

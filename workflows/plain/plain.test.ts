@@ -8,7 +8,7 @@ const workflow = (job: object, top: object = {}): WorkflowSpec => ({
   jobs: { a: { "runs-on": "bash", steps: [{ run: "true" }], ...job } },
 });
 
-test("a step is known by its id, its name or what it does, and a name that is written stands", () => {
+test("a step is identified by its id, its name or its content, and an explicit name is kept", () => {
   const steps = [
     { run: "make" },
     { name: "make", run: "x" },
@@ -25,7 +25,7 @@ test("a step is known by its id, its name or what it does, and a name that is wr
   ]);
 });
 
-test("the step wins over the defaults of its job, and these over those of the workflow", () => {
+test("a step overrides its job's defaults, which override the workflow's", () => {
   const steps = [{ run: "x" }, { run: "x", shell: "node" }, { run: "#!/bin/x" }, { suspend: {} }];
   const spec = workflow(
     { steps, defaults: { run: { shell: "sh" } } },
@@ -58,6 +58,6 @@ test.each([
   ["on.schedule[0].timeZone", {}, schedule({ timeZone: "Europe/Atlantis" })],
   ["on.schedule[0].concurrencyPolicy", {}, schedule({ concurrencyPolicy: "Queue" })],
   ["on.schedule[0].inputs.none", {}, schedule({ inputs: { none: 1 } })],
-])("what is wrong with %s is said there", (path, job, top) => {
+])("an error in %s is reported at that path", (path, job, top) => {
   expect(workflowErrors(workflow(job, top)).map((error) => error.path)).toEqual([`spec.${path}`]);
 });

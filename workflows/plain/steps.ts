@@ -7,7 +7,7 @@ import { nameSteps } from "../github/step-names.ts";
 import type { PlainStep } from "./model.ts";
 
 export interface NormalizeContext {
-  /** Of the job or Action. */
+  /** The path of the job or Action. */
   readonly path: string;
   readonly errors: FieldError[];
   readonly defaults?: NonNullable<JobSpec["defaults"]>["run"];
@@ -37,7 +37,7 @@ export function plainSteps(steps: readonly StepSpec[], around: NormalizeContext)
   return [...all.map(([step]) => step), ...all.flatMap(([, ...post]) => post).reverse()];
 }
 
-/** `timeout-minutes` of a job or step as `timeout`. */
+/** Converts a job's or step's `timeout-minutes` to `timeout`. */
 export function plainTimeout(spec: Pick<StepSpec, "timeout" | "timeout-minutes">, { path, errors }: NormalizeContext) {
   const written = spec["timeout-minutes"];
   if (written === undefined) return {};

@@ -12,7 +12,7 @@ const text = Type.String({ maxLength: 8192 });
 const mapOf = <Of extends TSchema>(of: Of) => Type.Record(Type.String(), of, { maxProperties: 64 });
 const optional = <Keys extends TProperties>(keys: Keys, advice = "") => Type.Partial(Type.Object(keys), closed(advice));
 
-/** `cron` and `timezone` are GitHub's words, the others those of a CronJob. */
+/** `cron` and `timezone` come from GitHub, and the other fields from CronJob. */
 const Schedule = Type.Object(
   {
     cron: Type.String({ maxLength: 256 }),

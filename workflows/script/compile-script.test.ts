@@ -49,7 +49,7 @@ test.each(Object.entries(sources))("%s", (_, { text, language, options, want }) 
   expect(sourceOf(text, language, options)).toBe(want);
 });
 
-test("a step fails with its first command that fails", () => {
+test("a step fails at its first failed command", () => {
   const source = sourceOf("printf a\nfalse\nprintf b", "bash");
   expect(runSource("bash", source, [""]).printed).toEqual(["aexit 1"]);
 });
@@ -62,18 +62,18 @@ test.each([
   expect(runSource("bash", source, [""]).printed).toEqual([want]);
 });
 
-test("a message of the shell has the line of the user's text", () => {
+test("shell messages have the line numbers of the user's script", () => {
   const source = sourceOf("true\n\nno-such-command @", "bash");
   expect(runSource("bash", source, [""]).stderr).toMatch(/line 3: no-such-command/);
 });
 
-test("a program that nobody knows takes no expressions", () => {
+test("a script for an unknown program cannot have expressions", () => {
   expect(refusals("other", "x\n @")).toEqual([
     expect.stringMatching(/^2:2: expressions cannot be used in this script/),
   ]);
 });
 
-test("a script that grows over the limit of a Run is refused", () => {
+test("a script that grows beyond a Run's limit is rejected", () => {
   expect(sourceOf(`${"#".repeat(262_130)}\n@`, "node")).toMatch(
     /refused: the script has \d+ characters including its variables/,
   );

@@ -24,11 +24,11 @@ export interface ScriptVariable {
 }
 
 /**
- * A script whose text does not depend on any value: each expression became a reference to an environment variable. So no value
- * can ever become code of the program that reads the script.
+ * A script whose text does not depend on any value. Each expression is replaced with a reference to an environment variable, so
+ * a value can never become code.
  */
 export interface Script {
-  /** What goes into `source.inline` of the child Run. */
+  /** The child Run's `source.inline`. */
   readonly source: string;
   /** The variables that it refers to, each with the expression that gives its value. */
   readonly variables: readonly ScriptVariable[];
@@ -39,7 +39,7 @@ export interface Script {
 export interface ScriptOptions {
   /** Names of variables that the step sets itself. */
   readonly taken?: Iterable<string>;
-  /** `shell` of the step, where it is written. */
+  /** The step's `shell`, if it is set. */
   readonly shell?: Shell | undefined;
 }
 
@@ -47,7 +47,7 @@ export type ScriptResult =
   | { readonly ok: true; readonly script: Script }
   | { readonly ok: false; readonly errors: readonly FieldError[] };
 
-/** Most characters of `source.inline` of a Run. */
+/** The maximum length of a Run's `source.inline`. */
 const maxSource = boundOf(RunSpec.properties.source.properties.inline);
 
 const placers: Readonly<Record<Exclude<Language, "other">, Placer>> = {
@@ -58,10 +58,10 @@ const placers: Readonly<Record<Exclude<Language, "other">, Placer>> = {
 };
 
 /**
- * The script of a step. Scripts for bash and sh end at the first command that fails, as on GitHub (`bash -e`); where the step asks for
- * bash by name, a pipe fails with any of its commands (`bash -eo pipefail`).
+ * Compiles a step's script. As on GitHub, bash and sh scripts exit at the first failed command (`bash -e`), and an explicit
+ * `shell: bash` also enables `pipefail` (`bash -eo pipefail`).
  *
- * @param path of the field, e.g. `spec.jobs.build.steps[0].run`
+ * @param path the field's path, such as `spec.jobs.build.steps[0].run`
  */
 export function compileScript(
   template: Template,
@@ -133,7 +133,7 @@ function misplacedWords(expression: Expression, placement: Placement | undefined
   };
 }
 
-/** The expressions of a shell script that stand without quotes and are one word all the same. */
+/** Returns the unquoted expressions of a shell script, which are still treated as one word. */
 export function unquotedValues({ text, expressions }: Template, language: Language | undefined): readonly Expression[] {
   if (expressions.length === 0 || (language !== "bash" && language !== "sh")) return [];
   const found = placers[language](text, expressions);
@@ -153,7 +153,7 @@ function substitute(
   let source = "";
   let from = 0;
   for (const [index, expression] of expressions.entries()) {
-    // The same expression has the same value everywhere in the script: one variable is enough.
+    // An expression has the same value throughout the script, so one variable is enough.
     const key = expression.source.trim();
     const name = names.get(key) ?? `${prefix}${names.size + 1}`;
     if (!names.has(key)) {
@@ -171,7 +171,7 @@ function substitute(
   return { source: source + text.slice(from), variables };
 }
 
-/** `KRT_EXPR_`, made longer until neither the script nor the step's own variables have such a name. */
+/** Returns `KRT_EXPR_`, extended until it collides with nothing in the script or the step's variables. */
 function namePrefix(text: string, taken: Iterable<string>): string {
   const names = [...taken];
   let prefix = "KRT_EXPR_";
@@ -179,7 +179,7 @@ function namePrefix(text: string, taken: Iterable<string>): string {
   return prefix;
 }
 
-/** On the line that is there already, so that line numbers in messages of the shell stay those of the user's text. */
+/** Prepends to an existing line, so that line numbers in shell messages match the user's script. */
 function beginWith(source: string, begin: string): string {
   const lineEnd = source.indexOf("\n");
   if (!source.startsWith("#!")) return `${begin}${source}`;

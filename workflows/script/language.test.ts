@@ -37,7 +37,7 @@ test.each(Object.entries(runtimes))("%s", (_, { server, want }) => {
   expect(runtimeLanguage(server === undefined ? {} : { server })).toBe(want);
 });
 
-test("a #! line wins over the Runtime, and without both nothing is known", () => {
+test("a #! line overrides the Runtime, and without either the language is unknown", () => {
   expect(languageOf("#!/bin/sh", "python")).toBe("sh");
   expect(languageOf("x", "python")).toBe("python");
   expect(languageOf("x", undefined)).toBeUndefined();

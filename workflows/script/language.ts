@@ -1,6 +1,6 @@
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 
-/** What reads a script. `other` is any program whose syntax we do not know. */
+/** A script's interpreter. `other` is any program with unknown syntax. */
 export type Language = "bash" | "sh" | "python" | "node" | "other";
 
 const programs: ReadonlyMap<string, Language> = new Map<string, Language>([
@@ -13,7 +13,7 @@ const programs: ReadonlyMap<string, Language> = new Map<string, Language>([
   ["nodejs", "node"],
 ]);
 
-/** The language that the first line `#!...` of a script asks for; `undefined` without such a line. */
+/** Returns the language that a script's `#!` line selects, or `undefined` if there is no such line. */
 export function shebangLanguage(text: string): Language | undefined {
   if (!text.startsWith("#!")) return undefined;
   const words = (text.slice(2).split("\n", 1)[0] ?? "").trim().split(/\s+/);
@@ -26,7 +26,10 @@ export function shebangLanguage(text: string): Language | undefined {
   return programs.get(program.replace(/[0-9.]+$/, "")) ?? "other";
 }
 
-/** The language of the scripts of a Runtime that have no `#!` line: its interpreter, bash when the built-in executor runs them. */
+/**
+ * Returns the language of a Runtime's scripts that have no `#!` line. This is its interpreter, or bash for the built-in
+ * executor.
+ */
 export function runtimeLanguage(spec: Pick<RuntimeSpec, "server">): Language {
   const { type = "Injected", interpreter, command } = spec.server ?? {};
   if (interpreter !== undefined) return interpreter;

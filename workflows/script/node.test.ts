@@ -49,6 +49,6 @@ const refused: Record<string, { script: string; want: RegExp }> = {
   },
 };
 
-test.each(Object.entries(refused))("refused in Node: %s", (_, { script, want }) => {
+test.each(Object.entries(refused))("rejected in Node: %s", (_, { script, want }) => {
   expect(refusals("node", script)).toEqual([expect.stringMatching(want)]);
 });

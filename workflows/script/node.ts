@@ -33,10 +33,10 @@ export function placeInNode(text: string, spans: readonly Span[]): readonly Plac
 }
 
 class NodeReader extends Cursor {
-  /** The last word or sign of code: tells a division from a regular expression. */
+  /** The last word or symbol of code, which distinguishes a division from a regular expression. */
   #last = "";
 
-  /** Code to the end of the text, or to the brace that closes what opened at `opened`. */
+  /** Reads code to the end of the text, or to the closing brace that matches `opened`. */
   readCode(opened?: number): void {
     for (let depth = 0; ; ) {
       if (this.done) {

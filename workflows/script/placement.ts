@@ -26,7 +26,7 @@ export class ScriptParseError extends Error {
   }
 }
 
-/** Reads a script of one language and answers for each expression, in order, or that it cannot follow the script. */
+/** Reads a script in one language and returns a placement for each expression in order, or a parse error. */
 export type Placer = (text: string, spans: readonly Span[]) => readonly Placement[] | ScriptParseError;
 
 /** Walks through a string that contains expressions. The reader for each language builds on this class. */
@@ -34,7 +34,7 @@ export class Cursor {
   readonly text: string;
   readonly placements: Placement[] = [];
   readonly #spans: readonly Span[];
-  /** Offset of the next character to read, and of the end of what may be read now. */
+  /** The offset of the next character, and the end of the currently readable range. */
   at = 0;
   end: number;
 
@@ -49,7 +49,7 @@ export class Cursor {
     return this.at < this.end ? (this.text[this.at] ?? "") : "";
   }
 
-  /** Whether every expression has its answer. */
+  /** Whether every expression has a placement. */
   get complete(): boolean {
     return this.placements.length === this.#spans.length;
   }
@@ -67,13 +67,13 @@ export class Cursor {
     return this.#spans[this.placements.length]?.start === offset;
   }
 
-  /** Whether the next expression lies before the offset. */
+  /** Whether the next expression starts before the offset. */
   spanBefore(offset: number): boolean {
     const span = this.#spans[this.placements.length];
     return span !== undefined && span.start < offset;
   }
 
-  /** Answers for the expression that begins here and goes on behind it. */
+  /** Records the placement of the expression that starts here, and moves past it. */
   place(placement: Placement): void {
     const span = this.#spans[this.placements.length];
     if (span?.start !== this.at)
@@ -86,7 +86,7 @@ export class Cursor {
     this.at = span.end;
   }
 
-  /** Answers the same for all expressions up to the offset and goes there. */
+  /** Records the same placement for all expressions up to the offset, and moves there. */
   placeUntil(offset: number, placement: Placement): void {
     while (this.spanBefore(offset)) {
       this.at = this.#spans[this.placements.length]?.start ?? offset;
@@ -96,7 +96,7 @@ export class Cursor {
   }
 }
 
-/** Runs a reader and turns the loss of its way into an answer. */
+/** Runs a reader, and returns a parse error instead of throwing it. */
 export function placed(cursor: Cursor, read: () => void): readonly Placement[] | ScriptParseError {
   try {
     read();

@@ -3,7 +3,7 @@ import { expectPrinted, hostileText, refusals } from "../testing/programs.ts";
 
 const same = (value: string) => value;
 
-/** Python writes to a stream of bytes, so that line ends stay as they are. */
+/** Write to Python's byte stream, so that line endings are preserved. */
 const print = (what: string) => `import sys; sys.stdout.buffer.write((${what}).encode())`;
 
 const places: Record<string, { script: string; want: (value: string) => string }> = {
@@ -43,11 +43,11 @@ const refused: Record<string, string> = {
   "in the code of a formatted string": `print(f"{'a' + @}")`,
 };
 
-test.each(Object.entries(refused))("refused in Python: %s", (_, script) => {
+test.each(Object.entries(refused))("rejected in Python: %s", (_, script) => {
   expect(refusals("python", script)).toEqual([expect.stringMatching(/cannot appear inside a Python string/)]);
 });
 
-test("a string that is not closed is pointed at", () => {
+test("an unterminated string is reported with its position", () => {
   expect(refusals("python", `x = @\ny = "a\nz = 1`)).toEqual([
     expect.stringMatching(/^2:5: this string is not closed/),
   ]);

@@ -40,7 +40,7 @@ class PythonReader extends Cursor {
     } else this.at++;
   }
 
-  /** Whether a string begins here. Names are read as a whole, so a prefix is never the end of a name. */
+  /** Reports whether a string starts here. Names are read whole, so the end of a name is never mistaken for a prefix. */
   #stringHere(): boolean {
     stringStart.lastIndex = this.at;
     return stringStart.test(this.text);
@@ -65,7 +65,7 @@ class PythonReader extends Cursor {
     this.at += quote.length;
   }
 
-  /** `{...}` in a formatted string: code, in which the same quotes may stand again. */
+  /** Reads `{...}` in an f-string. It is code, in which the same quotes may appear again. */
   #readField(start: number): void {
     this.at++;
     for (let depth = 1; depth > 0; ) {

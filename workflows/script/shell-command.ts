@@ -1,15 +1,15 @@
 import type { Refusal } from "./placement.ts";
 import { runsInput, runsNextWord } from "./shell-programs.ts";
 
-/** A word of a command as far as it is known before the script runs. */
+/** A word of a command, as far as it is known before the script runs. */
 export interface Word {
-  /** Its text without quotes; each value that is filled in later is one U+FFFC. */
+  /** The word without quotes. Each value that is substituted later is one U+FFFC. */
   text: string;
-  /** Whether any part is quoted or filled in: then it is no reserved word. */
+  /** Whether any part is quoted or substituted, in which case it is not a reserved word. */
   quoted: boolean;
 }
 
-/** Stands in the text of a word for what is filled in when the script runs. */
+/** The placeholder in a word for a value that is substituted at run time. */
 export const filled = "\uFFFC";
 
 const startsCommand = new Set(["if", "then", "else", "elif", "do", "while", "until", "!", "{", "time", "coproc"]);
@@ -25,7 +25,7 @@ const openSubscript = /^[A-Za-z_][A-Za-z0-9_]*\[[^\]]*$/;
 const useVariable =
   "Assign it to a shell variable first (name=EXPRESSION on a separate line), and validate the variable before you use it.";
 
-/** The simple command that is being read: knows which word would make code of a value. */
+/** The simple command that is being read. It detects the words in which a value would become code. */
 export class ShellCommand {
   /** Words before the command: a prefix and its options. */
   readonly #prefix: string[] = [];
@@ -38,7 +38,7 @@ export class ShellCommand {
     return this.#name === undefined;
   }
 
-  /** The command or reserved word; `undefined` as long as there is none. */
+  /** The command or reserved word, or `undefined` if none has been read yet. */
   get command(): string | undefined {
     return this.#name;
   }
@@ -62,12 +62,12 @@ export class ShellCommand {
     return copy;
   }
 
-  /** The next word is no argument: the file of a redirection, or the text of `<<<`. */
+  /** Marks the next word as a redirection's file or the string of `<<<`, instead of an argument. */
   redirect(target: "file" | "text"): void {
     this.#target = target;
   }
 
-  /** A word is complete. */
+  /** Adds a completed word. */
   add({ text, quoted }: Word): void {
     if (this.#target !== undefined) this.#target = undefined;
     else if (this.#name === "function" && text === "{") {
@@ -81,7 +81,7 @@ export class ShellCommand {
     else if (this.#prefix.length === 0 || !text.startsWith("-")) this.#name = text;
   }
 
-  /** Why an expression cannot stand at the end of the word read so far; nothing when it can. */
+  /** Returns why an expression is not allowed at the end of the current word, or undefined if it is allowed. */
   refusal(word: Word): Refusal | undefined {
     if (this.#target === "file") return undefined;
     if (this.#target === "text") return this.inputRefusal();
@@ -94,7 +94,7 @@ export class ShellCommand {
     return this.#name === undefined ? startRefusal(word) : this.#argumentRefusal(this.#name, word);
   }
 
-  /** Why an expression cannot stand in the text that the command reads from its standard input. */
+  /** Returns why an expression is not allowed in the command's standard input. */
   inputRefusal(): Refusal | undefined {
     const reader = this.#name === undefined ? undefined : runsInput([this.#name, ...this.#args]);
     return reader === undefined ? undefined : asCode(reader);
@@ -123,7 +123,7 @@ export class ShellCommand {
   }
 }
 
-/** Of an expression with which a command begins. */
+/** The rejection of an expression at the start of a command. */
 export const asCommand: Refusal = {
   message: "an expression cannot be used as a command name",
   advice:

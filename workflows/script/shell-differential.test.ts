@@ -6,10 +6,10 @@ import { templateOf } from "../testing/templates.ts";
 import { compileScript } from "./compile-script.ts";
 
 /**
- * A word without special characters means the same pasted or handed over, wherever it stands. So for this value, and only for
- * such, the shell itself is the judge of whether each place was read as the shell reads it.
+ * A word without special characters means the same whether it is pasted or passed in a variable. With such a value, the real
+ * shell can verify that each position was parsed correctly.
  */
-test.each(["bash", "sh"] as const)("%s reads every place as we do", (shell) => {
+test.each(["bash", "sh"] as const)("%s parses every position as the reader does", (shell) => {
   let compared = 0;
   fc.assert(
     fc.property(fc.array(shellScripts, { minLength: 1, maxLength: 2 }), (scripts) => {

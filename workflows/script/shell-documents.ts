@@ -3,20 +3,20 @@ import type { ShellCommand } from "./shell-command.ts";
 import { places, refusals } from "./shell-places.ts";
 import { ignoring, ShellWords } from "./shell-words.ts";
 
-/** A here-document that has been announced by `<<`; its text begins on the next line. */
+/** A here-document that `<<` has introduced. Its text starts on the next line. */
 export interface HereDocument {
   readonly delimiter: string;
-  /** Nothing is filled in when any part of the delimiter is quoted. */
+  /** Whether any part of the delimiter is quoted, which disables substitution. */
   readonly quoted: boolean;
-  /** `<<-`: tabs at the beginning of lines do not count. */
+  /** Set for `<<-`, which strips leading tabs. */
   readonly stripTabs: boolean;
-  /** Where it was announced. */
+  /** The offset of the `<<` operator. */
   readonly offset: number;
-  /** The command that reads it; complete once the text begins. */
+  /** The command that reads the document. It is complete by the time the text starts. */
   readonly command: ShellCommand;
 }
 
-/** Where a here-document is announced, and where its text begins and ends. */
+/** The offsets of a here-document's operator, and of the start and end of its text. */
 type Extent = Readonly<Record<"offset" | "start" | "end", number>> & {
   readonly delimiter: string;
   /** Set if the command reads the here-document as code. */
@@ -29,7 +29,7 @@ export const inQuotedDocument = (placement: Placement): Extent | undefined =>
 
 /** Reads here-documents. */
 export abstract class ShellDocuments extends ShellWords {
-  /** The operator `<<` or `<<-` and the word behind it. */
+  /** Reads the `<<` or `<<-` operator and the word after it. */
   protected readDelimiter(command: ShellCommand): HereDocument {
     const offset = this.at;
     this.at += 2;
@@ -59,7 +59,7 @@ export abstract class ShellDocuments extends ShellWords {
     return this.text.slice(start, this.at++);
   }
 
-  /** The text of a here-document, from the beginning of its first line to behind its last. */
+  /** Reads the text of a here-document, from the start of its first line to the end of its last. */
   protected readDocument(document: HereDocument): void {
     const { bodyEnd, next } = this.endOf(document);
     const refusal = document.command.inputRefusal();
@@ -81,7 +81,7 @@ export abstract class ShellDocuments extends ShellWords {
     this.at = next;
   }
 
-  /** Lines are compared as they stand, whatever substitution is open in the text: as bash does. */
+  /** Finds the end of a here-document. As in bash, lines are compared literally, even inside an open substitution. */
   private endOf({ delimiter, quoted, stripTabs, offset }: HereDocument): { bodyEnd: number; next: number } {
     let joined = "";
     for (let lineStart = this.at; lineStart < this.end; ) {
@@ -90,7 +90,7 @@ export abstract class ShellDocuments extends ShellWords {
       const raw = this.text.slice(lineStart, lineEnd);
       const line = joined + (stripTabs && joined === "" ? raw.replace(/^\t+/, "") : raw);
       if (line === delimiter) return { bodyEnd: lineStart, next: Math.min(lineEnd + 1, this.end) };
-      // Where things are filled in, a backslash at the end of a line joins it with the next one before they are compared.
+      // In an unquoted document, a trailing backslash joins a line with the next before they are compared.
       joined = !quoted && /(^|[^\\])(\\\\)*\\$/.test(raw) ? line.slice(0, -1) : "";
       lineStart = lineEnd + 1;
     }

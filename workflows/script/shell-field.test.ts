@@ -13,7 +13,7 @@ import { hostileText } from "../testing/programs.ts";
 
 const owner = { metadata: { name: "w", namespace: "n", uid: "u" }, spec: {} };
 
-/** The child Run of a step with that shell, on a Runtime whose own programs nobody knows. */
+/** Builds the child Run of a step with this shell, on a Runtime whose interpreter is unknown. */
 function runOf(shell: Shell, run: string, value: string): Run {
   const steps = [
     { name: "a", run: "true" },
@@ -36,7 +36,7 @@ function runOf(shell: Shell, run: string, value: string): Run {
   return withUid(child.run);
 }
 
-/** Starts the script as the executor does: it is executable, and its first line names its program. */
+/** Starts the script as the executor does, as an executable file with a `#!` line. */
 function execute({ spec }: Run) {
   const directory = mkdtempSync(join(tmpdir(), "krt-shell-"));
   const script = `${directory}.script`;
@@ -57,7 +57,7 @@ function execute({ spec }: Run) {
   }
 }
 
-/** Prints the value, and the variable of the step, in every way that the language has for it. */
+/** Each script prints the value and the step's variable in every way that its language supports. */
 const scripts: Record<Shell, string> = {
   bash: `printf '%s|' \${{ steps.a.outputs.v }} "\${{ steps.a.outputs.v }}" '\${{ steps.a.outputs.v }}' "$OWN" "\${{ env.OWN }}"`,
   sh: `printf '%s|' \${{ steps.a.outputs.v }} "\${{ steps.a.outputs.v }}" '\${{ steps.a.outputs.v }}' "$OWN" "\${{ env.OWN }}"`,
@@ -69,7 +69,7 @@ for (const text of [v, \`\${{ steps.a.outputs.v }}\`, v, process.env.OWN, \${{ e
 };
 
 test.each(Object.entries(scripts) as [Shell, string][])(
-  "quotes, $(), backticks and lines in a value stay a value for shell: %s",
+  "quotes, $(), backticks and newlines in a value stay data for shell: %s",
   (shell, script) => {
     for (const value of hostileText) {
       const own = `<${value}>`;

@@ -3,10 +3,10 @@ import { ShellCommand, type Word } from "./shell-command.ts";
 import type { HereDocument } from "./shell-documents.ts";
 import type { WordSink } from "./shell-words.ts";
 
-/** Where a `case` is: before `in`, in a pattern, or in the commands of a branch. */
+/** The current part of a `case`: before `in`, in a pattern, or in a branch's commands. */
 type CasePart = "word" | "pattern" | "body";
 
-/** What is known while a list of commands is read: the word and the command at hand, and the cases that are open. */
+/** The state while reading a list of commands, with the current word, the current command and the open `case` statements. */
 export class ShellList implements WordSink {
   /** Here-documents whose texts begin on the next line. */
   readonly documents: HereDocument[] = [];
@@ -14,7 +14,7 @@ export class ShellList implements WordSink {
   #word: Word | undefined;
   readonly #cases: CasePart[] = [];
 
-  /** The word at hand; `undefined` between words. */
+  /** The current word, or `undefined` between words. */
   get word(): string | undefined {
     return this.#word?.text;
   }
@@ -36,16 +36,16 @@ export class ShellList implements WordSink {
   }
 
   refusal(): Refusal | undefined {
-    // A pattern of a case is compared, whatever it says.
+    // A case pattern is only compared, whatever it contains.
     return this.inPattern ? undefined : this.command.refusal(this.#word ?? { text: "", quoted: false });
   }
 
-  /** Forgets the word: it was no word of the command. */
+  /** Discards the current word, which was not part of the command. */
   dropWord(): void {
     this.#word = undefined;
   }
 
-  /** The word at hand is complete. Answers whether it opens a test, `[[`. */
+  /** Completes the current word. Returns whether it is `[[`, which opens a test. */
   finishWord(): boolean {
     const word = this.#word;
     this.#word = undefined;
@@ -67,7 +67,7 @@ export class ShellList implements WordSink {
     return starts && this.command.command === "[[";
   }
 
-  /** The command at hand is complete; a case goes on over the ends of lines. */
+  /** Completes the current command. A `case` continues across lines. */
   endCommand(): void {
     if (this.inPattern) this.finishWord();
     else {
@@ -76,7 +76,7 @@ export class ShellList implements WordSink {
     }
   }
 
-  /** A parenthesis that closes a pattern: the commands of the branch follow. Answers whether it was one. */
+  /** Handles a parenthesis that may close a pattern and start a branch's commands. Returns whether it did. */
   closePattern(): boolean {
     if (!this.inPattern) return false;
     this.#cases[this.#cases.length - 1] = "body";
@@ -84,7 +84,9 @@ export class ShellList implements WordSink {
     return true;
   }
 
-  /** `;;`, `;&` or `;;&`: the next pattern follows. `esac;;` has left its own case: the sign belongs to the one around it. */
+  /**
+   * Handles `;;`, `;&` or `;;&`, after which the next pattern follows. In `esac;;`, the operator belongs to the enclosing case.
+   */
   endBranch(): void {
     if (this.#cases.length > 0) this.#cases[this.#cases.length - 1] = "pattern";
   }

@@ -1,12 +1,12 @@
-/** Programs that read program text, from an argument or from their standard input. */
+/** Programs that read code from an argument or from standard input. */
 
 interface Interpreter {
   readonly program: RegExp;
-  /** Flag before the argument that is program text. */
+  /** The flag that precedes the code argument. */
   readonly flag: RegExp;
   /** Whether there may be other arguments between the program and the flag, as in `su USER -c TEXT`. */
   readonly anywhere?: true;
-  /** Whether it reads its standard input as program text when it is given no file. */
+  /** Whether it reads code from standard input if no file is given. */
   readonly input?: true;
 }
 
@@ -21,17 +21,17 @@ const interpreters: readonly Interpreter[] = [
   { program: /^(su|runuser|script|flock)$/, flag: /^(-[A-Za-z]*c|--command)$/, anywhere: true },
 ];
 
-/** Options of ssh that have a value of their own. */
+/** The ssh options that take a value. */
 const sshOptionWithValue = /^-[BbcDEeFIiJLlmOopQRSWw]$/;
 
 const isOption = (word: string) => word.startsWith("-");
 const nameOf = (word: string) => word.slice(word.lastIndexOf("/") + 1);
 
 /**
- * What would run the next word of a command as code, e.g. `bash -c`. Looks for the program anywhere: `sudo`, `env`, `timeout 5` and
- * `find -exec` stand before others.
+ * Returns the program that would run the command's next word as code, such as `bash -c`. The program may appear anywhere,
+ * because `sudo`, `env`, `timeout 5` and `find -exec` can precede it.
  *
- * @param words of the command so far, the command itself first
+ * @param words the words so far, starting with the command
  */
 export function runsNextWord(words: readonly string[]): string | undefined {
   for (const { program, flag, anywhere } of interpreters) {
@@ -45,7 +45,10 @@ export function runsNextWord(words: readonly string[]): string | undefined {
   return sshCommand(words) === undefined ? undefined : "the remote shell of ssh";
 }
 
-/** What would run the standard input of a command as code, e.g. `bash` without a file; nothing when it is data. */
+/**
+ * Returns the program that would run the command's standard input as code, such as `bash` without a file. Returns undefined if
+ * the input is data.
+ */
 export function runsInput(words: readonly string[]): string | undefined {
   const [command = ""] = words;
   if (command === "." || command === "source") return command;
@@ -59,7 +62,7 @@ export function runsInput(words: readonly string[]): string | undefined {
   return sshCommand(words)?.length === 0 ? "the remote shell of ssh" : undefined;
 }
 
-/** The words that ssh hands to the other machine; `undefined` when it is not ssh or the machine is not named yet. */
+/** Returns the words that ssh passes to the remote host, or `undefined` if the command is not ssh or has no host yet. */
 function sshCommand(words: readonly string[]): readonly string[] | undefined {
   const at = words.findLastIndex((word) => nameOf(word) === "ssh");
   if (at < 0) return undefined;

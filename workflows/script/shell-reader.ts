@@ -124,7 +124,7 @@ export class ShellReader extends ShellDocuments {
       this.#wordListDepth = outer;
       list.grow(filled, true);
     } else if (/^\(\s*\)/.test(this.text.slice(start, start + 64))) {
-      // `name ()`: a function; its body is a command.
+      // `name ()` defines a function, whose body is a command.
       this.at = this.text.indexOf(")", start) + 1;
       list.endCommand();
     } else this.lost("unexpected parenthesis");
@@ -149,7 +149,7 @@ export class ShellReader extends ShellDocuments {
     }
   }
 
-  /** The words of an array or of an extended pattern, up to its closing parenthesis. */
+  /** Reads the words of an array or an extended pattern, up to its closing parenthesis. */
   #readWords(opened: number, kind: "array" | "pattern"): void {
     let text = "";
     const sink: WordSink = {
@@ -175,7 +175,7 @@ export class ShellReader extends ShellDocuments {
     this.at++;
   }
 
-  /** `[[ ... ]]`. Its `<`, `>`, `(`, `)`, `&&`, `||` and line ends are part of the test. */
+  /** Reads `[[ ... ]]`, in which `<`, `>`, `(`, `)`, `&&`, `||` and newlines are part of the test. */
   #readTest(command: ShellCommand): void {
     const start = this.at;
     const first = this.placements.length;

@@ -5,15 +5,15 @@ import { places, refusals } from "./shell-places.ts";
 
 export type Dialect = "bash" | "sh";
 
-/** Takes the pieces of a word as they are read. */
+/** Receives the pieces of a word as they are read. */
 export interface WordSink {
-  /** @param quoted whether the piece is quoted or filled in, so that the word is no reserved word */
+  /** @param quoted whether the piece is quoted or substituted, so that the word is not a reserved word */
   grow(text: string, quoted: boolean): void;
-  /** Why an expression cannot stand at the end of the word as it is now. */
+  /** Returns why an expression is not allowed at the current end of the word. */
   refusal(): Refusal | undefined;
 }
 
-/** Nobody needs the word: only where it ends. */
+/** Returns a sink that discards the word, for callers that only need to find its end. */
 export function ignoring(refusal?: Refusal): WordSink {
   return { grow: () => {}, refusal: () => refusal };
 }
@@ -27,10 +27,10 @@ export abstract class ShellWords extends Cursor {
     this.dialect = dialect;
   }
 
-  /** Commands up to the closing parenthesis of what opened at `opened`, or to the end of the text. */
+  /** Reads commands up to the closing parenthesis that matches `opened`, or to the end of the text. */
   protected abstract readList(opened: number | undefined): void;
 
-  /** A quoted or plain piece of a word. */
+  /** Reads a quoted or plain piece of a word. */
   protected readPiece(sink: WordSink): void {
     const { char } = this;
     if (char === "\\") {
@@ -47,7 +47,7 @@ export abstract class ShellWords extends Cursor {
     }
   }
 
-  /** One character or expansion where only `\`, `$` and backticks mean something: in double quotes and here-documents. */
+  /** Reads one character or expansion in double quotes or a here-document, where only `\`, `$` and backticks are special. */
   protected readExpanded(sink: WordSink): void {
     const { char } = this;
     if (char === "\\") this.readEscape(sink);
@@ -87,7 +87,7 @@ export abstract class ShellWords extends Cursor {
       this.readList(start);
     } else if (this.startsWith("${")) this.readParameter(inDoubleQuotes);
     else if (this.startsWith("$[") && this.dialect === "bash") this.readBrackets();
-    // `$$` and the like are variables of one character: what follows is no quote of the dollar sign.
+    // Special variables such as `$$` have one character, so a following quote does not combine with the dollar sign.
     else this.at += /^\$[$!?#*@0-9-]/.test(this.text.slice(start, start + 2)) ? 2 : 1;
   }
 
@@ -104,7 +104,7 @@ export abstract class ShellWords extends Cursor {
     this.at++;
   }
 
-  /** `$'...'`: a backslash protects the next character. */
+  /** Reads `$'...'`, in which a backslash escapes the next character. */
   private readDollarSingle(sink: WordSink): void {
     const start = this.at;
     if (this.dialect === "sh") {
@@ -149,7 +149,7 @@ export abstract class ShellWords extends Cursor {
     sink.grow(filled, true);
   }
 
-  /** `((...))` or `$((...))`. One that could also be a subshell in parentheses is not guessed at. */
+  /** Reads `((...))` or `$((...))`. It does not guess if the text could also be a nested subshell. */
   protected readArithmetic(opening: "((" | "$(("): void {
     const start = this.at;
     this.at += opening.length;
@@ -172,7 +172,7 @@ export abstract class ShellWords extends Cursor {
     }
   }
 
-  /** `$[...]`, the old form of `$((...))`. */
+  /** Reads `$[...]`, the old form of `$((...))`. */
   private readBrackets(): void {
     const start = this.at;
     this.at += 2;
@@ -185,8 +185,8 @@ export abstract class ShellWords extends Cursor {
   }
 
   /**
-   * `${...}`. Inside double quotes, `"${x:-it's}"`, a single quote is plain text in POSIX shells, except in the operators that take a
-   * pattern; bash wants it closed.
+   * Reads `${...}`. Inside double quotes, as in `"${x:-it's}"`, POSIX shells treat a single quote as plain text, except in
+   * operators that take a pattern. bash requires it to be closed.
    */
   private readParameter(inDoubleQuotes: boolean): void {
     const start = this.at;
@@ -207,7 +207,7 @@ export abstract class ShellWords extends Cursor {
     this.placeUntil(lineEnd < 0 ? this.end : Math.min(lineEnd, this.end), places.double);
   }
 
-  /** Refuses the expression that begins behind this character. */
+  /** Rejects the expression that starts after this character. */
   private refuseNext(refusal: Refusal): void {
     this.at++;
     this.place(refusal);
@@ -219,5 +219,5 @@ export abstract class ShellWords extends Cursor {
   }
 }
 
-/** A name, perhaps with an index, and an operator that takes a pattern. */
+/** A name with an optional index, followed by an operator that takes a pattern. */
 const parameterWithPattern = /^[!#]?(?:[A-Za-z_][A-Za-z0-9_]*|[0-9]+|[@*#?$!-])(?:\[[^\]]*\])?[#%/^,]/;

@@ -7,7 +7,7 @@ const withoutLastNewlines = (value: string) => value.replace(/\n+$/, "");
 
 type Case = { readonly script: string; readonly want: (value: string) => string };
 
-/** Places that bash and every POSIX shell read alike. */
+/** Positions that bash and every POSIX shell parse alike. */
 const anyShell: Record<string, Case> = {
   "an unquoted value is exactly one word": { script: `printf '<%s>' @ end`, want: (v) => `<${v}><end>` },
   "a value joins the text around it": { script: `printf '%s' --name=@.tgz`, want: (v) => `--name=${v}.tgz` },
@@ -84,7 +84,7 @@ const anyShell: Record<string, Case> = {
   },
 };
 
-/** Places that a POSIX shell reads in its own way. */
+/** Positions that a POSIX shell parses differently. */
 const onlySh: Record<string, Case> = {
   "behind a single quote inside braces in double quotes": {
     script: `printf '%s' "\${x:-it's}" '@'`,
@@ -92,7 +92,7 @@ const onlySh: Record<string, Case> = {
   },
 };
 
-/** Places that only bash knows. */
+/** Positions that exist only in bash. */
 const onlyBash: Record<string, Case> = {
   "in $'...'": { script: `printf '%s' $'it\\'s @ \\t'`, want: (v) => `it's ${v} \t` },
   'in $"..."': { script: `printf '%s' $"a @"`, want: (v) => `a ${v}` },
@@ -136,7 +136,7 @@ const calculated = /evaluate.*, which allows command injection/;
 const asName = /as a variable name/;
 const asCode = /would run the value as code/;
 
-/** Places at which a value would become code, or at which it could not be filled in. */
+/** Positions at which a value would become code or could not be substituted. */
 const refused: Record<string, { script: string; want: RegExp }> = {
   "as the command": { script: "@ --version", want: /an expression cannot be used as a command name/ },
   "as the command, quoted": { script: 'if "@"; then true; fi', want: /an expression cannot be used as a command name/ },
@@ -202,7 +202,7 @@ test.each(Object.entries(refused))("refused: %s", (_, { script, want }) => {
   expect(refusals("bash", script)).toEqual([expect.stringMatching(want)]);
 });
 
-/** Scripts that nobody can follow for certain: refused because of their text, not because of the place of the expression. */
+/** Scripts that cannot be parsed with certainty. They are rejected for their syntax, not for the expression's position. */
 const notFollowed: Record<string, { script: string; want: RegExp }> = {
   "a single quote is not closed": { script: "echo @ 'x", want: /^1:31: this single quote is not closed/ },
   "a double quote is not closed": { script: 'echo @\necho "x', want: /^2:6: this double quote is not closed/ },
@@ -231,11 +231,11 @@ test.each(Object.entries(notFollowed))("refused: %s", (_, { script, want }) => {
   expect(refusals("bash", script)).toEqual([expect.stringMatching(want)]);
 });
 
-test("quotes that shells understand differently are refused for sh", () => {
+test("quotes that shells parse differently are rejected for sh", () => {
   expect(refusals("sh", "echo $'it\\'s' @")).toEqual([expect.stringMatching(/different things in different shells/)]);
 });
 
-test("every expression that cannot stand at its place is reported", () => {
+test("every misplaced expression is reported", () => {
   expect(refusals("bash", "eval @\necho @\nlet @")).toEqual([
     expect.stringMatching(/^1:6: eval/),
     expect.stringMatching(/^3:5: let/),
@@ -272,7 +272,7 @@ const word: fc.Memo<{ script: string; text: string }> = fc.memo((depth) => {
   );
 });
 
-test("whatever is nested in whatever, each value arrives as it is", () => {
+test("each value arrives unchanged at any nesting", () => {
   const value = "a\"'\\$(touch pwned)`touch pwned`*é";
   fc.assert(
     fc.property(fc.array(word(4), { minLength: 4, maxLength: 6 }), (words) => {
@@ -290,7 +290,7 @@ test("a script of the largest size is read in time", () => {
   expect(refusals("bash", script)).toEqual([]);
 });
 
-test("deep nesting is refused, not a crash", () => {
+test("deep nesting is rejected without a crash", () => {
   expect(refusals("bash", `echo ${"$(".repeat(50_000)} @`)).toEqual([
     expect.stringMatching(/nested too deeply|not closed/),
   ]);

@@ -4,20 +4,20 @@ import { ShellReader } from "./shell-reader.ts";
 import type { Site } from "./shell-values.ts";
 
 /**
- * Places expressions in a script for bash or a POSIX shell. A value stands for exactly one word or a part of one, however the
- * place is quoted: it is never split, expanded, calculated or run.
+ * Substitutes expressions in a bash or POSIX shell script. A value is always exactly one word or part of a word, however it is
+ * quoted. It is never split, expanded, calculated or run.
  *
- * | place | becomes |
+ * | Position | Result |
  * | --- | --- |
  * | unquoted | `"${V}"` |
  * | in double quotes, in a here-document | `${V}` |
- * | in single quotes | the quotes are closed and opened again: `'"${V}"'` |
+ * | in single quotes | the quotes are closed and reopened: `'"${V}"'` |
  * | in a comment | `${V}` |
- * | in a here-document with quoted delimiter, arithmetic, an array index, `${...}`, backticks | refused |
- * | as the command, a name of a variable, or code for `eval`, another shell or an interpreter | refused |
+ * | in a here-document with a quoted delimiter, arithmetic, an array index, `${...}`, backticks | rejected |
+ * | as the command, a variable name, or code for `eval`, another shell or an interpreter | rejected |
  *
- * The text of the script does not depend on any value, so what is read wrongly here can spoil a word, but never make code of a value.
- * Texts that other programs read as their own small language (`sed`, `awk`) are the author's.
+ * The script's text does not depend on any value, so a parsing mistake here can corrupt a word but never turn a value into code.
+ * The author is responsible for strings that programs such as `sed` and `awk` interpret.
  */
 export function placeInShell(
   text: string,

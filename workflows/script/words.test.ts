@@ -6,7 +6,7 @@ import { evaluateTemplate } from "../expressions/evaluate.ts";
 import { scope } from "../testing/templates.ts";
 import { compileScript } from "./compile-script.ts";
 
-/** What a script prints for a value of `steps.a.outputs.v`, in a directory with the files a.py and b.py; or why it cannot run. */
+/** Returns what a script prints for a value of `steps.a.outputs.v` in a directory with a.py and b.py, or why it cannot run. */
 function printed(marked: string, v: string, language: "bash" | "sh" = "bash"): string {
   const text = marked.replaceAll("«", `\${{ words(steps.a.outputs.v`).replaceAll("»", ") }}");
   const { template, errors } = compileTemplate(text, scope, "run");
@@ -38,11 +38,11 @@ test.each(Object.entries(cases))("%s", (_, [script, value, want]) => {
   expect(printed(script, value)).toBe(want);
 });
 
-test.each(["*.py '*.js'", "*.py \\*.js"])("wildcards with and without quotes in one value are refused: %s", (value) => {
+test.each(["*.py '*.js'", "*.py \\*.js"])("quoted and unquoted wildcards in one value are rejected: %s", (value) => {
   expect(printed("printf '<%s>' «»", value)).toContain("mixes quoted and unquoted wildcards");
 });
 
-test("what only a shell could fill in is refused, in the words of the value", () => {
+test("syntax that only a shell could expand is rejected with a message about the value", () => {
   for (const value of ["$HOME/x", "$(reboot)", '"`reboot`"', "${x}"]) {
     expect(printed("echo «»", value)).toMatch(
       /^`words\(steps\.a\.outputs\.v\)`: the value contains a \$ or a backtick/,
@@ -51,16 +51,16 @@ test("what only a shell could fill in is refused, in the words of the value", ()
   expect(printed("printf '<%s>' «»", "'$HOME' 5$")).toBe("<$HOME><5$>");
 });
 
-test("several words do not stand in quotes", () => {
+test("several words cannot appear in quotes", () => {
   expect(printed('echo "«»"', "a b")).toMatch(/only be used in a shell script, outside quotes/);
 });
 
-test("sh splits by itself, and says where it cannot", () => {
+test("sh does its own splitting, and unsupported cases are reported", () => {
   expect(printed("printf '<%s>' «»", "a 'b' *.py", "sh")).toBe("<a><b><a.py><b.py>");
   expect(printed("printf '<%s>' «»", "'a b'", "sh")).toMatch(/sh does not support words with spaces/);
 });
 
-test("elsewhere words is the text itself", () => {
+test("elsewhere, words returns the string unchanged", () => {
   const { template } = compileTemplate(`x \${{ words('a  b') }}`, scope, "env");
   expect(evaluateTemplate(template, {})).toEqual({ ok: true, value: "x a  b" });
 });

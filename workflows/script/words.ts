@@ -2,19 +2,20 @@ import { FunctionCall } from "@actions/expressions/ast";
 import type { Expression } from "../expressions/compile.ts";
 
 /**
- * `${{ words(VALUE) }}`: where a shell script has it without quotes, the value is as many words as a shell would read in it, quotes
- * included, and file names for its wildcards. Nothing else of it means anything: it is split here, never read by the shell.
+ * Matches `${{ words(VALUE) }}`. When it is unquoted in a shell script, the value is split into words as a shell would,
+ * honouring quotes and expanding wildcards to file names. No other syntax has any effect, because the value is split here and
+ * never parsed by the shell.
  */
 export const isWords = ({ tree }: Expression): boolean =>
   tree instanceof FunctionCall && tree.functionName.lexeme.toLowerCase() === "words";
 
-/** How a script takes words: bash as an array, other shells as one text that they split themselves. */
+/** How a script receives words. bash gets an array, and other shells get one string that they split themselves. */
 export type WordsForm = "array" | "text";
 
-/** Ends each word of an array; no text has it. */
+/** Terminates each word of an array. It does not occur in text. */
 const end = "\u001f";
 
-/** A line for bash, without any word of the user: makes an array of the variable that {@link encodeWords} filled. */
+/** Returns a bash line that converts the variable from {@link encodeWords} to an array. The line contains no user input. */
 export const arrayOf = (name: string): string =>
   `IFS=$'\\037'; case $${name} in text*) set -f;; esac; ${name}_W=(\${${name}#*$'\\037'}); set +f; unset IFS; `;
 
@@ -44,7 +45,10 @@ interface Words {
   readonly hasQuotedWildcard: boolean;
 }
 
-/** Reads words as a shell does, as far as quotes, backslashes and white space go; or says what in the text only a shell could fill in. */
+/**
+ * Splits words as a shell does, handling quotes, backslashes and white space. Returns a message if the string has syntax that
+ * only a shell could expand.
+ */
 export function splitWords(text: string): Words | string {
   const words: string[] = [];
   let word: string | undefined;

@@ -7,7 +7,7 @@ import { checkUsedName } from "../used-name.ts";
 import { type Uses, useErrors } from "../uses.ts";
 import type { CompiledWork, StepKind } from "./kind.ts";
 
-/** A step with `uses`: the steps of an Action. */
+/** A step with `uses`, which runs the steps of an Action. */
 export const actionStep: StepKind<ActionWork> = {
   foreign: {
     "working-directory": "Set it on a run step.",

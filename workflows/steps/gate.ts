@@ -8,7 +8,7 @@ import { type FieldError, listOf, under } from "../field-error.ts";
 import type { GateWork } from "../plan.ts";
 import type { CompiledWork, StepKind } from "./kind.ts";
 
-/** A step with `suspend`: it waits for a Resume. */
+/** A step with `suspend`, which waits for a Resume. */
 export const gateStep: StepKind<GateWork> = {
   foreign: {
     "working-directory": "Set it on a run step.",

@@ -12,7 +12,7 @@ export interface StepCompileContext {
   readonly scopes: Pick<StepScopes, "rest">;
   /** Path of the step. */
   readonly path: string;
-  /** Language of the Runtime's scripts, as far as it is known. */
+  /** Language of the Runtime's scripts, if known. */
   readonly runtime: Language | undefined;
   readonly uses: Uses;
 }
@@ -22,15 +22,15 @@ export interface CompiledWork<Work> {
   readonly errors: readonly FieldError[];
 }
 
-/** One kind of step: all that the language of workflows knows of it. */
+/** Everything that the workflow language knows about one kind of step. */
 export interface StepKind<Work> {
-  /** Fields of a step that mean nothing here, and what to do instead. */
+  /** The step fields that do not apply to this kind, with what to do instead. */
   readonly foreign: Readonly<Partial<Record<keyof StepSpec, string>>>;
   /** Its `type` for node field selectors. */
   readonly node: "Step" | "Gate";
   compile(spec: StepSpec & Pick<PlainStep, "task">, context: StepCompileContext): CompiledWork<Work>;
-  /** All texts of it that may have expressions. */
+  /** Returns the step's strings that may contain expressions. */
   templates(work: Work): readonly Template[];
-  /** Steps that it consists of: the status lists them below it. */
+  /** Returns the nested steps, which the status lists under this step. */
   steps(work: Work): readonly StepPlan[];
 }

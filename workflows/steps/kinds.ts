@@ -12,7 +12,7 @@ import { scriptStep } from "./script.ts";
 
 type Work = StepPlan["work"];
 
-/** All kinds of steps, by the field of the step that says which one it is. */
+/** All kinds of steps, by the field that selects the kind. */
 const byField = {
   run: scriptStep,
   uses: actionStep,
@@ -30,7 +30,7 @@ const byWork: { readonly [Kind in Work["kind"]]: StepKind<Extract<Work, { kind: 
   builtIn: builtInStep,
 };
 
-/** The kind of a step that compiled. */
+/** Returns the kind of a compiled step. */
 export function stepKind<W extends Work>(work: W): StepKind<W> {
   return byWork[work.kind] as StepKind<Work> as StepKind<W>;
 }

@@ -7,10 +7,10 @@ import { compileScript } from "../script/compile-script.ts";
 import { languageOf } from "../script/language.ts";
 import type { CompiledWork, StepCompileContext, StepKind } from "./kind.ts";
 
-/** Names of `shell`. */
+/** The valid values of `shell`. */
 export const shells = ["bash", "sh", "python", "node"] as const satisfies readonly Shell[];
 
-/** A step with `run`: a script, which becomes a child Run. */
+/** A step with `run`, whose script becomes a child Run. */
 export const scriptStep: StepKind<ScriptWork> = {
   foreign: {
     with: "Use env to set variables. The with field only passes inputs to an Action.",
@@ -41,7 +41,7 @@ function compileRun({ run: text = "", shell }: StepSpec, context: StepCompileCon
     errors.push(invalid(under(step, "shell"), "the script already selects its interpreter with a #! line", advice));
   }
   const shellPart = known === undefined ? {} : { shell: known };
-  // Most scripts have no expression: then nobody needs to know what they may refer to.
+  // Most scripts have no expressions, and then no scope is needed.
   if (!text.includes("${{")) return { work: { kind: "run", run: { text, expressions: [] }, ...shellPart }, errors };
   const { template, errors: problems } = compileTemplate(text, scopes.rest, path, "anywhere");
   errors.push(...problems);

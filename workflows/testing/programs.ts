@@ -8,7 +8,7 @@ import { compileScript } from "../script/compile-script.ts";
 import type { Language } from "../script/language.ts";
 import { templateOf } from "./templates.ts";
 
-/** Values that become code, several words, options or other files wherever a shell, Python or JavaScript reads them as text. */
+/** Values that become code, several words, options or other files if a shell, Python or JavaScript parses them as source. */
 export const hostileValues: readonly string[] = [
   "",
   "two  words -n -e -- --help",
@@ -22,10 +22,10 @@ export const hostileValues: readonly string[] = [
   "é 日本 \u{1f600} \t\r",
 ];
 
-/** All of them in one, for programs that are slow to start. */
+/** All hostile values combined, for programs that are slow to start. */
 export const hostileText: readonly string[] = ["", hostileValues.join("\n")];
 
-/** What a name on PATH stands for; starting the program itself saves what a version manager in front of it costs. */
+/** Resolves a name on PATH to the actual program, which avoids the overhead of a version manager. */
 function pathOf(name: string): string {
   return spawnSync(name, ["-c", "import sys; print(sys.executable)"], { encoding: "utf8" }).stdout.trim() || name;
 }
@@ -39,7 +39,7 @@ function programOf(language: Exclude<Language, "other">): string {
   return python;
 }
 
-/** For each value: starts the program on the script with the value in the variable, and ends what it prints with a NUL. */
+/** Runs the script once per value, with the value in the variable, and terminates each output with a NUL. */
 const driver = `
 printf '%s' "$SOURCE" > "$SCRIPT"
 for name in $NAMES; do
@@ -47,7 +47,7 @@ for name in $NAMES; do
   printf '\\0'
 done`;
 
-/** What came of running a source once for each value. */
+/** The result of running a source once for each value. */
 export interface Ran {
   /** What it printed for each value. */
   readonly printed: readonly string[];
@@ -82,7 +82,10 @@ export function runSource(language: Exclude<Language, "other">, source: string, 
   }
 }
 
-/** Compiles a script (`@` is the value) and runs it with every hostile value: it prints what `want` makes of it, and does no harm. */
+/**
+ * Compiles a script in which `@` is the value, runs it with every hostile value, and asserts that it prints what `want` returns
+ * and does no harm.
+ */
 export function expectPrinted(
   language: Exclude<Language, "other">,
   text: string,
@@ -95,7 +98,7 @@ export function expectPrinted(
   expect(ran).toEqual({ printed: values.map(want), stderr: "", files: [] });
 }
 
-/** Why the script is refused: the messages. */
+/** Returns the messages with which the script is rejected. */
 export function refusals(language: Language, text: string): string[] {
   const result = compileScript(templateOf(text), language, "run");
   return result.ok ? [] : result.errors.map((error) => error.message);

@@ -1,13 +1,13 @@
 import fc from "fast-check";
 
 /**
- * Shell scripts of many forms in which `@` stands for the word `w`. They have no meaning, but they run, and what they print tells
- * how each place was read.
+ * Generates shell scripts of many forms, in which `@` represents the word `w`. They are meaningless but runnable, and their
+ * output shows how each position was parsed.
  */
 export const shellScripts: fc.Arbitrary<string> = fc.letrec<Record<"word" | "command" | "commands", string>>((tie) => {
   const word = tie("word");
   const commands = tie("commands");
-  /** A form with holes: `W` is a word, `C` are commands. */
+  /** Expands a template in which `W` is a word and `C` is a list of commands. */
   const form = (text: string): fc.Arbitrary<string> => {
     const parts = text.split(/([WC])/);
     return fc

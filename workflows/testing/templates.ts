@@ -13,7 +13,7 @@ export const scope = jobScopes({
   matrix: undefined,
 }).step(2, []).rest;
 
-/** The text with `@` as `${{ steps.a.outputs.v }}` and `€` as `${{ steps.b.outputs.w }}`, compiled. */
+/** Compiles a string in which `@` is `${{ steps.a.outputs.v }}` and `€` is `${{ steps.b.outputs.w }}`. */
 export function templateOf(text: string): Template {
   const full = text
     .replaceAll("€", "$\u0000{ steps.b.outputs.w }}")

@@ -18,11 +18,11 @@ import { noneUsed, type UsedRuns, usedBy } from "./used-runs.ts";
 export interface TreeNode {
   readonly name: string;
   readonly phase: WorkflowRunPhase | JobPhase | StepPhase | RunPhase;
-  /** From the start to the end, or to now; absent before the start. In milliseconds. */
+  /** Milliseconds from the start to the end, or to now. Undefined before the start. */
   readonly durationMs: number | undefined;
-  /** Remarks behind the name, e.g. `attempt 2`. */
+  /** Remarks shown after the name, such as `attempt 2`. */
   readonly remarks: readonly string[];
-  /** Why it is where it is; lines as they were written. */
+  /** Explains the node's phase. Line breaks are preserved. */
   readonly message: string | undefined;
   readonly outputs: readonly (readonly [name: string, value: string])[];
   readonly artifacts: readonly ArtifactRef[];
@@ -62,7 +62,7 @@ export function treeOf(run: WorkflowRun, now: number, order?: readonly string[],
 interface Branch {
   readonly now: number;
   readonly used: UsedRuns;
-  /** Runs from the top to this one. */
+  /** The nesting depth of this run. */
   readonly level: number;
 }
 
@@ -74,7 +74,7 @@ function jobNodes({ status }: WorkflowRun, branch: Branch, order?: readonly stri
     const index = order?.indexOf(id) ?? -1;
     return index >= 0 ? index : (parseTime(job.startTime) ?? Number.POSITIVE_INFINITY);
   };
-  // Jobs that have not started keep the order of the map: Infinity minus Infinity is no number.
+  // Jobs that have not started keep the map's order, because Infinity minus Infinity is NaN.
   jobs.sort((a, b) => place(a) - place(b) || 0);
   return jobs.map(([id, job]) => {
     const node = jobNode(id, job, branch);
@@ -86,11 +86,13 @@ function jobNodes({ status }: WorkflowRun, branch: Branch, order?: readonly stri
   });
 }
 
-/** Ids of the instances of a job with a matrix. */
+/** Returns the instance ids of a matrix job. */
 const instanceIds = (id: string, count: number): string[] =>
   Array.from({ length: count }, (_, index) => `${id}.${index}`);
 
-/** `test.0 (linux, 3.12)`: the id, which selectors take, and the values of an instance, which people know. */
+/**
+ * Formats a name such as `test.0 (linux, 3.12)`, with the id that selectors accept and the matrix values that users recognize.
+ */
 function jobName(id: string, { matrix }: JobStatus): string {
   if (typeof matrix !== "object" || matrix === null) return id;
   const values = Object.values(matrix).map((value) =>
@@ -99,7 +101,7 @@ function jobName(id: string, { matrix }: JobStatus): string {
   return values.length === 0 ? id : `${id} (${cut(values.join(", "), 60)})`;
 }
 
-/** A Run that belongs to no workflow, as a tree of one node. */
+/** Builds a single-node tree for a standalone Run. */
 export function runNode(run: Run, now: number): TreeNode {
   const status: Partial<RunStatus> = run.status ?? {};
   const { phase = "Pending", exitCode } = status;
@@ -122,7 +124,7 @@ function jobNode(id: string, job: JobStatus, branch: Branch): TreeNode {
     name: jobName(id, job),
     phase: job.phase,
     durationMs: durationOf(job, now),
-    // By this name a run that is a job can be resumed, stopped and looked at.
+    // Users need the child WorkflowRun's name to resume, stop or inspect it.
     remarks: [...attemptOf(job), ...(job.workflowRunName === undefined ? [] : [`as ${job.workflowRunName}`])],
     message: whyOf(job, job.phase) ?? (child && whyOf(lackOf(child) ?? {}, "")),
     outputs: sorted(job.outputs),
@@ -171,7 +173,7 @@ function attemptOf({ attempt = 1 }: { readonly attempt?: number }): string[] {
   return attempt > 1 ? [`attempt ${attempt}`] : [];
 }
 
-/** Reason and message; what went well needs no explanation. */
+/** Returns the reason and message. Success needs no explanation. */
 function whyOf(
   { reason, message }: { readonly reason?: string; readonly message?: string },
   phase: string,

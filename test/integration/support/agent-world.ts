@@ -33,18 +33,18 @@ export const pod = { name: "runtime-bash-1", uid: "pod-uid" };
 const namespace = "default";
 
 export interface Volumes {
-  /** What is mounted at `/workspace`. */
+  /** The volume mounted at `/workspace`. */
   readonly files: Files;
-  /** What is mounted for the artifact store. */
+  /** The volume of the artifact store. */
   readonly volume: Files;
 }
 
-/** Told before and after each call that an agent makes of the world; may end the agent there. */
+/** Called before and after each of an agent's port calls. It may kill the agent there. */
 export type Watcher = (point: string, when: "before" | "after") => void;
 
 /**
- * One Pod with a real agent on the embedded API server, under virtual time. The executor is simulated, files and
- * artifacts are in memory unless volumes are given; all of them outlive the agent, as they do in a Pod.
+ * One Pod with a real agent on the embedded API server, in virtual time. The executor is simulated, and files and artifacts are
+ * in memory unless volumes are given. All of them outlive the agent, as in a Pod.
  */
 export class AgentWorld {
   readonly clock = new VirtualClock();
@@ -58,22 +58,22 @@ export class AgentWorld {
   readonly sink = new MemorySink();
   readonly references = new MemoryReferences();
   readonly executor: SimulatedExecutor;
-  /** What the program of a Run does, by the name of the Run. */
+  /** The program of each Run, by Run name. */
   readonly programs = new Map<string, (attempt: number) => SimulatedProgram>();
   watcher: Watcher = () => {};
-  /** Asked before each such call: what the call waits for, if it is to wait; it fails as that does. */
+  /** Called before each port call. If it returns a promise, the call waits for it and fails if it rejects. */
   hold: (point: string, args: readonly unknown[]) => Promise<void> | undefined = () => undefined;
   /** The Pod whose agent is started next. */
   identity = pod;
   hasStore = true;
   runtimeUid = "runtime-uid";
-  /** Where the agent that is started next serves sessions and functions. */
+  /** The endpoint at which the next agent serves sessions and functions. */
   serviceEndpoint: Promise<RunEndpoint> = Promise.resolve({ protocol: "HTTP", url: "unix:/services" });
-  /** What the agent that is started next knows of the one before; default: nothing. */
+  /** The state that the next agent inherits from the previous agent. Defaults to none. */
   collections: Collections | undefined;
   agent: Agent | undefined;
   #alive = { yes: false };
-  /** Calls of volumes that are under way. */
+  /** The number of volume calls in progress. */
   #busy = 0;
 
   constructor({ files, volume }: Partial<Volumes> = {}) {
@@ -97,7 +97,7 @@ export class AgentWorld {
     return program?.(attempt) ?? { durationMs: 10 };
   }
 
-  /** Virtual time stands still while a call of a volume is under way: real ones take real time. */
+  /** Pauses virtual time during volume calls, because real volumes take real time. */
   #counted(files: Files): Files {
     return counted(files, (change) => {
       this.#busy += change;
@@ -139,7 +139,7 @@ export class AgentWorld {
     void this.agent.start().catch(() => {}); // a crash during the start
   }
 
-  /** Ends the agent as SIGKILL would: nothing that it still does reaches the world. */
+  /** Kills the agent as SIGKILL would, so that none of its later calls has any effect. */
   crash(): void {
     this.#alive.yes = false;
     this.agent?.stop();
@@ -153,7 +153,7 @@ export class AgentWorld {
       get: (target, key) => {
         const member: unknown = Reflect.get(target, key, target);
         if (typeof member !== "function" || typeof key !== "string") return member;
-        // Yields one thing after the other, in between the agent makes other calls.
+        // This method yields items one at a time, and the agent makes other calls in between.
         if (name === "store" && key === "list") return member.bind(target);
         return async (...args: unknown[]) => {
           const point = `${name}.${key}${key === "request" ? ` ${(args[0] as { method: string }).method}` : ""}`;
@@ -177,7 +177,7 @@ export class AgentWorld {
     return this.client.of(runs).create({ metadata: { name, namespace }, spec: { runtime: "bash", source, ...spec } });
   }
 
-  /** Moves a Run as its scheduler (or another writer) would. */
+  /** Applies an event to a Run as the scheduler or another writer would. */
   async move(name: string, event: RunEvent): Promise<Run> {
     for (;;) {
       const run = await this.run(name);
@@ -213,7 +213,7 @@ export class AgentWorld {
     return this.client.of(persistentWorkspaces).update({ ...made, status }, "status");
   }
 
-  /** Lets time pass, timer by timer, until `holds`; fails after so many virtual milliseconds. */
+  /** Advances time one timer at a time until `holds` is true. Fails after the given virtual milliseconds. */
   async until(holds: () => Promise<boolean> | boolean, ms = 600_000): Promise<void> {
     const limit = this.clock.now() + ms;
     for (;;) {
@@ -224,7 +224,7 @@ export class AgentWorld {
     }
   }
 
-  /** Until the Run has ended, or waits to be placed again. */
+  /** Waits until the Run has finished or is waiting to be scheduled again. */
   async untilOver(name: string): Promise<RunStatus> {
     await this.until(async () => !["Scheduled", "Running"].includes((await this.status(name)).phase));
     return this.status(name);

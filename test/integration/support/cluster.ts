@@ -110,8 +110,8 @@ export class TestCluster {
   }
 
   /**
-   * Resolves with the object once it satisfies `holds`; driven by its watch.
-   * @throws Error with the last state after `ms` milliseconds.
+   * Watches the object until it satisfies `holds`, and returns it.
+   * @throws Error with the last state after `ms` milliseconds
    */
   until<T extends KubeObject>(
     resource: ResourceType<T>,
@@ -122,17 +122,17 @@ export class TestCluster {
     return until(this.client, resource, { name, namespace }, holds, ms);
   }
 
-  /** Resolves when the Run has ended, however it did. */
+  /** Waits until the Run has finished in any phase. */
   finished(name: string, ms?: number): Promise<Run> {
     return this.until(runs, name, (run) => run.status?.completionTime !== undefined, ms);
   }
 
-  /** Resolves when the WorkflowRun has ended, however it did. */
+  /** Waits until the WorkflowRun has finished in any phase. */
   workflowFinished(name: string, ms?: number): Promise<WorkflowRun> {
     return this.until(workflowRuns, name, (run) => run.status?.completionTime !== undefined, ms);
   }
 
-  /** All that a Run printed, once it has ended: also what was still on its way then. */
+  /** Returns a Run's complete output after it finishes, including output that was still in flight. */
   async logOf(name: string): Promise<LogItem[]> {
     const logs = createLogs({ transport: this.client.transport, clock: systemClock, random: systemRandom });
     const all: LogItem[] = [];

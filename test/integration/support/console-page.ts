@@ -4,10 +4,10 @@ import type { LogItem } from "#api/log-api.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { type Ask, intentHeader, type ServerMessage } from "#console/protocol.ts";
 
-/** Something to follow, without the id that the page gives it. */
+/** A topic to follow, without the id that the page assigns. */
 type Topic = Ask extends infer One ? (One extends Ask ? Omit<One, "id"> : never) : never;
 
-/** What a browser that shows the console does, without a browser. */
+/** Simulates a browser that shows the console. */
 export class ConsolePage {
   readonly origin: string;
   cookie = "";
@@ -19,7 +19,7 @@ export class ConsolePage {
     this.origin = `${tls ? "https" : "http"}://127.0.0.1:${port}`;
   }
 
-  /** A request as the page sends it; `headers` overwrite its own. */
+  /** Sends a request as the page would. `headers` override the default headers. */
   async send(method: string, path: string, body?: unknown, headers: Record<string, string> = {}) {
     const response = await fetch(`${this.origin}${path}`, {
       method,
@@ -44,7 +44,7 @@ export class ConsolePage {
     return code;
   }
 
-  /** Opens the connection for live things. Rejects when the server turns it away. */
+  /** Opens the live-update connection. Rejects if the server denies it. */
   async live(headers: Record<string, string> = {}): Promise<Live> {
     const socket = new WebSocket(`${this.origin.replace("http", "ws")}/api/live`, {
       ...this.#tls,
@@ -80,13 +80,13 @@ export class Live {
     this.#socket.send(text);
   }
 
-  /** Follows something. @returns its id */
+  /** Follows a topic and returns its id. */
   follow(topic: Topic): number {
     this.#socket.send(JSON.stringify({ id: ++this.#lastId, ...topic }));
     return this.#lastId;
   }
 
-  /** Everything that was told of an id, once it satisfies `holds`. */
+  /** Waits until the messages for an id satisfy `holds`, and returns them. */
   async until(id: number, holds: (told: readonly ServerMessage[]) => boolean): Promise<readonly ServerMessage[]> {
     for (;;) {
       const told = this.#told.filter((one) => one.id === id);
@@ -95,7 +95,7 @@ export class Live {
     }
   }
 
-  /** The last state of an object that is watched, once it satisfies `holds`. */
+  /** Waits until a watched object satisfies `holds`, and returns it. */
   async object<T extends KubeObject>(id: number, holds: (object: T) => boolean): Promise<T> {
     let found: T | undefined;
     await this.until(id, (told) => {

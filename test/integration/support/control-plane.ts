@@ -20,7 +20,7 @@ export class ControlPlane {
   readonly #ending = new AbortController();
   #controllers: Controller[] = [];
 
-  /** @param admission rules beyond the schemas, for what a server refuses. */
+  /** @param admission additional rules by which the server rejects objects */
   constructor(admission: readonly AdmissionRule[] = []) {
     this.api = createApiServer({ crds: platformCrds(), clock: this.clock, random: seededRandom(3), admission });
     this.client = createClient(memoryTransport(this.api, this.clock));
@@ -45,7 +45,7 @@ export class ControlPlane {
     this.api.close();
   }
 
-  /** Lets everything run that needs no time to pass. */
+  /** Runs all work that is ready without advancing time. */
   async settle(): Promise<void> {
     for (let n = 0; n < 30; n++) await turn();
   }
@@ -74,7 +74,7 @@ export class ControlPlane {
     }
   }
 
-  /** Creates an object with a status, moved there as the transition rules allow. */
+  /** Creates an object and brings it to a status through allowed transitions. */
   async create<T extends KubeObject & { status?: object }>(
     resource: ResourceType<T>,
     object: New<NoInfer<T>>,

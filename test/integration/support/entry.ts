@@ -1,9 +1,9 @@
 import { join } from "node:path";
 
-/** Variable with the directory of the compiled programs, where the project of a test has them made. */
+/** The variable that names the directory of the compiled programs, if the test project compiles them. */
 export const programsVariable = "KRT_TEST_PROGRAMS";
 
-/** The file that starts a program in a test: compiled where that was done, otherwise from the sources. */
+/** Returns a program's entry file, which is the compiled file if available, or else the source. */
 export const programOf = (name: "krt" | "kruntimes"): string =>
   join(process.env[programsVariable] ?? join(import.meta.dirname, "../../.."), "bin", `${name}.mjs`);
 

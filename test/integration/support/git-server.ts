@@ -1,4 +1,4 @@
-/** A real Git server on this machine: https with a login of its own authority, and repositories that git itself serves. */
+/** A real local Git server, with https, a private CA and a login. git itself serves the repositories. */
 import { execFile, spawn } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -11,26 +11,26 @@ import { promisify } from "node:util";
 const run = promisify(execFile);
 
 export interface GitServer extends AsyncDisposable {
-  /** Address of the one repository. */
+  /** URL of the only repository. */
   readonly url: string;
   /** Directory of that repository. */
   readonly repository: string;
-  /** Certificate that it is to be trusted by. */
+  /** The CA certificate that clients must trust. */
   readonly ca: string;
-  /** Ids of its commits, the first one first. */
+  /** The commit ids, oldest first. */
   readonly commits: readonly string[];
   /** Passwords that were sent, in order. */
   readonly passwords: string[];
 }
 
 export interface GitServerOptions {
-  /** Both are asked for. */
+  /** The required username and password. */
   readonly login: { readonly username: string; readonly password: string };
-  /** Files of each commit of branch main, the first one first. */
+  /** The files of each commit on the main branch, oldest first. */
   readonly commits: readonly Readonly<Record<string, string>>[];
-  /** Address that it listens on and is reached by; default 127.0.0.1. */
+  /** The address that the server listens on and clients connect to. Defaults to 127.0.0.1. */
   readonly host?: string;
-  /** Said to those who do not log in. */
+  /** The message for clients that fail to log in. */
   readonly refusal?: string;
 }
 
@@ -66,7 +66,7 @@ export async function startGitServer(options: GitServerOptions): Promise<GitServ
   };
 }
 
-/** A request by the protocol of CGI, which `git http-backend` speaks. */
+/** Passes a request to `git http-backend` over CGI. */
 function serve(base: string, request: IncomingMessage, response: ServerResponse): void {
   const url = new URL(request.url ?? "", "https://server");
   const backend = spawn("git", ["http-backend"], {
@@ -85,7 +85,7 @@ function serve(base: string, request: IncomingMessage, response: ServerResponse)
     stdio: ["pipe", "pipe", "ignore"],
   });
   request.pipe(backend.stdin);
-  backend.stdin.on("error", () => {}); // it may answer without reading all
+  backend.stdin.on("error", () => {}); // the backend may respond without reading the whole request
   const chunks: Buffer[] = [];
   backend.stdout.on("data", (chunk: Buffer) => chunks.push(chunk));
   backend.once("close", () => {
@@ -118,7 +118,7 @@ async function makeRepository(
     ids.push(await git("rev-parse", "HEAD"));
   }
   await git("clone", "--quiet", "--bare", work, bare);
-  // As the large services have it: any commit can be fetched by its id.
+  // Allow fetching any commit by id, as the large hosting services do.
   await run("git", ["config", "uploadpack.allowReachableSHA1InWant", "true"], { cwd: bare });
   return ids;
 }
@@ -133,7 +133,7 @@ async function makeCertificate(base: string, host: string): Promise<{ key: strin
   return { key: await readFile(key, "utf8"), cert: await readFile(cert, "utf8") };
 }
 
-/** The example of a private repository, as a reader would change it for this server. */
+/** Adapts the private repository example to this server, as a reader would. */
 export function withRepository(example: string, { url, ca }: Pick<GitServer, "url" | "ca">): string {
   return example
     .replace("https://git.example.com/team/project.git", url)

@@ -10,7 +10,7 @@ import { systemClock, systemRandom } from "#kube/system.ts";
 import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
 import { componentEntry, programOf } from "./entry.ts";
 
-/** How a command ended, and what it wrote. */
+/** A command's exit code and output. */
 export interface Ended {
   readonly code: number;
   readonly out: string;
@@ -18,9 +18,9 @@ export interface Ended {
 }
 
 /**
- * Runs `krt` in this process against a real cluster: no time is lost with starting it.
+ * Runs `krt` in this process against a real cluster, which avoids its startup time.
  *
- * @param change of the environment: input, answers, interrupts
+ * @param change overrides for the environment, such as input, answers and interrupts
  */
 export async function krtHere(
   kubeconfig: string,
@@ -44,5 +44,5 @@ export async function krtHere(
   return { code, out: out.text, err: err.text };
 }
 
-/** The same with some text as standard input. */
+/** Returns an override that provides a string as standard input. */
 export const withInput = (text: string): Partial<Environment> => ({ files: fakeFiles({}, text) });

@@ -6,7 +6,7 @@ import { programOf } from "./entry.ts";
 
 export const root = resolve(import.meta.dirname, "../../..");
 
-/** How a command ended, and everything that it wrote. */
+/** A command's exit status and complete output. */
 export interface Ended {
   readonly code: number | null;
   readonly out: string;
@@ -17,15 +17,15 @@ export interface Ended {
 interface Options {
   readonly cwd?: string;
   readonly input?: string;
-  /** Variables beside those of this process. */
+  /** Variables to add to this process's environment. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** A `krt` process of its own, with a temporary directory of its own. */
+/** A separate `krt` process with a dedicated temporary directory. */
 export class Krt {
   readonly child: ChildProcess;
   readonly ended: Promise<Ended>;
-  /** Where its state directories go. */
+  /** The directory that holds its state directories. */
   readonly temporary: string;
   #out = "";
   #err = "";
@@ -51,7 +51,7 @@ export class Krt {
 
   static async start(args: readonly string[], { cwd = root, input = "", env = {} }: Options = {}): Promise<Krt> {
     const temporary = await mkdtemp(join(tmpdir(), "k-"));
-    // Compiled modules are shared with everybody else: without them each start takes half a second more.
+    // Share the compile cache with all other processes, which saves half a second per start.
     const compiled = join(tmpdir(), "node-compile-cache");
     await mkdir(compiled, { recursive: true });
     await symlink(compiled, join(temporary, "node-compile-cache"));
@@ -59,8 +59,8 @@ export class Krt {
   }
 
   /**
-   * Resolves when the output holds a text.
-   * @throws Error with all output when it ends, or 30 s pass, before that.
+   * Waits until the output contains a string.
+   * @throws Error with all output if the process exits or 30 s pass first
    */
   async until(text: string): Promise<void> {
     const found = Promise.withResolvers<void>();
@@ -77,7 +77,7 @@ export class Krt {
     }
   }
 
-  /** What it left: state directories, and processes that know of them. */
+  /** Returns the leftover state directories, and the processes that refer to them. */
   async leftovers(): Promise<{ directories: string[]; processes: string[] }> {
     const names = await readdir(this.temporary);
     const directories = names.filter((name) => name.startsWith("krt-"));
@@ -90,7 +90,7 @@ export class Krt {
   }
 }
 
-/** Runs `krt` to its end. */
+/** Runs `krt` to completion. */
 export async function krt(args: readonly string[], options: Options = {}) {
   const process = await Krt.start(args, options);
   const ended = await process.ended;
@@ -100,8 +100,8 @@ export async function krt(args: readonly string[], options: Options = {}) {
 }
 
 /**
- * Command lines of processes that have anything to do with a directory: in their arguments, their working directory, or their
- * environment, which every process of a Pod inherits. Zombies have none of these.
+ * Returns the command lines of processes that refer to a directory in their arguments, working directory or environment. Every
+ * process of a Pod inherits the environment. Zombies have none of these.
  */
 export async function processesBelow(directory: string): Promise<string[]> {
   const pids = (await readdir("/proc")).filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid);
@@ -123,7 +123,10 @@ export async function workDirectory(): Promise<string> {
   return directory;
 }
 
-/** Output without what differs from run to run: generated names, durations, digests, sizes of archives, and whether the Pods were ready at once. */
+/**
+ * Removes the parts of the output that vary between runs: generated names, durations, digests, archive sizes, and whether the
+ * Pods were ready immediately.
+ */
 export function steady(text: string): string {
   return text
     .replace(/^\S+ is waiting: .*\n/gm, "")

@@ -8,14 +8,14 @@ import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { type Transport, TransportError } from "#kube/transport.ts";
 import type { ControlPlane } from "./control-plane.ts";
 
-/** One life of the controllers, which ends at a write; nothing of it is left then but what is stored. */
+/** One lifetime of the controllers, which ends at a write. Only stored state survives it. */
 export class Life {
   readonly #ending = new AbortController();
   #writesLeft: number;
 
   /**
-   * @param writes after which it dies
-   * @param recorder takes its Events
+   * @param writes the number of writes after which the controllers die
+   * @param recorder receives their Events
    */
   constructor(
     plane: ControlPlane,

@@ -1,6 +1,6 @@
 /**
- * A local cluster in a process of its own, for tests that kill or measure it: `node local-server.ts DIRECTORY`. Its parent is
- * told when it serves, and what it has used when it asks.
+ * Runs a local cluster in a separate process, for tests that kill or measure it (`node local-server.ts DIRECTORY`). It notifies
+ * its parent when it is serving, and reports its resource usage on request.
  */
 import { silentLogger, systemClock, systemRandom } from "#kube/system.ts";
 import { startCluster } from "#local/cluster.ts";

@@ -18,7 +18,7 @@ import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 const crds = readdirSync("crds").map((file) => parse(readFileSync(`crds/${file}`, "utf8")) as CustomResourceDefinition);
 export const namespace = "default";
 
-/** The embedded API server under virtual time, objects of a pool as its controllers would make them, and the scheduler. */
+/** The scheduler and the embedded API server in virtual time, with pool objects as the controllers would create them. */
 export class World {
   readonly clock = new VirtualClock();
   readonly random = seededRandom(1);
@@ -42,7 +42,7 @@ export class World {
     this.scheduler = undefined;
   }
 
-  /** Lets everything happen that needs no time; the sources of a Run travel over several promises. */
+  /** Runs all work that is ready without advancing time. A Run's sources pass through several promises. */
   async settle(): Promise<void> {
     for (let turn = 0; turn < 20; turn++) await this.clock.elapse(0);
   }
@@ -74,7 +74,7 @@ export class World {
     });
   }
 
-  /** @param volumes those that the template of the pool has for Secrets and ConfigMaps */
+  /** @param volumes the Secret and ConfigMap volumes in the pool's template */
   async pod(set: ReplicaSet, name: string, runsPerPod = 2, ready = true, volumes: Volume[] = []): Promise<Pod> {
     const pod = await this.client.of(pods).create({
       metadata: {

@@ -14,12 +14,12 @@ export interface Usage {
   readonly rssBytes: number;
 }
 
-/** A local cluster in a process of its own, and a client that reaches it as kubectl does. */
+/** A local cluster in a separate process, and a client that connects to it as kubectl does. */
 export class ServerProcess {
   readonly client: Client;
   readonly transport: Transport;
   readonly kubeconfig: string;
-  /** When it was ready to serve. */
+  /** The usage when it became ready to serve. */
   readonly atStart: Usage;
   readonly #child: ChildProcess;
 
@@ -32,7 +32,7 @@ export class ServerProcess {
     this.client = createClient(this.transport);
   }
 
-  /** Starts it on a state directory, whatever that holds; with the programs of this checkout or of another. */
+  /** Starts the cluster on an existing or empty state directory, with the programs of this or another checkout. */
   static async start(directory: string, checkout = join(import.meta.dirname, "../../..")): Promise<ServerProcess> {
     const child = fork(join(checkout, "test/integration/support/local-server.ts"), [directory], {
       execArgv: [],
@@ -52,7 +52,7 @@ export class ServerProcess {
     return ((await answer)[0] as { usage: Usage }).usage;
   }
 
-  /** `kill -9`, or an orderly end. */
+  /** Ends the process with `kill -9` or a graceful stop. */
   async end(how: "SIGKILL" | "stop"): Promise<void> {
     await this.transport.close();
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;

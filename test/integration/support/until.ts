@@ -2,8 +2,8 @@ import type { KubeObject } from "#api/meta.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 
 /**
- * Resolves with the object once it satisfies `holds`; driven by its watch.
- * @throws Error with the last state after `ms` milliseconds.
+ * Watches the object until it satisfies `holds`, and returns it.
+ * @throws Error with the last state after `ms` milliseconds
  */
 export async function until<T extends KubeObject>(
   client: Client,

@@ -7,22 +7,22 @@ import { createInterface } from "node:readline";
 import { inject } from "vitest";
 import { TestCluster } from "#test/integration/support/cluster.ts";
 
-/** How a kubectl ended, and what it said. */
+/** The exit code and output of kubectl. */
 export interface KubectlResult {
   readonly code: number | null;
   readonly out: string;
   readonly err: string;
 }
 
-/** A kubectl that runs on and prints lines (`get -w`). */
+/** A long-running kubectl that prints lines (`get -w`). */
 export interface Running {
-  /** Resolves with the first line that matches, those printed before included; rejects when kubectl ends without one. */
+  /** Resolves with the first matching line, including lines already printed. Rejects if kubectl exits without a match. */
   line(pattern: RegExp): Promise<string>;
   readonly lines: readonly string[];
   stop(): Promise<void>;
 }
 
-/** A local cluster for one test file, and a real kubectl that talks to it with a home directory of its own. */
+/** A local cluster for one test file, and a real kubectl with a dedicated home directory. */
 export class KubectlCluster {
   readonly cluster: TestCluster;
   readonly #home: string;
@@ -43,7 +43,7 @@ export class KubectlCluster {
     await rm(this.#home, { recursive: true, force: true });
   }
 
-  /** Runs kubectl to its end; `input` is its standard input. */
+  /** Runs kubectl to completion, with `input` as its standard input. */
   async run(args: readonly string[], input = "", env: NodeJS.ProcessEnv = {}): Promise<KubectlResult> {
     const child = this.#spawn(args, env);
     child.stdin?.end(input);
@@ -59,7 +59,10 @@ export class KubectlCluster {
     return { code, out, err };
   }
 
-  /** What kubectl prints. @throws Error when it fails or warns. */
+  /**
+   * Returns kubectl's output.
+   * @throws Error if it fails or warns
+   */
   async kubectl(args: string | readonly string[], input = ""): Promise<string> {
     const list = typeof args === "string" ? args.split(" ") : args;
     const { code, out, err } = await this.run(list, input);
@@ -67,7 +70,10 @@ export class KubectlCluster {
     return out;
   }
 
-  /** What kubectl complains about. @throws Error when it succeeds. */
+  /**
+   * Returns kubectl's error message.
+   * @throws Error if it succeeds
+   */
   async refused(args: string | readonly string[], input = ""): Promise<string> {
     const list = typeof args === "string" ? args.split(" ") : args;
     const { code, out, err } = await this.run(list, input);
@@ -75,12 +81,12 @@ export class KubectlCluster {
     return err;
   }
 
-  /** A JSON document that kubectl prints. */
+  /** Parses kubectl's output as JSON. */
   async json<T>(args: string, input?: string): Promise<T> {
     return JSON.parse(await this.kubectl(`${args} -o json`, input)) as T;
   }
 
-  /** Starts a kubectl that does not end by itself. */
+  /** Starts a kubectl command that runs until it is stopped. */
   watch(args: string): Running {
     const child = this.#spawn(args.split(" "), {});
     const lines: string[] = [];

@@ -8,7 +8,7 @@ declare module "vitest" {
   }
 }
 
-/** Finds or builds kubectl; its progress is shown as it goes. */
+/** Finds or builds kubectl, and shows the build's progress. */
 export default function setup(project: TestProject): void {
   const path = execFileSync("scripts/kubectl/build.sh", { encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] });
   project.provide("kubectl", path.trim());

@@ -10,10 +10,10 @@ interface Schema {
   readonly [keyword: string]: unknown;
 }
 
-/** Where a JSON schema may refuse or drop what an earlier one took. Rules in CEL are not compared. */
+/** Lists where a JSON schema may reject or drop values that an earlier schema accepted. CEL rules are not compared. */
 export function narrowings(then: Schema, now: Schema | undefined, path: string): string[] {
   if (now === undefined) return [`${path} is gone`];
-  // Admission refused it, whatever it was; or the schema takes anything now.
+  // Either admission already rejected every value, or the schema now accepts anything.
   if (
     String(then.description).startsWith("Not supported") ||
     (now.type === undefined && now["x-kubernetes-preserve-unknown-fields"])
@@ -36,7 +36,7 @@ function isNarrower(keyword: string, then: Schema, now: Schema): boolean {
   if (keyword === "enum") return then.enum?.some((value) => !now.enum?.includes(value)) ?? true;
   if (keyword.startsWith("max")) return !(Number(now[keyword]) >= Number(then[keyword]));
   if (keyword.startsWith("min")) return !(Number(now[keyword]) <= Number(then[keyword]));
-  // A further alternative only takes more.
+  // An additional alternative only accepts more.
   if (keyword === "pattern" && String(now.pattern).startsWith(`${then.pattern}|`)) return false;
   // So does an optional `./` at the start.
   if (keyword === "pattern" && String(now.pattern).replace(String.raw`^(\./)*`, "^") === then.pattern) return false;

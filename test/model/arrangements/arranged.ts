@@ -4,48 +4,48 @@ export interface Event {
   readonly type: string;
 }
 
-/** The objects around the subject of a chart on the embedded API server, with the real components at work on them. */
+/** The objects around a statechart's subject on the embedded API server, with the real components running. */
 export interface Stage {
-  /** Lets time pass, timer by timer, until it holds; fails after so many virtual milliseconds. */
+  /** Advances time one timer at a time until the condition holds. Fails after the given virtual milliseconds. */
   until(holds: () => boolean | Promise<boolean>, ms?: number): Promise<void>;
-  /** State of the subject in the API server; undefined for a chart that is not stored. */
+  /** Returns the subject's state in the API server, or undefined if the statechart is not stored. */
   state(): Promise<string | undefined>;
   stop(): void | Promise<void>;
 }
 
-/** One kind of surroundings in which paths of a chart are played. */
+/** One environment in which the paths of a statechart are played. */
 export interface Scene<S extends Stage = Stage, E extends Event = Event> {
-  /** What is special about it, for the name of the test. */
+  /** Describes the scene in test names. */
   readonly name: string;
   /** The subject before the first event. */
   readonly start: AnyMachineSnapshot;
-  /** Other subjects of the same chart live there, whose moves are recorded as well. */
+  /** Set if the scene has other subjects of the same statechart, whose transitions are also recorded. */
   readonly hasNeighbours?: true;
-  /** Events that can be made to happen there. */
+  /** Returns the events that can be triggered in this snapshot. */
   events(snapshot: AnyMachineSnapshot): readonly E[];
-  /** What the components do next by themselves once an event is through; undefined when they are at rest. */
+  /** Returns the event that the components send automatically after an event, or undefined if they are idle. */
   follows?(snapshot: AnyMachineSnapshot, event: E): E | undefined;
   build(): Promise<S>;
 }
 
 /**
- * How the real components are brought to fire each event of a chart: by the objects that they see, never by a call.
- * An event of the chart's type without an arrangement does not compile.
+ * Describes how to make the real components fire each event of a statechart, by changing the objects that they watch instead of
+ * calling them. An event without an arrangement is a compile error.
  */
 export interface Arrangements<S extends Stage, E extends Event> {
   readonly scenes: readonly Scene<S, E>[];
-  /** Brings about what the observer makes the event of. Nothing, where it follows by itself. */
+  /** Creates the condition that the observer turns into the event. Does nothing if the event follows automatically. */
   readonly arrange: { readonly [T in E["type"]]: (stage: S, event: Extract<E, { type: T }>) => Promise<void> | void };
 }
 
-/** {@link Arrangements} of any chart. */
+/** The {@link Arrangements} of any statechart. */
 export interface AnyArrangements {
   readonly events: readonly string[];
   readonly scenes: readonly Scene[];
   perform(stage: Stage, event: Event): Promise<void>;
 }
 
-/** Forgets the types of one chart, so that all charts can be looped over. */
+/** Erases a statechart's types, so that code can loop over all statecharts. */
 export function arranged<S extends Stage, E extends Event>({ scenes, arrange }: Arrangements<S, E>): AnyArrangements {
   const by = arrange as unknown as Readonly<Record<string, (stage: S, event: E) => Promise<void> | void>>;
   return {
@@ -54,11 +54,11 @@ export function arranged<S extends Stage, E extends Event>({ scenes, arrange }: 
     async perform(stage, event) {
       const arrangement = by[event.type];
       if (arrangement === undefined) throw new RangeError(`${event.type} has no arrangement`);
-      // The scenes of a chart build the stages that its arrangements work on.
+      // A statechart's scenes build the stages that its arrangements expect.
       await arrangement(stage as S, event as E);
     },
   };
 }
 
-/** For arrangements of what the components do by themselves. */
+/** The arrangement for events that the components send automatically. */
 export const byItself = (): void => {};

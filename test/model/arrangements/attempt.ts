@@ -14,10 +14,10 @@ import { until } from "./until.ts";
 
 const name = "subject";
 const message = "text for people";
-/** Somebody else's finalizer: a deleted Run stays to be seen. */
+/** A third-party finalizer that keeps a deleted Run visible. */
 const keeper = "test.example.com/keep";
 
-/** What an attempt waits for in each of its states: while it is closed, the attempt stays there. */
+/** The gate for each state of an attempt. The attempt stays in the state while the gate is closed. */
 const gateOf: Readonly<Record<string, string>> = {
   Assigned: "executor.health",
   Claiming: "api.request PUT",
@@ -32,7 +32,7 @@ const gateOf: Readonly<Record<string, string>> = {
   Reporting: "api.request PUT",
 };
 
-/** One agent with one Run; each state of the attempt holds until the next arrangement. */
+/** One agent with one Run. The attempt stays in each state until the next arrangement. */
 class AttemptStage implements Stage {
   readonly world = new AgentWorld();
   readonly gates = new Gates();
@@ -40,7 +40,7 @@ class AttemptStage implements Stage {
 
   constructor() {
     this.world.hold = (point) => this.gates.pass(point);
-    // As in a cluster, the answer to a write comes before the watch tells of it.
+    // As in a cluster, the response to a write arrives before its watch event.
     this.world.api.faults.onWatchEvent = () => ({ delayMs: 5 });
   }
 
@@ -48,7 +48,7 @@ class AttemptStage implements Stage {
     return this.#run?.metadata.uid ?? "";
   }
 
-  /** A Run with an input to stage, on an agent that is ready and has not looked at it. */
+  /** Creates a Run with an input to stage, on a ready agent that has not seen it yet. */
   async start(exitCode: number): Promise<void> {
     const { world } = this;
     const stored = await world.store.put({ runUid: "producer", name: "input" }, bytes("data"), { maxBytes: 100 });
@@ -63,7 +63,7 @@ class AttemptStage implements Stage {
     await this.until(() => this.gates.waiting("executor.health") > 0);
   }
 
-  /** Lets the attempt go on from a state into another one, where it stays. */
+  /** Advances the attempt from one state to another, and holds it there. */
   goOn(from: string, to: string): void {
     this.hold(to);
     if (gateOf[from] !== gateOf[to]) this.gates.open(gateOf[from] ?? "");
@@ -73,7 +73,7 @@ class AttemptStage implements Stage {
     this.gates.close(gateOf[state] ?? "");
   }
 
-  /** The agent dies at the start of that state; everything around it lives on. */
+  /** Kills only the agent, at the start of the given state. */
   async dieIn(state: string): Promise<void> {
     const order = ["Claiming", "Preparing", "Staging", "Starting", "Executing"];
     let before = "Assigned";
@@ -91,14 +91,14 @@ class AttemptStage implements Stage {
     return this.world.client.of(runs).patch({ name, namespace }, change);
   }
 
-  /** The Run is deleted; when it is already, it changes once more. */
+  /** Deletes the Run, or updates it again if it is already being deleted. */
   async remove(): Promise<void> {
     const { deletionTimestamp } = (await this.world.run(name)).metadata;
     if (deletionTimestamp === undefined) await this.world.client.of(runs).delete({ name, namespace });
     else await this.patch({ metadata: { labels: { "test.example.com/touched": "yes" } } });
   }
 
-  /** Files of the attempt, past the gates. */
+  /** The attempt's files, accessed without the gates. */
   get layout() {
     return runLayout(this.world.files.root, { runUid: this.uid, attempt: 1 });
   }
@@ -119,7 +119,7 @@ async function* bytes(text: string) {
   yield Buffer.from(text);
 }
 
-/** Why the effect of a state fails. */
+/** The failure reason for each state's effect. */
 const failures: Readonly<Record<string, RunFailureReason>> = {
   Preparing: "StartFailed",
   Staging: "ArtifactInputFailed",
@@ -175,7 +175,7 @@ function scene(sceneName: string, exitCode: number): Scene<AttemptStage, Attempt
   };
 }
 
-/** The agent has died after the claim; the new one finds what the executor knows. */
+/** The agent died after the claim, and the new agent learns the state from the executor. */
 function afterRestart(execution: "Known" | "NeverStarted" | "Lost"): Scene<AttemptStage, AttemptEvent> {
   return {
     name: `after a restart of the agent, with an execution that is ${execution}`,
@@ -238,7 +238,7 @@ export const attemptArrangements = arranged<AttemptStage, AttemptEvent>({
     GONE(stage) {
       stage.hold("Reporting");
       stage.hold("Salvaging");
-      // Whatever was under way when it was killed ends as well.
+      // Calls that were in progress when the agent was killed also end.
       for (const gate of Object.values(gateOf)) {
         if (gate === gateOf.Salvaging) stage.gates.letOn(gate);
         else if (gate !== gateOf.Reporting) stage.gates.open(gate);
@@ -248,7 +248,7 @@ export const attemptArrangements = arranged<AttemptStage, AttemptEvent>({
   },
 });
 
-/** Takes away what the effect under way needs. */
+/** Removes something that the current effect needs, so that it fails. */
 async function fail(stage: AttemptStage, reason: RunFailureReason): Promise<void> {
   const { world, gates, layout } = stage;
   switch (reason) {

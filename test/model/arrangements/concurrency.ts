@@ -10,7 +10,7 @@ const inGroup = (cancels: boolean) => ({
   jobs: { build: job([step("test")], { concurrency: { group: "g", "cancel-in-progress": cancels } }) },
 });
 
-/** Another run of the group, a second later. */
+/** Creates another run in the group, a second later. */
 async function other(stage: WorkflowStage, name: string, cancels = false): Promise<void> {
   const { plane } = stage;
   const later = plane.clock.now() + 1000;

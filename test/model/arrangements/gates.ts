@@ -4,30 +4,30 @@ interface Held {
   fail(error: Error): void;
 }
 
-/** Holds calls of ports until they are let go, so that an effect stays under way for as long as a path needs it to. */
+/** Blocks port calls until they are released, so that an effect stays in progress for as long as a path needs. */
 export class Gates {
   readonly #closed = new Set<string>();
   #held: Held[] = [];
 
-  /** Every call of a point that begins with `prefix` waits from now on. */
+  /** Blocks all future calls at points that begin with `prefix`. */
   close(...prefixes: readonly string[]): void {
     for (const prefix of prefixes) this.#closed.add(prefix);
   }
 
-  /** Lets the calls that wait go on, and those to come. */
+  /** Releases waiting and future calls. */
   open(...prefixes: readonly string[]): void {
     for (const prefix of prefixes) this.#closed.delete(prefix);
     this.#release((held) => held.pass());
   }
 
-  /** Lets the calls that wait go on; those to come wait. */
+  /** Releases the waiting calls, but keeps blocking future calls. */
   letOn(prefix: string): void {
     this.#closed.delete(prefix);
     this.#release((held) => held.pass());
     this.#closed.add(prefix);
   }
 
-  /** Lets the calls that wait fail, and those to come pass. */
+  /** Fails the waiting calls, and lets future calls pass. */
   fail(prefix: string, error: Error): void {
     this.#closed.delete(prefix);
     this.#release((held) => held.fail(error));
@@ -38,7 +38,7 @@ export class Gates {
     return this.#held.filter(({ point }) => point.startsWith(prefix)).length;
   }
 
-  /** What a port calls before it does anything. */
+  /** A port calls this before it does anything. */
   pass(point: string): Promise<void> | undefined {
     if (!this.#isClosed(point)) return undefined;
     return new Promise((resolve, reject) => this.#held.push({ point, pass: resolve, fail: reject }));

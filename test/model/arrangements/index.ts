@@ -31,12 +31,12 @@ const arrangements: Readonly<Record<string, AnyArrangements>> = {
   "workflow-action": workflowActionArrangements,
 };
 
-/** How the real components are brought to fire the events of a chart; a chart without it fails the run. */
+/** Returns the arrangements that make the real components fire a statechart's events. Missing arrangements fail the run. */
 export function arrangementsOf(chart: string): AnyArrangements {
   const found = arrangements[chart];
   if (found === undefined) throw new RangeError(`test/model/arrangements has nothing for the ${chart} chart`);
   return found;
 }
 
-/** Names of the charts that have arrangements, to find those that no chart has any more. */
+/** Names of the statecharts that have arrangements, used to find obsolete arrangements. */
 export const arrangedCharts: readonly string[] = Object.keys(arrangements);

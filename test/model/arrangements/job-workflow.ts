@@ -54,7 +54,7 @@ interface Setting {
   readonly follows?: (snapshot: AnyMachineSnapshot, event: JobWorkflowEvent) => JobWorkflowEvent | undefined;
 }
 
-/** Knows the child WorkflowRun, whose job `inner` has one step, `test`. */
+/** A stage that tracks the child WorkflowRun, whose job `inner` has one step, `test`. */
 class CallStage extends WorkflowStage {
   async childName(): Promise<string> {
     await this.until(async () => {
@@ -64,7 +64,7 @@ class CallStage extends WorkflowStage {
     return (await this.job(subject)).workflowRunName ?? "";
   }
 
-  /** Lets the only step of the child reach an end. */
+  /** Finishes the child's only step. */
   async setInner(status: Pick<RunStatus, "phase" | "reason" | "message">): Promise<void> {
     const child = await this.childName();
     const runNameOf = async () =>
@@ -142,7 +142,7 @@ export const jobWorkflowArrangements = arranged<CallStage, JobWorkflowEvent>({
       await stage.succeed("first", "test");
     },
     async SKIP(stage, { reason }) {
-      if (reason === "TimedOut") return; // time does it
+      if (reason === "TimedOut") return; // happens as time passes
       await stage.exists();
       await stage.fail("first", "test");
     },
@@ -163,6 +163,6 @@ export const jobWorkflowArrangements = arranged<CallStage, JobWorkflowEvent>({
       await stage.deleteChild(workflowRuns, name);
     },
     RETRY: (stage) => stage.setInner({ phase: "Failed", reason: "ExitNonZero", message }),
-    CANCEL: byItself, // by the time limit of the run
+    CANCEL: byItself, // triggered by the run's time limit
   },
 });

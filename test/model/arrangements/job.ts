@@ -8,7 +8,7 @@ import { artifact, job, step, WorkflowStage } from "./workflow-stage.ts";
 const now = 1_751_803_200_000;
 const message = "text for people";
 const completionTime = "2025-07-06T12:00:08.000000Z";
-/** The subject has two steps, `test` and `package`, and behind a gate `publish`; `first` is a job beside it. */
+/** The subject has the steps `test` and `package`, and `publish` after a gate. `first` is a sibling job. */
 const subject = "build";
 
 type Phases = readonly [StepStatus["phase"], StepStatus["phase"], StepStatus["phase"]?];
@@ -44,7 +44,7 @@ const refused: JobEvent = { type: "WORKSPACE_REFUSED", message, now };
 const statusOf = (snapshot: AnyMachineSnapshot) => (snapshot as ReturnType<typeof restoreJob>).context.status;
 const phasesOf = (snapshot: AnyMachineSnapshot) => statusOf(snapshot).steps?.map(({ phase }) => phase) ?? [];
 
-/** What the steps come to, and the end of a step that was asked to. */
+/** Returns the event that results from the steps, or from a step that ends on request. */
 function follows(snapshot: AnyMachineSnapshot, event: JobEvent): JobEvent | undefined {
   const [test, pack] = phasesOf(snapshot);
   if (snapshot.value === "Stopping") {
@@ -66,7 +66,7 @@ function follows(snapshot: AnyMachineSnapshot, event: JobEvent): JobEvent | unde
   }
 }
 
-/** Of a job that has a Runtime and nobody beside it. */
+/** Returns the events of a job that has a Runtime and no siblings. */
 function events(snapshot: AnyMachineSnapshot): JobEvent[] {
   const [test, pack] = phasesOf(snapshot);
   switch (snapshot.value) {
@@ -81,7 +81,7 @@ function events(snapshot: AnyMachineSnapshot): JobEvent[] {
         ...[replace, missing, taken, refused, cancel],
       ];
     case "Stopping":
-      // Where it could clean up, the step that does not is skipped in its turn.
+      // If the job could run cleanup, a non-cleanup step is skipped when its turn comes.
       if (test !== "Stopping") return [];
       return [steps("Cancelled", statusOf(snapshot).stopTime === undefined ? "Waiting" : "Skipped")];
     default:
@@ -93,7 +93,7 @@ interface Setting {
   readonly name: string;
   readonly spec: WorkflowRunSpec;
   readonly hasRuntime?: false;
-  /** Where the job is when the paths begin, with no name left for its workspace; by default at its beginning. */
+  /** The job's starting status when no workspace names are left. Defaults to the initial status. */
   readonly usedUp?: JobStatus;
   readonly hasNeighbours?: true;
   readonly events: (snapshot: AnyMachineSnapshot) => JobEvent[];
@@ -137,7 +137,7 @@ const consumer = job(
 const needing: WorkflowRunSpec = { jobs: { first: job([step("test")]), build: consumer }, timeout };
 const withOutputs = { ...build, outputs: { version: "${{ steps.test.outputs.version }}" } };
 
-/** After so many names that were taken, or lost. */
+/** Builds a status in which all workspace names were taken or lost. */
 const exhausted = (phase: "Queued" | "Running", ...phases: Phases): JobStatus => ({
   phase,
   attempt: 1,
@@ -147,7 +147,7 @@ const exhausted = (phase: "Queued" | "Running", ...phases: Phases): JobStatus =>
 
 const nothing = () => undefined;
 
-/** A job without a Runtime: nothing begins, and nothing has to be cleaned up. */
+/** For a job without a Runtime, nothing starts and nothing needs cleanup. */
 function followsNothing(_: AnyMachineSnapshot, { type }: JobEvent): JobEvent | undefined {
   if (type === "READY") return start;
   return type === "CANCEL" || type === "TIME_OUT" ? { type: "STEPS_ENDED", now } : undefined;
@@ -178,7 +178,7 @@ function followsGate(snapshot: AnyMachineSnapshot, event: JobEvent): JobEvent | 
 const gatedLater = job([step("test"), { name: "package", suspend: {} }, step("publish")]);
 const lostAtGate: JobEvent = { type: "WORKSPACE_LOST", message, now };
 
-/** A job whose files go while it waits at a gate. */
+/** A job that loses its files while it waits at a gate. */
 function followsLoss(_: AnyMachineSnapshot, event: JobEvent): JobEvent | undefined {
   if (event.type === "READY") return start;
   if (event.type === "START") return steps("Running", "Waiting", "Waiting");
@@ -190,7 +190,7 @@ function followsLoss(_: AnyMachineSnapshot, event: JobEvent): JobEvent | undefin
 const hasLimit: WorkflowRunSpec = { jobs: { build: { ...build, timeout: "30s" } } };
 const mayRepeat: WorkflowRunSpec = { jobs: { build: { ...build, timeout: "30s", retry: { attempts: 2 } } } };
 
-/** A job whose first attempt is followed by another one when it fails. */
+/** A job that is retried after its first attempt fails. */
 function followsTwice(snapshot: AnyMachineSnapshot, event: JobEvent): JobEvent | undefined {
   if (event.type === "RETRY") return start;
   const next = follows(snapshot, event);
@@ -325,7 +325,7 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
       await stage.succeed("first", "test");
     },
     async SKIP(stage, { reason }) {
-      if (reason === "TimedOut") return; // time does it
+      if (reason === "TimedOut") return; // happens as time passes
       await stage.exists();
       await stage.fail("first", "test");
     },
@@ -350,7 +350,7 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
         case "Cancelled Succeeded":
           return stage.succeed(subject, "package");
         case "Succeeded Waiting":
-          // The files go while the first step is at work, so the second one cannot begin.
+          // The files are lost while the first step is running, so the second step cannot start.
           await stage.claim(subject, "test");
           await stage.loseWorkspace(subject);
           return stage.succeed(subject, "test");

@@ -12,7 +12,7 @@ import { namespace, Pool } from "./pool.ts";
 const name = "ws";
 const message = "text for people";
 const podName = "runtime-bash-1-0";
-/** Somebody else's finalizer: the object stays, so that what happens after its deletion can be seen. */
+/** A third-party finalizer that keeps the object visible after its deletion. */
 const keeper = "test.example.com/keep";
 
 type Sample<T extends PersistentWorkspaceEvent["type"]> = Extract<PersistentWorkspaceEvent, { type: T }>;
@@ -45,7 +45,7 @@ class WorkspaceStage implements Stage {
     return this.plane.start((deps, informers) => [createPersistentWorkspace(deps, informers)]);
   }
 
-  /** The subject, made by the first arrangement that needs it. */
+  /** Creates the subject when an arrangement first needs it. */
   async exists(): Promise<void> {
     if ((await this.plane.find(persistentWorkspaces, name)) !== undefined) return;
     const { ttlSeconds, finalizers = [] } = this.#surroundings;
@@ -55,7 +55,7 @@ class WorkspaceStage implements Stage {
     });
   }
 
-  /** So many Runs that have not ended refer to the workspace. */
+  /** Sets the number of unfinished Runs that refer to the workspace. */
   async setUsers(count: number): Promise<void> {
     while (this.#users.length < count) {
       const user = `run-${this.#made++}`;
@@ -106,7 +106,7 @@ const unused: Sample<"UNUSED"> = { type: "UNUSED", lastUsedTime: timestamp(now),
 const start = restorePersistentWorkspace(undefined);
 const statusOf = (snapshot: AnyMachineSnapshot) => (snapshot as typeof start).context.status;
 
-/** Whatever it waits for is said once, and the Runtime does not go again. */
+/** The reason for waiting is reported once, and the Runtime is not deleted again. */
 function waiting(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
   const { reason } = statusOf(snapshot);
   const pods: Sample<"WAIT"> = { type: "WAIT", reason: "NoReadyRuntimePods", message, now };
@@ -204,7 +204,7 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
       await stage.pool.deletePod(podName);
     },
     async RELEASE(stage, { reason }) {
-      if (reason === "TTLExpired") return; // time does it
+      if (reason === "TTLExpired") return; // happens as time passes
       await stage.exists();
       await stage.deleteSubject();
     },

@@ -9,7 +9,7 @@ export const namespace = "default";
 const containers = [{ name: "runtime", image: "bash:5" }];
 const labelled = { [labels.runtime]: "bash" };
 
-/** The objects of a Runtime `bash`, as the pool controller and the kubelets would make them. */
+/** The objects of the `bash` Runtime, as the pool controller and the kubelets would create them. */
 export class Pool {
   readonly #client: Client;
   #made = 0;
@@ -34,7 +34,7 @@ export class Pool {
     if (items.length === 0) await this.createRuntime();
   }
 
-  /** The Runtime with one ready Pod of that name. */
+  /** Ensures that the Runtime has a ready Pod with this name. */
   async ensurePod(name: string): Promise<void> {
     await this.ensureRuntime();
     const { items } = await this.#client.of(pods).list({ namespace });
@@ -45,7 +45,7 @@ export class Pool {
     return this.#client.of(runtimes).delete({ name: "bash", namespace });
   }
 
-  /** Another Pod, ready to take work. */
+  /** Creates another ready Pod. */
   async createPod(name = `runtime-bash-1-${this.#made++}`): Promise<Pod> {
     const set = await this.#client.of(replicaSets).get({ name: "runtime-bash-1", namespace });
     const made = await this.#client.of(pods).create({

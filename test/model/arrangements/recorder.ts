@@ -1,20 +1,20 @@
 import type { AnyMachineSnapshot, AnyStateMachine } from "xstate";
 import { lifecycles } from "#machines/index.ts";
 
-/** One event that a component sent to a chart, and what became of it. */
+/** An event that a component sent to a statechart, and its outcome. */
 export interface Recorded {
   readonly chart: string;
   readonly before: AnyMachineSnapshot;
   readonly event: { readonly type: string };
   readonly after: AnyMachineSnapshot;
-  /** Types of the effects that it was told to have, in order. */
+  /** The types of the resulting effects, in order. */
   readonly effects: readonly string[];
 }
 
 type Transition = AnyStateMachine["transition"];
 type Scope = Parameters<Transition>[2];
 
-/** Puts another function in the place of a machine's; returns what puts the old one back. */
+/** Replaces a machine's transition function, and returns a function that restores it. */
 export function replaceTransition(machine: AnyStateMachine, make: (old: Transition) => Transition): () => void {
   const old = machine.transition;
   machine.transition = make(old);
@@ -23,10 +23,10 @@ export function replaceTransition(machine: AnyStateMachine, make: (old: Transiti
   };
 }
 
-/** More events than any path brings about. Components that undo each other's work need no time for it and never end. */
+/** More events than any path causes. Components that undo each other's work would loop forever without time passing. */
 const maxRecords = 2000;
 
-/** Listens to every event that any component sends to any chart of this process. */
+/** Records every event that any component sends to any statechart in this process. */
 export class Recorder {
   readonly records: Recorded[] = [];
   readonly #undo: (() => void)[];
@@ -48,7 +48,7 @@ export class Recorder {
   }
 }
 
-/** Passes actions on; notes the types of what is emitted. */
+/** Forwards actions, and records the types of the emitted effects. */
 function listen({ actionExecutor }: Scope, effects: string[]): Scope["actionExecutor"] {
   return (action) => {
     const { type, params } = action as { type: string; params?: unknown };
@@ -57,7 +57,7 @@ function listen({ actionExecutor }: Scope, effects: string[]): Scope["actionExec
   };
 }
 
-/** Lets every component of this process work by another chart; returns what ends that. */
+/** Makes every component in this process use another statechart, and returns a function that undoes this. */
 export function substitute(machine: AnyStateMachine, by: AnyStateMachine): () => void {
   return replaceTransition(machine, () => (snapshot, event, scope) => {
     const before = by.resolveState({ value: snapshot.value, context: snapshot.context });

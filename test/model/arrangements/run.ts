@@ -23,7 +23,7 @@ const minute = 60_000;
 const timeout = "1m";
 const once: Retry = { maxAttempts: 1, backoffMs: 1000, reasons: [] };
 
-/** Scheduler, recovery and one agent at a time, on whatever Pod the Run was given last. */
+/** Runs the scheduler, recovery, and one agent at a time on the Pod that the Run was last assigned to. */
 class RunStage implements Stage {
   readonly world = new AgentWorld();
   readonly pool = new Pool(this.world.client);
@@ -56,12 +56,12 @@ class RunStage implements Stage {
     recovery.start(signal);
   }
 
-  /** The subject, made by the first arrangement that needs it. */
+  /** Creates the subject when an arrangement first needs it. */
   async exists(): Promise<void> {
     if ((await this.state()) === undefined) await this.world.createRun(name, this.#spec);
   }
 
-  /** A new Pod takes the place of the one before. */
+  /** Replaces the previous Pod with a new one. */
   async givePod(): Promise<void> {
     this.#pod = await this.pool.createPod();
   }
@@ -71,7 +71,7 @@ class RunStage implements Stage {
     return this.#pod;
   }
 
-  /** No Run is placed there any more; what is there stays. */
+  /** Stops new Runs from being scheduled on the Pod. Existing Runs stay. */
   async hidePod(): Promise<void> {
     await this.pool.setReady(this.pod.metadata.name, false);
     await this.until(() => true);
@@ -88,25 +88,25 @@ class RunStage implements Stage {
     return this.world.client.of(runs).patch({ name, namespace }, { spec: { termination } });
   }
 
-  /** The program of the attempt, which waits to be started, does this. */
+  /** Runs this program for the attempt that is waiting to start. */
   async runProgram(program: { durationMs: number; exitCode?: number }): Promise<void> {
     this.world.programs.set(name, () => program);
     this.gates.open("executor.execute");
   }
 
-  /** The next agent serves there, once it is told so. */
+  /** Sets the URL at which the next agent serves. */
   announce(url: string): void {
     this.#endpoint.resolve({ protocol: "HTTP", url });
   }
 
-  /** The agent restarts, and another address is all that it can have. */
+  /** Restarts the agent with a different address. */
   async moveService(url: string): Promise<void> {
     this.world.crash();
     this.world.serviceEndpoint = Promise.resolve({ protocol: "HTTP", url });
     this.startAgent();
   }
 
-  /** A command of the session is under way until {@link runProgram}. */
+  /** Starts a session command that stays in progress until {@link runProgram}. */
   async command(): Promise<void> {
     const { metadata } = await this.world.run(name);
     const service = beginCommand(this.world, metadata.uid);
@@ -136,7 +136,7 @@ class RunStage implements Stage {
 const start = restoreRun(undefined);
 const statusOf = (snapshot: AnyMachineSnapshot) => (snapshot as typeof start).context.status;
 
-/** Events of a Run that is valid; `retry` is what its policy comes to. */
+/** Returns the events of a valid Run. `retry` is the outcome of its retry policy. */
 function events(retry: Retry, snapshot: AnyMachineSnapshot): RunEvent[] {
   const { assignmentEpoch = 0, reason } = statusOf(snapshot);
   switch (snapshot.value) {
@@ -170,7 +170,7 @@ function events(retry: Retry, snapshot: AnyMachineSnapshot): RunEvent[] {
 
 const addresses = ["unix:/one", "unix:/two"];
 
-/** Events of a session; what it shares with a task is shown there. */
+/** Returns the events of a session. Events that it shares with a task are covered there. */
 function sessionEvents(snapshot: AnyMachineSnapshot): RunEvent[] {
   const ends: RunEvent[] = [
     { type: "FAIL", reason: "Timeout", message, retry: once, now },
@@ -243,7 +243,7 @@ export const runArrangements = arranged<RunStage, RunEvent>({
       stage.gates.close("executor.execute");
       stage.startAgent();
     },
-    // Nobody is there to claim it, and no other Pod takes it afterwards.
+    // No agent claims the Run, and no other Pod takes it afterwards.
     TAKE_BACK: (stage) => stage.hidePod(),
     async HAND_BACK(stage) {
       await stage.hidePod();

@@ -2,7 +2,7 @@ import { encodeMessage } from "#api/session-api.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { AgentWorld } from "#test/integration/support/agent-world.ts";
 
-/** A client sends a command to the session of a Run, and leaves. */
+/** Sends a command to a Run's session from a client that then disconnects. */
 export function beginCommand({ agent }: AgentWorld, runUid: string): Service {
   const service = agent?.service(runUid);
   if (service === undefined) throw new Error("there is no session");

@@ -31,7 +31,7 @@ class SessionStage implements Stage {
     await this.until(async () => (await this.world.status(name)).phase === "Running");
   }
 
-  /** A command is under way, and the end in good order is asked for. */
+  /** Requests a graceful end while a command is in progress. */
   async drain(): Promise<void> {
     const { metadata } = await this.world.run(name);
     const service = beginCommand(this.world, metadata.uid);
@@ -77,7 +77,7 @@ export const sessionArrangements = arranged<SessionStage, SessionEvent>({
   arrange: {
     ANNOUNCED: (stage) => stage.endpoint.resolve({ protocol: "HTTP", url: "unix:/services" }),
     DRAIN: (stage) => stage.drain(),
-    // Nobody asks anything of it.
+    // The session receives no requests.
     EXPIRE: byItself,
     FINISHED: (stage) => stage.gates.open("executor.execute"),
   },

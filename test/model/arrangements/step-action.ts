@@ -33,7 +33,7 @@ const phasesOf = (snapshot: AnyMachineSnapshot): readonly Phase[] =>
 const ranOut = (snapshot: AnyMachineSnapshot): boolean =>
   (snapshot as StepActionSnapshot).context.status.reason === "Timeout";
 
-/** What the steps of the Action come to, and the end of one that was asked to. */
+/** Returns the event that results from the Action's steps, or from a step that ends on request. */
 function follows(snapshot: AnyMachineSnapshot, event: StepActionEvent): StepActionEvent | undefined {
   const [test, pack] = phasesOf(snapshot);
   if (snapshot.value === "Stopping") {
@@ -58,7 +58,7 @@ function events(snapshot: AnyMachineSnapshot): StepActionEvent[] {
       return [steps("Succeeded", "Running"), steps("Failed", "Skipped"), steps("Succeeded", "Waiting")];
     case "Stopping":
       if (test !== "Stopping") return [];
-      // In a job that could clean up, the step that does not is skipped in its turn.
+      // If the job could run cleanup, a non-cleanup step is skipped when its turn comes.
       return [steps("Cancelled", ranOut(snapshot) ? "Waiting" : "Skipped")];
     default:
       return [];
@@ -155,7 +155,7 @@ export const stepActionArrangements = arranged<WorkflowStage, StepActionEvent>({
         case "Cancelled Skipped":
           return stage.cancelled("build", "use/test");
         case "Succeeded Waiting":
-          // The files go while the first step is at work, so the second one cannot begin.
+          // The files are lost while the first step is running, so the second step cannot start.
           await stage.claim("build", "use/test");
           await stage.loseWorkspace("build");
           return stage.succeed("build", "use/test");

@@ -27,7 +27,7 @@ const cancel: StepEvent = { type: "CANCEL" };
 
 const statusOf = (snapshot: AnyMachineSnapshot) => (snapshot as ReturnType<typeof restoreStep>).context.status;
 
-/** Of the one step of a job by itself. What it was seen to wait for does not change any more. */
+/** Returns the events of a job's only step. Its observed reason for waiting does not change again. */
 function events(snapshot: AnyMachineSnapshot): StepEvent[] {
   switch (snapshot.value) {
     case "Waiting":
@@ -35,7 +35,7 @@ function events(snapshot: AnyMachineSnapshot): StepEvent[] {
     case "Running": {
       const { reason, startTime: known } = statusOf(snapshot);
       const progress = reason === undefined ? [seen, waits] : [];
-      // What existed was not refused.
+      // A Run that already existed cannot have been rejected.
       const refusal = known === undefined ? [refused] : [];
       return [...progress, ...refusal, succeeded, failed, runCancelled, missing, taken, replace, cancel];
     }
@@ -50,7 +50,7 @@ interface Setting extends WorkflowFixture {
   readonly name: string;
   /** Name of the subject in job `build`. */
   readonly step: string;
-  /** Where the step is when the paths begin, with no name left for its Run; by default at its beginning. */
+  /** The step's starting status when no Run names are left. Defaults to the initial status. */
   readonly usedUp?: StepStatus;
   readonly hasNeighbours?: true;
   readonly events: (snapshot: AnyMachineSnapshot) => StepEvent[];
@@ -166,7 +166,7 @@ export const stepArrangements = arranged<StepStage, StepEvent>({
     },
     async CHILD_SEEN(stage, { reason, message: says }) {
       const name = await stage.runName();
-      // Seen again, or still there after a while.
+      // Either the Run is observed again, or it still exists after a while.
       if (reason === undefined) await touch(stage, name);
       else await stage.setRun("build", stage.subjectStep, { phase: "Pending", reason, ...(says && { message: says }) });
     },
@@ -187,7 +187,7 @@ export const stepArrangements = arranged<StepStage, StepEvent>({
       await stage.deleteChild(runs, name);
     },
     REPLACE: (stage) => stage.loseWorkspace("build"),
-    CANCEL: byItself, // by its time limit
+    CANCEL: byItself, // triggered by its time limit
   },
 });
 

@@ -1,10 +1,10 @@
 import { setImmediate as turn } from "node:timers/promises";
 import type { VirtualClock } from "#kube/testing/virtual-clock.ts";
 
-/** Turns of the event loop within which whatever needs no time has happened. */
+/** The number of event loop turns in which all immediate work finishes. */
 const turns = 30;
 
-/** Lets time pass, timer by timer, until it holds; fails after so many virtual milliseconds. */
+/** Advances time one timer at a time until the condition holds. Fails after the given virtual milliseconds. */
 export async function until(
   clock: VirtualClock,
   holds: () => boolean | Promise<boolean>,

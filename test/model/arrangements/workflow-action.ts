@@ -12,7 +12,7 @@ const name = "act";
 const now = 1_751_803_200_000;
 const message = "text for people";
 
-/** One action under its real controllers. */
+/** One action with its real controllers. */
 class ActionStage implements Stage {
   readonly plane = new ControlPlane();
 

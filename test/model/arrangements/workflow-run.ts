@@ -13,7 +13,7 @@ const completionTime = "2025-07-06T12:00:08.000000Z";
 type Jobs = Record<string, JobStatus>;
 type JobsEvent = Extract<WorkflowRunEvent, { type: "JOBS" }>;
 
-/** The jobs of the subject as its steps leave them; there is one job, `build`, with one step, `test`. */
+/** Builds the event for the subject's jobs. There is one job, `build`, with one step, `test`. */
 const at = (phase: JobStatus["phase"]): JobsEvent => {
   const hasEnded = ["Succeeded", "Failed", "Cancelled"].includes(phase);
   const build: JobStatus = { phase, attempt: 1, ...(hasEnded && { completionTime, reason: "StepFailed", message }) };
@@ -24,7 +24,7 @@ const start: WorkflowRunEvent = { type: "START", jobs: ["build"], now };
 const freeze: WorkflowRunEvent = { type: "FREEZE", name: "snapshot" };
 const timeOut: WorkflowRunEvent = { type: "TIME_OUT", message, now };
 const retry: WorkflowRunEvent = { type: "RETRY", jobs: { build: { phase: "Waiting", attempt: 2 } }, now };
-/** A job that waited for its turn behind `first` is not wanted any more. */
+/** A job that was waiting for `first` is no longer needed. */
 const skipped: JobsEvent = {
   type: "JOBS",
   jobs: {
@@ -53,13 +53,13 @@ const invalid = (reason: "InvalidWorkflow" | "WorkflowNotFound" | "NameCollision
   now,
 });
 
-/** The job `first` has ended well, and `build` runs, or has, too. */
+/** The job `first` has succeeded, and `build` is running or has also succeeded. */
 const both: JobsEvent = {
   type: "JOBS",
   jobs: { ...at("Running").jobs, first: at("Succeeded").jobs.build as JobStatus },
 };
 
-/** The job `build` is ready behind another one. */
+/** The job `build` is ready and queued after another job. */
 const behind = (first: JobStatus["phase"]): JobsEvent => ({
   type: "JOBS",
   jobs: { ...at("Queued").jobs, first: { phase: first, ...(first === "Succeeded" && { completionTime }) } },
@@ -70,19 +70,19 @@ const phaseOf = (snapshot: AnyMachineSnapshot, id = "build"): string | undefined
 
 const statusOf = (snapshot: AnyMachineSnapshot) => (snapshot as ReturnType<typeof restoreWorkflowRun>).context.status;
 
-/** What its condition says about places for files: nothing, that a job waits for one, or that none does any more. */
+/** Returns the run's workspace condition, which is absent, shows that a job is waiting, or shows that no job waits any more. */
 const placesOf = (snapshot: AnyMachineSnapshot): string | undefined =>
   (snapshot as ReturnType<typeof restoreWorkflowRun>).context.status.conditions?.find(
     ({ type }) => type === "WorkspaceReady",
   )?.status;
 
-/** A place that was found is not given up again. */
+/** A workspace that was found is never given up. */
 function places(snapshot: AnyMachineSnapshot): WorkflowRunEvent[] {
   const said = placesOf(snapshot);
   return said === undefined ? [waits] : said === "False" ? [ready] : [];
 }
 
-/** What follows from the jobs, and the first job of a run that has just started. */
+/** Returns the event that results from the jobs, or from the first job of a run that has just started. */
 function follows(snapshot: AnyMachineSnapshot, event: WorkflowRunEvent): WorkflowRunEvent | undefined {
   switch (event.type) {
     case "FREEZE":
@@ -97,7 +97,7 @@ function follows(snapshot: AnyMachineSnapshot, event: WorkflowRunEvent): Workflo
       if (phaseOf(snapshot) === "Running") return at("Stopping");
       return phaseOf(snapshot) === "Queued" ? skipped : { type: "JOBS_ENDED", now };
     case "JOBS_ENDED":
-      // What had nothing to wait for has ended in the very pass of the action.
+      // A run with nothing to wait for ended in the same pass as the action.
       return phaseOf(snapshot) === "Cancelled" ? undefined : recorded;
     case "SUSPEND":
     case "RESUME":
@@ -121,13 +121,13 @@ function follows(snapshot: AnyMachineSnapshot, event: WorkflowRunEvent): Workflo
   }
 }
 
-/** Suspensions, by an action or by the spec, that change something. */
+/** Returns the suspension events, from an action or the spec, that have an effect. */
 function marks(snapshot: AnyMachineSnapshot): WorkflowRunEvent[] {
   const { suspended = false, observedSpecSuspend = false } = statusOf(snapshot);
   return [suspended ? resume : suspend, observedSpecSuspend ? specResume : specSuspend];
 }
 
-/** What is terminated is not terminated again: nothing would happen. */
+/** A terminated run is not terminated again, because that would have no effect. */
 const escalation = (snapshot: AnyMachineSnapshot): WorkflowRunEvent[] =>
   statusOf(snapshot).shutdown === "Terminate" ? [] : [terminate];
 
@@ -138,7 +138,7 @@ function events(first: readonly WorkflowRunEvent[], snapshot: AnyMachineSnapshot
     case "Running":
       return [at("Succeeded"), at("Failed"), timeOut, stop, terminate, ...places(snapshot), ...marks(snapshot)];
     case "Suspended":
-      // What has ended meanwhile counts when it goes on; here it is stopped instead.
+      // Jobs that finished in the meantime would count on resuming. Here, the run is stopped instead.
       if (phaseOf(snapshot) !== "Running") return [timeOut, stop, terminate];
       return [at("Succeeded"), timeOut, stop, terminate, ...places(snapshot), ...marks(snapshot)];
     case "Stopping":
@@ -233,7 +233,7 @@ export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>
         },
         follows: (snapshot, event) => {
           if (event.type === "STOP") return recorded;
-          // The action was answered while the job cleaned up.
+          // The action completed while the job was cleaning up.
           if (event.type === "JOBS_ENDED") return undefined;
           if (phaseOf(snapshot) === "Stopping" && statusOf(snapshot).reason === "TimedOut") return undefined;
           const ends = event.type === "JOBS" && phaseOf(snapshot) === "Succeeded";

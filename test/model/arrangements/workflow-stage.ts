@@ -22,20 +22,20 @@ export interface WorkflowFixture {
   readonly spec: WorkflowRunSpec;
   /** Default true. */
   readonly hasRuntime?: boolean;
-  /** Kind of the children that the API server will not have. */
+  /** The kind of children that the API server rejects. */
   readonly refuses?: "Run" | "PersistentWorkspace" | "WorkflowRun";
-  /** With every job that ends, at the same moment, comes an action that is refused. */
+  /** If set, a rejected action arrives at the same moment as each job ends. */
   readonly comesWithAction?: true;
-  /** Templates that are there from the beginning, by name. */
+  /** Templates that exist from the start, by name. */
   readonly workflows?: Readonly<Record<string, WorkflowSpec>>;
   readonly actions?: Readonly<Record<string, ActionSpec>>;
-  /** Of the Workflow that is referred to. */
+  /** The outputs of the referenced Workflow. */
   readonly outputs?: WorkflowSpec["outputs"];
-  /** Requests that are lost on their way; by default none. */
+  /** Selects the requests to drop. Defaults to none. */
   readonly loses?: (request: FaultRequest) => boolean;
 }
 
-/** A step that succeeds in whatever way the arrangements say. */
+/** A step whose outcome the arrangements decide. */
 export const step = (name: string, run = "true") => ({ name, run });
 
 export function job(steps: readonly NonNullable<JobSpec["steps"]>[number][], more: Partial<JobSpec> = {}): JobSpec {
@@ -49,16 +49,16 @@ function stepIn({ steps }: JobStatus, path: string): StepStatus | undefined {
 }
 
 /**
- * One WorkflowRun under its real controller. Its children have nobody: what becomes of Runs and workspaces is written by
- * the arrangements, as scheduler, agent and binder would.
+ * One WorkflowRun with its real controller. No components manage its children. The arrangements update Runs and workspaces as
+ * the scheduler, agent and binder would.
  */
 export class WorkflowStage implements Stage {
   readonly plane: ControlPlane;
   readonly pool: Pool;
   readonly surroundings: WorkflowFixture;
-  /** Requests that are lost on their way from now on. */
+  /** Selects the requests to drop from now on. */
   loses: (request: FaultRequest) => boolean;
-  /** Kind of the children that are refused from now on. */
+  /** The kind of children to reject from now on. */
   refuses: string | undefined;
   readonly #stateOf: (run: WorkflowRun) => string | undefined;
   #asked = 0;
@@ -98,7 +98,7 @@ export class WorkflowStage implements Stage {
     ]);
   }
 
-  /** The subject, made by the first arrangement that needs it. */
+  /** Creates the subject when an arrangement first needs it. */
   async exists(): Promise<void> {
     if ((await this.read()) !== undefined) return;
     await this.plane.create(workflowRuns, { metadata: { name: runName, namespace }, spec: this.surroundings.spec });
@@ -118,7 +118,7 @@ export class WorkflowStage implements Stage {
     return (await this.subject()).status?.jobs?.[id] ?? { phase: "Waiting" };
   }
 
-  /** @param name of a step of the job, or `step/inner` of the Action that it uses */
+  /** @param name a step of the job, or `step/inner` for a step of its Action */
   async step(id: string, name: string): Promise<StepStatus> {
     const found = stepIn(await this.job(id), name);
     if (found === undefined) throw new Error(`job ${id} has no step ${name}`);
@@ -134,7 +134,7 @@ export class WorkflowStage implements Stage {
     await this.until(async () => {
       const found = stepIn(await this.job(id), name)?.runName;
       const run = found === undefined ? undefined : await this.plane.find(runs, found);
-      return run?.metadata.ownerReferences !== undefined; // not somebody else's
+      return run?.metadata.ownerReferences !== undefined; // ignore an unrelated Run with the same name
     });
   }
 
@@ -148,7 +148,7 @@ export class WorkflowStage implements Stage {
       .update({ ...run, status: { ...run.status, ...(ended && { completionTime }), ...status } }, "status");
   }
 
-  /** Somebody asks for something. */
+  /** Creates an action. */
   async ask(action: string, more: Partial<WorkflowActionSpec> = {}): Promise<void> {
     const metadata = { name: `${action.toLowerCase()}-${++this.#asked}`, namespace };
     await this.plane.create(workflowActions, {
@@ -164,10 +164,10 @@ export class WorkflowStage implements Stage {
     await this.plane.client.of(workflowRuns).patch({ name: runName, namespace }, { spec: { suspend } });
   }
 
-  /** A job of one step ends well, and an action comes that is refused; the controller sees both at once. */
+  /** Finishes a single-step job successfully and creates a rejected action, so that the controller sees both at once. */
   async together(id: string): Promise<void> {
     await this.hasChild(id, "test");
-    // Until the action can be read, no pass gets anywhere.
+    // No pass makes progress until the action can be read.
     this.loses = ({ verb, resource }) => verb === "get" && resource.startsWith("workflowactions");
     await this.ask("Skip");
     await this.succeed(id, "test");
@@ -219,7 +219,7 @@ export class WorkflowStage implements Stage {
     return this.setWorkspace(id, { phase: "Lost", boundPod: "p", boundPodUID: "u" });
   }
 
-  /** Somebody else's object takes the name of a child, before the controller learns that the child is gone. */
+  /** Gives a child's name to an unrelated object before the controller learns that the child was deleted. */
   async usurp<T extends KubeObject>(
     resource: ResourceType<T>,
     name: string,
@@ -238,14 +238,14 @@ export class WorkflowStage implements Stage {
     await this.until(() => true);
   }
 
-  /** Nobody here cleans workspaces up, so that their finalizer goes by force. */
+  /** Nothing cleans up workspaces here, so their finalizer is removed by force. */
   async #removeChild<T extends KubeObject>(resource: ResourceType<T>, name: string): Promise<void> {
     const client = this.plane.client.of(resource);
     await client.patch({ name, namespace }, { metadata: { finalizers: null } });
     await client.delete({ name, namespace });
   }
 
-  /** The status as if all names of a job, or of a step, had been tried. */
+  /** Sets the status as if all names for a job or step had been tried. */
   async useUpNames(id: string, stepName?: string): Promise<void> {
     const run = await this.subject();
     const old = await this.job(id);

@@ -1,9 +1,9 @@
 import { always, claims, field, has, type Move, type Oracle, type Status } from "./oracle.ts";
 
-/** States in which a process of the attempt may be at work. */
+/** States in which a process of the attempt may be running. */
 const atWork = ["Starting", "Executing"];
 
-/** What is under way in a state; it is ordered on the way into it, and nowhere else. */
+/** The work in progress in each state. It is started only on entering the state. */
 const work: Readonly<Record<string, string>> = {
   Claiming: "claim",
   Preparing: "prepare",
@@ -19,19 +19,19 @@ const work: Readonly<Record<string, string>> = {
 const resumed: Readonly<Record<string, string>> = { Known: "Executing", NeverStarted: "Preparing", Lost: "Killing" };
 const beforeClaim = ["Assigned", "Claiming"];
 
-/** A fence ends what has nothing under way that could go on without us; everything else is killed first. */
+/** A fence ends the attempt directly if nothing could keep running without the agent. Otherwise, the attempt is killed first. */
 const fenced = ({ before }: Move) => [
   [...beforeClaim, "Salvaging", "Reporting"].includes(before.phase) ? "Done" : "Killing",
 ];
 
-/** Ended from outside in the middle of its work: it may have written something that somebody needs. */
+/** An attempt that was interrupted from outside may have written something that is still needed. */
 const cutShort = (before: Status) =>
   ["Cancelled", "Timeout"].some((word) => JSON.stringify(before.outcome)?.includes(`"${word}"`));
 
 const part = (attempt: Status, name: string) =>
   (attempt.outcome as Readonly<Record<string, unknown>> | undefined)?.[name];
 
-/** While something is under way that can be ended. */
+/** Events that apply while interruptible work is in progress. */
 const interruptible = ["CANCEL", "FENCED"];
 const limited = [...interruptible, "TIMEOUT", "FAILED"];
 
@@ -39,7 +39,7 @@ export const attemptOracle: Oracle = {
   terminal: ["Done"],
   heeds: {
     Assigned: always("ADMIT", "REFUSE", "RESUME", ...interruptible),
-    // Whatever else is asked of the Run waits for the answer to the claim.
+    // All other requests wait for the response to the claim.
     Claiming: always("CLAIMED", "FENCED"),
     Preparing: always("PREPARED", ...limited),
     Staging: always("STAGED", ...limited),
@@ -48,7 +48,7 @@ export const attemptOracle: Oracle = {
     Collecting: always("COLLECTED", "FAILED", ...interruptible),
     Uploading: always("UPLOADED", "FAILED", ...interruptible),
     Killing: { GONE: true, FENCED: (before) => has(before, "outcome") },
-    // What is read comes from a disk, and nothing of the attempt is at work: there is nothing to end.
+    // This state only reads from disk and nothing is running, so there is nothing to stop.
     Salvaging: always("COLLECTED", "FAILED", "FENCED"),
     Reporting: always("REPORTED", "FENCED"),
   },

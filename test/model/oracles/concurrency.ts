@@ -12,7 +12,7 @@ export const concurrencyOracle: Oracle = {
   leadsTo: {
     WAIT: ["stays"],
     PROCEED: ["InProgress"],
-    // What has begun keeps the others waiting until it has ended.
+    // A member that has started keeps the others waiting until it ends.
     SUPERSEDE: ({ before }) => [before.phase === "InProgress" ? "Cancelling" : "Cancelled"],
   },
   writersOf: () => ["controller"],

@@ -1,6 +1,6 @@
 /**
- * What must hold after every move, written down from the design and not from the charts: phases, writers and fields
- * are named here once more on purpose, so that a changed chart is caught by an unchanged oracle.
+ * Invariants for every transition, derived from the design instead of the statecharts. Phases, writers and fields are repeated
+ * here on purpose, so that an unchanged oracle catches a changed statechart.
  */
 
 /** A status as JSON; `phase` is the state. */
@@ -17,23 +17,26 @@ export interface Move {
   readonly effects: readonly string[];
 }
 
-/** Whether an event does something to a status: always, or when this holds. */
+/** Whether an event affects a status, either always or when the predicate holds. */
 export type Heed = true | ((before: Status, event: { readonly type: string }) => boolean);
 
 export interface Oracle {
-  /** Phases that nothing leaves. */
+  /** Terminal phases. */
   readonly terminal: readonly string[];
-  /** By phase, the events that are not ignored there. Everything else changes nothing and has no effect. */
+  /** The events that each phase handles. All other events change nothing and have no effects. */
   readonly heeds: Readonly<Record<string, Readonly<Record<string, Heed>>>>;
-  /** Where a change by this event may end; `stays` is the phase before. A function where that depends on more. */
+  /**
+   * The phases that each event may lead to, where `stays` means the previous phase. A function if it depends on more than the
+   * event.
+   */
   readonly leadsTo: Readonly<Record<string, readonly string[] | ((move: Move) => readonly string[])>>;
-  /** Who may make this move, whatever the chart says. */
+  /** Returns who may make this transition, independently of the statechart. */
   writersOf(move: Move): readonly string[];
-  /** What is wrong with it, as sentences; empty when all is well. */
+  /** Returns the violations as sentences, or an empty list. */
   check(move: Move): readonly string[];
 }
 
-/** What is wrong with where the move ended. */
+/** Checks the phase in which the transition ended. */
 export function wrongEnd({ leadsTo }: Oracle, move: Move): string[] {
   const { before, event, after } = move;
   const known = leadsTo[event.type] ?? [];
@@ -42,30 +45,30 @@ export function wrongEnd({ leadsTo }: Oracle, move: Move): string[] {
   return [`${event.type} in ${before.phase} must not lead to ${after.phase}`];
 }
 
-/** Whether the event must be taken in that status, whatever the chart says. */
+/** Reports whether the event must be handled in this status, independently of the statechart. */
 export function mustTake({ heeds }: Oracle, before: Status, event: { readonly type: string }): boolean {
   const heed = heeds[before.phase]?.[event.type];
   return typeof heed === "function" ? heed(before, event) : heed === true;
 }
 
-/** Events that are always heeded. */
+/** Declares events that are always handled. */
 export function always(...events: readonly string[]): Readonly<Record<string, true>> {
   return Object.fromEntries(events.map((event) => [event, true as const]));
 }
 
-/** Whether a stored message says what a new one would: long ones are cut off. */
+/** Reports whether a stored message matches a new one, allowing for truncation. */
 export function saysSame(stored: unknown, message: unknown): boolean {
   if (stored === message) return true;
   if (typeof stored !== "string" || typeof message !== "string" || message.length <= 4096) return false;
   return stored.endsWith("…") && message.startsWith(stored.slice(0, -1));
 }
 
-/** A field of an event that not all events have. */
+/** Reads a field that only some events have. */
 export function field(event: { readonly type: string }, name: string): unknown {
   return (event as unknown as Readonly<Record<string, unknown>>)[name];
 }
 
-/** Collects the sentences whose claim does not hold. */
+/** Returns the sentences of the claims that do not hold. */
 export function claims(list: Readonly<Record<string, boolean>>): string[] {
   return Object.entries(list)
     .filter(([, holds]) => !holds)
@@ -91,9 +94,9 @@ export function condition(status: Status, type: string): Condition | undefined {
 export function common(
   oracle: Pick<Oracle, "terminal">,
   { before, after }: Move,
-  /** Fields that also change after the end. */
+  /** Fields that may still change in a terminal phase. */
   restless: readonly string[] = [],
-  /** The move begins another attempt: with it alone the end is left. */
+  /** Whether the transition starts another attempt, which is the only way to leave a terminal phase. */
   reopens = false,
 ): Record<string, boolean> {
   const lasting = (status: Status) =>
@@ -130,7 +133,7 @@ export function finished(oracle: Pick<Oracle, "terminal">, { after }: Move, succ
   };
 }
 
-/** Whatever ends tells what it wrote, however it ended; nothing else changes outputs, but another attempt, which has none. */
+/** Every ending reports the outputs, whatever the result. Only a new attempt, which has none, otherwise changes them. */
 export function tellsOutputs({ before, after, event }: Move): boolean {
   const isEnd = before.phase !== after.phase && ["Succeeded", "Failed", "Cancelled"].includes(after.phase);
   const same = (one: unknown, other: unknown) => JSON.stringify(one ?? {}) === JSON.stringify(other ?? {});

@@ -22,10 +22,10 @@ const usage: Readonly<Record<string, Heed>> = {
     number(before.activeRuns) > 0 || time(field(event, "lastUsedTime")) > time(before.lastUsedTime),
 };
 
-/** Who uses a lost workspace still changes: its time unused begins with the end of the last Run. */
+/** The usage of a lost workspace still changes, because its unused time starts when the last Run ends. */
 const usageFields = ["activeRuns", "lastUsedTime", "conditions"];
 
-/** Whether a condition does not say this yet. */
+/** Reports whether the condition would change. */
 function isNews(before: Status, type: string, says: { status: string; reason: unknown; message?: unknown }): boolean {
   const old = condition(before, type);
   const isSaid = old?.status === says.status && old.reason === says.reason;

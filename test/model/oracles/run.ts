@@ -20,7 +20,7 @@ const podReasons = ["PodDeleted", "PodEvicted", "NodeLost", "RuntimeDeleted"];
 const serving = ["Ready", "Finalizing"];
 const terminal = ["Succeeded", "Failed", "Timeout", "Cancelled"];
 
-/** "Writers" of the Run, by what a status write does to it. */
+/** The design's "Writers" of the Run, by the effect of a status write. */
 function writersOf({ before, event, after }: Move): readonly string[] {
   if (before.phase === "Pending") {
     return after.phase === "Failed" && after.reason === "RuntimeDeleted" ? ["controller"] : ["scheduler"];
@@ -30,7 +30,7 @@ function writersOf({ before, event, after }: Move): readonly string[] {
   return after.reason === "TakenBack" ? ["scheduler"] : ["agent"];
 }
 
-/** "Failure reasons, retryable unless marked": those that are marked. */
+/** The reasons that are marked in "Failure reasons, retryable unless marked". */
 const final = [
   "ArtifactInputFailed",
   "OutputsInvalid",
@@ -43,7 +43,7 @@ const final = [
   "RuntimeDeleted",
 ];
 
-/** Where a failed attempt leads, by the policy that the event carries. */
+/** Returns where a failed attempt leads under the event's retry policy. */
 function afterFailure({ before, event }: Move): readonly string[] {
   const reason = String(field(event, "reason"));
   const retry = field(event, "retry") as Retry;
@@ -54,7 +54,7 @@ function afterFailure({ before, event }: Move): readonly string[] {
   return [reason === "Timeout" ? "Timeout" : "Failed"];
 }
 
-/** When the back-off is over, milliseconds since the epoch. */
+/** Returns when the back-off ends, in milliseconds since the epoch. */
 const dueTime = ({ nextAttemptTime }: Status) =>
   typeof nextAttemptTime === "string" ? (parseTime(nextAttemptTime) ?? 0) : 0;
 

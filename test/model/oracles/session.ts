@@ -1,15 +1,15 @@
 import { always, claims, field, type Oracle } from "./oracle.ts";
 
-/** What the agent is told on the way into a state, and nowhere else. */
+/** The effect that the agent receives only on entering each state. */
 const orders: Readonly<Record<string, string>> = { Draining: "finalize", Drained: "complete", Expired: "expire" };
 
 export const sessionOracle: Oracle = {
   terminal: ["Drained", "Expired"],
   heeds: {
-    // Whatever else is asked of it waits until clients can find it.
+    // All other requests wait until clients can find the session.
     Opening: always("ANNOUNCED"),
     Open: always("DRAIN", "EXPIRE"),
-    // Who drains it wants its results: it does not expire any more.
+    // A draining session no longer expires, because the caller wants its results.
     Draining: always("FINISHED"),
   },
   leadsTo: { ANNOUNCED: ["Open"], DRAIN: ["Draining"], FINISHED: ["Drained"], EXPIRE: ["Expired"] },

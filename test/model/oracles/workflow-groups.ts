@@ -19,7 +19,7 @@ const isActive = (member: Status) => member.phase === "Running" || member.phase 
 const isBad = (member: Status) =>
   (member.phase === "Failed" && member.continued !== true) || member.phase === "Cancelled";
 
-/** Claims about any group: a job with a matrix, a job that is a Workflow, a step that is an Action. */
+/** Claims about any group: a matrix job, a job that uses a Workflow, or a step that uses an Action. */
 const group = (move: Move): Record<string, boolean> => {
   const { after } = move;
   return {

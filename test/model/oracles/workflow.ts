@@ -57,7 +57,7 @@ export const stepOracle: Oracle = {
     CHILD_CANCELLED: ({ before }) => [before.phase === "Stopping" ? "Cancelled" : "Failed"],
     CHILD_MISSING: ({ before }) =>
       before.phase === "Stopping" ? ["Cancelled"] : [has(before, "startTime") ? "Failed" : "Running"],
-    // What was seen to exist and has gone was deleted; before that, there are 100 more names to try.
+    // A child that was observed and is now missing was deleted. Before that, there are 100 more names to try.
     NAME_TAKEN: ({ before }) => (!has(before, "startTime") && hasNames(before) ? ["stays"] : ["Failed"]),
     CHILD_REFUSED: ["Failed"],
     REPLACE: ({ before }) => (hasNames(before) ? ["stays"] : ["Failed"]),
@@ -88,7 +88,7 @@ export const stepOracle: Oracle = {
   },
 };
 
-/** Whether steps, or artifacts, are other ones than those that stand there. */
+/** Reports whether the event's steps or artifacts differ from those in the status. */
 function stepsDiffer(before: Status, event: { readonly type: string }): boolean {
   const fresh = (field(event, "artifacts") ?? []) as readonly { readonly name: string }[];
   const known = (before.artifacts ?? {}) as Readonly<Record<string, unknown>>;
@@ -102,7 +102,7 @@ const attemptsOf = (job: Status) => (job.attempts ?? []) as readonly { readonly 
 const isAsked = (job: Status) =>
   ["TimedOut", "Stopped", "Terminated", "InstanceFailed", "Superseded"].includes(String(job.reason));
 
-/** A failed attempt; what was cancelled from above is none. */
+/** Only a failed attempt may be repeated. An attempt that its parent cancelled has not failed. */
 const mayRepeat = (before: Status) => !isAsked(before) && !stepsOf(before).some(isActive);
 
 const isUntouched = (step: Status): boolean =>
@@ -110,11 +110,11 @@ const isUntouched = (step: Status): boolean =>
 /** No step has left a file. */
 const nothingEnded = (before: Status) => stepsOf(before).every(isUntouched);
 
-/** A new one is ordered as long as there are names; then the job ends, a step at work first. */
+/** A new workspace is requested while names remain. After that, the job ends, starting with any running step. */
 const otherWorkspace = ({ before }: Move) =>
   hasNames(before) ? ["stays"] : [stepsOf(before).some(isActive) ? "Stopping" : "Failed"];
 
-/** Steps are left, and only the lack of files keeps the next one from its turn. */
+/** Steps remain, and only the missing files keep the next step from starting. */
 const isBetweenSteps = (before: Status) =>
   stepsOf(before).every((each) => hasEnded(each) || each.phase === "Waiting") && !stepsOf(before).every(hasEnded);
 
@@ -219,7 +219,7 @@ const specMarks = {
   SPEC_SUSPEND: (before: Status) => before.observedSpecSuspend !== true,
   SPEC_RESUME: (before: Status) => before.observedSpecSuspend === true,
 } as const;
-/** Where the mark does not change what happens, a repeat does nothing. */
+/** Repeating a mark that changes no behaviour has no effect. */
 const marks = { SUSPEND: (before: Status) => !isSuspended(before), RESUME: isSuspended } as const;
 
 const placesChange: Readonly<Record<string, Heed>> = {
@@ -228,10 +228,10 @@ const placesChange: Readonly<Record<string, Heed>> = {
   WORKSPACE_READY: (before) => places(before)?.status === "False",
 };
 
-/** What happens while jobs are at work, suspended or not. */
+/** The events that apply while jobs are running, whether or not the run is suspended. */
 const going: Readonly<Record<string, Heed>> = { JOBS: jobsDiffer, TIME_OUT: true, ...placesChange };
 
-/** At once when no job is at work. */
+/** The run ends immediately if no job is running. */
 const endsWithJobs = ({ before }: Move) => [
   before.phase === "Stopping" || jobsOf(before).some(isActive) ? "Stopping" : "Failed",
 ];
@@ -259,7 +259,7 @@ export const workflowRunOracle: Oracle = {
       JOBS_ENDED: (before) => jobsOf(before).every(hasEnded),
       STOP: (before) => !has(before, "shutdown"),
       TERMINATE: (before) => before.shutdown !== "Terminate",
-      // Jobs that clean up were not asked to end when the run was stopped.
+      // Cleanup jobs were not asked to end when the run was stopped.
       TIME_OUT: (before) =>
         before.reason === "Stopped" && jobsOf(before).some((job) => !hasEnded(job) && job.phase !== "Stopping"),
     },

@@ -19,7 +19,7 @@ function step(name: string, phase: StepStatus["phase"], more: Partial<StepStatus
   };
 }
 
-/** A job of two steps on its way: what the step machines can make of them. */
+/** The step statuses that a two-step job passes through. */
 const stages: readonly StepStatus[][] = [
   [step("test", "Running"), step("package", "Waiting")],
   [step("test", "Running", { reason: "WorkspaceNotBound", message }), step("package", "Waiting")],

@@ -25,7 +25,7 @@ export const persistentWorkspaceSamples: Samples<PersistentWorkspaceEvent> = {
   ],
   UNUSED: [
     { type: "UNUSED", lastUsedTime: "2025-07-06T12:00:30.000000Z", now: at(31) },
-    // Earlier than the one above: a late word about an old use.
+    // Earlier than the event above, so this is a late report of an old use.
     { type: "UNUSED", lastUsedTime: "2025-07-06T12:00:25.000000Z", now: at(32) },
   ],
   POD_READY: [{ type: "POD_READY", now: at(41) }],

@@ -15,7 +15,7 @@ export const runSamples: Samples<RunEvent> = {
     { type: "WAIT", reason: "InsufficientCapacity", message: "2 of 2 Pods are full", now: at(31) },
   ],
   ASSIGN: [
-    // Too early for a Run that backs off.
+    // Too early for a Run in back-off.
     { type: "ASSIGN", pod: "pod-a", podUID: "uid-a", now: at(50) },
     { type: "ASSIGN", pod: "pod-b", podUID: "uid-b", now: at(500) },
   ],
@@ -70,7 +70,7 @@ export const runSamples: Samples<RunEvent> = {
 
 export const runWalk: Walk = {
   samples: runSamples,
-  // A history at its bound: the eleventh attempt pushes the first one out.
+  // A full history. The eleventh attempt evicts the first.
   starts: [
     restoreRun({
       phase: "Running",

@@ -2,19 +2,19 @@ import type { AnyMachineSnapshot } from "xstate";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 
 /**
- * Sample events of a chart: every event type has at least one, every guard outcome of the chart is reached by some.
- * A type without a sample does not compile.
+ * Sample events of a statechart. Every event type has at least one, and together they reach every guard outcome. A type without
+ * a sample is a compile error.
  */
 export type Samples<E extends { readonly type: string }> = {
   readonly [T in E["type"]]: readonly Extract<E, { readonly type: T }>[];
 };
 
-/** What is needed to walk a chart. */
+/** The inputs for walking a statechart. */
 export interface Walk {
   readonly samples: Readonly<Record<string, readonly { readonly type: string }[]>>;
   /** Snapshots that cannot be reached in a few events, such as a counter at its bound. */
   readonly starts?: readonly AnyMachineSnapshot[];
-  /** What tells two snapshots apart for the walk. Without it, counters and times would make every one a new one. */
+  /** Returns what distinguishes snapshots in the walk. Without it, counters and times would make every snapshot distinct. */
   essence(snapshot: AnyMachineSnapshot): unknown;
 }
 
@@ -23,13 +23,13 @@ export function at(seconds: number): number {
   return 1_751_803_200_000.123 + seconds * 1000;
 }
 
-/** A counter as the guards see it: none, some, at its bound. */
+/** Reduces a counter to what the guards distinguish: zero, some, or at its limit. */
 export function bucket(value: number | undefined, bound: number): "none" | "some" | "full" {
   if ((value ?? 0) === 0) return "none";
   return (value ?? 0) >= bound ? "full" : "some";
 }
 
-/** An artifact of the Run of that uid. */
+/** Builds an artifact of the Run with this UID. */
 export function artifact(name: string, runUID: string): ArtifactRef {
   return {
     name,

@@ -16,7 +16,7 @@ function job(phase: JobStatus["phase"], more: Partial<JobStatus> = {}): JobStatu
   };
 }
 
-/** A run of two jobs on its way: what the job machines can make of them. */
+/** The job statuses that a two-job run passes through. */
 const stages: readonly Record<string, JobStatus>[] = [
   { build: job("Running"), deploy: job("Waiting") },
   { build: job("Queued", { steps: [{ name: "test", phase: "Waiting" }] }), deploy: job("Waiting") },

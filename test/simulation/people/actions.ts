@@ -6,29 +6,29 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import type { Dice } from "../dice.ts";
 import type { Person } from "./person.ts";
 
-/** A UID that nothing has. */
+/** A UID that no object has. */
 const foreignUid = "00000000-0000-4000-8000-00000000abcd";
 
 const isOpen = ({ status }: WorkflowRun) => !hasEnded(status?.phase);
 
-/** Somebody wants something of a WorkflowRun: mostly of one that is at work, sometimes of one that has ended, or is not there. */
+/** Submits an action for a WorkflowRun, which is usually running but sometimes finished or missing. */
 export async function askOnce(person: Person): Promise<void> {
   await ask(person, target(person));
 }
 
-/** Several wishes for one run at a time, which contradict each other. */
+/** Submits several conflicting actions for one run at once. */
 export async function askMuch(person: Person): Promise<void> {
   const flow = target(person);
   for (let count = person.dice.int(2, 6); count > 0; count--) await ask(person, flow);
 }
 
-/** An action goes away, before it was answered or after. */
+/** Deletes an action, before or after it completes. */
 export async function deleteAction(person: Person): Promise<void> {
   const action = person.any(workflowActions);
   if (action !== undefined) await person.delete(workflowActions, action.metadata.name);
 }
 
-/** The old way: the spec is changed. */
+/** Uses the legacy method of changing the spec. */
 export async function changeSpec(person: Person): Promise<void> {
   const flow = person.any(workflowRuns, isOpen);
   if (flow === undefined) return;
@@ -37,7 +37,7 @@ export async function changeSpec(person: Person): Promise<void> {
   await person.patch(workflowRuns, flow.metadata.name, { spec });
 }
 
-/** Somebody lets go on what waits for people. */
+/** Resumes work that is waiting for a person. */
 export async function resumeAll(person: Person): Promise<void> {
   const { dice } = person;
   for (const flow of person.world.objects(workflowRuns).filter(isOpen)) {

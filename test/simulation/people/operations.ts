@@ -2,22 +2,22 @@ import type { World } from "../world.ts";
 import { askMuch, askOnce, changeSpec, deleteAction, resumeAll } from "./actions.ts";
 import { Person } from "./person.ts";
 
-/** Mean milliseconds between two deeds. */
+/** Mean milliseconds between two user actions. */
 const meanPauseMs = 3000;
 
-/** What people want of runs that are there, and how often in proportion. */
+/** The operations on existing runs, with their relative frequencies. */
 const deeds = { askOnce: 20, askMuch: 4, changeSpec: 1.5, deleteAction: 1.5 } as const;
 
 const work = { askOnce, askMuch, changeSpec, deleteAction };
 
-/** People who suspend, resume, stop and retry what others have started. */
+/** Simulates users who suspend, resume, stop and retry other users' runs. */
 export class Operations {
   readonly #world: World;
   readonly #person: Person;
   readonly #limit: number;
   #done = 0;
 
-  /** @param limit deeds after which they rest */
+  /** @param limit the number of actions after which the users stop */
   constructor(world: World, limit: number) {
     this.#world = world;
     this.#person = new Person(world, "operators");
@@ -37,7 +37,7 @@ export class Operations {
     });
   }
 
-  /** Most of what waits for people is let go on. */
+  /** Resumes most of the work that is waiting for a person. */
   async end(): Promise<void> {
     await resumeAll(this.#person);
   }

@@ -4,7 +4,7 @@ import { isConflict, isNotFound, StatusError } from "#kube/transport.ts";
 import type { Dice } from "../dice.ts";
 import { namespace, type World } from "../world.ts";
 
-/** What one person does: creates, changes and deletes objects, and does not mind when somebody was faster. */
+/** A simulated user who creates, changes and deletes objects, and tolerates losing races. */
 export class Person {
   readonly world: World;
   readonly dice: Dice;
@@ -15,7 +15,7 @@ export class Person {
     this.dice = world.faults.dice(purpose);
   }
 
-  /** A name that nobody else gives. */
+  /** Returns a unique name. */
   name(prefix: string): string {
     return `${prefix}-${++this.#count}`;
   }
@@ -37,7 +37,7 @@ export class Person {
     await this.#tried(`deletes ${kind.kind} ${name}`, () => this.world.user.of(kind).delete({ name, namespace }));
   }
 
-  /** Any object of the kind. */
+  /** Picks a random object of the kind. */
   any<T extends KubeObject>(kind: ResourceType<T>, where: (object: T) => boolean = () => true): T | undefined {
     const all = this.world.objects(kind).filter(where);
     return all.length === 0 ? undefined : this.dice.pick(all);
@@ -48,7 +48,7 @@ export class Person {
     try {
       await deed();
     } catch (error) {
-      // A workspace or a Workflow that has just gone is refused by admission (422), and that is right.
+      // Admission correctly rejects (422) a reference to a workspace or Workflow that was just deleted.
       const refused =
         error instanceof StatusError &&
         error.code === 422 &&

@@ -34,14 +34,14 @@ export async function createPool(person: Person, name: PoolName): Promise<void> 
   await person.create(runtimes, { metadata: { name }, spec: specOf(name, person.dice.int(5, 40)) });
 }
 
-/** Another number of Pods, down to none. */
+/** Changes the number of Pods, possibly to zero. */
 export async function scalePool(person: Person): Promise<void> {
   const runtime = person.any(runtimes);
   if (runtime === undefined) return;
   await person.patch(runtimes, runtime.metadata.name, { spec: { replicas: person.dice.int(0, 3) } });
 }
 
-/** Another template: all Pods are replaced. */
+/** Changes the template, which replaces all Pods. */
 export async function changePool(person: Person): Promise<void> {
   const runtime = person.any(runtimes);
   if (runtime === undefined) return;
@@ -49,7 +49,7 @@ export async function changePool(person: Person): Promise<void> {
   await person.patch(runtimes, runtime.metadata.name, { spec: { template: { spec: { containers: [container] } } } });
 }
 
-/** More or less room in each Pod: all Pods are replaced. */
+/** Changes the capacity of each Pod, which replaces all Pods. */
 export async function resizePool(person: Person): Promise<void> {
   const runtime = person.any(runtimes);
   if (runtime === undefined) return;
@@ -57,13 +57,13 @@ export async function resizePool(person: Person): Promise<void> {
   await person.patch(runtimes, runtime.metadata.name, { spec: { capacity: { resources } } });
 }
 
-/** Only the pool that no workflow needs for its artifacts goes, and comes back later or not. */
+/** Deletes or recreates the one pool that no workflow needs for artifacts. */
 export async function togglePool(person: Person): Promise<void> {
   if (person.world.object(runtimes, "bare") === undefined) await createPool(person, "bare");
   else await person.delete(runtimes, "bare");
 }
 
-/** At the end every pool that exists has at least one Pod, as a rule. */
+/** At the end, usually gives every existing pool at least one Pod. */
 export async function reopenPools(person: Person): Promise<void> {
   for (const { metadata, spec } of person.world.objects(runtimes)) {
     if (spec.replicas === 0 && person.dice.chance(0.7))

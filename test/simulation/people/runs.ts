@@ -5,10 +5,10 @@ import { isTerminal } from "#api/runs.ts";
 import type { Dice } from "../dice.ts";
 import type { Person } from "./person.ts";
 
-/** Values of the label `app` of Runs, for affinity. */
+/** Values of the Runs' `app` label, for affinity. */
 const apps = ["web", "db", "lab"];
 
-/** Something that a program does, one line each; see `script.ts`. */
+/** Generates a random program with one command per line. See `script.ts`. */
 export function randomScript(dice: Dice): string[] {
   const lines = [
     `sim lasts ${dice.weighted({ short: 5, medium: 3, long: 1 }) === "short" ? dice.int(1, 900) : dice.int(1000, 30_000)}`,
@@ -36,7 +36,7 @@ export function randomScript(dice: Dice): string[] {
   return lines;
 }
 
-/** A Run of its own: with or without a workspace, and with everything that a spec can say. */
+/** Creates a standalone Run, with or without a workspace, using any of the spec's features. */
 export async function createRun(person: Person, runtimeNames: readonly string[]): Promise<void> {
   const { dice } = person;
   const name = person.name("run");
@@ -61,7 +61,7 @@ export async function createRun(person: Person, runtimeNames: readonly string[])
   await person.create(runs, { metadata: { name, labels: { app: dice.pick(apps) } }, spec });
 }
 
-/** Now and then more than any Pod has. */
+/** Returns resource requests that occasionally exceed every Pod's capacity. */
 function requests(dice: Dice): Record<string, string | number> {
   if (dice.chance(0.05)) return { runs: 99 };
   return { runs: dice.int(1, 2), ...(dice.chance(0.4) ? { gpu: 1 } : {}) };

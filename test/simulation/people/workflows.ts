@@ -8,19 +8,19 @@ import { randomScript } from "./runs.ts";
 /** The name of every gate, and of no other step. */
 export const gateName = "gate";
 
-/** The name of every job that is a Workflow, and of no other one. */
+/** The name of every job that uses a Workflow, and of no other job. */
 export const callName = "call";
 
 type Jobs = Record<string, JobSpec>;
 
-/** What a job offers to those that need it. */
+/** What a job offers to the jobs that need it. */
 interface Offer {
   readonly id: string;
   readonly output: string | undefined;
   readonly artifacts: readonly string[];
 }
 
-/** A small graph of jobs that hand outputs and artifacts to each other, not always without mistakes. */
+/** Generates a small graph of jobs that pass outputs and artifacts to each other, sometimes with mistakes. */
 export function randomJobs(dice: Dice, runtimeNames: readonly string[], extras: Dice): Jobs {
   const jobs: Jobs = {};
   const offers: Offer[] = [];
@@ -78,7 +78,7 @@ function randomJob(dice: Dice, id: string, needed: readonly Offer[], runtime: st
   };
 }
 
-/** A job that may wait for people, or clean up behind others. */
+/** Optionally makes a job wait for a person or clean up after other jobs. */
 function withExtras(dice: Dice, job: JobSpec): JobSpec {
   const { needs = [], steps = [] } = job;
   const cleansUp = needs.length > 0 && dice.chance(0.2) ? { if: dice.pick(["always()", "cancelled()"]) } : {};
@@ -87,11 +87,11 @@ function withExtras(dice: Dice, job: JobSpec): JobSpec {
   return { ...job, ...cleansUp, steps: [...steps.slice(0, at), randomGate(dice), ...steps.slice(at)] };
 }
 
-/** The jobs, and perhaps one more that is a Workflow, which nobody needs. */
+/** Optionally adds a job that uses a Workflow and that no other job needs. */
 function withCall(person: Person, jobs: Jobs): Jobs {
   const dice = extrasOf(person);
   if (!dice.chance(0.3)) return jobs;
-  // One that uses another itself would soon be one level too many.
+  // A Workflow that itself uses another would soon exceed the nesting limit.
   const used = person.any(workflows, ({ spec }) => Object.values(spec.jobs).every(({ uses }) => uses === undefined));
   if (used === undefined) return jobs;
   const needs = dice.some(Object.keys(jobs), 0.3);
@@ -103,7 +103,7 @@ function withCall(person: Person, jobs: Jobs): Jobs {
   return { ...jobs, [callName]: call };
 }
 
-/** In every fourth world most runs or jobs are in concurrency groups: few members would never meet. */
+/** Puts most runs or jobs in concurrency groups in every fourth world, because a few members would never collide. */
 function inGroups({ world }: Person, jobs: Jobs) {
   if (world.seed % 4 !== 0) return { jobs };
   const dice = world.faults.dice("concurrency");
@@ -156,7 +156,7 @@ export async function createWorkflowRun(person: Person, runtimeNames: readonly s
   });
 }
 
-/** Dice of their own, so that they do not shift what else happens. */
+/** Uses a separate random stream, so that it does not shift other events. */
 const extrasOf = (person: Person) => person.world.faults.dice("gates and clean-up");
 
 export async function deleteWorkflowRun(person: Person): Promise<void> {

@@ -14,10 +14,10 @@ import {
 import { cancelRun, createRun, createWorkspace, deleteRun, deleteWorkspace } from "./runs.ts";
 import { createWorkflow, createWorkflowRun, deleteWorkflow, deleteWorkflowRun } from "./workflows.ts";
 
-/** Mean milliseconds between two deeds of people. */
+/** Mean milliseconds between two user actions. */
 const meanPauseMs = 2000;
 
-/** What people do, and how often in proportion. */
+/** The user actions, with their relative frequencies. */
 const deeds = {
   createRun: 30,
   createRuns: 2,
@@ -37,14 +37,14 @@ const deeds = {
 } as const;
 type Deed = keyof typeof deeds;
 
-/** People at work on a cluster. */
+/** Simulates the users of a cluster. */
 export class Workload {
   readonly #world: World;
   readonly #person: Person;
   readonly #limit: number;
   #done = 0;
 
-  /** @param limit deeds after which they rest; a failing seed is made shorter by it */
+  /** @param limit the number of actions after which the users stop, used to shrink a failing seed */
   constructor(world: World, limit: number) {
     this.#world = world;
     this.#person = new Person(world, "people");
@@ -55,7 +55,7 @@ export class Workload {
     return this.#done;
   }
 
-  /** The pools, and something to begin with. */
+  /** Creates the pools and some initial work. */
   async begin(): Promise<void> {
     await createClaim(this.#person);
     for (const name of poolNames) await createPool(this.#person, name);
@@ -64,7 +64,7 @@ export class Workload {
     this.#next();
   }
 
-  /** What is closed is opened again, so that what waits for it can go on. */
+  /** Reopens everything that is closed, so that waiting work can continue. */
   async end(): Promise<void> {
     await reopenPools(this.#person);
   }
@@ -97,7 +97,7 @@ export class Workload {
       case "deleteRun":
         return deleteRun(person);
       case "touchRun": {
-        // Somebody else's write between a read and a write is what conflicts come from.
+        // Another user's write between a read and a write causes conflicts.
         const run = person.any(runs);
         if (run === undefined) return;
         return person.patch(runs, run.metadata.name, { metadata: { annotations: { touched: person.name("by") } } });

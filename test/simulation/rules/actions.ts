@@ -8,18 +8,18 @@ import type { Change } from "#apiserver/index.ts";
 import { resourceOf, type World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
-/** Verbs that succeed without effect where they had it before. */
+/** Verbs that succeed without effect if they were already applied. */
 const repeatable = ["Suspend", "Stop", "Terminate"];
 
-/** Clocks of the processes differ by no more. */
+/** The maximum clock skew between processes. */
 const skewMs = 3000;
 
 /**
- * Each action has one effect and one answer. Every change of a run that only an action can ask for stands in one write with the
- * record of an action that asked for it; a record comes once for ever; and an action is told what its record says.
+ * Each action has one effect and one result. Every change that only an action can request is written together with that action's
+ * record. A record is added only once, and the action's result matches its record.
  */
 export function actionRules(world: World, report: Report): Rule {
-  /** Every record that ever stood in a status, and all actions, by UID of the action. */
+  /** Every record that ever appeared in a status, and all actions, by action UID. */
   const records = new Map<string, AppliedAction>();
   const asked = new Map<string, WorkflowAction>();
 
@@ -53,7 +53,7 @@ export function actionRules(world: World, report: Report): Rule {
     if (!isMeant || verb !== record.action) report("an action is applied to its target", subject, says);
   }
 
-  /** The run is as the last of the actions has left it. */
+  /** Checks that the run reflects the last action. */
   function checkOutcome(subject: string, fresh: readonly AppliedAction[], status: WorkflowRunStatus): void {
     const done = fresh.filter(({ outcome }) => outcome === "Succeeded");
     const isSelective = ({ uid }: AppliedAction) => {
@@ -86,7 +86,7 @@ export function actionRules(world: World, report: Report): Rule {
     const record = records.get(metadata.uid);
     const flow = world.object(workflowRuns, spec.workflowRef.name);
     const isTarget = flow !== undefined && (spec.workflowRef.uid ?? flow.metadata.uid) === flow.metadata.uid;
-    // With its target the record of it is gone.
+    // The record is deleted along with the action's target.
     if (reason === "WorkflowNotFound" && !isTarget) return;
     if (record !== undefined) {
       const told = phase === record.outcome && (phase === "Succeeded" || reason === record.reason);
@@ -98,7 +98,7 @@ export function actionRules(world: World, report: Report): Rule {
     if (!isTarget) return;
     const { creationTimestamp, deletionTimestamp } = flow.metadata;
     const age = world.clock.now() - (parseTime(creationTimestamp) ?? 0);
-    // It was not there yet when it was looked for.
+    // The target did not exist yet when it was looked up.
     const isNew = age < 60_000 + skewMs;
     if (reason === "WorkflowNotFound" && deletionTimestamp === undefined && !isNew)
       report("a target that exists is found", subject, flow.metadata.name);
@@ -125,7 +125,7 @@ interface Effect {
   readonly by: readonly string[];
 }
 
-/** What happened in a write that nobody but people can ask for. */
+/** Returns the changes in a write that only users can request. */
 function effects({ status, metadata }: WorkflowRun, old: WorkflowRunStatus | undefined): Effect[] {
   if (status === undefined) return [];
   const found: Effect[] = [];
@@ -135,10 +135,10 @@ function effects({ status, metadata }: WorkflowRun, old: WorkflowRunStatus | und
   if (status.suspended && !old?.suspended && !specSays) found.push({ what: "suspended", by: ["Suspend"] });
   if (!status.suspended && old?.suspended && !specSays) found.push({ what: "resumed", by: ["Resume"] });
   const { shutdown } = status;
-  // A run that is a job of another one ends with that, one in a concurrency group for a later one.
+  // A child run ends with its parent, and a run in a concurrency group ends when a later run supersedes it.
   const isSuperseded =
     status.concurrency?.some(({ job, phase }) => job === undefined && phase === "Cancelling") ||
-    // One that has ended in the same write has no place any more, and may say that its time was over.
+    // A run that ended in the same write has left its group, and may report a timeout.
     (hasEnded(status.phase) &&
       [status, ...Object.values(status.jobs ?? {})].some(({ message }) => /superseded by /.test(message ?? "")));
   const mayEndByItself = metadata.ownerReferences !== undefined || isSuperseded;

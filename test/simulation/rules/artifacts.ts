@@ -4,7 +4,7 @@ import { runUidOf } from "#stores/location.ts";
 import type { World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
-/** Stored bytes go only when their Run is gone and nobody could read them any more. */
+/** Stored data is deleted only after its Run is deleted and nothing can read it any more. */
 export function artifactRules(world: World, report: Report): Rule {
   return {
     removeStored(runUid) {

@@ -9,10 +9,10 @@ import type { Script } from "../script.ts";
 import { resourceOf, type World } from "../world.ts";
 import type { PodFacts, Report, Rule, Start } from "./rule.ts";
 
-/** What only the controller writes: then the Pod is gone, or nobody knows what its agent does. */
+/** Reasons that only the controller writes, when the Pod was deleted or the state of its agent is unknown. */
 const takenAway = new Set(["PodDeleted", "PodEvicted", "NodeLost", "RuntimeDeleted"]);
 
-/** Clocks of the processes differ by no more. */
+/** The maximum clock skew between processes. */
 const skewMs = 3000;
 
 interface Claim {
@@ -21,8 +21,8 @@ interface Claim {
 }
 
 /**
- * Programs and the words about them: an attempt number starts once, after its claim, on the Pod that claimed it; a Run is
- * told to have ended only when its program has, and in the way in which it has.
+ * Each attempt starts once, after its claim, on the Pod that claimed it. A Run is reported as finished only after its program
+ * has ended, and with the program's actual result.
  */
 export function attemptRules(world: World, report: Report, pods: () => Iterable<PodFacts>): Rule {
   const starts = new Map<string, number>();
@@ -108,7 +108,9 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
     }
   }
 
-  /** Of a program that ended by itself all outputs, of one that was ended perhaps; an attempt that is repeated leaves none. */
+  /**
+   * A program that exited on its own reports all outputs, and a killed program may report them. A retried attempt leaves none.
+   */
   function checkOutputs({ phase, reason, outputs = {} }: RunStatus, subject: string, key: string): void {
     const written = phase === "Pending" ? {} : (scripts.get(key)?.outputs ?? {});
     const isWhole = phase === "Succeeded" || (phase === "Failed" && reason === "ExitNonZero");

@@ -8,13 +8,16 @@ import { type Pod, pods } from "#kube/builtin.ts";
 import { resourceOf, type World } from "../world.ts";
 import type { Report, Rule, Start } from "./rule.ts";
 
-/** No Pod ever gets more than it can hold: in the books of the API server, and on the Pod itself. */
+/** No Pod ever exceeds its capacity, either in the API server's records or on the Pod itself. */
 export function capacityRules(world: World, report: Report): Rule {
   /** Active Runs by the UID of their Pod, and the Pod of each. */
   const active = new Map<string, Map<string, Run>>();
   const podOf = new Map<string, string>();
   const capacities = new Map<string, Amounts>();
-  /** No successor can know of what a dead scheduler has under way. There the agent refuses, and the rule holds on the Pod. */
+  /**
+   * A new scheduler cannot know about a dead scheduler's in-flight writes. The agent then rejects the Run, so the rule still
+   * holds on the Pod.
+   */
   const posthumous = new Set<string>();
 
   function book(run: Run, gone: boolean): void {

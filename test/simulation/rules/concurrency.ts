@@ -4,7 +4,7 @@ import { isActive } from "#machines/derive.ts";
 import { resourceOf, type World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
-/** Runs and jobs that have their turn in a group, or are at work without it. */
+/** Returns the runs and jobs that hold a group's turn, or are running without it. */
 const holders = (world: World, group: string): string[] =>
   world.objects(workflowRuns).flatMap(({ metadata, status }) =>
     (status?.concurrency ?? [])
@@ -18,13 +18,13 @@ const holders = (world: World, group: string): string[] =>
       .map(({ job = "" }) => `${metadata.name}/${job}`),
   );
 
-/** Whether another one of its group is before a job, or without `job` before the run. */
+/** Reports whether another member of the group is ahead of the job, or of the run if `job` is omitted. */
 export const waitsForTurn = (world: World, { status }: WorkflowRun, job?: string): boolean =>
   status?.concurrency?.some(
     (place) => place.job === job && place.phase === "Pending" && holders(world, place.group).length > 0,
   ) ?? false;
 
-/** One at a time, also while controllers take over from each other and writes arrive late. */
+/** Only one member of a group runs at a time, even during controller failovers and with late writes. */
 export function concurrencyRules(world: World, report: Report): Rule {
   return {
     change({ resource, object }) {

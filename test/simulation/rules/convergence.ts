@@ -21,8 +21,8 @@ import { waitsForTurn } from "./concurrency.ts";
 import type { PodFacts } from "./rule.ts";
 
 /**
- * What is not yet as it must be once nothing goes wrong any more: everything has ended, or waits and says truly why.
- * Everything else is settled. Judged by the objects alone, not by the code that made them so.
+ * Lists what has not converged after the faults have stopped. Everything must have finished or be waiting with an accurate
+ * reason. The check uses only the objects, not the code that produced them.
  */
 export async function unsettled(world: World, machines: readonly PodFacts[]): Promise<string[]> {
   return [
@@ -36,7 +36,7 @@ export async function unsettled(world: World, machines: readonly PodFacts[]): Pr
   ];
 }
 
-/** How late an answered action may be collected, for clocks that are wrong and caches that are behind. */
+/** How late a completed action may be collected, to allow for clock skew and stale caches. */
 const collectionMs = 10_000;
 
 const isReady = (pod: Pod) =>
@@ -44,13 +44,13 @@ const isReady = (pod: Pod) =>
   pod.status?.phase === "Running" &&
   conditionOf(pod.status.conditions, "Ready")?.status === "True";
 
-/** Pods that have ended stay as objects until somebody deletes them, here as in a real cluster. */
+/** As in a real cluster, terminated Pods remain as objects until they are deleted. */
 const isLiving = ({ status }: Pod) => status?.phase !== "Failed" && status?.phase !== "Succeeded";
 
 const podsOf = (world: World, runtime: string) =>
   world.objects(pods).filter((pod) => pod.metadata.labels?.[labels.runtime] === runtime && isLiving(pod));
 
-/** Undefined when the Run has ended, or waits for what it says it waits for. */
+/** Returns undefined if the Run has finished or is waiting for the reason that it reports. */
 function runProblem(world: World, run: Run): string | undefined {
   const { phase, reason, message } = run.status ?? { phase: "Pending" };
   if (isTerminal(phase)) return undefined;
@@ -61,7 +61,7 @@ function runProblem(world: World, run: Run): string | undefined {
   return why.some((each) => each === reason) ? undefined : `${says}, but the reason is ${why.join(" or ")}`;
 }
 
-/** Why the Run cannot be placed while no other Run is at work; none when it can. */
+/** Returns the reasons why the Run cannot be placed even when no other Run is running. */
 function obstacles(world: World, run: Run): WaitingReason[] {
   const runtime = world.object(runtimes, run.spec.runtime);
   if (runtime === undefined) return ["RuntimeNotFound"];
@@ -77,7 +77,7 @@ function obstacles(world: World, run: Run): WaitingReason[] {
     if (places.length === 0) return ["WorkspacePodNotReady"];
   }
   const required = run.spec.affinity?.runAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
-  // Nobody else is at work: only a Run that matches its own term may begin.
+  // No other Run is running, so only a Run that matches its own term may start.
   const alone = required.some(({ labelSelector }) =>
     Object.entries(labelSelector.matchLabels ?? {}).some(([key, value]) => run.metadata.labels?.[key] !== value),
   );
@@ -87,8 +87,8 @@ function obstacles(world: World, run: Run): WaitingReason[] {
 }
 
 /**
- * Undefined when the run has ended, or each job that has not waits for something that people have to do. What is suspended waits for
- * a Resume: nothing of it need be at work.
+ * Returns undefined if the run has finished, or if each unfinished job is waiting for a person. A suspended run waits for a
+ * Resume, so none of its jobs has to be running.
  */
 function flowProblem(world: World, flow: WorkflowRun): string | undefined {
   const { status = { phase: "Pending" as const }, metadata, spec } = flow;
@@ -105,21 +105,21 @@ function flowProblem(world: World, flow: WorkflowRun): string | undefined {
     if (isSuspended && !job.steps?.some(isActive)) return false;
     return isActive({ phase: job.phase }) && !waits(world, flow, id, job);
   });
-  // Jobs that clean up may wait like others.
+  // Cleanup jobs may wait like other jobs.
   const mayWait = status.phase === "Running" || (status.phase === "Stopping" && status.reason === "Stopped");
   const isOpen = active.length > 0 || jobs.some(([id]) => waitsForTurn(world, flow, id));
   if (stuck.length === 0 && (isSuspended || (mayWait && isOpen))) return undefined;
   return `WorkflowRun ${metadata.name} is ${status.phase}: ${stuck.map(([id, job]) => `${id} ${job.phase}`).join(", ")}`;
 }
 
-/** Whether a run that this one is a job of, or a job of a job of, is suspended. */
+/** Reports whether any ancestor of this run is suspended. */
 function isHeld(world: World, { metadata }: WorkflowRun): boolean {
   const owner = metadata.ownerReferences?.find(({ kind }) => kind === workflowRuns.kind);
   const parent = owner && world.object(workflowRuns, owner.name);
   return parent !== undefined && (parent.status?.suspended === true || isHeld(world, parent));
 }
 
-/** Undefined when the action is answered, and not kept for longer than it should. */
+/** Returns undefined if the action has completed and has not been kept too long. */
 function actionProblem(world: World, { metadata, status }: WorkflowAction): string | undefined {
   const says = `WorkflowAction ${metadata.name} is ${status?.phase ?? "Pending"}`;
   if (status === undefined || status.phase === "Pending") return says;
@@ -127,9 +127,12 @@ function actionProblem(world: World, { metadata, status }: WorkflowAction): stri
   return age > actionTtlSeconds * 1000 + collectionMs ? `${says} since ${status.completionTime}` : undefined;
 }
 
-/** The Run of the step at work waits (that it says why truly is looked at elsewhere), or cannot be made without its Runtime. */
+/**
+ * Reports whether the current step's Run is waiting, or cannot be created without its Runtime. The Run's reason is checked
+ * elsewhere.
+ */
 function waits(world: World, { metadata, status }: WorkflowRun, id: string, job: JobStatus): boolean {
-  // A job that is a run of its own waits as long as that one does, which is looked at by itself.
+  // A job with a child run waits as long as the child does. The child is checked separately.
   const child = world.object(workflowRuns, job.workflowRunName ?? "");
   if (child !== undefined) return !hasEnded(child.status?.phase);
   const active = job.steps?.find(isActive);
@@ -150,7 +153,7 @@ const capacityOn = (pod: Pod): Amounts =>
 const fits = (requests: Amounts, capacity: Amounts) =>
   Object.entries(requests).every(([name, amount]) => amount <= (capacity[name] ?? 0));
 
-/** The pool is as large as asked, up to date, and says so. */
+/** Checks that the pool has the requested size, is up to date, and reports that. */
 function poolProblems(world: World, runtime: Runtime): string[] {
   const { name, uid, generation } = runtime.metadata;
   const wanted = replicasOf(runtime.spec);
@@ -178,7 +181,7 @@ function poolProblems(world: World, runtime: Runtime): string[] {
   ];
 }
 
-/** Objects that are being deleted and do not go, or whose owner has gone. */
+/** Lists objects that are stuck in deletion or whose owner was deleted. */
 function leftovers(world: World): string[] {
   const kinds: readonly ResourceType<KubeObject>[] = [
     runs,
@@ -201,7 +204,7 @@ function leftovers(world: World): string[] {
   });
 }
 
-/** Programs run only for Runs that say so. */
+/** Lists programs that are running although their Run's status does not show it. */
 function strayPrograms(world: World, machine: PodFacts): string[] {
   return machine.running.map((id) => {
     const status = world.runOf(id.runUid)?.status;
@@ -209,7 +212,7 @@ function strayPrograms(world: World, machine: PodFacts): string[] {
   });
 }
 
-/** On a living Pod there are the files of workspaces that are bound to it, and of Runs that wait; of none that is over. */
+/** Lists stray files. A live Pod may hold only the files of its bound workspaces and of waiting Runs, not of finished Runs. */
 async function strayFiles(world: World, machine: PodFacts): Promise<string[]> {
   const pod = world.objects(pods).find(({ metadata }) => metadata.uid === machine.uid);
   if (pod === undefined) return [`Pod ${machine.name} is gone, its directory is not`];

@@ -32,7 +32,7 @@ const charts = {
   action: chart("workflow-action"),
 };
 
-/** A status that has ended says nothing about time, numbers or waiting any more: it never changes. */
+/** Kinds whose status never changes once it is terminal, including its times, counts and waiting reasons. */
 const finalKinds = ["run", "workflowRun", "job", "call", "step", "gate", "action"];
 
 interface Status {
@@ -40,16 +40,16 @@ interface Status {
   readonly attempt?: number;
 }
 
-/** What stands in a status until it was told elsewhere, also after its end. */
+/** Removes the fields that a status holds until they are reported elsewhere, even after it is terminal. */
 const untold = ({ appliedActions: _, ...status }: Status & { appliedActions?: unknown }): Status => status;
 
-/** Another attempt of what had ended: it begins anew. */
+/** Reports whether a finished object has started over with a new attempt. */
 const isAgain = (old: Status | undefined, next: Status): boolean =>
   old !== undefined && (next.attempt ?? 0) > (old.attempt ?? 0);
 
 /**
- * Phases move along the charts, also those of jobs and steps, which the API server does not check. What has ended does
- * not change; attempts and assignment epochs never fall.
+ * Phases follow the statecharts, including job and step phases, which the API server does not check. A terminal status does not
+ * change, and attempts and assignment epochs never decrease.
  */
 export function phaseRules(report: Report): Rule {
   function check(name: keyof typeof charts, subject: string, old: Status | undefined, next: Status): void {
@@ -96,7 +96,7 @@ export function phaseRules(report: Report): Rule {
     const before = old?.status?.jobs ?? {};
     const isRetry = isAgain(old?.status, status) && charts.workflowRun.terminal.has(old?.status?.phase ?? "");
     for (const [id, job] of Object.entries(status.jobs ?? {})) {
-      // A Retry opens jobs again; one that never began has no attempt that could rise.
+      // A Retry reopens jobs. A job that never started has no attempt number to increase.
       const isFresh = isRetry && !charts.job.terminal.has(job.phase);
       checkJob(
         `WorkflowRun ${metadata.name} job ${id}`,

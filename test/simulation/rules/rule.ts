@@ -4,15 +4,15 @@ import type { Files } from "#files/port.ts";
 import type { ExecuteRequest, ExecutionExit, ExecutionId } from "#runtime/executor-client.ts";
 import type { Script } from "../script.ts";
 
-/** What is known of a Pod of the simulated node, without asking anybody who could be wrong. */
+/** The ground truth about a Pod on the simulated node. */
 export interface PodFacts {
   readonly uid: string;
   readonly name: string;
-  /** Logical capacity that its agent was told. */
+  /** The logical capacity that its agent is configured with. */
   readonly capacity: Amounts;
   /** Attempts whose processes exist now. */
   readonly running: readonly ExecutionId[];
-  /** Its volume /workspace. */
+  /** Its /workspace volume. */
   readonly files: Files;
 }
 
@@ -22,13 +22,13 @@ export interface Start {
   readonly script: Script;
 }
 
-/** Looks at what happens and reports what must not. The hooks are called at the very moment. */
+/** Observes the simulation and reports violations. The hooks are called at the moment of each event. */
 export interface Rule {
   /** A change was committed by the API server. */
   change?(change: Change): void;
-  /** An executor is about to start a program; it is not among the running ones yet. */
+  /** An executor is about to start a program, which is not yet listed as running. */
   start?(start: Start): void;
-  /** An agent was told how a program ended. */
+  /** An agent has received a program's exit. */
   exit?(pod: PodFacts, id: ExecutionId, exit: ExecutionExit): void;
   /** A program wrote a file; the path is absolute. */
   wrote?(pod: PodFacts, path: string, content: Uint8Array): void;
@@ -36,9 +36,9 @@ export interface Rule {
   remove?(pod: PodFacts, path: string): void;
   /** An agent is about to remove the stored artifacts of a Run. */
   removeStored?(runUid: string): void;
-  /** The node gives up the directory of a Pod. */
+  /** The node removes a Pod's directory. */
   podRemoved?(pod: PodFacts): void;
 }
 
-/** `rule` is a sentence that should hold; `subject` names the object that it does not hold for. */
+/** `rule` is a sentence that should hold, and `subject` names the object that violates it. */
 export type Report = (rule: string, subject: string, details: string) => void;

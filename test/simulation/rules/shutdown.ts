@@ -10,8 +10,8 @@ import type { Report, Rule } from "./rule.ts";
 const severity = { none: 0, Stop: 1, Terminate: 2 } as const;
 
 /**
- * What people ask of a run holds: nothing new begins in one that is suspended, one that is asked to end does not go on, and only
- * another attempt takes that back. Another attempt leaves what it does not repeat as it was.
+ * User requests are honoured. A suspended run starts nothing new, and a run that was asked to end does not continue unless it is
+ * retried. A retry leaves the jobs that it does not repeat unchanged.
  */
 export function shutdownRules(report: Report): Rule {
   function checkRun({ metadata, status }: WorkflowRun, old: WorkflowRunStatus | undefined): void {
@@ -41,7 +41,7 @@ export function shutdownRules(report: Report): Rule {
     }
   }
 
-  /** Each job either goes into another attempt of its own, or stays as it was. */
+  /** Checks that each job either starts a new attempt or stays unchanged. */
   function checkAttempt(subject: string, status: WorkflowRunStatus, old: WorkflowRunStatus): void {
     if (status.attempt !== (old.attempt ?? 0) + 1) report("the attempt rises by one", subject, `${status.attempt}`);
     if (status.shutdown !== undefined || status.suspended === true || status.completionTime !== undefined)
@@ -62,7 +62,7 @@ export function shutdownRules(report: Report): Rule {
   };
 }
 
-/** What of a job was waiting and is at work now: itself, or a step. */
+/** Returns what has changed from waiting to running, which is the job itself or a step. */
 function begun(job: JobStatus, old: JobStatus | undefined): string | undefined {
   const isWaiting = (phase: string | undefined) => phase === undefined || phase === "Waiting" || phase === "Queued";
   if (isActive(job) && isWaiting(old?.phase)) return "it";

@@ -10,11 +10,11 @@ import { gateName } from "../people/workflows.ts";
 import { resourceOf, type World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
-/** Groups say what their members say; children exist because a stored status says so; what a step says its Run has said. */
+/** A group's status matches its members, each child is named in a stored status, and a step's status matches its Run. */
 export function workflowRules(world: World, report: Report): Rule {
-  /** Child Runs by name, also after they are gone. */
+  /** Child Runs by name, including deleted Runs. */
   const children = new Map<string, Run>();
-  /** Names of children that a stored status has had, by UID of the WorkflowRun: also of attempts that a Retry has replaced. */
+  /** The child names that a stored status has held, by WorkflowRun UID. Includes attempts that a Retry replaced. */
   const recorded = new Map<string, Set<string>>();
 
   function record({ metadata, status }: WorkflowRun): void {
@@ -72,7 +72,7 @@ export function workflowRules(world: World, report: Report): Rule {
     }
   }
 
-  /** What is written of the end of a step is what its Run says. */
+  /** Checks that a step's recorded result matches its Run. */
   function checkStep(subject: string, step: StepStatus): void {
     if (step.name === gateName) return;
     const run = children.get(step.runName ?? "");
@@ -80,7 +80,7 @@ export function workflowRules(world: World, report: Report): Rule {
     if (step.phase === "Succeeded") {
       if (run?.status?.phase !== "Succeeded") report("a step succeeds when its Run has", subject, says);
     }
-    // The step of a Run that was deleted, or never came to be, has none.
+    // A step whose Run was deleted or never created has no exit code.
     const told = step.exitCode === undefined ? (step.outputs ?? {}) : (run?.status?.outputs ?? {});
     if (!jsonEqual(step.outputs ?? {}, told) || (Object.keys(told).length > 0 && run === undefined))
       report("outputs of a step are those of its Run", subject, says);
@@ -97,8 +97,8 @@ export function workflowRules(world: World, report: Report): Rule {
   }
 
   /**
-   * Record, then act: the name of a child has stood in a stored status before the child exists. It need not stand there any more: a
-   * request to create it may be carried out long after its sender has given up, when there is another attempt.
+   * Checks that a child's name was stored in a status before the child was created. The name may no longer be there, because a
+   * create request can be executed long after its sender gave up and another attempt started.
    */
   function checkChild(child: Run | WorkflowRun): void {
     const owner = child.metadata.ownerReferences?.find(

@@ -9,18 +9,18 @@ import { resourceOf, type World } from "../world.ts";
 import type { PodFacts, Report, Rule, Start } from "./rule.ts";
 
 /**
- * Files that Runs share: they are there for the next Run on the same Pod, go only when nobody uses them, and belong to the
- * workspace that they were written for.
+ * Shared files remain for the next Run on the same Pod, are removed only when unused, and belong to the workspace that they were
+ * written for.
  */
 export function workspaceRules(world: World, report: Report): Rule {
-  /** Where each workspace was bound, by UID, also after it is gone. */
+  /** Where each workspace was bound, by UID, including deleted workspaces. */
   const boundTo = new Map<string, string>();
-  /** What programs left in the directory of a workspace, by Pod UID and name of the workspace. */
+  /** The files that programs left in each workspace, by Pod UID and workspace name. */
   const contents = new Map<string, Map<string, string>>();
 
   const keyOf = (pod: PodFacts, workspace: string) => `${pod.uid}/${workspace}`;
 
-  /** The workspace whose directory the path is in, or is. */
+  /** Returns the workspace whose directory is or contains the path. */
   function workspaceAt(pod: PodFacts, path: string): string | undefined {
     const prefix = `${pod.files.root}/persistent/`;
     return path.startsWith(prefix) ? path.slice(prefix.length).split("/")[0] : undefined;
@@ -54,7 +54,7 @@ export function workspaceRules(world: World, report: Report): Rule {
     }
   }
 
-  /** A Run that is older than the workspace was created for a namesake. */
+  /** A Run that is older than the workspace was created for an earlier workspace with the same name. */
   const isSame = (workspace: PersistentWorkspace | undefined, run: Run) =>
     workspace === undefined || (workspace.metadata.creationTimestamp ?? "") <= (run.metadata.creationTimestamp ?? "");
 
@@ -86,7 +86,7 @@ export function workspaceRules(world: World, report: Report): Rule {
     report("files of earlier Runs are there", subject, `${path} on ${pod.name}`);
   }
 
-  /** Inputs are whole, and where the Run expects them. */
+  /** Checks that inputs are complete and where the Run expects them. */
   async function checkInputs(pod: PodFacts, run: Run, attempt: number, subject: string): Promise<void> {
     const workspace = run.spec.workspace?.name;
     const layout = runLayout(pod.files.root, {

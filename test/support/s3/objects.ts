@@ -1,11 +1,11 @@
-/** One bucket in memory that answers the requests of S3 that the store makes. */
+/** An in-memory bucket that handles the S3 requests that the store makes. */
 
 import { createHash } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import { crc32 } from "node:zlib";
 
 export interface S3Request {
-  /** As S3 names it: `PutObject`, `UploadPart`. */
+  /** The S3 operation name, such as `PutObject` or `UploadPart`. */
   readonly operation: string;
   readonly key: string;
   readonly query: URLSearchParams;

@@ -6,10 +6,13 @@ import { buffer } from "node:stream/consumers";
 import type { KeyPair } from "#process/http-server.ts";
 import { operationOf, type S3Answer, S3Objects, type S3Request } from "./objects.ts";
 
-/** Another answer; a reset before the body was read; no answer; half of the answer and then nothing; a byte of the request changed. */
+/**
+ * A fault is a different response, a reset before the body is read, no response, a response that stalls halfway, or a corrupted
+ * request byte.
+ */
 export type S3Fault = S3Answer | "reset" | "stall" | "half" | "damage";
 
-/** An S3 server on this machine that fails as a test tells it to. */
+/** A local S3 server with scripted failures. */
 export class ScriptedS3 extends S3Objects implements AsyncDisposable {
   readonly requests: Omit<S3Request, "body">[] = [];
   script: (request: Omit<S3Request, "body">) => S3Fault | undefined = () => undefined;
@@ -26,7 +29,7 @@ export class ScriptedS3 extends S3Objects implements AsyncDisposable {
     return s3;
   }
 
-  /** The next requests of that operation fail so. */
+  /** Injects the fault into the next requests for this operation. */
   fail(operation: string, fault: S3Fault, times = Number.POSITIVE_INFINITY): void {
     let left = times;
     this.script = (request) => (request.operation === operation && left-- > 0 ? fault : undefined);

@@ -4,7 +4,7 @@ import { createS3Store } from "#stores/s3/store.ts";
 import type { StoreSubject } from "#stores/testing/contract.ts";
 import { bucket, secretOf } from "./versitygw.ts";
 
-/** A fresh prefix in the bucket of a server, for the contract of stores. */
+/** Creates a fresh prefix in a server's bucket, for the store contract tests. */
 export function bucketSubject(endpoint: string): StoreSubject {
   const prefix = `teams/${randomUUID()}`;
   const at = (name: string, key: string) => ({ driver: "S3" as const, location: { s3: { bucket: name, key } } });

@@ -1,4 +1,4 @@
-/** An S3 server that somebody else has written, on a temporary folder. */
+/** A third-party S3 server that uses a temporary directory. */
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -12,7 +12,7 @@ import { freePort } from "../free-port.ts";
 export const bucket = "artifacts";
 export const keys = { AWS_ACCESS_KEY_ID: "tester", AWS_SECRET_ACCESS_KEY: "only-for-these-tests" };
 
-/** The values as a mounted Secret has them, whenever it is asked. */
+/** Returns a reader that always provides these values, like a mounted Secret. */
 export const secretOf =
   (values: Readonly<Record<string, string>> = keys) =>
   async () =>
@@ -36,9 +36,9 @@ export interface Versitygw extends AsyncDisposable {
 }
 
 /**
- * Builds it from its Go module unless this machine has done so before.
+ * Starts the server, and builds it from its Go module on first use.
  * @param host an address of this machine
- * @param sidecar keeps metadata in files: the extended attributes of ext4 have no room for an object of 1,000 parts
+ * @param sidecar stores metadata in files, because ext4 extended attributes are too small for an object with 1,000 parts
  */
 export async function startVersitygw(host = "127.0.0.1", sidecar?: string): Promise<Versitygw> {
   const built = await promisify(execFile)(join(import.meta.dirname, "../../cluster/build.sh"), ["versitygw"]);
