@@ -25,7 +25,7 @@ const deep = [
 ].map((name) => `${name}.test.ts`);
 
 /** One test through each entry point, with real processes. */
-const doors = ["test/integration/{data-sharing,library,krt-session,gateway,console}.test.ts"];
+const entryPoints = ["test/integration/{data-sharing,library,krt-session,gateway,console}.test.ts"];
 
 const globalSetup = ["test/setup/programs.ts"];
 
@@ -45,7 +45,7 @@ export default defineConfig({
           exclude: deep,
         },
       },
-      { test: { ...common, name: "doors", include: doors, globalSetup } },
+      { test: { ...common, name: "entry-points", include: entryPoints, globalSetup } },
       { test: { ...common, name: "deep", include: deep } },
       { test: { ...common, name: "model", include: ["test/model/**/*.test.ts"] } },
       { test: { ...common, name: "fuzz", include: ["test/fuzz/**/*.test.ts"] } },
@@ -54,7 +54,7 @@ export default defineConfig({
           ...common,
           name: "integration",
           include: ["test/integration/**/*.test.ts"],
-          exclude: doors,
+          exclude: entryPoints,
           globalSetup,
         },
       },

@@ -51,7 +51,7 @@ test("every formatted duration parses back to the same millisecond", () => {
 
 const quantities: Record<string, { text: string | number; value: number | undefined }> = {
   "a number": { text: 2, value: 2 },
-  "a text": { text: "2", value: 2 },
+  "a string": { text: "2", value: 2 },
   thousands: { text: "2k", value: 2000 },
   binary: { text: "1Ki", value: 1024 },
   "an exponent": { text: "1e3", value: 1000 },

@@ -87,7 +87,7 @@ class Lines {
   share(block: RecordBlock): void {
     const text = dataViewOf(block.text);
     const begin = block.end - text.byteLength - 1;
-    if (!this.#goesOnWith(block, begin)) this.#open(block, block.seq);
+    if (!this.#continuesWith(block, begin)) this.#open(block, block.seq);
     for (let from = 0, seq = block.seq; from <= text.byteLength; seq++) {
       const before = messages.size;
       from = messages.addLine(text, from) + 1;
@@ -102,7 +102,7 @@ class Lines {
     return this.#closed;
   }
 
-  #goesOnWith({ run, attempt, seq, time, stream }: RecordBlock, begin: number): boolean {
+  #continuesWith({ run, attempt, seq, time, stream }: RecordBlock, begin: number): boolean {
     const head = this.#head;
     // Masking changes the length of a line but not of the stream, so a masked record must carry its own end offset.
     if (head === undefined || seq !== head.seq + this.#count || begin !== this.#end) return false;

@@ -29,10 +29,10 @@ function records(bytes: Buffer, from: number, to: number, cuts: ReadonlySet<numb
 const text = fc
   .string({ unit: fc.constantFrom("a", "b", "\n", "ü"), minLength: 1, maxLength: 40 })
   .map((value) => Buffer.from(value));
-const place = fc.nat(40);
+const position = fc.nat(40);
 
 test("output that restarts repeat with different splits is delivered once, forwards and backwards", () => {
-  const life = fc.record({ back: place, ahead: place, cuts: fc.array(place) });
+  const life = fc.record({ back: position, ahead: position, cuts: fc.array(position) });
   fc.assert(
     fc.property(text, fc.array(life, { maxLength: 4 }), (bytes, lives) => {
       const log: LogRecord[] = [];

@@ -4,7 +4,7 @@ import { CliError, errorLines } from "./errors.ts";
 import { type ExitCode, exitCodes } from "./exit-codes.ts";
 import { gracePeriodOf } from "./grace-periods.ts";
 import { formatProblems, ManifestError } from "./manifests/problem.ts";
-import { forPeople } from "./output/for-people.ts";
+import { humanReadable } from "./output/human-readable.ts";
 import { createProgram } from "./program.ts";
 import { systemEnvironment } from "./system/environment.ts";
 import { exitAfterInterrupt, flushOutput } from "./system/exit.ts";
@@ -35,7 +35,7 @@ export async function runCommand(
   base: Environment,
   onStart?: (path: string) => void,
 ): Promise<ExitCode> {
-  const env = { ...base, out: forPeople(base.out), err: forPeople(base.err) };
+  const env = { ...base, out: humanReadable(base.out), err: humanReadable(base.err) };
   let code: ExitCode = exitCodes.succeeded;
   try {
     await createProgram(env, (ended) => {

@@ -10,7 +10,7 @@ const running: RunStatus = { phase: "Running", attempt: 1, assignedPod: "p" };
 test.each<[string, RunStatus | undefined, RunStatus, string | undefined]>([
   ["a Run that ended with its Pod", running, { phase: "Failed", reason: "PodDeleted", message: "gone" }, "PodDeleted"],
   [
-    "a Run whose attempt is lost and which goes on",
+    "a Run that continues after a lost attempt",
     running,
     { phase: "Pending", attempts: [{ number: 1, reason: "NodeLost" }] } as RunStatus,
     "NodeLost",
@@ -44,19 +44,19 @@ test.each<[string, WorkflowRunStatus, WorkflowRunStatus, string | undefined]>([
   ["nothing twice", ended("Failed", "JobFailed"), ended("Failed", "JobFailed"), undefined],
   ["nothing before the end", going, going, undefined],
 ])("the end of a workflow: %s", (_, old, status, want) => {
-  const said = workflowEnd(old, status);
-  expect(said && `${said.type} ${said.reason}`).toBe(want);
+  const reported = workflowEnd(old, status);
+  expect(reported && `${reported.type} ${reported.reason}`).toBe(want);
 });
 
 test("a problem becomes a Warning about the object, and no problem emits nothing", () => {
-  const told: unknown[][] = [];
-  const recorder = { event: (...words: unknown[]) => void told.push(words) };
+  const received: unknown[][] = [];
+  const recorder = { event: (...words: unknown[]) => void received.push(words) };
   const run = { metadata: { name: "r", namespace: "n", uid: "u" }, spec: { runtime: "b", source: { inline: "x" } } };
   recordWarning(recorder, runs, run, undefined);
   recordWarning(undefined, runs, run, { reason: "X", message: "y" });
   recordWarning(recorder, runs, run, { reason: "NodeLost", message: "gone" });
   const about = { apiVersion: "kruntimes.io/v1alpha1", kind: "Run", name: "r", namespace: "n", uid: "u" };
-  expect(told).toEqual([[about, "Warning", "NodeLost", "gone"]]);
+  expect(received).toEqual([[about, "Warning", "NodeLost", "gone"]]);
 });
 
 const gate = (phase: "Suspended" | "Waiting" | "Succeeded", message?: string) => ({

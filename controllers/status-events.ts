@@ -103,6 +103,6 @@ export function recordEvent<T extends KubeObject>(
   { type, reason, message }: StatusEvent,
 ): void {
   const about = { apiVersion: apiVersionOf(resource), kind: resource.kind, name };
-  const place = { ...(namespace === undefined ? {} : { namespace }), ...(uid === undefined ? {} : { uid }) };
-  recorder?.event({ ...about, ...place }, type, reason, message);
+  const objectRef = { ...(namespace === undefined ? {} : { namespace }), ...(uid === undefined ? {} : { uid }) };
+  recorder?.event({ ...about, ...objectRef }, type, reason, message);
 }

@@ -37,8 +37,8 @@ export interface GatewayOptions {
 export async function startGateway(options: GatewayOptions): Promise<GatewayServer> {
   const { client, clock, random, authenticate, link, sessionsRequireCreate = false } = options;
   const ending = new AbortController();
-  const places = new FunctionEndpoints(options);
-  await places.start(ending.signal);
+  const functionEndpoints = new FunctionEndpoints(options);
+  await functionEndpoints.start(ending.signal);
   const access = new AccessControl({ transport: client.transport, clock, authenticate });
   const callers = new Callers(options.connectAs, clock);
   const agents = new AgentPools(clock, link);
@@ -48,7 +48,7 @@ export async function startGateway(options: GatewayOptions): Promise<GatewayServ
     identify: (request) => access.user(credentialsOf(request)),
     routes(gateway) {
       gateway.get("/openapi.json", { config: { isPublic: true } }, async () => openApi);
-      addFunctionRoutes(gateway, { access, places, agents, random });
+      addFunctionRoutes(gateway, { access, functionEndpoints, agents, random });
       addSessionRoutes(gateway, {
         access,
         sessions,
@@ -63,8 +63,8 @@ export async function startGateway(options: GatewayOptions): Promise<GatewayServ
   });
   return {
     port: server.port,
-    get atWork() {
-      return server.atWork;
+    get requestsInFlight() {
+      return server.requestsInFlight;
     },
     useKeyPair: (pair) => server.useKeyPair(pair),
     async close() {

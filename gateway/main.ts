@@ -37,7 +37,12 @@ export async function main(args: readonly string[]): Promise<void> {
     routes: probeRoutes({
       notReady: () => (gateway === undefined ? "the list of ready functions has not synced yet" : undefined),
       metrics: () => [
-        single("kruntimes_gateway_requests", "gauge", "Number of requests in progress.", gateway?.atWork ?? 0),
+        single(
+          "kruntimes_gateway_requests",
+          "gauge",
+          "Number of requests in progress.",
+          gateway?.requestsInFlight ?? 0,
+        ),
         single(
           "kruntimes_gateway_certificate_expiry_timestamp_seconds",
           "gauge",

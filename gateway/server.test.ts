@@ -56,7 +56,7 @@ async function start(limits: Partial<GatewayLimits> = {}, options: Partial<Serve
     return held;
   };
   const post = (user: string, bytes = 2) => send("POST", "/", as(user), Buffer.alloc(bytes));
-  const inProgress = (count: number) => expect.poll(() => gateway.atWork).toBe(count);
+  const inProgress = (count: number) => expect.poll(() => gateway.requestsInFlight).toBe(count);
   return { gateway, open, send, hold, post, inProgress };
 }
 
@@ -64,7 +64,7 @@ test("unfinished requests without a token get a 401 and take neither slots nor m
   const { hold, post, gateway } = await start({ requests: 2, bodyBytes: 100_000, allBodiesBytes: 400_000 });
   const responses = await Promise.all([1, 2, 3, 4].map(() => once(hold(undefined, 100_000), "response")));
   expect(responses.map(([response]) => response.statusCode)).toEqual([401, 401, 401, 401]);
-  expect(gateway.atWork).toBe(0);
+  expect(gateway.requestsInFlight).toBe(0);
   expect((await post("ann", 100_000)).statusCode).toBe(200);
 });
 

@@ -45,7 +45,7 @@ export interface ServeGatewayOptions {
 export interface GatewayServer {
   readonly port: number;
   /** The number of requests in progress. */
-  readonly atWork: number;
+  readonly requestsInFlight: number;
   /** Uses this key pair for new connections. */
   useKeyPair(pair: KeyPair): void;
   /** Stops accepting connections, lets responses in progress finish, and resolves when all connections are closed. */
@@ -118,7 +118,7 @@ export async function serveGateway(options: ServeGatewayOptions): Promise<Gatewa
   const listen = () => gateway.listen({ port: options.port, host: options.host });
   return {
     ...(await serving(server, { connections: limits.connections, logger, listen, close: () => gateway.close() })),
-    get atWork() {
+    get requestsInFlight() {
       return limiter.requests;
     },
   };

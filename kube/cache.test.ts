@@ -85,13 +85,13 @@ test("cached objects are deeply frozen", () => {
 
 test("a listener that throws is logged, and the other listeners are still called", () => {
   const { cache, errors } = setup();
-  const heard: string[] = [];
+  const received: string[] = [];
   cache.onChange(() => {
     throw new Error("broken listener");
   });
-  cache.onChange((_, next) => heard.push(next?.metadata.name ?? ""));
+  cache.onChange((_, next) => received.push(next?.metadata.name ?? ""));
   cache.upsert(thing("a", "1"));
-  expect(heard).toEqual(["a"]);
+  expect(received).toEqual(["a"]);
   expect(errors).toEqual(["cache listener failed"]);
 });
 
@@ -135,7 +135,7 @@ test("a list removes what it does not contain", () => {
 
 /** The ordered events for one object. `want` is the version that is visible at the end. */
 const writes: Record<string, { run: (c: ReturnType<typeof setup>) => void; want: string | undefined }> = {
-  "a local write is visible at once": {
+  "a local write is visible immediately": {
     run: ({ cache }) => {
       cache.upsert(thing("a", "1"));
       cache.noteWrite(thing("a", "5"));
@@ -250,7 +250,7 @@ const writes: Record<string, { run: (c: ReturnType<typeof setup>) => void; want:
     },
     want: "5",
   },
-  "what was created soon after a list and then changed is there for certain, also while the watch says nothing": {
+  "an object created and changed soon after a list is known to exist, even while the watch is silent": {
     run: ({ cache, clock, relist }) => {
       relist();
       cache.noteWrite(thing("a", "3"));
@@ -268,7 +268,7 @@ const writes: Record<string, { run: (c: ReturnType<typeof setup>) => void; want:
       },
       want: "8",
     },
-  "a deletion that the watch shows counts at once": {
+  "a deletion from the watch applies immediately": {
     run: ({ cache }) => {
       cache.upsert(thing("a", "1"));
       cache.noteWrite(thing("a", "5"));

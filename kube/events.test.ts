@@ -136,7 +136,7 @@ const failures: Record<string, { error: Error; tries: number; logged: boolean }>
     tries: 1,
     logged: false,
   },
-  "a refusal is logged and not repeated": {
+  "a rejection is logged and not retried": {
     error: new StatusError(failure(403, "Forbidden", "not allowed")),
     tries: 1,
     logged: true,

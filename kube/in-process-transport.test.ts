@@ -207,11 +207,11 @@ test("a limited transport sends nothing after its permission ends, and aborts ca
   late.catch(() => {});
   await clock.elapse(700);
   await expect(late).rejects.toThrow("no response within 700 ms");
-  const underWay = limited.request({ ...call, signal: own.signal });
-  underWay.catch(() => {});
+  const inFlight = limited.request({ ...call, signal: own.signal });
+  inFlight.catch(() => {});
   await clock.settle();
   right.abort();
-  await expect(underWay).rejects.toBeInstanceOf(TransportError);
+  await expect(inFlight).rejects.toBeInstanceOf(TransportError);
   await expect(limited.stream(call)).rejects.toThrow("may no longer make changes");
   expect(api.requests).toHaveLength(3);
   await limited.close();

@@ -28,8 +28,8 @@ function* work(steps: number): Work<string> {
 
 test.each([
   ["quick work is never interrupted", 0, 0],
-  ["slow work lets the others go on after each 10 ms", 5, 10],
-  ["each step that is longer than that is a slice of its own", 20, 20],
+  ["slow work yields every 10 ms", 5, 10],
+  ["each longer step is a separate slice", 20, 20],
 ] as const)("%s", async (_, ms, pauses) => {
   const clock = ticking(ms);
   expect(await inSlices(work(20), clock)).toBe("done");

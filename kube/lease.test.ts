@@ -148,10 +148,10 @@ test("losing the lease ends the holder's calls immediately, including those in p
   const other = { metadata: { namespace: "ns", name: "other" } };
   api.before = ({ path }) =>
     path.endsWith("/leases") ? new Promise(() => {}) : Promise.reject(new TransportError("down"));
-  const underWay = client.of(leases).create(other);
-  underWay.catch(() => {});
+  const inFlight = client.of(leases).create(other);
+  inFlight.catch(() => {});
   await clock.elapse(10_000);
-  await expect(underWay).rejects.toBeInstanceOf(TransportError);
+  await expect(inFlight).rejects.toBeInstanceOf(TransportError);
   api.before = () => {};
   await expect(client.of(leases).create(other)).rejects.toThrow("may no longer make changes");
 });
@@ -230,7 +230,7 @@ test.each([
       api.handle({ method: "DELETE", path: "/apis/coordination.k8s.io/v1/namespaces/system/leases/scheduler" }),
   ],
   [
-    "given to nobody",
+    "without a holder",
     async (api: TinyApi) =>
       api.handle({
         method: "PATCH",

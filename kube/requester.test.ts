@@ -10,15 +10,15 @@ test("user name, UID, groups and extra are read, and nothing else", () => {
 test.each([
   ["nothing", undefined],
   ["null", null],
-  ["a text", "ann"],
+  ["a string", "ann"],
   ["no user name", { groups: ["a"] }],
   ["an empty user name", { username: "" }],
   ["a number for a user name", { username: 1 }],
   ["a number for a UID", { username: "ann", uid: 1 }],
-  ["a text for groups", { username: "ann", groups: "admins" }],
+  ["a string for groups", { username: "ann", groups: "admins" }],
   ["a number among groups", { username: "ann", groups: ["a", 1] }],
   ["a list for extra", { username: "ann", extra: [] }],
-  ["a text in extra", { username: "ann", extra: { k: "v" } }],
+  ["a string in extra", { username: "ann", extra: { k: "v" } }],
 ])("%s has no identity", (_, userInfo) => {
   expect(readRequester(userInfo)).toBeUndefined();
 });

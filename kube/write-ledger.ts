@@ -25,7 +25,7 @@ interface Pending<T> {
  * How long an event of unknown age is held back while waiting for the version of a local write. The watch delivers writes within
  * milliseconds, so this only limits the damage if a version never arrives.
  */
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
 /** The maximum time from the start of a call until its response is recorded (the transport's deadline plus a margin). */
 const LONGEST_CALL_MS = 60_000;
@@ -197,7 +197,7 @@ export class WriteLedger<T extends KubeObject> {
     if (this.#closed) return;
     if (pending.comes) return; // older, and not needed again
     pending.held = { object };
-    pending.cancel ??= this.#clock.after(PATIENCE_MS, () => {
+    pending.cancel ??= this.#clock.after(TIMEOUT_MS, () => {
       this.#settle(key);
       this.#adopt(key, pending.held?.object);
     });

@@ -23,7 +23,7 @@ export const handBack: Move<"REFUSE"> = (_, { message }) => ({ outcome: { kind: 
 export const cancel: Move<"CANCEL"> = (_, { message }) => ({ outcome: { kind: "Cancelled", message } });
 export const timeOut: Move<"TIMEOUT"> = (_, { message }) => ({ outcome: failure({ reason: "Timeout", message }) });
 export const lose: Move<"RESUME"> = () => ({ outcome: executorRestarted });
-export const tellNothing: Move<"FENCED"> = () => ({ outcome: undefined });
+export const clearOutcome: Move<"FENCED"> = () => ({ outcome: undefined });
 export const fail: Move<"FAILED"> = (_, event) => ({ outcome: failure(event) });
 export const exitBadly: Move<"EXIT"> = (_, event) => ({ outcome: exitOutcome(event) });
 

@@ -42,7 +42,7 @@ export function success(outputs: Outputs, artifactRefs: ArtifactRef[]): AttemptO
 }
 
 /** Whether the program was killed while it was running. The outputs that it wrote until then are kept. */
-export function wasCutShort(outcome: AttemptOutcome | undefined): boolean {
+export function wasInterrupted(outcome: AttemptOutcome | undefined): boolean {
   return outcome?.kind === "Cancelled" || (outcome?.kind === "Failed" && outcome.reason === "Timeout");
 }
 

@@ -5,7 +5,7 @@ import { type AttemptOutcome, outcomeEvent } from "./attempt-outcome.ts";
 import { step } from "./lib/settle.ts";
 
 /** Describes an attempt's outcome, including the outputs of an unsuccessful attempt. */
-function told(outcome: AttemptOutcome): string {
+function describeOutcome(outcome: AttemptOutcome): string {
   if (outcome.kind === "Succeeded" || outcome.kind === "HandedBack") return outcome.kind;
   const { kind, message, outputs } = outcome;
   return `${kind} ${message}${outputs === undefined ? "" : ` ${JSON.stringify(outputs)}`}`;
@@ -19,14 +19,14 @@ function way(...events: AttemptEvent[]): string[] {
     const moved = step(attemptMachine, snapshot, event);
     snapshot = moved.snapshot;
     const effects = moved.effects.map((effect) =>
-      effect.type === "report" ? `report ${told(effect.outcome)}` : effect.type,
+      effect.type === "report" ? `report ${describeOutcome(effect.outcome)}` : effect.type,
     );
     trace.push([snapshot.value, ...effects].join(" "));
   }
   return trace;
 }
 
-const atWork = ["Claiming claim", "Preparing prepare", "Staging stage", "Starting start"];
+const active = ["Claiming claim", "Preparing prepare", "Staging stage", "Starting start"];
 const begun: AttemptEvent[] = [{ type: "ADMIT" }, { type: "CLAIMED" }, { type: "PREPARED" }, { type: "STAGED" }];
 
 test("a successful attempt runs to completion, and the executor releases it after the report", () => {
@@ -60,7 +60,7 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
     events: [{ type: "ADMIT" }, { type: "FENCED" }],
     want: ["Claiming claim", "Done"],
   },
-  "a claim under way is not disturbed by a cancellation": {
+  "a cancellation does not interrupt a claim in progress": {
     events: [
       { type: "ADMIT" },
       { type: "CANCEL", message: "m" },
@@ -77,7 +77,7 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
       { type: "GONE" },
       { type: "COLLECTED", outputs: { a: "b" }, artifacts: 0 },
     ],
-    want: [...atWork, "Executing", "Killing kill", "Salvaging collect", 'Reporting report Cancelled m {"a":"b"}'],
+    want: [...active, "Executing", "Killing kill", "Salvaging collect", 'Reporting report Cancelled m {"a":"b"}'],
   },
   "a program out of time is gone before that is reported, and what it wrote is read": {
     events: [
@@ -86,7 +86,7 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
       { type: "GONE" },
       { type: "COLLECTED", outputs: { a: "b" }, artifacts: 1 },
     ],
-    want: [...atWork, "Killing kill", "Salvaging collect", 'Reporting report Failed m {"a":"b"}'],
+    want: [...active, "Killing kill", "Salvaging collect", 'Reporting report Failed m {"a":"b"}'],
   },
   "of a program that failed the outputs are read, and the artifacts left": {
     events: [
@@ -98,7 +98,7 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
       { type: "COLLECTED", outputs: { a: "b" }, artifacts: 1 },
     ],
     want: [
-      ...atWork,
+      ...active,
       "Executing",
       "Salvaging collect",
       "Salvaging",
@@ -106,7 +106,7 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
       'Reporting report Failed exit code 3 {"a":"b"}',
     ],
   },
-  "outputs that nobody can read are no reason of their own after a failure": {
+  "unreadable outputs do not replace the reason of an earlier failure": {
     events: [
       ...begun,
       { type: "STARTED" },
@@ -114,7 +114,7 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
       { type: "FAILED", reason: "OutputsInvalid", message: "outputs line 1: no" },
     ],
     want: [
-      ...atWork,
+      ...active,
       "Executing",
       "Salvaging collect",
       "Reporting report Failed exit code 3; its outputs were not recorded: outputs line 1: no",
@@ -129,16 +129,16 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
       { type: "FAILED", reason: "ArtifactInvalid", message: "too large" },
     ],
     want: [
-      ...atWork,
+      ...active,
       "Executing",
       "Collecting collect",
       "Uploading upload",
       'Reporting report Failed too large {"a":"b"}',
     ],
   },
-  "nothing is told of a Run that is not ours any more while its outputs are read": {
+  "nothing is reported for a Run that is fenced while its outputs are read": {
     events: [...begun, { type: "STARTED" }, { type: "EXIT", exitCode: 3 }, { type: "FENCED" }],
-    want: [...atWork, "Executing", "Salvaging collect", "Done cleanup forget"],
+    want: [...active, "Executing", "Salvaging collect", "Done cleanup forget"],
   },
   "a start that failed is cleared up before it is reported": {
     events: [...begun, { type: "FAILED", reason: "StartFailed", message: "no such file" }, { type: "GONE" }],
@@ -202,7 +202,7 @@ const resumptions: Record<string, { run: RunStatus; listed: boolean; boot: numbe
     boot: 0,
     want: undefined,
   },
-  "an attempt that the executor knows goes on": { run: claimed, listed: true, boot: claimTime - 1, want: "Known" },
+  "an attempt that the executor knows continues": { run: claimed, listed: true, boot: claimTime - 1, want: "Known" },
   "an attempt that an older executor does not know was never started": {
     run: claimed,
     listed: false,

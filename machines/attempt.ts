@@ -3,7 +3,7 @@ import type { RunStatus } from "#api/kinds/run.ts";
 import { parseTime } from "#api/time.ts";
 import type { AttemptEffect, AttemptEvent } from "./attempt-events.ts";
 import * as moves from "./attempt-moves.ts";
-import { noOutcome, wasCutShort } from "./attempt-outcome.ts";
+import { noOutcome, wasInterrupted } from "./attempt-outcome.ts";
 import { flatten } from "./lib/flatten.ts";
 import type { TransitionMeta } from "./lib/meta.ts";
 import { remember } from "./lib/write.ts";
@@ -33,10 +33,10 @@ const base = setup({
   guards: {
     isKnown: (_, { execution }: { execution: string }) => execution === "Known",
     neverStarted: (_, { execution }: { execution: string }) => execution === "NeverStarted",
-    exitedWell: (_, { exitCode }: { exitCode: number }) => exitCode === 0,
-    leftArtifacts: (_, { artifacts }: { artifacts: number }) => artifacts > 0,
+    exitedWithZero: (_, { exitCode }: { exitCode: number }) => exitCode === 0,
+    hasArtifacts: (_, { artifacts }: { artifacts: number }) => artifacts > 0,
     /** The outcome to report is that the program was killed while it was running. */
-    wasCutShort: ({ context }) => wasCutShort(context.outcome),
+    wasInterrupted: ({ context }) => wasInterrupted(context.outcome),
     /** There is an outcome to report. */
     hasOutcome: ({ context }) => context.outcome !== undefined,
   },
@@ -111,10 +111,10 @@ const chart = base.createStateConfig({
         },
       },
     },
-    atWork: {
+    active: {
       description: "The attempt is active, from the claim until the last artifact is uploaded.",
       states: {
-        limited: {
+        withTimeout: {
           description:
             "The Run's timeout applies from the claim until the program exits. Later operations have separate time limits.",
           states: {
@@ -174,7 +174,7 @@ const chart = base.createStateConfig({
                   on: {
                     EXIT: [
                       {
-                        guard: { type: "exitedWell", params: ({ event }) => event },
+                        guard: { type: "exitedWithZero", params: ({ event }) => event },
                         target: "Collecting",
                         actions: "collect",
                         description: "The program exited with code 0. The agent collects its results.",
@@ -216,7 +216,7 @@ const chart = base.createStateConfig({
           on: {
             COLLECTED: [
               {
-                guard: { type: "leftArtifacts", params: ({ event }) => event },
+                guard: { type: "hasArtifacts", params: ({ event }) => event },
                 target: "Uploading",
                 actions: [remember(moves.keepOutputs), "upload"],
                 description: "There are artifacts to store.",
@@ -264,7 +264,7 @@ const chart = base.createStateConfig({
         },
         FENCED: {
           target: "Killing",
-          actions: [remember(moves.tellNothing), "kill"],
+          actions: [remember(moves.clearOutcome), "kill"],
           description:
             "The Run is no longer assigned to this Pod. The agent stops any work in progress and does not report a result.",
           meta: { writer: "agent" },
@@ -276,7 +276,7 @@ const chart = base.createStateConfig({
       on: {
         GONE: [
           {
-            guard: "wasCutShort",
+            guard: "wasInterrupted",
             target: "Salvaging",
             actions: "collect",
             description:
@@ -300,7 +300,7 @@ const chart = base.createStateConfig({
         ],
         FENCED: {
           guard: "hasOutcome",
-          actions: remember(moves.tellNothing),
+          actions: remember(moves.clearOutcome),
           description: "The Run is no longer assigned to this Pod, so the agent will not report an outcome.",
           meta: { writer: "agent" },
         },

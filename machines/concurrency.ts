@@ -16,7 +16,10 @@ export type ConcurrencyEvent =
 
 type Fields = Omit<ConcurrencyStatus, "phase">;
 
-const say = (fields: Fields, { message }: { message: string }): Fields => ({ ...fields, message: clip(message) });
+const setMessage = (fields: Fields, { message }: { message: string }): Fields => ({
+  ...fields,
+  message: clip(message),
+});
 const proceed = ({ message: _, ...fields }: Fields): Fields => fields;
 
 /** The state of a WorkflowRun or a job in its concurrency group. */
@@ -28,7 +31,7 @@ export const concurrencyMachine = setup({
     transitionMeta: {} as TransitionMeta,
   },
   guards: {
-    waitIsNews: ({ context }, { message }: { message: string }) => context.status.message !== clip(message),
+    waitMessageChanged: ({ context }, { message }: { message: string }) => context.status.message !== clip(message),
   },
 }).createMachine({
   id: "concurrency",
@@ -41,8 +44,8 @@ export const concurrencyMachine = setup({
       description: "The run or job is ready to start and is waiting for its turn.",
       on: {
         WAIT: {
-          guard: { type: "waitIsNews", params: ({ event }) => event },
-          actions: write(say),
+          guard: { type: "waitMessageChanged", params: ({ event }) => event },
+          actions: write(setMessage),
           description: "The status message shows which other run or job in the group is in progress.",
           meta: { writer: "controller" },
         },
@@ -54,7 +57,7 @@ export const concurrencyMachine = setup({
         },
         SUPERSEDE: {
           target: "Cancelled",
-          actions: write(say),
+          actions: write(setMessage),
           description:
             "The run or job was replaced by a newer one in the group, or it would have to wait for its own parent.",
           meta: { writer: "controller" },
@@ -66,7 +69,7 @@ export const concurrencyMachine = setup({
       on: {
         SUPERSEDE: {
           target: "Cancelling",
-          actions: write(say),
+          actions: write(setMessage),
           description: "A newer run or job in the group specifies cancel-in-progress.",
           meta: { writer: "controller" },
         },

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { mustStartAnother, nextStep, progressOf, sumOfJobs, sumOfSteps, workflowRunEvent } from "./derive.ts";
+import { hasStepToStart, nextStep, progressOf, sumOfJobs, sumOfSteps, workflowRunEvent } from "./derive.ts";
 
 const steps = (...phases: StepStatus["phase"][]): StepStatus[] =>
   phases.map((phase, index) => ({ name: `s${index + 1}`, phase }));
@@ -18,7 +18,7 @@ const stepSums: Record<string, { of: StepStatus[]; want: ReturnType<typeof sumOf
     of: [{ name: "s1", phase: "Failed", continued: true }],
     want: "Succeeded",
   },
-  "a job with a step at work is open": { of: steps("Succeeded", "Running"), want: "Open" },
+  "a job with a running step is open": { of: steps("Succeeded", "Running"), want: "Open" },
   "a job with a step to come is open": { of: steps("Succeeded", "Waiting"), want: "Open" },
   "a cancelled step is a bad one": { of: steps("Cancelled"), want: "Failed" },
 };
@@ -43,7 +43,7 @@ const turns: Record<string, { job: JobStatus; want: string | undefined }> = {
     job: { phase: "Running", steps: steps("Succeeded", "Waiting", "Waiting") },
     want: "s2",
   },
-  "no step has its turn while another is at work": {
+  "no step starts while another is running": {
     job: { phase: "Running", steps: steps("Running", "Waiting") },
     want: undefined,
   },
@@ -66,9 +66,9 @@ test.each(Object.entries(turns))("%s", (_, { job, want }) => {
 });
 
 test("the files are needed as long as another step must start", () => {
-  expect(mustStartAnother(steps("Succeeded", "Waiting"))).toBe(true);
-  expect(mustStartAnother(steps("Running", "Waiting"))).toBe(false);
-  expect(mustStartAnother(steps("Succeeded", "Succeeded"))).toBe(false);
+  expect(hasStepToStart(steps("Succeeded", "Waiting"))).toBe(true);
+  expect(hasStepToStart(steps("Running", "Waiting"))).toBe(false);
+  expect(hasStepToStart(steps("Succeeded", "Succeeded"))).toBe(false);
 });
 
 test("a stopping run ends when all jobs have ended, because some jobs clean up", () => {

@@ -37,7 +37,7 @@ function sum(members: readonly (StepStatus | JobStatus)[]): Sum {
 }
 
 /** Whether no step is active and another step may still start, which requires the job's workspace. */
-export function mustStartAnother(steps: readonly StepStatus[]): boolean {
+export function hasStepToStart(steps: readonly StepStatus[]): boolean {
   return !steps.some(isActive) && steps.some((step) => step.phase === "Waiting");
 }
 
@@ -47,16 +47,14 @@ export function noStepEnded(steps: readonly Pick<StepStatus, "phase" | "steps" |
 }
 
 /** Returns whether a stopped run has cleanup jobs that were not asked to stop, and are running or will run. */
-export function cleansUp({ reason, jobs = {} }: Pick<WorkflowRunStatus, "reason" | "jobs">): boolean {
+export function hasCleanupJobs({ reason, jobs = {} }: Pick<WorkflowRunStatus, "reason" | "jobs">): boolean {
   return reason === "Stopped" && Object.values(jobs).some(({ phase }) => !hasEnded(phase) && phase !== "Stopping");
 }
 
 /** Returns the next step to run or skip, provided that the job is running and all earlier steps have ended. */
 export function nextStep(job: JobStatus): StepStatus | undefined {
   const steps = job.steps ?? [];
-  return job.phase === "Running" && mustStartAnother(steps)
-    ? steps.find((step) => step.phase === "Waiting")
-    : undefined;
+  return job.phase === "Running" && hasStepToStart(steps) ? steps.find((step) => step.phase === "Waiting") : undefined;
 }
 
 /** Returns the number of finished jobs out of all jobs, for `status.progress`. A matrix job counts as its instances. */

@@ -71,13 +71,13 @@ export const charts = setup({
     stepsChanged: ({ context }, event: { steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }) =>
       moves.stepsChanged(context.status, event),
     /** The steps differ from the stored status, and one of them is a waiting gate. */
-    aGateWaits: ({ context }, event: { steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }) =>
+    aGateIsWaiting: ({ context }, event: { steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }) =>
       moves.stepsChanged(context.status, event) && event.steps.some(({ phase }) => phase === "Suspended"),
     /** No step is active, and the workflow asked the job to stop. */
-    endedAsAsked: ({ context }) =>
+    stoppedOnRequest: ({ context }) =>
       !(context.status.steps ?? []).some(isActive) && moves.isCancelReason(context.status.reason),
     /** No step is active, and the workflow did not ask the job to stop. */
-    mayRepeat: ({ context }) =>
+    canRetry: ({ context }) =>
       !(context.status.steps ?? []).some(isActive) && !moves.isCancelReason(context.status.reason),
     /** Only skipped steps have ended, so no files can be lost. */
     noStepEnded: ({ context }) => noStepEnded(context.status.steps ?? []),

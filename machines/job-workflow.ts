@@ -89,7 +89,7 @@ export const jobWorkflowMachine = setup({
   },
   guards: {
     ...childGuards,
-    notSeen: ({ context }) => context.status.startTime === undefined,
+    childNotObserved: ({ context }) => context.status.startTime === undefined,
   },
 }).createMachine({
   id: "job-workflow",
@@ -132,7 +132,7 @@ export const jobWorkflowMachine = setup({
       description: "The child WorkflowRun has been requested. startTime is set once the controller observes it.",
       on: {
         CHILD_SEEN: {
-          guard: "notSeen",
+          guard: "childNotObserved",
           actions: write(see),
           description: "The child WorkflowRun exists.",
           meta: { writer: "controller" },

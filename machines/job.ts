@@ -55,7 +55,7 @@ export const jobMachine = charts.createMachine({
       on: {
         STEPS: [
           {
-            guard: { type: "aGateWaits", params: ({ event }) => event },
+            guard: { type: "aGateIsWaiting", params: ({ event }) => event },
             target: "Suspended",
             actions: write(moves.followSteps),
             description: "A gate has started waiting. The artifacts of the steps that succeeded are recorded.",
@@ -78,7 +78,7 @@ export const jobMachine = charts.createMachine({
           meta: { writer: "controller", reason: "Timeout" },
         },
         RETRY: {
-          guard: "mayRepeat",
+          guard: "canRetry",
           target: "Queued",
           actions: [write(moves.repeat), "createWorkspace"],
           description: "The attempt failed. The job is retried from its first step in a new workspace.",
@@ -136,7 +136,7 @@ export const jobMachine = charts.createMachine({
         },
         STEPS_ENDED: [
           {
-            guard: "endedAsAsked",
+            guard: "stoppedOnRequest",
             target: "Cancelled",
             actions: write(moves.stopped, { continued: false }),
             description:
@@ -152,7 +152,7 @@ export const jobMachine = charts.createMachine({
           },
         ],
         RETRY: {
-          guard: "mayRepeat",
+          guard: "canRetry",
           target: "Queued",
           actions: [write(moves.repeat), "createWorkspace"],
           description:

@@ -35,7 +35,7 @@ export function podReadiness(fields: WorkspaceFields, readiness: Readiness): Con
 }
 
 /** Returns whether setting the condition would change it. */
-export function isNews(fields: WorkspaceFields, condition: ConditionState): boolean {
+export function conditionChanged(fields: WorkspaceFields, condition: ConditionState): boolean {
   const old = findCondition(fields.conditions, condition.type);
   return old?.status !== condition.status || old.reason !== condition.reason || old.message !== condition.message;
 }

@@ -57,7 +57,7 @@ export const persistentWorkspaceMachine = setup({
   guards: {
     /** The Bound condition does not report this yet. */
     waitReasonChanged: ({ context }, waiting: { reason: moves.UnboundReason; message: string }) =>
-      moves.isNews(context.status, moves.unbound(waiting)),
+      moves.conditionChanged(context.status, moves.unbound(waiting)),
     /** The object has the cleanup finalizer, so it cannot be deleted before the agent cleans up. */
     hasFinalizer: (_, { finalizer }: { finalizer: boolean }) => finalizer,
     /** The number of active Runs differs from the stored status. */
@@ -67,7 +67,7 @@ export const persistentWorkspaceMachine = setup({
       (context.status.activeRuns ?? 0) > 0 ||
       (parseTime(lastUsedTime) ?? 0) > (parseTime(context.status.lastUsedTime) ?? 0),
     readinessChanged: ({ context }, ready: moves.Readiness) =>
-      moves.isNews(context.status, moves.podReadiness(context.status, ready)),
+      moves.conditionChanged(context.status, moves.podReadiness(context.status, ready)),
     /** The workspace was released by its TTL, not by a deletion request. */
     isTTL: (_, { reason }: { reason: moves.ReleaseReason }) => reason === "TTLExpired",
     neverBound: ({ context }) => context.status.boundPodUID === undefined,

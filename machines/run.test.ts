@@ -157,7 +157,7 @@ const ends: Record<string, { event: RunEvent; phase: RunStatus["phase"] }> = {
     event: fail({ reason: "Timeout", retry: retry({ maxAttempts: 2 }) }),
     phase: "Pending",
   },
-  "outputs that break a limit are final whatever the policy says": {
+  "outputs that exceed a limit are final regardless of the policy": {
     event: fail({ reason: "OutputsTooLarge", retry: retry({ maxAttempts: 9, reasons: ["OutputsTooLarge"] }) }),
     phase: "Failed",
   },

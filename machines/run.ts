@@ -84,11 +84,11 @@ const base = setup({
         failure.reason,
       ),
     /** The attempt exceeded spec.timeout. */
-    ranOutOfTime: (_, { reason }: { reason: RunFailureReason }) => reason === "Timeout",
+    timedOut: (_, { reason }: { reason: RunFailureReason }) => reason === "Timeout",
     /** The endpoint differs from the stored status. */
     movedTo: ({ context }, { endpoint }: { endpoint: RunEndpoint }) => !jsonEqual(context.status.endpoint, endpoint),
     /** It was assigned to a Pod at least once. */
-    wasPlaced: ({ context }) => (context.status.assignmentEpoch ?? 0) > 0,
+    wasScheduled: ({ context }) => (context.status.assignmentEpoch ?? 0) > 0,
   },
 });
 
@@ -140,7 +140,7 @@ const chart = base.createStateConfig({
           meta: { writer: "scheduler", reason: "InvalidResources" },
         },
         RUNTIME_DELETED: {
-          guard: "wasPlaced",
+          guard: "wasScheduled",
           target: "Failed",
           actions: write(moves.fail, { reason: "RuntimeDeleted" }),
           description:
@@ -224,7 +224,7 @@ const chart = base.createStateConfig({
             },
           },
           {
-            guard: { type: "ranOutOfTime", params: ({ event }) => event },
+            guard: { type: "timedOut", params: ({ event }) => event },
             target: "Timeout",
             actions: write(moves.fail),
             description: "The last attempt exceeded spec.timeout, and its processes have exited.",
@@ -315,7 +315,7 @@ const chart = base.createStateConfig({
       on: {
         FAIL: [
           {
-            guard: { type: "ranOutOfTime", params: ({ event }) => event },
+            guard: { type: "timedOut", params: ({ event }) => event },
             target: "Timeout",
             actions: write(moves.fail),
             description:

@@ -90,7 +90,7 @@ export const stepActionMachine = setup({
     stepsChanged: ({ context }, { steps }: { steps: readonly ActionStepStatus[] }) =>
       !jsonEqual(stepsOf(context.status), steps),
     /** No step is active, and the timeout caused the stop. */
-    ranOut: ({ context }) => !stepsOf(context.status).some(isActive) && context.status.reason === "Timeout",
+    timedOut: ({ context }) => !stepsOf(context.status).some(isActive) && context.status.reason === "Timeout",
   },
 }).createMachine({
   id: "step-action",
@@ -154,7 +154,7 @@ export const stepActionMachine = setup({
         },
         STEPS_ENDED: [
           {
-            guard: "ranOut",
+            guard: "timedOut",
             target: "Failed",
             actions: write(endRunOut),
             description: "The step timed out, and none of the Action's steps is still running.",

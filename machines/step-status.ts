@@ -59,7 +59,7 @@ export interface RunEnd {
 export const maxCollisions = 100;
 
 /** Whether the child Run was recorded as existing. */
-export function wasSeen(fields: StepFields): boolean {
+export function childWasObserved(fields: StepFields): boolean {
   return fields.startTime !== undefined;
 }
 
@@ -79,7 +79,7 @@ export function rename(fields: StepFields, { runName }: { runName: string }): St
 }
 
 /** An observation of an unfinished Run. */
-export interface Sight {
+export interface ChildObservation {
   readonly startTime: string;
   /** The attempt number, if the Run has been retried. */
   readonly attempt?: number;
@@ -89,9 +89,9 @@ export interface Sight {
 }
 
 /** Whether {@link see} would change the status. */
-export function isNews(fields: StepFields, { attempt, reason, message }: Sight): boolean {
+export function observationChanged(fields: StepFields, { attempt, reason, message }: ChildObservation): boolean {
   return (
-    !wasSeen(fields) ||
+    !childWasObserved(fields) ||
     fields.reason !== reason ||
     fields.message !== (message === undefined ? undefined : clip(message)) ||
     (attempt !== undefined && fields.attempt !== attempt)
@@ -99,7 +99,7 @@ export function isNews(fields: StepFields, { attempt, reason, message }: Sight):
 }
 
 /** Records that the Run exists, and why it is waiting. */
-export function see(fields: StepFields, seen: Sight): StepFields {
+export function see(fields: StepFields, seen: ChildObservation): StepFields {
   return {
     ...silent(fields),
     ...(seen.attempt !== undefined && { attempt: seen.attempt }),

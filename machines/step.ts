@@ -19,7 +19,7 @@ export type StepEvent =
   /** The step will never run. */
   | { type: "SKIP"; reason: moves.SkipReason; message: string; now: number }
   /** The Run exists and has not ended. */
-  | ({ type: "CHILD_SEEN" } & moves.Sight)
+  | ({ type: "CHILD_SEEN" } & moves.ChildObservation)
   | ({ type: "CHILD_SUCCEEDED" } & moves.RunEnd)
   /** `continued` is true if `continue-on-error` prevents the failure from failing the job. */
   | ({ type: "CHILD_FAILED"; reason: moves.RunFailedReason; message: string; continued?: boolean } & moves.RunEnd)
@@ -75,7 +75,7 @@ export const stepMachine = setup({
   guards: {
     ...childGuards,
     /** The Run is not recorded as seen yet, has a new waiting reason, or is being retried. */
-    tellsSomethingNew: ({ context }, seen: moves.Sight) => moves.isNews(context.status, seen),
+    childStatusChanged: ({ context }, seen: moves.ChildObservation) => moves.observationChanged(context.status, seen),
   },
 }).createMachine({
   id: "step",
@@ -99,7 +99,7 @@ export const stepMachine = setup({
       description: "The child Run has been requested. startTime is set once the controller observes it.",
       on: {
         CHILD_SEEN: {
-          guard: { type: "tellsSomethingNew", params: ({ event }) => event },
+          guard: { type: "childStatusChanged", params: ({ event }) => event },
           actions: write(moves.see),
           description: "The Run exists. If the Run is waiting, the step reports why.",
           meta: { writer: "controller" },

@@ -50,14 +50,14 @@ test("a child WorkflowRun that was observed and is now missing counts as deleted
 
 test("an Action that times out stops its running step and then fails", () => {
   const start: StepActionEvent = { type: "START", steps: ["a", "b"], now };
-  const atWork: StepActionEvent = { type: "STEPS", steps: [{ ...newStep("a"), phase: "Running" }, newStep("b")] };
+  const active: StepActionEvent = { type: "STEPS", steps: [{ ...newStep("a"), phase: "Running" }, newStep("b")] };
   const timeOut: StepActionEvent = { type: "TIME_OUT", message, now };
-  expect(moveAction(start, atWork, timeOut)).toMatchObject({ phase: "Stopping", reason: "Timeout" });
+  expect(moveAction(start, active, timeOut)).toMatchObject({ phase: "Stopping", reason: "Timeout" });
   const gone: StepActionEvent = {
     type: "STEPS",
     steps: [{ ...newStep("a"), phase: "Cancelled", reason: "Cancelled", completionTime: time }, newStep("b")],
   };
-  const ended = moveAction(start, atWork, timeOut, gone, { type: "STEPS_ENDED", now });
+  const ended = moveAction(start, active, timeOut, gone, { type: "STEPS_ENDED", now });
   expect(ended).toMatchObject({ phase: "Failed", reason: "Timeout", message });
   expect(ended.steps?.map(({ phase }) => phase)).toEqual(["Cancelled", "Skipped"]);
 });

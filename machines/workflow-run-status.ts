@@ -189,7 +189,7 @@ export function record(
 }
 
 /** Returns whether {@link forgetActions} would remove any record. */
-export function knowsAny(fields: WorkflowRunFields, uids: readonly string[]): boolean {
+export function hasRecordedAction(fields: WorkflowRunFields, uids: readonly string[]): boolean {
   return fields.appliedActions?.some(({ uid }) => uids.includes(uid)) ?? false;
 }
 
@@ -229,13 +229,13 @@ export function endWaiting(fields: WorkflowRunFields, { now }: { now: number }):
 }
 
 /** Returns whether setting the condition would change it. */
-export function isNews(fields: WorkflowRunFields, condition: ConditionState): boolean {
+export function conditionChanged(fields: WorkflowRunFields, condition: ConditionState): boolean {
   const old = findCondition(fields.conditions, condition.type);
   return old?.status !== condition.status || old.reason !== condition.reason || old.message !== condition.message;
 }
 
 /** Whether the status reports that a job is waiting for its workspace. */
-export function waited(fields: WorkflowRunFields): boolean {
+export function isWaitingForWorkspace(fields: WorkflowRunFields): boolean {
   return findCondition(fields.conditions, "WorkspaceReady")?.status === "False";
 }
 

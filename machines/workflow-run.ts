@@ -1,7 +1,7 @@
 import { emit, type SnapshotFrom, setup } from "xstate";
 import { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { cleansUp, isActive, sumOfJobs } from "./derive.ts";
+import { hasCleanupJobs, isActive, sumOfJobs } from "./derive.ts";
 import { cancelReasons, outputsFailedReasons } from "./job-status.ts";
 import { flatten } from "./lib/flatten.ts";
 import type { TransitionMeta } from "./lib/meta.ts";
@@ -41,17 +41,18 @@ const charts = setup({
     /** spec.suspend was not true when it was last applied. */
     specDidNotSuspend: ({ context }) => context.status.observedSpecSuspend !== true,
     specSuspended: ({ context }) => context.status.observedSpecSuspend === true,
-    notAskedToEnd: ({ context }) => context.status.shutdown === undefined,
+    noShutdownRequested: ({ context }) => context.status.shutdown === undefined,
     /** The run was stopped, and its cleanup jobs were not asked to stop. */
-    cleansUp: ({ context }) => cleansUp(context.status),
+    hasCleanupJobs: ({ context }) => hasCleanupJobs(context.status),
     notTerminated: ({ context }) => context.status.shutdown !== "Terminate",
     /** One of these actions is recorded. */
-    knowsAny: ({ context }, { uids }: { uids: readonly string[] }) => moves.knowsAny(context.status, uids),
+    hasRecordedAction: ({ context }, { uids }: { uids: readonly string[] }) =>
+      moves.hasRecordedAction(context.status, uids),
     /** The WorkspaceReady condition does not report this yet. */
-    waitIsNews: ({ context }, { message }: { message: string }) =>
-      moves.isNews(context.status, moves.workspaceWaits(message)),
+    waitMessageChanged: ({ context }, { message }: { message: string }) =>
+      moves.conditionChanged(context.status, moves.workspaceWaits(message)),
     /** The WorkspaceReady condition reports that a job is waiting. */
-    waited: ({ context }) => moves.waited(context.status),
+    isWaitingForWorkspace: ({ context }) => moves.isWaitingForWorkspace(context.status),
   },
 });
 
@@ -127,10 +128,10 @@ const chart = charts.createStateConfig({
         },
       },
     },
-    begun: {
+    started: {
       description: "The run has active jobs, which may include cleanup jobs.",
       states: {
-        open: {
+        notStopping: {
           description: "The run has not been asked to stop. It may be suspended.",
           states: {
             Running: {
@@ -273,13 +274,13 @@ const chart = charts.createStateConfig({
               meta: { writer: "controller", reason: "Resumed" },
             },
             TIME_OUT: {
-              guard: "cleansUp",
+              guard: "hasCleanupJobs",
               actions: write(moves.stop, { reason: "TimedOut" }),
               description: "The run was stopped, and its cleanup jobs exceeded spec.timeout. They are asked to stop.",
               meta: { writer: "controller", reason: "TimedOut" },
             },
             STOP: {
-              guard: "notAskedToEnd",
+              guard: "noShutdownRequested",
               actions: write(moves.shutDown, { shutdown: "Stop" }),
               description: "The run is already stopping because it timed out. The Stop request is recorded.",
               meta: { writer: "controller" },
@@ -308,13 +309,13 @@ const chart = charts.createStateConfig({
           meta: { writer: "controller" },
         },
         WORKSPACE_WAITS: {
-          guard: { type: "waitIsNews", params: ({ event }) => event },
+          guard: { type: "waitMessageChanged", params: ({ event }) => event },
           actions: write(moves.waitForWorkspace),
           description: "A running job is waiting for its workspace.",
           meta: { writer: "controller", reason: "WorkspaceCapacity" },
         },
         WORKSPACE_READY: {
-          guard: "waited",
+          guard: "isWaitingForWorkspace",
           actions: write(moves.endWaiting),
           description: "No running job is waiting for its workspace any longer.",
           meta: { writer: "controller", reason: "WorkspaceAvailable" },
@@ -355,7 +356,7 @@ const chart = charts.createStateConfig({
       meta: { writer: "controller" },
     },
     FORGET_ACTIONS: {
-      guard: { type: "knowsAny", params: ({ event }) => event },
+      guard: { type: "hasRecordedAction", params: ({ event }) => event },
       actions: write(moves.forgetActions),
       description: "WorkflowActions that have finished or were deleted are removed from status.appliedActions.",
       meta: { writer: "controller" },

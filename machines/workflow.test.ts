@@ -146,8 +146,8 @@ test("a failed step fails its job once all steps have ended, and the job's conti
 });
 
 test("a job quotes only the first line of a step's message", () => {
-  const said = "exit code 3: one\ntwo";
-  const bad = moveStep(seen, { type: "CHILD_FAILED", reason: "ExitNonZero", message: said, now }).status;
+  const text = "exit code 3: one\ntwo";
+  const bad = moveStep(seen, { type: "CHILD_FAILED", reason: "ExitNonZero", message: text, now }).status;
   const { status } = moveJob(working, { type: "STEPS", steps: [bad] }, { type: "STEP_FAILED", now });
   expect(status.message).toBe("step test did not succeed (ExitNonZero: exit code 3: one …)");
 });
@@ -162,10 +162,10 @@ test("a job ignores an end event that its steps do not support", () => {
 test("lost files fail a job only when another step would need them", () => {
   const lost: JobEvent = { type: "WORKSPACE_LOST", message, now };
   const done = moveStep(seen, { type: "CHILD_SUCCEEDED", exitCode: 0, now }).status;
-  const atWork: JobEvent = { type: "STEPS", steps: [seen, newStep("package")] };
+  const active: JobEvent = { type: "STEPS", steps: [seen, newStep("package")] };
   const between: JobEvent = { type: "STEPS", steps: [done, newStep("package")] };
   const all: JobEvent = { type: "STEPS", steps: [done, { ...done, name: "package" }] };
-  expect(moveJob(working, atWork, lost).status.phase).toBe("Running");
+  expect(moveJob(working, active, lost).status.phase).toBe("Running");
   expect(moveJob(working, between, lost).status).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
   expect(moveJob(working, all, lost, { type: "STEPS_SUCCEEDED", now }).status.phase).toBe("Succeeded");
 });
@@ -263,8 +263,8 @@ test("an unspecific failure of a job is JobFailed", () => {
 
 test("a timed-out run ends once its jobs have ended", () => {
   const out: WorkflowRunEvent = { type: "TIME_OUT", message: "longer than 1h", now };
-  const atWork = { build: { phase: "Running" } as const, deploy: newJob() };
-  const stopping = moveRun(started, { type: "JOBS", jobs: atWork }, out).status;
+  const active = { build: { phase: "Running" } as const, deploy: newJob() };
+  const stopping = moveRun(started, { type: "JOBS", jobs: active }, out).status;
   expect(stopping).toMatchObject({ phase: "Stopping", reason: "TimedOut", message: "longer than 1h" });
   expect(moveRun(stopping, { type: "JOBS_ENDED", now }).status.phase).toBe("Stopping");
   const skipped = { phase: "Skipped", reason: "TimedOut", message, completionTime: time } as const;

@@ -143,14 +143,14 @@ test("the same seed gives the same boot ids", () => {
 test("a program that cannot write its file prints to stderr and exits with 1, like a real program", async () => {
   const writeFile = () => Promise.reject(new Error("No space left on device"));
   const program = { durationMs: 50, writesFiles: [{ path: "x", content: "" }] };
-  for (const [options, says] of [
+  for (const [options, expectedMessage] of [
     [{ writeFile }, "No space left on device"],
     [{}, "pass writeFile to the executor"],
   ] as const) {
     const { start, follow, executor } = simulation(program, options);
     const { end, seen } = follow(await start());
     await end;
-    expect(seen[1]).toContain(says);
+    expect(seen[1]).toContain(expectedMessage);
     expect((await executor.list())[0]?.exit).toMatchObject({ cause: "exited", exitCode: 1 });
   }
 });

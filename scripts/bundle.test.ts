@@ -68,9 +68,9 @@ function loadedWith(module: string): ReadonlySet<string> {
     for (const next of chunks.find((one) => one.fileName === file)?.imports ?? []) files.add(next);
   const modules = chunks.filter(({ fileName }) => files.has(fileName)).flatMap(({ moduleIds }) => moduleIds);
   const root = fileURLToPath(new URL("..", import.meta.url));
-  const places = modules.filter((id) => id.startsWith(root)).map((id) => id.slice(root.length));
+  const paths = modules.filter((id) => id.startsWith(root)).map((id) => id.slice(root.length));
   return new Set(
-    places
+    paths
       .map((id) => /^node_modules\/((?:@[^/]+\/)?[^/]+)|^(?:lib\/)?([^/]+)/.exec(id))
       .map((found) => found?.[1] ?? found?.[2] ?? ""),
   );

@@ -16,15 +16,15 @@ interface FuzzOptions {
 
 const names = targets.map(({ name }) => name);
 const { minutes, path, ...given } = new Command("npm run fuzz --")
-  .description("Feeds readers of foreign input with what nobody expects.")
-  .option("--minutes <n>", "time for all targets together", positiveNumber, 1)
-  .addOption(new Option("--target <name>", "only this one").choices(names))
+  .description("Feeds unexpected input to the parsers of untrusted data.")
+  .option("--minutes <n>", "total time for all targets", positiveNumber, 1)
+  .addOption(new Option("--target <name>", "only run this target").choices(names))
   .option(
     "--seed <n>",
-    "the inputs of an earlier run again (default: others each time)",
+    "repeat the inputs of an earlier run (default: a random seed)",
     wholeNumber(Number.MIN_SAFE_INTEGER),
   )
-  .option("--path <path>", "one input again, as a failure has printed it")
+  .option("--path <path>", "repeat one input, using the path that a failure printed")
   .parse()
   .opts<FuzzOptions>();
 if (path !== undefined && (given.target === undefined || given.seed === undefined)) {

@@ -140,28 +140,28 @@ function fieldsOf(
   enums: ReadonlyMap<string, readonly EnumValueDescriptor[]>,
 ): readonly Field[] {
   return message.field.map((field) => {
-    const place = `${message.name}.${field.name}`;
+    const fieldPath = `${message.name}.${field.name}`;
     const name = camelCase(field.name);
     const nested = message.nestedType.find((type) => type.name === field.typeName.split(".").at(-1));
     if (nested !== undefined) {
-      if (!nested.options?.mapEntry) throw new Error(`${place}: declare nested messages at the top level`);
+      if (!nested.options?.mapEntry) throw new Error(`${fieldPath}: declare nested messages at the top level`);
       if (nested.field.some((part) => types[part.type] !== "string"))
-        throw new Error(`${place}: only map<string, string>`);
+        throw new Error(`${fieldPath}: only map<string, string>`);
       return { number: field.number, name, type: "map" };
     }
     const type = types[field.type];
-    if (type === undefined) throw new Error(`${place}: the codec has no field type ${field.type}`);
+    if (type === undefined) throw new Error(`${fieldPath}: the codec does not support the field type ${field.type}`);
     const repeated = field.label === repeatedLabel;
     if (repeated && type !== "string" && type !== "bytes" && type !== "message") {
-      throw new Error(`${place}: the codec has no packed lists`);
+      throw new Error(`${fieldPath}: the codec does not support packed lists`);
     }
-    if (field.proto3Optional) throw new Error(`${place}: use a oneof in place of optional`);
+    if (field.proto3Optional) throw new Error(`${fieldPath}: use a oneof in place of optional`);
     const of = field.typeName.split(".").at(-1) ?? "";
     const zero = enums.get(of)?.find(({ number }) => number === 0)?.name;
     if (type === "message" && !file.messageType.some((known) => known.name === of)) {
-      throw new Error(`${place}: ${field.typeName} is not declared in this file`);
+      throw new Error(`${fieldPath}: ${field.typeName} is not declared in this file`);
     }
-    if (type === "enum" && zero === undefined) throw new Error(`${place}: ${field.typeName} has no value 0`);
+    if (type === "enum" && zero === undefined) throw new Error(`${fieldPath}: ${field.typeName} has no value 0`);
     const oneof = field.oneofIndex === undefined ? undefined : message.oneofDecl[field.oneofIndex]?.name;
     return {
       number: field.number,
@@ -176,7 +176,7 @@ function fieldsOf(
 }
 
 function methodOf(method: MethodDescriptor, service: string, file: FileDescriptor): Method {
-  if (method.clientStreaming) throw new Error(`${service}.${method.name}: streams of the client are not supported`);
+  if (method.clientStreaming) throw new Error(`${service}.${method.name}: client streaming is not supported`);
   return {
     path: `/${file.package}.${service}/${method.name}`,
     request: method.inputType.split(".").at(-1) ?? "",

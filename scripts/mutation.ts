@@ -15,15 +15,15 @@ interface MutationOptions extends HuntOptions {
 }
 
 const command = new Command("npm run test:mutation --")
-  .description("Puts faults into the program, and looks for each with the tests.")
-  .addArgument(new Argument("[chart]", "only the faults of this statechart").choices(chartNames))
-  .option("--in <areas>", `only faults of the code, in ${areaNames.join(", ")}`, namesOf(areaNames))
-  .option("--faults <n>", "how many are drawn from all code; those in constants are not tried", wholeNumber(), 350)
-  .option("--seed <n>", "others of them", wholeNumber(), 1)
-  .option("--resume <directory>", "keeps the results there, and tries again only where code or tests have changed")
+  .description("Runs mutation tests: changes the program, and checks that the tests detect each change.")
+  .addArgument(new Argument("[chart]", "only mutate this statechart").choices(chartNames))
+  .option("--in <areas>", `only mutate the code in these areas: ${areaNames.join(", ")}`, namesOf(areaNames))
+  .option("--faults <n>", "number of mutants to sample from all code; mutants in constants are skipped", wholeNumber(), 350)
+  .option("--seed <n>", "seed that selects the sample", wholeNumber(), 1)
+  .option("--resume <directory>", "store the results in this file, and only retest mutants whose code or tests have changed")
   .option(
     "--diff",
-    "instead of running tests, check that statecharts:diff reports each mutant; --faults limits those of the source",
+    "instead of running tests, check that statecharts:diff reports each mutant; --faults limits the number of source mutants",
   )
   .parse();
 const options = command.opts<MutationOptions>();

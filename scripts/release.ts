@@ -11,7 +11,7 @@ import { fileURLToPath } from "node:url";
 import { parseArgs, promisify } from "node:util";
 import { lockedPackages, type Sbom } from "./build/sbom.ts";
 import { packChart } from "./release/chart.ts";
-import { imageSbom, tellsContents } from "./release/image-sbom.ts";
+import { imageSbom, isPackageMetadata } from "./release/image-sbom.ts";
 import { readOciImage } from "./release/oci-image.ts";
 import { provenance, type Resource } from "./release/provenance.ts";
 
@@ -47,7 +47,7 @@ export async function release({ directory, images, builder }: ReleaseOptions): P
     for (const [name, file] of Object.entries(images)) {
       const parts = join(scratch, name);
       await mkdir(parts);
-      const image = await readOciImage(resolve(file), parts, tellsContents);
+      const image = await readOciImage(resolve(file), parts, isPackageMetadata);
       await bill(`image-${name}-${version}`, imageSbom(name, version, image));
       subject.push({ name, digest: { sha256: image.digest.replace("sha256:", "") } });
     }

@@ -27,16 +27,16 @@ const options = new Command("npm run sim --")
   .description(
     "Simulates all components in virtual time, with injected failures. Each seed is an independent simulation.",
   )
-  .option("--seeds <n>", "how many worlds", wholeNumber(), 100)
-  .option("--from <seed>", "the first of them", wholeNumber(), 1)
-  .option("--seed <seed>", "one world instead", wholeNumber())
-  .option("--seconds <n>", "virtual time of work and faults in each", wholeNumber(1), defaultSeconds)
-  .option("--workers <n>", "worlds at a time", wholeNumber(1), availableParallelism())
-  .option("--resume <file>", "notes clean seeds there, and leaves out those that are there")
-  .option("--without <faults>", `faults that do not come, of ${faultKinds.join(", ")}`, namesOf(faultKinds))
-  .option("--deeds <n>", "deeds of people after which they rest", wholeNumber())
-  .option("--trace", "prints what happens, world after world")
-  .option("--seen", "counts the phases and reasons that were seen")
+  .option("--seeds <n>", "number of simulations", wholeNumber(), 100)
+  .option("--from <seed>", "first seed", wholeNumber(), 1)
+  .option("--seed <seed>", "only simulate this seed", wholeNumber())
+  .option("--seconds <n>", "virtual seconds of workload and faults in each simulation", wholeNumber(1), defaultSeconds)
+  .option("--workers <n>", "number of simulations to run in parallel", wholeNumber(1), availableParallelism())
+  .option("--resume <file>", "record passing seeds in this file, and skip the seeds that it lists")
+  .option("--without <faults>", `fault kinds to disable: ${faultKinds.join(", ")}`, namesOf(faultKinds))
+  .option("--deeds <n>", "maximum number of simulated user operations", wholeNumber())
+  .option("--trace", "print a trace of each simulation")
+  .option("--seen", "count the phases and reasons that occurred")
   .parse()
   .opts<SimOptions>();
 
@@ -62,7 +62,7 @@ const faults = new Map<string, number>();
 const seen = new Map<string, number>();
 let done = 0;
 let lasted = 0;
-let told = begun;
+let lastReportAt = begun;
 
 async function take(outcome: SeedResult): Promise<void> {
   const { seed, violations } = outcome;
@@ -78,8 +78,8 @@ async function take(outcome: SeedResult): Promise<void> {
     console.log(explains ? await explainFailure(await simulate(again), again) : violationsOf(outcome));
   }
   const now = performance.now();
-  if (now - told < progressMs) return;
-  told = now;
+  if (now - lastReportAt < progressMs) return;
+  lastReportAt = now;
   console.error(progressLine({ done, total: seeds.length, failed: failures.length, ms: now - begun }));
 }
 

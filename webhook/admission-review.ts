@@ -74,14 +74,14 @@ export function readReview(body: string): Question {
   const request = requestIn(body);
   const { uid, kind, operation = "", subResource, namespace = "", object, oldObject } = request;
   const name = kind?.kind ?? "";
-  const isOfOurs = kind?.group === group && isOwnKind(name);
+  const isKruntimesKind = kind?.group === group && isOwnKind(name);
   const about = {
     operation: operations.includes(operation) ? operation : otherSubject.operation,
-    kind: isOfOurs ? name : otherSubject.kind,
+    kind: isKruntimesKind ? name : otherSubject.kind,
   };
   const question = { uid, title: clip(`${operation} ${name}`, longestTitle), about };
-  const isOurs = isOfOurs && (subResource ?? "") === "";
-  if (!isOurs || (operation !== "CREATE" && operation !== "UPDATE")) return { ...question, review: undefined };
+  const isMainResource = isKruntimesKind && (subResource ?? "") === "";
+  if (!isMainResource || (operation !== "CREATE" && operation !== "UPDATE")) return { ...question, review: undefined };
   if (!object) throw new MalformedReviewError(`the ${operation} of a ${name} has no object`);
   if (operation === "UPDATE" && !oldObject) throw new MalformedReviewError(`the UPDATE of a ${name} has no oldObject`);
   const requester = readRequester(request.userInfo);

@@ -86,14 +86,14 @@ const userInfo = fc.oneof(
 test("users other than the controller are admitted only by a review that allows and does not deny", async () => {
   let admitted = 0;
   await fc.assert(
-    fc.asyncProperty(userInfo, status, async (who, said) => {
+    fc.asyncProperty(userInfo, status, async (who, reported) => {
       const { handle } = webhook((path) =>
-        path.endsWith("/subjectaccessreviews") ? { status: said } : workspace({ name: "shared" }),
+        path.endsWith("/subjectaccessreviews") ? { status: reported } : workspace({ name: "shared" }),
       );
       const { body } = await handle({ body: review(run(childMeta("r")), who) });
       if (!JSON.parse(body).response.allowed) return;
       admitted++;
-      const { allowed, denied } = said as { allowed?: unknown; denied?: unknown };
+      const { allowed, denied } = reported as { allowed?: unknown; denied?: unknown };
       expect([allowed, denied ?? false]).toEqual([true, false]);
       expect((who as { username: string }).username.length).toBeGreaterThan(0);
     }),

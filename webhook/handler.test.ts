@@ -71,9 +71,13 @@ const inAbsentWorkspace = run({ source: { inline: "true" }, workspace: { name: "
 const admitted: Record<string, Given> = {
   "a valid Run": { object: valid },
   "a change that makes nothing wrong": { operation: "UPDATE", object: valid, oldObject: valid },
-  "a status of ours, which the machines judge": { subResource: "status", operation: "UPDATE", object: { spec: 1 } },
+  "a kruntimes status, which the statecharts validate": {
+    subResource: "status",
+    operation: "UPDATE",
+    object: { spec: 1 },
+  },
   "a deletion": { operation: "DELETE", object: null },
-  "a kind of somebody else with a name of ours": { group: "example.com", object: { metadata: { name: "a" } } },
+  "a kind from another group with a kruntimes name": { group: "example.com", object: { metadata: { name: "a" } } },
   "a kind that no rule is about": { kind: "Other", object: { metadata: { name: "a" } } },
 };
 
@@ -104,21 +108,21 @@ const jobs = (value: unknown) => ({
   jobs: { a: { "runs-on": "bash", strategy: { matrix: { x: [value] } }, steps: [{ name: "s", run: "true" }] } },
 });
 
-const formless: Record<string, { given: Given; says: RegExp }> = {
+const formless: Record<string, { given: Given; expectedMessage: RegExp }> = {
   "a spec that is none": {
     given: { object: { metadata: { name: "a" }, spec: null } },
-    says: /^object\.spec must be object/,
+    expectedMessage: /^object\.spec must be object/,
   },
   "a list of nothing": {
     given: { object: run({ source: { inline: "true" }, env: [null] }) },
-    says: /^object\.spec\.env\.0 must be object: the object is not a valid Run/,
+    expectedMessage: /^object\.spec\.env\.0 must be object: the object is not a valid Run/,
   },
   "owners that are none": {
     given: {
       kind: "WorkflowRun",
       object: { metadata: { name: "a", ownerReferences: 5 }, spec: { workflowRef: { name: "w" } } },
     },
-    says: /^object\.metadata\.ownerReferences must be array/,
+    expectedMessage: /^object\.metadata\.ownerReferences must be array/,
   },
   "something before that was never stored": {
     given: {
@@ -127,20 +131,26 @@ const formless: Record<string, { given: Given; says: RegExp }> = {
       object: { metadata: {}, spec: jobs(1) },
       oldObject: { metadata: {}, spec: { jobs: { a: null } } },
     },
-    says: /^oldObject\.spec/,
+    expectedMessage: /^oldObject\.spec/,
   },
-  "a namespace that is none": { given: { namespace: deep }, says: /^the namespace of the request is not a string/ },
-  "an operation that is none": { given: { operation: deep }, says: /^the operation of the request is not a string/ },
-  "a kind that is none": { given: { kind: ["Run"] }, says: /^the kind of the request is not a string/ },
-  "a kind in no group": { given: { group: deep }, says: /^the group of the request is not a string/ },
+  "a namespace that is none": {
+    given: { namespace: deep },
+    expectedMessage: /^the namespace of the request is not a string/,
+  },
+  "an operation that is none": {
+    given: { operation: deep },
+    expectedMessage: /^the operation of the request is not a string/,
+  },
+  "a kind that is none": { given: { kind: ["Run"] }, expectedMessage: /^the kind of the request is not a string/ },
+  "a kind in no group": { given: { group: deep }, expectedMessage: /^the group of the request is not a string/ },
 };
 
 test.each(Object.entries(formless))(
   "a request that no API server would send is malformed, not an internal error: %s",
-  async (_, { given, says }) => {
+  async (_, { given, expectedMessage }) => {
     const { ask } = arrange();
     const { status, answer } = await ask(question({ object: valid, ...given }));
-    expect([status, answer]).toEqual([400, expect.stringMatching(says)]);
+    expect([status, answer]).toEqual([400, expect.stringMatching(expectedMessage)]);
   },
 );
 
@@ -161,8 +171,8 @@ test("a list longer than an API server allows is malformed, before rules inspect
 
 test("a body of any other kind gets an error that names what is supported", async () => {
   const { ask } = arrange();
-  const says = "object list is not supported; expected admission.k8s.io/v1 AdmissionReview\n";
-  expect(await ask({ apiVersion: deep, kind: [] })).toEqual({ status: 400, answer: says });
+  const expectedMessage = "object list is not supported; expected admission.k8s.io/v1 AdmissionReview\n";
+  expect(await ask({ apiVersion: deep, kind: [] })).toEqual({ status: 400, answer: expectedMessage });
 });
 
 test("an excessively nested spec is rejected like any other error, on create and update", async () => {

@@ -22,7 +22,7 @@ const maxBodyBytes = 8 * 1024 * 1024;
  * Parsed, a body takes up to 20 times its size: this much stays below the memory limit of the chart. It is room for two of the largest
  * requests, or thousands of usual ones.
  */
-const bodyRoomBytes = 16 * 1024 * 1024;
+const bodyBudgetBytes = 16 * 1024 * 1024;
 
 /** Three API servers with 200 writes under way each, which is their default, and as many again. */
 const connections = 1200;
@@ -51,7 +51,7 @@ export async function main(args: readonly string[]): Promise<void> {
     logger,
     tls: pair,
     maxBodyBytes,
-    bodyRoomBytes,
+    bodyBudgetBytes,
     connections,
     routes: { "POST /validate": (request) => handler.handle(request), "POST /trim": trim },
   });

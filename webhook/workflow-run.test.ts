@@ -81,11 +81,11 @@ const cases: Record<string, { spec: string; want: RegExp[] }> = {
     spec: "{jobs: {a: {runs-on: b, steps: [{name: s, run: x}]}, b: {runs-on: b, steps: [{name: s, run: x, artifacts: [{from: jobs.a.artifacts.x, path: x}]}]}}}",
     want: [/^spec\.jobs\.b\.steps\[0\]\.artifacts\[0\]\.from: job "b" does not list job "a" in needs$/],
   },
-  "jobs of its own with an Action that wants an input": {
+  "inline jobs with an Action that requires an input": {
     spec: "{jobs: {a: {runs-on: b, steps: [{name: s, uses: lint}]}}}",
     want: [/^spec\.jobs\.a\.steps\[0\]\.with\.level: Action "lint" requires input "level"$/],
   },
-  "jobs of its own with an Action and a Workflow that are not there": {
+  "inline jobs with a missing Action and a missing Workflow": {
     spec: "{jobs: {a: {runs-on: b, steps: [{name: s, uses: later, with: {any: thing}}]}, b: {uses: gone}}}",
     want: [
       /^spec\.jobs\.a\.steps\[0\]\.uses: there is no Action "later"$/,
@@ -96,7 +96,7 @@ const cases: Record<string, { spec: string; want: RegExp[] }> = {
     spec: "{jobs: {a: {uses: circle}}}",
     want: [/^spec\.jobs\.a\.uses: .*circle -> circle/],
   },
-  "jobs of its own that do not compile": {
+  "inline jobs that do not compile": {
     spec: "{jobs: {a: {runs-on: b, needs: [x], steps: [{name: s, run: x}]}}}",
     want: [/^spec\.jobs\.a\.needs\[0\]: there is no job "x"$/],
   },

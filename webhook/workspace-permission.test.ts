@@ -23,7 +23,7 @@ interface Case {
   /** The allowed lookups. Any other lookup makes the verdict undecided. */
   readonly given: Partial<Lookups>;
   readonly want: "admitted" | "invalid" | "forbidden" | "undecided";
-  readonly says?: string;
+  readonly message?: string;
 }
 
 const child = () => run(childMeta("r"));
@@ -31,16 +31,16 @@ const jobs = async () => workspace(childMeta("shared"));
 const live = async () => owner;
 
 const cases: Record<string, Case> = {
-  "P1: a request that does not say who asks is refused without a question": {
+  "P1: a request without a user is rejected without an access review": {
     requester: undefined,
     given: {},
     want: "undecided",
-    says: "does not identify the user",
+    message: "does not identify the user",
   },
   "P2: the referenced workspace must already exist": {
     given: { workspace: async () => undefined },
     want: "invalid",
-    says: "there is no PersistentWorkspace shared in namespace n",
+    message: "there is no PersistentWorkspace shared in namespace n",
   },
   "P2: also for the controller": {
     requester: theController,
@@ -48,11 +48,11 @@ const cases: Record<string, Case> = {
     given: { workspace: async () => undefined, workflowRun: live },
     want: "invalid",
   },
-  "P3: the Runtime of the workspace must be that of the Run": {
+  "P3: the workspace and the Run must have the same Runtime": {
     run: run(plain, "python"),
     given: { workspace: there },
     want: "invalid",
-    says: "belongs to Runtime bash, but the Run specifies Runtime python",
+    message: "belongs to Runtime bash, but the Run specifies Runtime python",
   },
   "P3: also for the controller": {
     requester: theController,
@@ -99,45 +99,49 @@ const cases: Record<string, Case> = {
     run: run(childMeta("r", { job: "deploy" })),
     given: { workspace: jobs, workflowRun: live },
     want: "forbidden",
-    says: "do not have the same",
+    message: "do not have the same",
   },
   "P5: the controller in a workspace of a user is denied without a review": {
     requester: theController,
     run: child(),
     given: { workspace: there, workflowRun: live },
     want: "forbidden",
-    says: "the workspace is not controlled by a WorkflowRun",
+    message: "the workspace is not controlled by a WorkflowRun",
   },
-  "P5: a Run of the controller that is nobody's child is denied without a review": {
+  "P5: a Run from the controller without a parent is denied without a review": {
     requester: theController,
     given: { workspace: jobs },
     want: "forbidden",
-    says: "the Run is not controlled by a WorkflowRun",
+    message: "the Run is not controlled by a WorkflowRun",
   },
   "P5: a stale reference of the controller is denied without a review": {
     requester: theController,
     run: child(),
     given: { workspace: jobs, workflowRun: async () => undefined },
     want: "forbidden",
-    says: "there is no WorkflowRun w with UID w-uid",
+    message: "there is no WorkflowRun w with UID w-uid",
   },
-  "P6: whoever has the right `use` is admitted": { given: { workspace: there, mayUse: allowed }, want: "admitted" },
-  "P7: whoever has not is denied, and told what it takes": {
+  "P6: a user with the `use` permission is admitted": {
+    given: { workspace: there, mayUse: allowed },
+    want: "admitted",
+  },
+  "P7: a user without it is denied, and the message names the permission": {
     given: { workspace: there, mayUse: denied("no role binds ann") },
     want: "forbidden",
-    says: 'user "ann" may not use PersistentWorkspace shared in namespace n; this requires the verb "use" on persistentworkspaces/use: no role binds ann',
+    message:
+      'user "ann" may not use PersistentWorkspace shared in namespace n; this requires the verb "use" on persistentworkspaces/use: no role binds ann',
   },
   "P7: copied labels and owner references open no other path": {
     run: child(),
     given: { workspace: jobs, mayUse: denied("") },
     want: "forbidden",
   },
-  "P6: with copied labels and owner references the right alone counts": {
+  "P6: with copied labels and owner references, only the permission counts": {
     run: child(),
     given: { workspace: jobs, mayUse: allowed },
     want: "admitted",
   },
-  "P7: the name of the controller with something behind it is somebody else": {
+  "P7: the controller's name with a suffix is a different user": {
     requester: { username: `${controller}x` },
     run: child(),
     given: { workspace: jobs, mayUse: denied("") },
@@ -152,24 +156,24 @@ const cases: Record<string, Case> = {
   "P8: an API server that cannot look up the workspace": {
     given: { workspace: broken(new StatusError(failure(500, "InternalError", "etcd is away"))) },
     want: "undecided",
-    says: "etcd is away",
+    message: "etcd is away",
   },
   "P8: an API server that cannot look up the WorkflowRun": {
     requester: theController,
     run: child(),
     given: { workspace: jobs, workflowRun: broken(new TransportError("connection reset")) },
     want: "undecided",
-    says: "connection reset",
+    message: "connection reset",
   },
   "P8: a review that fails": {
     given: { workspace: there, mayUse: broken(new StatusError(failure(403, "Forbidden", "the webhook may not ask"))) },
     want: "undecided",
-    says: "the webhook may not ask",
+    message: "the webhook may not ask",
   },
   "P8: a review that takes too long": {
     given: { workspace: there, mayUse: broken(new TransportError("no answer within 2000 ms")) },
     want: "undecided",
-    says: "no answer within 2000 ms",
+    message: "no answer within 2000 ms",
   },
   "P8: a review with a malformed answer": {
     given: { workspace: there, mayUse: broken(new MalformedAccessReviewError("no status")) },
@@ -186,7 +190,7 @@ test.each(Object.entries(cases))("%s", async (_, given) => {
   const use = { namespace: "n", run: given.run ?? run(plain), requester };
   const verdict = await judgeUse(use, lookups(given.given), controller);
   expect(verdict.kind, JSON.stringify(verdict)).toBe(given.want);
-  if (given.says !== undefined) expect(JSON.stringify(verdict).replaceAll('\\"', '"')).toContain(given.says);
+  if (given.message !== undefined) expect(JSON.stringify(verdict).replaceAll('\\"', '"')).toContain(given.message);
 });
 
 const bound = { boundPod: "p", boundPodUID: "u", runtime: "bash" };

@@ -85,7 +85,7 @@ const missing: Record<string, { jobs: Record<string, JobStatus> | undefined; wan
     jobs: { build: { phase: "Failed", artifacts: { "dist.tgz": ref("dist.tgz"), site: ref("site") } } },
     want: /which did not succeed \(Failed\)$/,
   },
-  "a producer that nobody has seen has none": { jobs: undefined, want: /which did not succeed \(Waiting\)$/ },
+  "a producer that was never observed has none": { jobs: undefined, want: /which did not succeed \(Waiting\)$/ },
 };
 
 test.each(Object.entries(missing))("missing artifact: %s", (_, { jobs, want }) => {
@@ -263,10 +263,10 @@ test.each([
     { test: leaving("Succeeded", ...Array.from({ length: 33 }, (_, n) => `a${n}`)) },
     "33 artifacts, but the limit is 32",
   ],
-])("a pattern that finds %s fails the job", (_, jobs, said) => {
+])("a pattern that finds %s fails the job", (_, jobs, expected) => {
   expect(resolveArtifacts(collector("*"), jobs, {})).toEqual({
     ok: false,
     reason: "ArtifactAmbiguous",
-    message: expect.stringContaining(said),
+    message: expect.stringContaining(expected),
   });
 });

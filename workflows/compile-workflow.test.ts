@@ -77,7 +77,7 @@ jobs:
       - {name: two, run: 'echo \${{ steps.one.outputs.x }}'}`,
   "a job id and a step name may be the same as another job's": `
 jobs: {a: {runs-on: b, steps: [{name: a, run: x}]}, b: {runs-on: b, steps: [{name: a, run: x}]}}`,
-  "an expression in a script for a Runtime that nobody knows yet": `
+  "an expression in a script for a Runtime that is not known yet": `
 jobs: {a: {runs-on: b, steps: [{name: s, run: x}, {name: t, run: 'eval \${{ steps.s.outputs.x }}'}]}}`,
 };
 
@@ -105,7 +105,7 @@ const invalid: Record<string, { yaml: string; where?: Where; want: [path: string
     yaml: "jobs: {a: {runs-on: b, steps: [{name: s}]}}",
     want: [["spec.jobs.a.steps[0]", /step "s" does nothing/]],
   },
-  "ids that object names cannot tell apart": {
+  "IDs that map to the same object name": {
     yaml: "jobs: {a_b: {runs-on: b, steps: [{name: s, run: x}]}, A-b: {runs-on: b, steps: [{name: s, run: x}]}}",
     want: [["spec.jobs.A-b", /conflict, because both become/]],
   },
@@ -154,7 +154,7 @@ jobs:
     where: { path: "workflow.spec" },
     want: [["workflow.spec.jobs.a.steps[0]", /does nothing/]],
   },
-  "everything at once": {
+  "all errors together": {
     yaml: `
 jobs:
   a: {runs-on: b, needs: [x], steps: [{name: s, run: '\${{ y }}'}, {name: s, run: x}]}

@@ -31,8 +31,8 @@ export function following(
   function* workflow(name: string): Work<Used<WorkflowPlan>> {
     const spec = templates?.workflow(name);
     if (templates === undefined || spec === undefined) return missing("Workflow", name);
-    const trouble = tangled(name, templates);
-    return trouble ?? usedPlan(`Workflow "${name}"`, yield* compile(spec, { ...where, path: "spec" }, uses));
+    const problem = tangled(name, templates);
+    return problem ?? usedPlan(`Workflow "${name}"`, yield* compile(spec, { ...where, path: "spec" }, uses));
   }
   const [actions, workflows] = [new Once(action), new Once(workflow)];
   const uses: Uses = {

@@ -58,7 +58,7 @@ const refused: Record<string, { value: unknown; input: InputPlan }> = {
   "an option in another case": { value: "Low", input: plan("choice", { options: ["low"] }) },
   "a list": { value: ["a"], input: plan("string") },
   nothing: { value: null, input: plan("string") },
-  "a text that no variable can hold": { value: "x".repeat(32_769), input: plan("string") },
+  "a string that no variable can hold": { value: "x".repeat(32_769), input: plan("string") },
 };
 
 test.each(Object.entries(refused))("refused: %s", (_, { value, input }) => {

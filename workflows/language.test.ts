@@ -183,7 +183,7 @@ const refused: Record<string, { yaml: string; want: RegExp[] }> = {
   },
   "with beside a script": { yaml: step("run: x, with: {a: 1}"), want: [/\.with: a step with run cannot have with$/] },
   "an unknown shell": { yaml: step("run: x, shell: pwsh"), want: [/\.shell: unknown shell "pwsh"$/] },
-  "a shell beside a first line of its own": {
+  "a shell together with a shebang line": {
     yaml: `{jobs: {a: {runs-on: b, steps: [{name: s, shell: bash, run: "#!/bin/sh\\nx"}]}}}`,
     want: [/\.shell: the script already selects its interpreter with a #! line$/],
   },
@@ -247,7 +247,7 @@ const refused: Record<string, { yaml: string; want: RegExp[] }> = {
     yaml: `{outputs: {o: {value: '«steps.s.outputs.x»'}}, jobs: {a: {runs-on: b, steps: [{name: s, run: x}]}}}`,
     want: [/^spec\.outputs\.o\.value: 1:5: "steps" is not available in a workflow's outputs$/],
   },
-  "a whole job as a text": { yaml: two("env: {A: '«needs.a»'}"), want: [/"needs\.a" is an object/] },
+  "a whole job as a string": { yaml: two("env: {A: '«needs.a»'}"), want: [/"needs\.a" is an object/] },
 };
 
 test.each(Object.entries(refused))("refused: %s", (_, { yaml, want }) => {

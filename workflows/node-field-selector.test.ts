@@ -29,7 +29,7 @@ const matching: Record<string, { text: string; node?: Node; want: boolean }> = {
     node: { ...gate, displayName: "a,b=c\\" },
     want: true,
   },
-  "values are told apart by case": { text: "phase=suspended", want: false },
+  "values are case-sensitive": { text: "phase=suspended", want: false },
 };
 
 test.each(Object.entries(matching))("%s", (_, { text, node = gate, want }) => {

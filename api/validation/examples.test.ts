@@ -91,8 +91,8 @@ test("the data-sharing example matches the specification", () => {
 const wrong: Record<string, { spec: object; at: string }> = {
   "an unknown field": { spec: { runtime: "bash", sauce: {} }, at: "" },
   "an unknown field inside": { spec: { runtime: "bash", source: { inlined: "x" } }, at: "/source" },
-  "a number for a text": { spec: { runtime: 5 }, at: "/runtime" },
-  "a text for a list": { spec: { runtime: "bash", env: "A=1" }, at: "/env" },
+  "a number instead of a string": { spec: { runtime: 5 }, at: "/runtime" },
+  "a string instead of a list": { spec: { runtime: "bash", env: "A=1" }, at: "/env" },
   "a list for an object": { spec: { runtime: "bash", mode: [] }, at: "/mode" },
   "nothing required": { spec: {}, at: "" },
 };

@@ -50,7 +50,7 @@ const cases: Record<string, { spec: Partial<RunSpec>; refused: string[] }> = {
     },
     refused: [],
   },
-  "a variable of ours": { spec: { env: [{ name: "A" }, { name: "KRUNTIME_X" }] }, refused: ["spec.env[1].name"] },
+  "a reserved variable": { spec: { env: [{ name: "A" }, { name: "KRUNTIME_X" }] }, refused: ["spec.env[1].name"] },
   "HOME and TMPDIR are inside the workspace": {
     spec: { env: [{ name: "HOME" }, { name: "TMPDIR" }] },
     refused: ["spec.env[0].name", "spec.env[1].name"],

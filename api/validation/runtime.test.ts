@@ -63,7 +63,7 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
     object: runtime(pod({ initContainers: [{ name: "kruntimes-injector", image: "x" }] })),
     refused: [`${spec}.initContainers[0].name`],
   },
-  "a command of its own": {
+  "a custom command": {
     object: runtime(first({ command: ["sleep"], args: ["1"] })),
     refused: [`${spec}.containers[0].command`, `${spec}.containers[0].args`],
   },
@@ -75,7 +75,7 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
     object: runtime(first({ securityContext: { runAsUser: 0 } })),
     refused: [`${spec}.containers[0].securityContext.runAsUser`],
   },
-  "a variable of ours": {
+  "a reserved variable": {
     object: runtime(
       first({
         env: [
@@ -125,7 +125,7 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
       "spec.template.metadata.annotations[workflows.kruntimes.io/a]",
     ],
   },
-  "volumes of ours": {
+  "reserved volumes": {
     object: runtime(
       pod({
         volumes: ["workspace", "kruntimes", "socket", "artifact-store", "kruntimes-x", "mine"].map((name) => ({
@@ -222,7 +222,7 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
   "a name of 40 characters": { object: runtime({}, "a".repeat(40)), refused: [] },
   "a name of 41 characters": { object: runtime({}, "a".repeat(41)), refused: ["metadata.name"] },
   "a name with a dot": { object: runtime({}, "python.3"), refused: ["metadata.name"] },
-  "a server of its own": { object: runtime({ server: { type: "Custom" } }), refused: ["spec.server.type"] },
+  "a custom server": { object: runtime({ server: { type: "Custom" } }), refused: ["spec.server.type"] },
   "a bucket": {
     object: runtime({ artifactStore: { driver: "S3", s3: { bucket: "b" } } }),
     refused: [],

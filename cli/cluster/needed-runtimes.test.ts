@@ -23,11 +23,11 @@ const cases: Record<string, { jobs: unknown; want: string[] }> = {
     },
     want: ["build bash"],
   },
-  "the jobs of a Workflow that is used, which may use itself in a file that nobody has checked": {
+  "the jobs of a called Workflow, which may call itself in an unvalidated file": {
     jobs: { call: { uses: "inner" } },
     want: ["call/mid python", "call/again/mid python", "call/again/again/mid python"],
   },
-  "a Workflow that is not there is the server's to tell": { jobs: { call: { uses: "nope" } }, want: [] },
+  "a missing Workflow is left for the server to report": { jobs: { call: { uses: "nope" } }, want: [] },
   "jobs that need each other, jobs that are none, and no jobs": {
     jobs: { a: { "runs-on": "x", needs: ["b"] }, b: { "runs-on": "x", needs: ["a"] }, c: 3, d: { "runs-on": 4 } },
     want: [],

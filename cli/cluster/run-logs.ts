@@ -17,11 +17,11 @@ export async function readLog(
   { client, namespace, env }: ClusterContext,
   signal?: AbortSignal,
 ): Promise<Batches> {
-  const onTrouble = ({ message }: Error) =>
+  const onRepeatedFailure = ({ message }: Error) =>
     env.err.write(
       `krt: the log stream of Run ${name} was interrupted: ${message}; reconnecting to resume from the same position\n`,
     );
-  const logs = createLogs({ transport: client.transport, clock: env.clock, random: env.random, onTrouble });
+  const logs = createLogs({ transport: client.transport, clock: env.clock, random: env.random, onRepeatedFailure });
   const toCliError = (error: unknown) => logError(error, name, { namespace });
   const batches = await logs
     .getLogs(namespace, name, options)

@@ -6,7 +6,7 @@ import { artifactsOf, longName, pickArtifact } from "../cluster/find-artifacts.t
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
-import { writeAs } from "../output/for-people.ts";
+import { writeAs } from "../output/human-readable.ts";
 import { tableLines } from "../output/table.ts";
 import { type AddCommand, withExamples } from "./command.ts";
 

@@ -6,8 +6,8 @@ import { forEachName } from "../cluster/for-each-name.ts";
 import { resourceCalled } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
-import { writeAs } from "../output/for-people.ts";
 import { type Format, formatHelp, parseFormat, show } from "../output/format.ts";
+import { writeAs } from "../output/human-readable.ts";
 import { type AddCommand, withExamples } from "./command.ts";
 import { showList } from "./show-list.ts";
 

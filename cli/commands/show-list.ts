@@ -5,8 +5,8 @@ import { printable } from "#sdk/text.ts";
 import type { ClusterContext } from "../cluster/context.ts";
 import { namespaceProblem } from "../cluster/errors.ts";
 import { byAge, listTable } from "../cluster/list-table.ts";
-import { writeAs } from "../output/for-people.ts";
 import { type Format, show } from "../output/format.ts";
+import { writeAs } from "../output/human-readable.ts";
 import { fittedTableLines } from "../output/table.ts";
 
 /** Objects per page. This keeps both the number of round trips and the time per request low. */

@@ -15,8 +15,8 @@ import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { adviceFor } from "../cluster/run-end.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
-import { writeAs } from "../output/for-people.ts";
 import { type Format, formatHelp, parseFormat, show } from "../output/format.ts";
+import { writeAs } from "../output/human-readable.ts";
 import { type AddCommand, duration, pairs, withExamples } from "./command.ts";
 
 interface Flags extends ClusterFlags {

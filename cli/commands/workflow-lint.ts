@@ -2,7 +2,7 @@ import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { type GithubFlags, withGithubOptions } from "../github/flags.ts";
-import { writeAs } from "../output/for-people.ts";
+import { writeAs } from "../output/human-readable.ts";
 import { type AddCommand, withExamples } from "./command.ts";
 
 interface Flags extends GithubFlags {

@@ -21,7 +21,7 @@ export interface Explained extends KubeObject {
 }
 
 /** Conditions that indicate a problem when they are true. Other conditions indicate a problem when they are false. */
-const troubleWhenTrue = /^(Degraded|Progressing|Suspended|Failed)$/;
+const abnormalWhenTrue = /^(Degraded|Progressing|Suspended|Failed)$/;
 /** Conditions that never indicate a problem. */
 const neutral = /^(InUse|Finished|Completed?|Succeeded)$/;
 
@@ -39,20 +39,24 @@ export function statusLines(kind: string, { metadata, status = {} }: Explained, 
     ended: status.completionTime,
     "deletion requested": metadata.deletionTimestamp,
   });
-  const troubles = conditions.filter(
+  const abnormalConditions = conditions.filter(
     (one) =>
-      one.reason !== reason && !neutral.test(one.type) && (one.status === "True") === troubleWhenTrue.test(one.type),
+      one.reason !== reason && !neutral.test(one.type) && (one.status === "True") === abnormalWhenTrue.test(one.type),
   );
   const state =
     status.phase ??
-    (kind !== "Runtime" ? "Pending" : troubles.length === 0 && conditions.length > 0 ? "available" : "not healthy");
+    (kind !== "Runtime"
+      ? "Pending"
+      : abnormalConditions.length === 0 && conditions.length > 0
+        ? "available"
+        : "not healthy");
   const since = conditions.find((one) => one.reason === reason)?.lastTransitionTime;
   return [
     `${kind} ${metadata.name} is ${state} (${times.flatMap(([what, time]) => (time ? [`${what} ${ago(time)}`] : [])).join(", ")})`,
     ...(reason === undefined
       ? []
       : [`  ${reason}${since ? `, first seen ${ago(since)}` : ""}: ${message ?? ""}`, ...adviceOn(reason)]),
-    ...troubles.flatMap((one) => [
+    ...abnormalConditions.flatMap((one) => [
       `  ${one.reason}, first seen ${ago(one.lastTransitionTime)}: ${one.message}`,
       ...adviceOn(one.reason),
     ]),

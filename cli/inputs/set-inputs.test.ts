@@ -12,7 +12,7 @@ const release = {
   ),
 };
 
-const saidBy = (work: () => unknown): unknown => {
+const messageOf = (work: () => unknown): unknown => {
   try {
     return work();
   } catch (error) {
@@ -31,7 +31,7 @@ test("--set values are converted to the declared types, and defaults are left to
 });
 
 test("all invalid inputs are reported together", () => {
-  expect(saidBy(() => typedInputs(release, { versoin: "1", count: "many", level: "middle" }))).toEqual([
+  expect(messageOf(() => typedInputs(release, { versoin: "1", count: "many", level: "middle" }))).toEqual([
     "krt: invalid inputs for Workflow release",
     '     versoin: Workflow release has no input "versoin". Available inputs: version, count, dry and level.',
     '     version: Workflow release requires input "version". Give it a value.',
@@ -63,7 +63,7 @@ kind: WorkflowRun
 metadata: { uid: "uid",name: one}
 spec: {jobs: {a: {runs-on: bash, steps: [{name: s, run: x}]}}}
 `;
-  expect(saidBy(() => withInputs(planOf(manifestsOf(joined(runtime, inline))), { count: "2" }))).toEqual([
+  expect(messageOf(() => withInputs(planOf(manifestsOf(joined(runtime, inline))), { count: "2" }))).toEqual([
     "krt: --set applies only to Workflows, but the files do not run a Workflow",
     "     Include the file that defines the Workflow, or set the values in the manifest.",
   ]);

@@ -54,7 +54,7 @@ const habits: Record<string, [snippets: Parameters<typeof lintWith>[0], messages
     { step: "env: {SHA: '${{ github.sha }}'}" },
     /env\.SHA: unknown name "github"\. Use run\.name/,
   ],
-  "a secret in a text": [
+  "a secret in a string": [
     { step: "env: {TOKEN: 'Bearer ${{ secrets.TOKEN }}'}" },
     /env\.TOKEN: unknown name "secrets"\. Pass the secret unchanged/,
   ],

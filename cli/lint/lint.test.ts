@@ -55,7 +55,7 @@ const cases: Record<string, { text: string; want: string }> = {
                                                      ^
 `,
   },
-  "an expression in a text that YAML joins from lines": {
+  "an expression in a multi-line YAML string": {
     text: joined(
       runtime,
       workflow.replace(

@@ -4,7 +4,7 @@ import { stateDirectory } from "./state-directory.ts";
 
 const cases: Record<string, [named: string | undefined, variables: Record<string, string>, want: string]> = {
   "the state directory of the home": [undefined, { HOME: "/home/ann" }, "/home/ann/.local/state/krt"],
-  "the one that XDG_STATE_HOME says": [undefined, { HOME: "/home/ann", XDG_STATE_HOME: "/state" }, "/state/krt"],
+  "the directory in XDG_STATE_HOME": [undefined, { HOME: "/home/ann", XDG_STATE_HOME: "/state" }, "/state/krt"],
   "not a relative one": [undefined, { HOME: "/home/ann", XDG_STATE_HOME: "state" }, "/home/ann/.local/state/krt"],
   "the one that is named": ["/tmp/x/", { HOME: "/home/ann" }, "/tmp/x"],
 };

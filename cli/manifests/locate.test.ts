@@ -37,7 +37,7 @@ const cases: Record<string, { path: string; want: string }> = {
   "what an alias stands for is shown by its key": { path: "spec.jobs.again.needs[0]", want: "17:5" },
   "a name is no beginning of another one": { path: "spec.jobs.buil", want: "9:3" },
   "no path is the object": { path: "", want: "1:1" },
-  "a path into a text": { path: "metadata.name.x", want: "4:3" },
+  "a path into a string": { path: "metadata.name.x", want: "4:3" },
   "something else than a path": { path: "<nil>", want: "1:1" },
 };
 

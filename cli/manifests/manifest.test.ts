@@ -13,7 +13,7 @@ const refused: Record<string, { text: string; namespace?: string; want: string }
     text: "- a\n",
     want: "f.yaml:1:1: this document is not an object. A manifest needs apiVersion, kind, metadata and spec.",
   },
-  "a text": {
+  "a string": {
     text: "hello\n",
     want: "f.yaml:1:1: this document is not an object. A manifest needs apiVersion, kind, metadata and spec.",
   },
@@ -29,7 +29,7 @@ const refused: Record<string, { text: string; namespace?: string; want: string }
     text: "apiVersion: kruntimes.io/v1alpha1\nkind: Workflw\nmetadata: {name: a}\n",
     want: 'f.yaml:2:1: unknown kind "Workflw". Did you mean Workflow?',
   },
-  "a kind that nobody knows": {
+  "an unknown kind": {
     text: "apiVersion: v1\nkind: Gizmo\nmetadata: {name: a}\n",
     want:
       'f.yaml:2:1: unknown kind "Gizmo". Supported kinds: Namespace, Secret, ConfigMap, ServiceAccount, RoleBinding, Service, ' +
@@ -52,7 +52,7 @@ const refused: Record<string, { text: string; namespace?: string; want: string }
     text: `${head}metadata: {name: [a]}\n`,
     want: "f.yaml:3:12: Run: metadata.name must be a string, but is a list",
   },
-  "metadata that are a text": {
+  "metadata that is a string": {
     text: `${head}metadata: hello\n`,
     want: "f.yaml:3:1: Run: metadata must be a map, but is a string. Put name on an indented line under metadata.",
   },
@@ -84,8 +84,8 @@ test.each(Object.entries(refused))("rejected: %s", (_, { text, namespace, want }
   expect(problem && "message" in problem ? formatProblem(problem) : problem).toBe(want);
 });
 
-const places: Record<string, { metadata: string; namespace?: string; want: string | undefined }> = {
-  "default where nobody says anything": { metadata: "{name: a}", want: "default" },
+const contexts: Record<string, { metadata: string; namespace?: string; want: string | undefined }> = {
+  "default if no namespace is specified": { metadata: "{name: a}", want: "default" },
   "the one of the command line": { metadata: "{name: a}", namespace: "ci", want: "ci" },
   "the one of the object": { metadata: "{name: a, namespace: ci}", want: "ci" },
   "one that is empty is none": { metadata: "{name: a, namespace: ''}", want: "default" },
@@ -93,7 +93,7 @@ const places: Record<string, { metadata: string; namespace?: string; want: strin
   "a name that the server makes up": { metadata: "{generateName: a-}", want: "default" },
 };
 
-test.each(Object.entries(places))("namespace: %s", (_, { metadata, namespace, want }) => {
+test.each(Object.entries(contexts))("namespace: %s", (_, { metadata, namespace, want }) => {
   const [manifest] = read(`${head}metadata: ${metadata}\n`, namespace);
   expect((manifest as Manifest).object.metadata.namespace).toBe(want);
 });

@@ -50,7 +50,7 @@ const texts: Readonly<Record<string, string>> = {
   shell: "Use bash, sh, python or node.",
 };
 
-function typeInWords(message: string, scalar: Scalar | undefined): WrongType | undefined {
+function describeType(message: string, scalar: Scalar | undefined): WrongType | undefined {
   const [, path = "", wanted = "", found = ""] = wrongType.exec(message) ?? [];
   if (types[wanted] === undefined) return undefined;
   if (wanted === "string" && isQuotable(scalar?.value)) return notAString(scalar?.value, scalar?.source);
@@ -71,7 +71,7 @@ const quoted = "Use a string. Put numbers, true and false in quotes.";
  * @param scalar what the file has in the field
  */
 export function inWords(message: string, scalar?: Scalar): WrongType {
-  const type = typeInWords(message, scalar);
+  const type = describeType(message, scalar);
   if (type !== undefined) return type;
   const [, what, pattern = ""] = mismatch.exec(message) ?? [];
   const [, whatName, rule] = badName.exec(message) ?? [];

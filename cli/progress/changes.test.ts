@@ -17,7 +17,7 @@ const ended = { startTime: at(0), completionTime: at(0.204) };
 const cases: Record<string, { before?: View; after: View; want: string[] }> = {
   "what waits is no news": { after: one({ build: waiting }), want: [] },
   "a step that starts": { before: one({ build: waiting }), after: one({ build: running }), want: ["build/a Running"] },
-  "a step that starts is told without what it waits for": {
+  "a starting step is reported without its wait reason": {
     after: one({
       build: { phase: "Running", steps: [{ name: "a", phase: "Running", reason: "WorkspaceNotBound", message: "m" }] },
     }),
@@ -36,7 +36,7 @@ const cases: Record<string, { before?: View; after: View; want: string[] }> = {
     }),
     want: ["build/a Succeeded 200ms", "build/b Running"],
   },
-  "the end of a job comes after those of its steps": {
+  "a job's end is reported after the ends of its steps": {
     before: one({ build: running }),
     after: one({ build: { phase: "Succeeded", ...ended, steps: [{ name: "a", phase: "Succeeded", ...ended }] } }),
     want: ["build/a Succeeded 200ms", "build Succeeded 200ms"],
@@ -60,7 +60,7 @@ const cases: Record<string, { before?: View; after: View; want: string[] }> = {
       "build Failed StepFailed: step a did not succeed",
     ],
   },
-  "nothing new is told twice": { before: one({ build: running }), after: one({ build: running }), want: [] },
+  "a change is not reported twice": { before: one({ build: running }), after: one({ build: running }), want: [] },
   "a change that was never seen costs a line, not a wrong one": {
     before: one({ build: waiting }),
     after: one({ build: { phase: "Running", steps: [{ name: "a", phase: "Succeeded" }] } }),
@@ -86,7 +86,7 @@ const cases: Record<string, { before?: View; after: View; want: string[] }> = {
     }),
     want: ["build Failed 200ms StepFailed", "build Failed (attempt 2) 200ms StepFailed", "build/a Succeeded"],
   },
-  "an end that was told is not told again when another attempt follows": {
+  "a reported end is not repeated when another attempt follows": {
     before: one({ build: { phase: "Failed", reason: "StepFailed" } }),
     after: one({
       build: {
@@ -148,7 +148,7 @@ const cases: Record<string, { before?: View; after: View; want: string[] }> = {
     after: run({ phase: "Failed", reason: "ExitNonZero", message: "\u001b[2Jx" }),
     want: ["hello Failed ExitNonZero: \\u001b[2Jx"],
   },
-  "a wait is told once, whatever its text counts": {
+  "a wait is reported once, even if the numbers in its message change": {
     before: view({ waits: [{ label: "a", reason: "NoReadyPods", text: "1 Pod" }] }),
     after: view({
       waits: [

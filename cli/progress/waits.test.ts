@@ -4,16 +4,16 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { aRun, at } from "../testing/objects.ts";
 import { lacksOf, WaitTracker, waitsOf } from "./waits.ts";
 
-const runtime = (trouble?: string): Runtime => ({
+const runtime = (problem?: string): Runtime => ({
   metadata: { uid: "uid", name: "bash", namespace: "default" },
   spec: { template: { spec: { containers: [] } } },
   status: {
     conditions: [
       {
         type: "Degraded",
-        status: trouble === undefined ? "False" : "True",
+        status: problem === undefined ? "False" : "True",
         reason: "PodsFailing",
-        message: trouble ?? "no Pod is in trouble",
+        message: problem ?? "no Pod is in trouble",
         lastTransitionTime: at(0),
       },
     ],

@@ -21,8 +21,8 @@ export function waitsOf(runs: Iterable<Run>, runtimes: Iterable<Runtime>, many: 
   for (const run of runs) {
     const { reason, message } = run.status ?? {};
     if (!isWaiting(run) || reason === undefined) continue;
-    const trouble = troubleOf(byName.get(keyOf(run, run.spec.runtime)));
-    const sentences = [message, trouble ?? adviceFor(reason)].filter((one) => one !== undefined && one !== "");
+    const problem = problemOf(byName.get(keyOf(run, run.spec.runtime)));
+    const sentences = [message, problem ?? adviceFor(reason)].filter((one) => one !== undefined && one !== "");
     waits.push({ label: labelOf(run, many, used), reason, text: sentences.join(". ") });
   }
   return waits;
@@ -31,7 +31,7 @@ export function waitsOf(runs: Iterable<Run>, runtimes: Iterable<Runtime>, many: 
 const keyOf = ({ metadata }: Run | Runtime, name: string) => `${metadata.namespace}/${name}`;
 
 /** Returns the Runtime's explanation for Pods that are not becoming ready, if it has one. */
-function troubleOf(runtime: Runtime | undefined): string | undefined {
+function problemOf(runtime: Runtime | undefined): string | undefined {
   const degraded = conditionOf(runtime?.status?.conditions, "Degraded");
   return degraded?.status === "True" ? degraded.message : undefined;
 }

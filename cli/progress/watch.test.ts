@@ -119,12 +119,12 @@ test("a problem with the Runtime is reported when it becomes known", async () =>
   await clock.elapse(6000);
   const spec = { template: { spec: { containers: [{ name: "runtime", image: "i" }] } } };
   await client.of(runtimes).create({ metadata: { name: "bash", namespace: "default" }, spec });
-  const trouble = {
+  const problem = {
     reason: "PodsFailing",
     message: "the claim is missing",
     lastTransitionTime: "2026-01-01T00:00:00Z",
   };
-  const status = { conditions: [{ type: "Degraded", status: "True", ...trouble }] };
+  const status = { conditions: [{ type: "Degraded", status: "True", ...problem }] };
   await client.of(runtimes).patch({ name: "bash", namespace: "default" }, { status }, { subresource: "status" });
   await clock.elapse(1);
   expect(display.views.at(-1)?.waits[0]?.text).toBe("no ready Pod. the claim is missing");

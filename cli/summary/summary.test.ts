@@ -50,7 +50,7 @@ const failures: Record<string, { run: Run; stderr: string[]; want: string[] }> =
     stderr: [],
     want: [expect.stringMatching(/^build\/test failed: ArtifactInvalid: .+\. .+\.$/)] as string[],
   },
-  "a reason that nobody knows stands alone": {
+  "an unknown reason is shown without advice": {
     run: aRun("a", { phase: "Failed", reason: "toString" }),
     stderr: [],
     want: ["a failed: toString"],

@@ -6,7 +6,7 @@ import { failure, StatusError } from "#kube/transport.ts";
 import { ActionError, type ActionRequest, actionErrorStatus, performAction } from "#sdk/workflows/action-request.ts";
 import type { Permissions, Refusal } from "../protocol.ts";
 import type { CallerOf } from "./authentication.ts";
-import { mayCaller } from "./rights.ts";
+import { mayCaller } from "./permissions.ts";
 
 interface Ports {
   readonly clock: Clock;

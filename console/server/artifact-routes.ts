@@ -10,7 +10,7 @@ import { ArtifactNotReadableError, createArtifacts } from "#sdk/artifacts/artifa
 import type { DownloadFiles, PartialFile } from "#sdk/artifacts/download.ts";
 import { type Caller, type CallerOf, whenAccessEnds } from "./authentication.ts";
 import { notLoggedIn } from "./login.ts";
-import { mayCaller, type ResourceAttributes, reviewPeriodically } from "./rights.ts";
+import { mayCaller, type ResourceAttributes, reviewPeriodically } from "./permissions.ts";
 import type { UserLimits } from "./user-limits.ts";
 
 interface ArtifactPath {

@@ -2,7 +2,7 @@ import type { FastifyRequest } from "fastify";
 import type { Cancel, Clock } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { tokenExpiredReason } from "../protocol.ts";
-import type { Authenticator, ClusterAccess } from "./door.ts";
+import type { Authenticator, ClusterAccess } from "./authenticator.ts";
 import { type Login, notLoggedIn, tokenExpiry } from "./login.ts";
 import type { LoginCookies } from "./login-cookies.ts";
 
@@ -15,13 +15,13 @@ export interface Caller extends ClusterAccess {
 export type CallerOf = (request: Pick<FastifyRequest, "headers">) => Promise<Caller>;
 
 /** Authenticates each request only once, however often it is called. */
-export function authenticator(cookies: LoginCookies, door: Authenticator, clock: Clock): CallerOf {
+export function callerResolver(cookies: LoginCookies, authenticator: Authenticator, clock: Clock): CallerOf {
   const callers = new WeakMap<object, Promise<Caller>>();
   const authenticate: CallerOf = async ({ headers }) => {
     const login = await cookies.read(headers.cookie);
     if (login === undefined) throw notLoggedIn();
     if (tokenExpiry(login.secret) <= clock.now()) throw tokenExpired(login);
-    return { ...door.callerOf(login.secret), login };
+    return { ...authenticator.callerOf(login.secret), login };
   };
   return (request) => {
     const caller = callers.get(request) ?? authenticate(request);

@@ -16,7 +16,7 @@ import {
 import { type Caller, whenAccessEnds } from "./authentication.ts";
 import type { ClusterProbe } from "./cluster-probe.ts";
 import { tokenExpiry } from "./login.ts";
-import { reviewPeriodically } from "./rights.ts";
+import { reviewPeriodically } from "./permissions.ts";
 import type { SharedWatches } from "./shared-watches.ts";
 
 /** One page that is open in a browser. */

@@ -12,7 +12,7 @@ import { shutdownSignal } from "#process/signals.ts";
 import { page } from "../assets/page.ts";
 import { readBytes, readText } from "../read-file.ts";
 import { assetsOf } from "./assets.ts";
-import { tokenDoor } from "./door.ts";
+import { tokenAuthenticator } from "./authenticator.ts";
 import { type OidcFlags, parseFlags } from "./flags.ts";
 import { serveConsole } from "./server.ts";
 import { SingleSignOn } from "./single-sign-on.ts";
@@ -51,7 +51,7 @@ export async function main(args: readonly string[]): Promise<void> {
     host: "::",
     tls: pair,
     key,
-    door: tokenDoor({ connect, clock }),
+    authenticator: tokenAuthenticator({ connect, clock }),
     singleSignOn: flags.oidc && (await singleSignOn(flags.oidc)),
     assets: assetsOf(await page()),
     server,

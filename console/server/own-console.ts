@@ -5,7 +5,7 @@ import { silentLogger } from "#kube/silent-logger.ts";
 import type { Gateway } from "#sdk/gateway/gateway.ts";
 import { page } from "../assets/page.ts";
 import { assetsOf } from "./assets.ts";
-import { ownDoor } from "./door.ts";
+import { singleUserAuthenticator } from "./authenticator.ts";
 import { type Console, serveConsole } from "./server.ts";
 import type { Introduction } from "./session-routes.ts";
 
@@ -36,7 +36,7 @@ export async function ownConsole(options: OwnConsoleOptions, port: number, orOth
       ...options,
       port: on,
       host: "127.0.0.1",
-      door: ownDoor(options.client, key, options.gateway),
+      authenticator: singleUserAuthenticator(options.client, key, options.gateway),
       key: randomBytes(32),
       singleSignOn: undefined,
       assets,

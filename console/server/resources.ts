@@ -5,7 +5,7 @@ import { persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns, wo
 import { events, pods } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import type { Selection, Watchable } from "../protocol.ts";
-import type { ResourceAttributes } from "./rights.ts";
+import type { ResourceAttributes } from "./permissions.ts";
 
 const resources: Readonly<Record<Watchable, ResourceType<KubeObject>>> = {
   workflowruns: workflowRuns,

@@ -6,7 +6,7 @@ import { failure, StatusError } from "#kube/transport.ts";
 import { cancelRun } from "#sdk/runs/runs.ts";
 import type { RunPermissions } from "../protocol.ts";
 import type { CallerOf } from "./authentication.ts";
-import { mayCaller } from "./rights.ts";
+import { mayCaller } from "./permissions.ts";
 import { listFiles, sessionPermission } from "./session-access.ts";
 import { testCall } from "./test-call.ts";
 

@@ -8,9 +8,9 @@ import type { Refusal } from "../protocol.ts";
 import { addActionRoutes } from "./action-routes.ts";
 import { addArtifactRoutes } from "./artifact-routes.ts";
 import type { Assets } from "./assets.ts";
-import { authenticator } from "./authentication.ts";
+import { callerResolver } from "./authentication.ts";
+import type { Authenticator } from "./authenticator.ts";
 import { ClusterProbe } from "./cluster-probe.ts";
-import type { Authenticator } from "./door.ts";
 import { Live, statusOf } from "./live.ts";
 import { LoginCookies } from "./login-cookies.ts";
 import { addObjectRoutes } from "./object-routes.ts";
@@ -38,7 +38,7 @@ export interface ConsoleOptions extends Introduction {
   /** 0 picks a free port. */
   readonly port: number;
   readonly host: string;
-  readonly door: Authenticator;
+  readonly authenticator: Authenticator;
   /** The 32-byte key that encrypts logins. */
   readonly key: Uint8Array;
   /** Serves over TLS. Without it only this machine is served. */
@@ -68,7 +68,7 @@ const maxConnections = 2000;
 
 /** Serves the console's page and its API. Every request to the cluster uses the viewer's permissions. */
 export async function serveConsole(options: ConsoleOptions): Promise<Console> {
-  const { assets, clock, door, logger, tls } = options;
+  const { assets, clock, authenticator, logger, tls } = options;
   const secure = tls !== undefined;
   const app = Fastify({
     logger: false,
@@ -84,8 +84,8 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
   limitConnections(app.server, maxConnections, logger);
   const protect = evictUnprotected(app.server);
   const cookies = new LoginCookies({ key: options.key, clock, secure, port: () => portOf(app, options.port) });
-  const callerOf = authenticator(cookies, door, clock);
-  const limits = new UserLimits(door.own);
+  const callerOf = callerResolver(cookies, authenticator, clock);
+  const limits = new UserLimits(authenticator.own);
 
   // This runs before any of the body is read.
   app.addHook("onRequest", async (request, reply) => {
@@ -141,7 +141,7 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
       sockets.close();
       watches.close();
       await app.close();
-      door.close();
+      authenticator.close();
     },
   };
 }

@@ -11,7 +11,7 @@ import {
 import type { Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, isNotFound, type MessageSocket, StatusError, TransportError } from "#kube/transport.ts";
-import type { ResourceAttributes } from "./rights.ts";
+import type { ResourceAttributes } from "./permissions.ts";
 
 export interface SessionRef {
   readonly namespace: string;

@@ -4,7 +4,7 @@ import { failure, StatusError } from "#kube/transport.ts";
 import { userOf } from "#sdk/cluster/user.ts";
 import type { OverflowCookies, SessionInfo } from "../protocol.ts";
 import { type CallerOf, tokenExpired } from "./authentication.ts";
-import type { Authenticator } from "./door.ts";
+import type { Authenticator } from "./authenticator.ts";
 import { sessionMs } from "./login.ts";
 import type { LoginCookies } from "./login-cookies.ts";
 
@@ -15,7 +15,7 @@ export interface Introduction {
 }
 
 interface Deps extends Introduction {
-  readonly door: Authenticator;
+  readonly authenticator: Authenticator;
   readonly cookies: LoginCookies;
   readonly callerOf: CallerOf;
   readonly clock: Clock;
@@ -27,7 +27,7 @@ const maxLoginBytes = 48 * 1024;
 
 /** Adds the routes for logging in, logging out and getting the current user. */
 export function addSessionRoutes(app: FastifyInstance, deps: Deps): void {
-  const { door, cookies, callerOf, clock, random, server, namespace } = deps;
+  const { authenticator, cookies, callerOf, clock, random, server, namespace } = deps;
   const anonymous = { config: { anonymous: true }, bodyLimit: maxLoginBytes };
 
   app.get("/api/session", async (request): Promise<SessionInfo> => {
@@ -38,7 +38,7 @@ export function addSessionRoutes(app: FastifyInstance, deps: Deps): void {
     return {
       server,
       namespace,
-      own: door.own,
+      own: authenticator.own,
       ...(user !== undefined && { user }),
       ...(login.refreshAt !== undefined && { refreshInMs: Math.max(0, login.refreshAt - clock.now()) }),
     };
@@ -50,7 +50,7 @@ export function addSessionRoutes(app: FastifyInstance, deps: Deps): void {
       throw new StatusError(failure(400, "BadRequest", "the token is missing; paste a token to log in"));
     }
     const secret = token.trim();
-    const user = await door.login(secret);
+    const user = await authenticator.login(secret);
     const login = { id: random.uuid(), user, secret, expiresAt: clock.now() + sessionMs };
     const { header, overflow } = await cookies.store(login);
     reply.header("set-cookie", header);

@@ -25,7 +25,7 @@ beforeEach(() => {
 class Viewer {
   allowed = true;
   isThrottled = false;
-  readonly told: Changes[] = [];
+  readonly received: Changes[] = [];
   readonly #transport = memoryTransport(api, clock);
   readonly client = createClient({
     ...this.#transport,
@@ -48,14 +48,14 @@ class Viewer {
   }
 
   join() {
-    return watches.join(this.client, selection, (changes) => this.told.push(changes));
+    return watches.join(this.client, selection, (changes) => this.received.push(changes));
   }
 
   /** Resolves when the viewer has received the named Run. */
-  async hears(name: string): Promise<void> {
+  async waitFor(name: string): Promise<void> {
     const isThere = () => {
       clock.advance(50);
-      return this.told.some(({ set = [] }) => set.some(({ metadata }) => metadata.name === name));
+      return this.received.some(({ set = [] }) => set.some(({ metadata }) => metadata.name === name));
     };
     await eventually(`told of ${name}`, isThere);
   }
@@ -80,21 +80,21 @@ test("authorized viewers of a selection share one watch, and others receive noth
   await ann.join();
   await bob.join();
   await expect(eve.join()).rejects.toThrow("you do not have permission to list runs.kruntimes.io in namespace default");
-  await Promise.all([ann.hears("before"), bob.hears("before")]);
+  await Promise.all([ann.waitFor("before"), bob.waitFor("before")]);
   await opened();
   await create("after");
-  await Promise.all([ann.hears("after"), bob.hears("after")]);
+  await Promise.all([ann.waitFor("after"), bob.waitFor("after")]);
   expect(watches.size).toBe(1);
   expect(api.watches).toBe(1);
-  expect(eve.told).toEqual([]);
+  expect(eve.received).toEqual([]);
   watches.close();
 });
 
 test("the first list succeeds without a retry", async () => {
   const ann = new Viewer();
   await ann.join();
-  await eventually("ann has the list", () => ann.told.length > 0);
-  expect(ann.told).toEqual([{ synced: true }]);
+  await eventually("ann has the list", () => ann.received.length > 0);
+  expect(ann.received).toEqual([{ synced: true }]);
   watches.close();
 });
 
@@ -105,8 +105,8 @@ test("the watch switches to another viewer's permissions when the viewer who ope
   await opened();
   leave();
   await create("later");
-  await bob.hears("later");
-  expect(ann.told.some(({ set }) => set !== undefined)).toBe(false);
+  await bob.waitFor("later");
+  expect(ann.received.some(({ set }) => set !== undefined)).toBe(false);
   watches.close();
 });
 
@@ -117,11 +117,11 @@ test("a viewer who loses permission receives only an error, and other viewers ar
   await opened();
   ann.allowed = false;
   clock.advance(300_000);
-  await eventually("ann is told", () => ann.told.at(-1)?.error?.code === 403);
-  const before = ann.told.length;
+  await eventually("ann is told", () => ann.received.at(-1)?.error?.code === 403);
+  const before = ann.received.length;
   await create("secret");
-  await bob.hears("secret");
-  expect(ann.told).toHaveLength(before);
+  await bob.waitFor("secret");
+  expect(ann.received).toHaveLength(before);
   watches.close();
 });
 
@@ -132,10 +132,13 @@ test("a viewer whose permissions cannot be checked is removed from the watch", a
   await opened();
   bob.isThrottled = true;
   clock.advance(300_000);
-  await eventually("bob gets an error", () => bob.told.at(-1)?.error);
+  await eventually("bob gets an error", () => bob.received.at(-1)?.error);
   await create("secret");
-  await ann.hears("secret");
-  expect(bob.told.at(-1)?.error).toMatchObject({ code: 503, message: "could not check your permissions: slow down" });
+  await ann.waitFor("secret");
+  expect(bob.received.at(-1)?.error).toMatchObject({
+    code: 503,
+    message: "could not check your permissions: slow down",
+  });
   watches.close();
 });
 

@@ -5,9 +5,9 @@ import type { Cancel, Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import type { StatusError } from "#kube/transport.ts";
 import type { Selection, ServerMessage } from "../protocol.ts";
+import { requirePermissions, reviewPeriodically } from "./permissions.ts";
 import { type Holder, Relay } from "./relay.ts";
 import { permissionsFor, resourceOf, shown } from "./resources.ts";
-import { requirePermissions, reviewPeriodically } from "./rights.ts";
 
 /** Changes within this many milliseconds are sent together. */
 const gatherMs = 50;

@@ -3,7 +3,7 @@ import type { Clock, Logger, Random } from "#kube/ports.ts";
 import { StatusError } from "#kube/transport.ts";
 import { type LoginHandover, type Logins, loginHandoverName, type OverflowCookies, refreshPath } from "../protocol.ts";
 import type { Assets } from "./assets.ts";
-import type { Authenticator } from "./door.ts";
+import type { Authenticator } from "./authenticator.ts";
 import { type LoginIdentity, notLoggedIn, refreshTime, sessionMs, tokenExpiry } from "./login.ts";
 import type { LoginCookies, StoredLogin } from "./login-cookies.ts";
 import type { SingleSignOn, Tokens } from "./single-sign-on.ts";
@@ -11,7 +11,7 @@ import { TokenRefresher } from "./token-refresher.ts";
 
 interface Deps {
   readonly singleSignOn: SingleSignOn | undefined;
-  readonly door: Authenticator;
+  readonly authenticator: Authenticator;
   readonly cookies: LoginCookies;
   readonly assets: Assets;
   readonly clock: Clock;
@@ -26,11 +26,14 @@ const maxRedirectLength = 500;
 
 /** Adds the routes for logging in through the cluster's identity provider. */
 export function addSingleSignOnRoutes(app: FastifyInstance, deps: Deps): void {
-  const { singleSignOn, door, cookies, assets, clock, random, logger } = deps;
+  const { singleSignOn, authenticator, cookies, assets, clock, random, logger } = deps;
   app.get(
     "/api/logins",
     { config: { anonymous: true } },
-    async (): Promise<Logins> => ({ singleSignOn: singleSignOn !== undefined, ...(door.own && { linkOnly: true }) }),
+    async (): Promise<Logins> => ({
+      singleSignOn: singleSignOn !== undefined,
+      ...(authenticator.own && { linkOnly: true }),
+    }),
   );
   if (singleSignOn === undefined) return;
   const refresher = new TokenRefresher((refreshToken) => singleSignOn.refresh(refreshToken), clock);
@@ -43,7 +46,7 @@ export function addSingleSignOnRoutes(app: FastifyInstance, deps: Deps): void {
   app.get<{ Querystring: { to?: unknown } }>("/login", async (request, reply) => {
     const { to } = request.query;
     try {
-      const next = await singleSignOn.begin(new URL(callback, originOf(request)), isOurs(to, request) ? to : "/");
+      const next = await singleSignOn.begin(new URL(callback, originOf(request)), isSameOrigin(to, request) ? to : "/");
       return reply.header("set-cookie", await cookies.storePending(next.pending)).redirect(next.url.href);
     } catch (error) {
       logger.error("could not start a login at the identity provider", { error });
@@ -58,7 +61,7 @@ export function addSingleSignOnRoutes(app: FastifyInstance, deps: Deps): void {
     if (pending === undefined) return reply.redirect("/#login=late");
     try {
       const tokens = await singleSignOn.end(new URL(request.url, originOf(request)), pending);
-      const user = await door.login(tokens.idToken);
+      const user = await authenticator.login(tokens.idToken);
       const expiresAt = clock.now() + sessionMs;
       if (tokens.refreshToken === undefined && tokenExpiry(tokens.idToken) < expiresAt) {
         const advice = "most providers need the scope offline_access in console.oidc.scopes";
@@ -108,7 +111,7 @@ function handoverPage(assets: Assets, handover: LoginHandover): string {
 const originOf = ({ headers: { host = "" } }: FastifyRequest) => `https://${host}`;
 
 /** A login may redirect only to a page of the console. The address must fit in the cookie of the pending login. */
-function isOurs(to: unknown, request: FastifyRequest): to is string {
+function isSameOrigin(to: unknown, request: FastifyRequest): to is string {
   if (typeof to !== "string" || !/^\/[!-~]{0,1200}$/.test(to)) return false;
   const origin = originOf(request);
   return URL.canParse(to, origin) && new URL(to, origin).origin === new URL(origin).origin;

@@ -13,7 +13,7 @@ import { loginExpiredCode, type TerminalFrame, type TerminalNotice } from "../pr
 import { type Caller, whenAccessEnds } from "./authentication.ts";
 import type { Page } from "./live.ts";
 import { tokenExpiry } from "./login.ts";
-import { mayCaller, reviewPeriodically } from "./rights.ts";
+import { mayCaller, reviewPeriodically } from "./permissions.ts";
 import { connectToSession, type SessionRef, sessionPermission } from "./session-access.ts";
 import type { Conversation } from "./sockets.ts";
 

@@ -5,7 +5,7 @@ import { IncompleteAnswerError } from "#sdk/functions/answer-body.ts";
 import { type CallAnswer, callFunction } from "#sdk/functions/functions.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
 import type { TestCall, TestCallResult } from "../protocol.ts";
-import type { ClusterAccess } from "./door.ts";
+import type { ClusterAccess } from "./authenticator.ts";
 
 /** The same as the limit on request bodies, so that the limit on concurrent requests also bounds the memory for responses. */
 const maxResponseBytes = 256 * 1024;

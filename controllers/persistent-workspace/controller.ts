@@ -4,9 +4,9 @@ import { keyOf } from "#api/meta.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { withStatus } from "#api/status.ts";
-import { lookAgainMs } from "#controllers/behind.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { hasEnded, isDeleting, isDraining, isIsolated, isReady } from "#controllers/pods.ts";
+import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { recordWarning, workspaceWarning } from "#controllers/status-events.ts";
 import { type Pod, pods, type ReplicaSet } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
@@ -208,7 +208,7 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
 
   function nextWake(status: PersistentWorkspaceStatus, seen: Gathered, now: number): Outcome {
     const deadline = nextDeadline(seen, status, now) ?? Number.POSITIVE_INFINITY;
-    const again = seen.cacheIsStale && status.phase !== "Lost" ? now + lookAgainMs : Number.POSITIVE_INFINITY;
+    const again = seen.cacheIsStale && status.phase !== "Lost" ? now + recheckIntervalMs : Number.POSITIVE_INFINITY;
     const due = Math.min(deadline, again);
     return due === Number.POSITIVE_INFINITY
       ? done

@@ -68,12 +68,12 @@ const deletionTimestamp = ago(0);
 
 const cases: Record<string, { given: Given; status: PersistentWorkspaceStatus; want: string | undefined }> = {
   "it waits while the Runtime has no ready Pod": { given: {}, status: pending, want: "WAIT NoReadyRuntimePods" },
-  "it says when there is no Runtime": {
+  "a missing Runtime is reported": {
     given: { runtimeExists: false },
     status: pending,
     want: "WAIT RuntimeNotFound",
   },
-  "the reason for waiting is said once": {
+  "the wait reason is reported once": {
     given: {},
     status: { ...pending, reason: "NoReadyRuntimePods" },
     want: undefined,
@@ -95,8 +95,8 @@ const cases: Record<string, { given: Given; status: PersistentWorkspaceStatus; w
     status: bound,
     want: "POD_NOT_READY",
   },
-  "that is said once": { given: { boundPod: pod("a", {}, false) }, status: unready, want: undefined },
-  "a Pod that is ready again is said": { given: {}, status: unready, want: "POD_READY" },
+  "that is reported once": { given: { boundPod: pod("a", {}, false) }, status: unready, want: undefined },
+  "a Pod that is ready again is reported": { given: {}, status: unready, want: "POD_READY" },
   "a Pod that is gone loses it": { given: { boundPod: undefined }, status: bound, want: "LOSE BoundPodDeleted" },
   "a namesake with another uid loses it": {
     given: { boundPod: pod("a", { uid: "other" }) },
@@ -113,7 +113,7 @@ const cases: Record<string, { given: Given; status: PersistentWorkspaceStatus; w
     status: bound,
     want: "LOSE BoundPodFailed",
   },
-  "explicit deletion releases it at once, also while Runs are active": {
+  "explicit deletion releases it immediately, even while Runs are active": {
     given: { activeRuns: 2, meta: { deletionTimestamp, finalizers } },
     status: bound,
     want: "RELEASE DeletionRequested",
@@ -180,7 +180,7 @@ const cases: Record<string, { given: Given; status: PersistentWorkspaceStatus; w
     status: { ...bound, boundTime: ago(1e10) },
     want: undefined,
   },
-  "a TTL of zero deletes at once when unused": {
+  "a TTL of zero deletes an unused workspace immediately": {
     given: { spec: { ttlSecondsAfterUnused: 0 } },
     status: bound,
     want: "RELEASE TTLExpired",

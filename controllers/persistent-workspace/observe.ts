@@ -157,9 +157,9 @@ function unusedSince({ lastCompletion }: Seen, status: PersistentWorkspaceStatus
 function pod(seen: Seen, status: PersistentWorkspaceStatus, now: number): PersistentWorkspaceEvent | undefined {
   const boundPod = seen.podNamed(status.boundPod ?? "");
   if (boundPod === undefined) return undefined;
-  const says = status.conditions?.find(({ type }) => type === "PodReady")?.status;
-  if (isReady(boundPod)) return says === "True" ? undefined : { type: "POD_READY", now };
-  if (says === "False") return undefined;
+  const recordedStatus = status.conditions?.find(({ type }) => type === "PodReady")?.status;
+  if (isReady(boundPod)) return recordedStatus === "True" ? undefined : { type: "POD_READY", now };
+  if (recordedStatus === "False") return undefined;
   return { type: "POD_NOT_READY", message: `Pod ${status.boundPod} is not ready; its files are still there`, now };
 }
 

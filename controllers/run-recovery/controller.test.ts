@@ -34,13 +34,13 @@ const makePod = () =>
   );
 
 /** Creates a running Run whose agent's clock is behind by the given number of milliseconds. */
-async function running(name: string, podUID: string, spec: Partial<Run["spec"]> = {}, behindMs = 0): Promise<Run> {
+async function running(name: string, podUID: string, spec: Partial<Run["spec"]> = {}, lagMs = 0): Promise<Run> {
   const placed = { assignedPod: "p", assignedPodUID: podUID, assignmentEpoch: 1 };
   return plane.create(
     runs,
     { metadata: { name, namespace }, spec: { runtime: "bash", source: { inline: "exit" }, ...spec } },
     { phase: "Scheduled", ...placed },
-    { phase: "Running", ...placed, attempt: 1, startTime: timestamp(plane.clock.now() - behindMs) },
+    { phase: "Running", ...placed, attempt: 1, startTime: timestamp(plane.clock.now() - lagMs) },
   );
 }
 

@@ -3,9 +3,9 @@ import { keyOf } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { withStatus } from "#api/status.ts";
-import { lookAgainMs } from "#controllers/behind.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { hasEnded } from "#controllers/pods.ts";
+import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { recordWarning, runWarning } from "#controllers/status-events.ts";
 import { pods } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
@@ -52,8 +52,8 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
     if (next !== undefined || old === undefined) return;
     const { name, namespace } = old.metadata;
     for (const run of informers.runs.values()) {
-      const isOurs = run.spec.runtime === name && run.metadata.namespace === namespace;
-      if (isOurs && isAtRisk(run)) controller.enqueue(keyOf(run));
+      const belongsToRuntime = run.spec.runtime === name && run.metadata.namespace === namespace;
+      if (belongsToRuntime && isAtRisk(run)) controller.enqueue(keyOf(run));
     }
   });
 
@@ -83,7 +83,8 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
         run: async () => {},
         nextWake: (status, seen, now) => {
           const deadline = nextDeadline(seen, status) ?? Number.POSITIVE_INFINITY;
-          const again = seen.cacheIsStale && !isTerminal(status.phase) ? now + lookAgainMs : Number.POSITIVE_INFINITY;
+          const again =
+            seen.cacheIsStale && !isTerminal(status.phase) ? now + recheckIntervalMs : Number.POSITIVE_INFINITY;
           const due = Math.min(deadline, again);
           return due === Number.POSITIVE_INFINITY
             ? done

@@ -48,12 +48,12 @@ const cases: Record<string, { seen: Seen; status: RunStatus; want: string | unde
     status: running,
     want: "PodDeleted",
   },
-  "an evicted Pod says so": {
+  "an evicted Pod reports its eviction": {
     seen: seen({ pod: pod({}, { phase: "Failed", reason: "Evicted" }) }),
     status: running,
     want: "PodEvicted",
   },
-  "a Pod that the eviction API took away says so by a condition, however its containers ended": {
+  "a Pod removed by the eviction API reports a condition, however its containers ended": {
     seen: seen({ pod: pod({}, { phase: "Succeeded", conditions: [disruption("EvictionByEvictionAPI")] }) }),
     status: running,
     want: "PodEvicted",
@@ -63,7 +63,7 @@ const cases: Record<string, { seen: Seen; status: RunStatus; want: string | unde
     status: running,
     want: "PodEvicted",
   },
-  "so does one that made room for a more important Pod": {
+  "a preempted Pod also reports a condition": {
     seen: seen({ pod: pod({}, { phase: "Failed", conditions: [disruption("PreemptionByScheduler")] }) }),
     status: running,
     want: "PodEvicted",
@@ -93,7 +93,7 @@ const cases: Record<string, { seen: Seen; status: RunStatus; want: string | unde
     status: running,
     want: "NodeLost",
   },
-  "a Pod removed by a node taint is lost at once": {
+  "a Pod removed by a node taint is lost immediately": {
     seen: seen({
       pod: pod(
         {},
@@ -116,7 +116,7 @@ const cases: Record<string, { seen: Seen; status: RunStatus; want: string | unde
     status: running,
     want: undefined,
   },
-  "what the clock of the agent says of the beginning takes no Run away": {
+  "a start time from the agent's clock does not cause a Run to be lost": {
     seen: seen({}, "5s"),
     status: { ...running, startTime: timestamp(now - 3_600_000) },
     want: undefined,

@@ -23,34 +23,34 @@ const condition = (type: string, holds: boolean, reason: string, message: string
 });
 
 const cases: Record<string, { old: RuntimeStatus | undefined; now: RuntimeStatus; events: string[] }> = {
-  "a healthy pool that stays healthy tells nothing": {
+  "a pool that stays healthy emits no event": {
     old: status(undefined, false),
     now: status(undefined, false),
     events: [],
   },
-  "a new pool tells nothing": { old: undefined, now: status(undefined, true), events: [] },
-  "trouble is a warning": {
+  "a new pool emits no event": { old: undefined, now: status(undefined, true), events: [] },
+  "a problem emits a warning": {
     old: status(undefined, false),
     now: status("no image", false),
     events: ["Warning PodsFailing no image"],
   },
-  "the same trouble is told once": { old: status("no image", false), now: status("no image", false), events: [] },
-  "other trouble is told": {
+  "the same problem is reported once": { old: status("no image", false), now: status("no image", false), events: [] },
+  "a different problem is reported": {
     old: status("no image", false),
     now: status("no claim", false),
     events: ["Warning PodsFailing no claim"],
   },
-  "trouble at the very beginning is told": {
+  "a problem in the first status is reported": {
     old: undefined,
     now: status("no image", true),
     events: ["Warning PodsFailing no image"],
   },
-  "the end of trouble is told": {
+  "recovery is reported": {
     old: status("no image", false),
     now: status(undefined, false),
     events: ["Normal Healthy fine"],
   },
-  "a rollout is told when it begins": {
+  "the start of a rollout is reported": {
     old: status(undefined, false),
     now: status(undefined, true),
     events: ["Normal RolloutInProgress 0 of 2"],

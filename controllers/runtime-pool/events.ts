@@ -14,12 +14,12 @@ export function eventsOf(old: RuntimeStatus | undefined, status: RuntimeStatus):
   const now = (type: string) => findCondition(status.conditions as readonly Condition[] | undefined, type);
   const before = (type: string) => findCondition(old?.conditions as readonly Condition[] | undefined, type);
 
-  const trouble = now("Degraded");
+  const problem = now("Degraded");
   const previousProblem = before("Degraded");
-  if (trouble?.status === "True" && trouble.message !== previousProblem?.message) {
-    found.push({ type: "Warning", reason: trouble.reason, message: trouble.message });
-  } else if (trouble?.status === "False" && previousProblem?.status === "True") {
-    found.push({ type: "Normal", reason: trouble.reason, message: trouble.message });
+  if (problem?.status === "True" && problem.message !== previousProblem?.message) {
+    found.push({ type: "Warning", reason: problem.reason, message: problem.message });
+  } else if (problem?.status === "False" && previousProblem?.status === "True") {
+    found.push({ type: "Normal", reason: problem.reason, message: problem.message });
   }
 
   const rollout = now("Progressing");

@@ -133,7 +133,7 @@ test("a binding to another role is replaced, because its role cannot be changed"
 });
 
 test.each([
-  ["without a label of ours", {}],
+  ["without a kruntimes label", {}],
   ["with our label", { "kruntimes.io/runtime": "bash" }],
 ])("a foreign ServiceAccount, %s, is reported and left unchanged", async (_, labels) => {
   const { client, ensure, release } = await arrange((client) =>

@@ -33,10 +33,10 @@ test.each<[string, string[], number, number, string[], number?]>([
     { wanted, max: 3, wasUsed: ({ metadata }) => metadata.name.includes("used"), sets: names.map(one) },
     Date.parse(start) + afterMs,
   );
-  const said = plan.changes.map((change) =>
+  const reported = plan.changes.map((change) =>
     change.kind === "create" ? "create" : `${change.kind} ${("pod" in change ? change.pod : change.set).metadata.name}`,
   );
-  expect([said, plan.nextDeadlineMs]).toEqual([changes, deadlineMs]);
+  expect([reported, plan.nextDeadlineMs]).toEqual([changes, deadlineMs]);
 });
 
 test("an isolated Pod has its Runtime's sandbox, but not its claim, artifact port or cloud identity", () => {

@@ -84,7 +84,7 @@ const cases: Record<string, { given: Seen; want: string[] }> = {
     }),
     want: [],
   },
-  "it goes when the time of a drain is over": {
+  "it is deleted when the drain period has expired": {
     given: seen({
       replicas: 1,
       current: set("new", 2, [pod("a", { drainingFor: 300_000 }), pod("b", { ready: false, activeRuns: 1 })]),

@@ -58,7 +58,7 @@ const everything: Runtime["spec"] = {
 
 const cases: Record<string, { spec?: Partial<Runtime["spec"]>; settings: PoolSettings; file: string }> = {
   "the smallest Runtime": { settings, file: "smallest" },
-  "a Runtime that says everything": { spec: everything, settings, file: "everything" },
+  "a Runtime that sets every field": { spec: everything, settings, file: "everything" },
   "the smallest Runtime of a local cluster": {
     settings: { image: settings.image, clusterUid: "cluster" },
     file: "local",

@@ -46,7 +46,7 @@ const cases: Record<string, { seen: Seen; problem?: Problem; degraded: string }>
     seen: seen([{ conditions: [placed], initContainerStatuses: [waiting("runtimed", "PodInitializing")] }]),
     degraded: "False Healthy no Pods are failing",
   },
-  "an image that cannot be pulled is told in the words of the kubelet": {
+  "an image pull failure is reported with the kubelet's message": {
     seen: seen([{ containerStatuses: [waiting("runtime", "ImagePullBackOff", "no such image x")] }]),
     degraded: "True PodsFailing Pod p0, container runtime: ImagePullBackOff: no such image x",
   },
@@ -73,7 +73,7 @@ const cases: Record<string, { seen: Seen; problem?: Problem; degraded: string }>
     ]),
     degraded: "True PodsFailing Pod p0, container kruntimes-injector: CrashLoopBackOff: back-off 10s; no space left",
   },
-  "Pods that may not be created are told in the words of the API server": {
+  "rejected Pod creation is reported with the API server's message": {
     seen: seen([], [{ type: "ReplicaFailure", status: "True", reason: "FailedCreate", message: "exceeded quota" }]),
     degraded: "True TemplateRefused exceeded quota",
   },

@@ -40,9 +40,9 @@ export function statusOf(
   if (rolling) set("Progressing", true, "RolloutInProgress", `${current.length} of ${wanted} Pods are up to date`);
   else set("Progressing", false, "RolloutComplete", "all Pods are up to date");
   const working = [...living, ...isolated.flatMap(({ pods }) => pods).filter(({ pod }) => isLiving(pod))];
-  const trouble = problem ?? [seen.current, ...isolated].map(refusedPods).find(Boolean) ?? failingPod(working);
-  if (trouble === undefined) set("Degraded", false, "Healthy", "no Pods are failing");
-  else set("Degraded", true, trouble.reason, trouble.message);
+  const degradation = problem ?? [seen.current, ...isolated].map(refusedPods).find(Boolean) ?? failingPod(working);
+  if (degradation === undefined) set("Degraded", false, "Healthy", "no Pods are failing");
+  else set("Degraded", true, degradation.reason, degradation.message);
 
   return {
     ...old,

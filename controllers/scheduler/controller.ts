@@ -55,7 +55,7 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
   let running = false;
   let kicked = false;
   let cancelTimer: Cancel | undefined;
-  let troubles = 0;
+  let apiErrors = 0;
   let quietUntil = Number.NEGATIVE_INFINITY;
 
   caches.runtimes.onChange((old, next) => changed(() => engine.view.runtimeChanged(old, next)));
@@ -127,12 +127,12 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
     await before;
     let outcome: WriteResult = { kind: "failed" };
     try {
-      const common = { client, logger, onTrouble };
+      const common = { client, logger, onApiError };
       outcome =
         (await lateListing(task, { ...common, informer: caches.runtimes, world: engine.view })) ??
         (await write(task, { ...common, clock, informer: caches.runs, signal: stopping.signal }));
       if (outcome.kind === "written") {
-        troubles = 0;
+        apiErrors = 0;
         logWrite(task);
       }
     } catch (error) {
@@ -148,10 +148,10 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
   }
 
   /** Backs off globally when the API server is failing or throttling. Otherwise every Pending Run would try in turn. */
-  function onTrouble(error: StatusError | TransportError): void {
-    troubles++;
+  function onApiError(error: StatusError | TransportError): void {
+    apiErrors++;
     const asked = "retryAfterMs" in error ? (error.retryAfterMs ?? 0) : 0;
-    const pause = Math.max(asked, backoff(troubles, backoffBaseMs, backoffMaxMs, random));
+    const pause = Math.max(asked, backoff(apiErrors, backoffBaseMs, backoffMaxMs, random));
     quietUntil = Math.max(quietUntil, clock.monotonic() + pause);
   }
 

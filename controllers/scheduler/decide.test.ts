@@ -119,7 +119,7 @@ const waits: Record<string, Waits> = {
       "the required run affinity is not satisfied on any Pod of Runtime bash (2 Pods: 2 without a Run that matches the required affinity)",
     topics: ["runtime", "affinity"],
   },
-  "no Pod at all, and nobody of the cohort": {
+  "no Pod and no member of the cohort": {
     world: new SmallWorld(),
     run: { spec: requires({ team: "x" }) },
     reason: "NoReadyPods",

@@ -8,7 +8,7 @@ import { isNotFound, StatusError, TransportError } from "#kube/transport.ts";
 import type { Task, WriteResult } from "./engine.ts";
 import { podKey } from "./pod-view.ts";
 import type { World } from "./snapshot.ts";
-import { isTrouble } from "./writer.ts";
+import { isApiFailure } from "./writer.ts";
 
 export interface ListingDeps {
   readonly client: Client;
@@ -16,7 +16,7 @@ export interface ListingDeps {
   readonly world: Pick<World, "slot">;
   readonly logger: Logger;
   /** Called for every failure that concerns the API server rather than the Run. */
-  readonly onTrouble: (error: StatusError | TransportError) => void;
+  readonly onApiError: (error: StatusError | TransportError) => void;
 }
 
 /**
@@ -43,7 +43,7 @@ export async function lateListing({ run, intent }: Task, deps: ListingDeps): Pro
       runUid: run.uid,
       error,
     });
-    if (isTrouble(error)) deps.onTrouble(error);
+    if (isApiFailure(error)) deps.onApiError(error);
     return { kind: "failed" };
   }
 }

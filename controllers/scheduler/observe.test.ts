@@ -17,7 +17,7 @@ const cases: Record<string, { run: Run; intent: Intent; want: RunEvent | undefin
     intent: assign,
     want: { type: "ASSIGN", pod: "p", podUID: "u", now },
   },
-  "O3: a Pending Run is told why it waits": {
+  "O3: a Pending Run gets a wait reason": {
     run: makeRun("a"),
     intent: wait,
     want: { type: "WAIT", reason: "NoReadyPods", message: "m", now },

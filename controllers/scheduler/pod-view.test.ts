@@ -7,7 +7,7 @@ const cases: Record<string, { pod: Pod; set?: ReplicaSet; runtimeUID?: string | 
   "a ready Pod of the Runtime's ReplicaSet takes Runs": { pod: makePod("p"), want: "available" },
   "a Pod that is not ready does not": { pod: makePod("p", { ready: false }), want: "notReady" },
   "nor one that has not started": { pod: makePod("p", { phase: "Pending" }), want: "notReady" },
-  "a draining Pod is told apart": { pod: makePod("p", { draining: true }), want: "draining" },
+  "a draining Pod is recognized": { pod: makePod("p", { draining: true }), want: "draining" },
   "a draining Pod that is not ready takes nothing at all": {
     pod: makePod("p", { draining: true, ready: false }),
     want: "notReady",
@@ -16,13 +16,13 @@ const cases: Record<string, { pod: Pod; set?: ReplicaSet; runtimeUID?: string | 
     pod: makePod("p", { deleting: true }),
     want: "deleting",
   },
-  "a failed Pod has ended, whatever its conditions say": {
+  "a failed Pod has ended, regardless of its conditions": {
     pod: makePod("p", { phase: "Failed", deleting: true }),
     want: "ended",
   },
   "a succeeded Pod has ended": { pod: makePod("p", { phase: "Succeeded" }), want: "ended" },
   "a label alone makes no Pod of the Runtime": { pod: makePod("p", { ownerKind: "Job" }), want: "foreign" },
-  "an owner of the right name with another UID is not the ReplicaSet": {
+  "an owner with the same name but another UID is not the ReplicaSet": {
     pod: makePod("p", { ownerUID: "other" }),
     want: "foreign",
   },
@@ -31,7 +31,7 @@ const cases: Record<string, { pod: Pod; set?: ReplicaSet; runtimeUID?: string | 
     set: makeReplicaSet("bash", "other"),
     want: "foreign",
   },
-  "without its Runtime a Pod belongs to nobody": { pod: makePod("p"), runtimeUID: undefined, want: "foreign" },
+  "a Pod without its Runtime has no owner": { pod: makePod("p"), runtimeUID: undefined, want: "foreign" },
 };
 
 test.each(Object.entries(cases))("%s", (_, { pod, set = makeReplicaSet(), want, ...rest }) => {

@@ -39,7 +39,7 @@ const cases: Record<
     workspace: makeWorkspace("ws", { ...bound, boundPodUID: "uid-before" }),
     want: "WorkspacePodMismatch",
   },
-  "W6: the bound Pod belongs to nobody any more": {
+  "W6: the bound Pod no longer has an owner": {
     workspace: makeWorkspace("ws", bound),
     world: world("foreign"),
     want: "WorkspacePodMismatch",

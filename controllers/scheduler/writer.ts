@@ -26,7 +26,7 @@ export interface WriterDeps {
   /** Aborted when the scheduler stops, which ends all waiting. */
   readonly signal: AbortSignal;
   /** Called for every failure that concerns the API server rather than the Run. */
-  readonly onTrouble: (error: StatusError | TransportError) => void;
+  readonly onApiError: (error: StatusError | TransportError) => void;
 }
 
 /**
@@ -81,11 +81,11 @@ async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): 
         intent: task.intent.kind,
         error,
       });
-      const trouble = isTrouble(error);
-      if (trouble) deps.onTrouble(error);
+      const isApiError = isApiFailure(error);
+      if (isApiError) deps.onApiError(error);
       unanswered ||= error instanceof TransportError;
       const refused = error instanceof StatusError && error.code < 500 && !superseded;
-      if (refused && !(unanswered && trouble)) return { kind: "failed" };
+      if (refused && !(unanswered && isApiError)) return { kind: "failed" };
       const outcome = await findOut(run, task, deps);
       if (outcome !== "unchanged") return outcome;
       if (!unanswered) return { kind: "failed" };
@@ -96,7 +96,7 @@ async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): 
 }
 
 /** Whether the error indicates a problem with the API server rather than with the request. */
-export const isTrouble = (error: StatusError | TransportError): boolean =>
+export const isApiFailure = (error: StatusError | TransportError): boolean =>
   error instanceof TransportError || error.code >= 500 || error.code === 429;
 
 /** Returns the status that the decision leads to, or undefined if the decision no longer applies. */
@@ -119,7 +119,7 @@ async function findOut(before: Run, task: Task, deps: WriterDeps): Promise<Write
       const live = await client.of(runs).get({ namespace, name }, signal);
       if (live.metadata.uid !== uid) return { kind: "superseded", version };
       if (live.metadata.resourceVersion === version) return "unchanged";
-      return isOurs(before, live, task) ? { kind: "unseen", version } : { kind: "superseded", version };
+      return isOwnWrite(before, live, task) ? { kind: "unseen", version } : { kind: "superseded", version };
     } catch (error) {
       if (isNotFound(error)) return { kind: "superseded", version };
       logger.warn("a status update got no response, and the Run could not be read to check the result", {
@@ -134,7 +134,7 @@ async function findOut(before: Run, task: Task, deps: WriterDeps): Promise<Write
 }
 
 /** Whether the newer version's history includes this assignment. It does not matter for other writes, which reserve nothing. */
-function isOurs(before: Run, live: Run, { intent }: Task): boolean {
+function isOwnWrite(before: Run, live: Run, { intent }: Task): boolean {
   if (intent.kind !== "assign") return true;
   const epoch = (before.status?.assignmentEpoch ?? 0) + 1;
   return (live.status?.assignmentEpoch ?? 0) >= epoch;

@@ -57,12 +57,12 @@ test("overdue objects are deleted immediately after a restart", async () => {
 test.each([
   ["behind", 90_000],
   ["ahead", -90_000],
-])("with the agent's clock %s, a Run is kept for its TTL after its end was observed", async (_, behindMs) => {
+])("with the agent's clock %s, a Run is kept for its TTL after its end was observed", async (_, lagMs) => {
   await start();
   const object = { metadata: { name: "a", namespace: "default" }, spec: spec({ ttlSecondsAfterFinished: 60 }) };
   const made = await plane.create(runs, object);
   await plane.settle();
-  const completionTime = timestamp(plane.clock.now() - behindMs);
+  const completionTime = timestamp(plane.clock.now() - lagMs);
   await plane.client.of(runs).update({ ...made, status: { phase: "Cancelled", completionTime } }, "status");
   await plane.elapse(59_000);
   expect(await plane.find(runs, "a")).toBeDefined();

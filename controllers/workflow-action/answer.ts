@@ -32,7 +32,7 @@ export interface Answering {
 export function createAnswering({ client, recorder, tally }: ControllerDeps, informers: Informers): Answering {
   const actions = client.of(workflowActions);
 
-  function say(action: WorkflowAction, { outcome, reason, message = "" }: Answer): void {
+  function report(action: WorkflowAction, { outcome, reason, message = "" }: Answer): void {
     const known = workflowActionVerbs.find((verb) => verb === action.spec.action) ?? "Other";
     tally?.count("workflow_actions_total", { action: known, outcome: outcome === "Succeeded" ? outcome : `${reason}` });
     const event: StatusEvent =
@@ -57,7 +57,7 @@ export function createAnswering({ client, recorder, tally }: ControllerDeps, inf
       const written = await orNothing(actions.update(withStatus(live, workflowActionStatus(snapshot)), "status"));
       if (written === undefined) return;
       informers.workflowActions.noteWrite(written, live.metadata.resourceVersion);
-      say(live, answer);
+      report(live, answer);
     },
   };
 }

@@ -3,8 +3,8 @@ import type { AppliedAction, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { keyOf } from "#api/meta.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import { parseTime, timestamp } from "#api/time.ts";
-import { lookAgainMs } from "#controllers/behind.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
@@ -86,7 +86,7 @@ export function createWorkflowActionController(
     // A run that is being deleted still provides the action's result.
     const record = target?.status?.appliedActions?.find((each) => each.uid === uid) ?? lastWords.get(uid);
     const message = whyNotFound(action, target);
-    if (message === undefined) return after(lookAgainMs, "the target is not in the cache yet");
+    if (message === undefined) return after(recheckIntervalMs, "the target is not in the cache yet");
     const live = await answering.find(action.metadata, namespace);
     if (live === undefined || hasEnded(live) || hasTarget()) return done;
     const at = timestamp(clock.now());

@@ -139,7 +139,7 @@ const contextOf = ({ seen, plan, jobs, ending, isSuspended, now }: Pass, job: Jo
   jobs,
   values: valuesOf(seen),
   isSuspended,
-  isStopping: ending?.cleansUp === true,
+  isStopping: ending?.hasCleanupJobs === true,
   isTerminating: ending?.reason === "Terminated",
   now,
 });

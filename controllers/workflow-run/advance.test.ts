@@ -147,7 +147,7 @@ class World {
     const { name } = object.metadata;
     this.created.push(name);
     if ((into.get(name)?.kind ?? "absent") !== "absent") return;
-    into.set(name, { kind: "ours", object: { ...object, metadata: { ...object.metadata, uid: name } } });
+    into.set(name, { kind: "owned", object: { ...object, metadata: { ...object.metadata, uid: name } } });
   }
 
   /** Returns a step's child Run, looked up by the name in the status. */
@@ -155,14 +155,14 @@ class World {
     const [jobId = "", name] = path.split("/");
     const runName = this.run.status?.jobs?.[jobId]?.steps?.find((each) => each.name === name)?.runName ?? "";
     const found = this.runs.get(runName);
-    if (found?.kind !== "ours") throw new Error(`step ${path} has no Run: ${JSON.stringify(this.run.status)}`);
+    if (found?.kind !== "owned") throw new Error(`step ${path} has no Run: ${JSON.stringify(this.run.status)}`);
     return found.object;
   }
 
   change(runName: string, edit: (run: Run) => Run): void {
     const found = this.runs.get(runName);
-    if (found?.kind !== "ours") throw new Error(`there is no Run ${runName}`);
-    this.runs.set(runName, { kind: "ours", object: edit(found.object) });
+    if (found?.kind !== "owned") throw new Error(`there is no Run ${runName}`);
+    this.runs.set(runName, { kind: "owned", object: edit(found.object) });
   }
 
   /** Sets the status of a step's child Run, and then runs a pass. */
@@ -177,8 +177,8 @@ class World {
 
   workspaceBecomes(jobId: string, status: PersistentWorkspaceStatus): readonly Effect[] {
     for (const [name, found] of this.workspaces) {
-      if (found.kind !== "ours" || found.object.metadata.labels?.["workflows.kruntimes.io/job"] !== jobId) continue;
-      this.workspaces.set(name, { kind: "ours", object: { ...found.object, status } });
+      if (found.kind !== "owned" || found.object.metadata.labels?.["workflows.kruntimes.io/job"] !== jobId) continue;
+      this.workspaces.set(name, { kind: "owned", object: { ...found.object, status } });
     }
     return this.pass();
   }
@@ -235,7 +235,7 @@ test("a job's steps share one workspace, each job has its own, and neither has a
   world.succeeds("build/test", { outputs: { tests: "passed" } });
   world.succeeds("build/package", { artifactRefs: [artifact("dist.tgz")] });
   expect(world.child("deploy/verify").spec.workspace?.name).not.toBe(first);
-  expect([...world.workspaces.values()].map((found) => found.kind === "ours" && found.object.spec)).toEqual([
+  expect([...world.workspaces.values()].map((found) => found.kind === "owned" && found.object.spec)).toEqual([
     { runtime: "bash", mode: "RuntimePodLocal", cleanupPolicy: "DeleteAfterTTL" },
     { runtime: "bash", mode: "RuntimePodLocal", cleanupPolicy: "DeleteAfterTTL" },
   ]);
@@ -467,35 +467,35 @@ test("deleting an observed child Run fails its step instead of hanging", () => {
   expect(world.run.status?.phase).toBe("Failed");
 });
 
-const waits: Record<string, { readonly status: Partial<RunStatus>; readonly says: string }> = {
+const waits: Record<string, { readonly status: Partial<RunStatus>; readonly expectedMessage: string }> = {
   "a place for its Runtime": {
     status: { reason: "NoReadyPods", message: "Runtime bash has no ready Pod" },
-    says: "Runtime bash has no ready Pod",
+    expectedMessage: "Runtime bash has no ready Pod",
   },
-  "room on the Pod with its files": {
+  "capacity on the Pod with its files": {
     status: { reason: "InsufficientCapacity", message: "runs 1 does not fit on Pod p of workspace w" },
-    says: "the job's Pod is full",
+    expectedMessage: "the job's Pod is full",
   },
   "a Pod for its files": {
     status: { reason: "WorkspaceNotBound", message: "workspace w is not bound to a Pod yet" },
-    says: "the job's workspace is not bound to a Pod yet",
+    expectedMessage: "the job's workspace is not bound to a Pod yet",
   },
   "the Pod with its files to be ready": {
     status: { reason: "WorkspacePodNotReady", message: "Pod p of workspace w is not ready" },
-    says: "the job's Pod is not ready",
+    expectedMessage: "the job's Pod is not ready",
   },
 };
 
 test.each(Object.entries(waits))(
   "a step that waits for %s reports that, and names neither Pod nor workspace",
-  (_, { status, says }) => {
+  (_, { status, expectedMessage }) => {
     const world = new World({ a: job([step("one")]) });
     world.pass();
     world.becomes("a/one", { phase: "Pending", ...status });
     expect(world.run.status?.jobs?.a?.steps?.[0]).toMatchObject({
       phase: "Running",
       reason: status.reason,
-      message: says,
+      message: expectedMessage,
     });
   },
 );
@@ -531,10 +531,10 @@ test.each(Object.entries(losses))(
     world.workspaceBecomes("a", bound);
     const workspace = world.child("a/one").spec.workspace?.name ?? "";
     world.becomes("a/one", { attempt: 1, ...status, message: String(status.message).replace("W", workspace) });
-    const told = JSON.stringify(world.run.status);
+    const statusJson = JSON.stringify(world.run.status);
     expect(world.run.status?.jobs?.a?.steps?.[0]?.message).toMatch(/^the job's Pod (was|is|has)/);
-    expect(told).not.toMatch(/Pod p\b/);
-    expect(told).not.toContain(workspace);
+    expect(statusJson).not.toMatch(/Pod p\b/);
+    expect(statusJson).not.toContain(workspace);
   },
 );
 
@@ -637,7 +637,7 @@ test("a workspace that is lost before the first claim is replaced, and no attemp
 
 const gone: Record<string, Found<PersistentWorkspace> | PersistentWorkspaceStatus> = {
   "is being deleted": { ...bound, phase: "Released" },
-  "belongs to somebody else now": { kind: "foreign" },
+  "has another owner now": { kind: "foreign" },
 };
 
 function makeGone(world: World, what: Found<PersistentWorkspace> | PersistentWorkspaceStatus): readonly Effect[] {
@@ -685,7 +685,7 @@ test("a step whose job has no name left for a workspace gets no further Run", ()
     jobAttempt: 1,
     collision: 100,
   });
-  world.workspaces.set(workspace.metadata.name, { kind: "ours", object: { ...withUid(workspace), status: lost } });
+  world.workspaces.set(workspace.metadata.name, { kind: "owned", object: { ...withUid(workspace), status: lost } });
   world.pass();
   expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Stopping", reason: "WorkspaceLost" });
   expect([...world.runs.keys()]).toEqual([run]);
@@ -863,7 +863,7 @@ test("the full stop message appears in the status only once, however many steps 
   world.run = { ...world.run, status: { ...world.run.status, phase: "Stopping", reason: "Stopped", message } };
   world.pass();
   for (const found of [...world.runs.values()]) {
-    if (found.kind !== "ours") continue;
+    if (found.kind !== "owned") continue;
     const cancelled = { phase: "Cancelled", reason: "Cancelled", message: "cancelled" } as const;
     world.change(found.object.metadata.name, (run) => ({ ...run, status: cancelled }));
   }
@@ -887,8 +887,8 @@ test("job outputs that would overflow the status fail the job", () => {
   // No space is reserved for reasons and messages.
   expect(JSON.stringify(world.run.status).length).toBeLessThan(780 * 1024);
   expect(world.run.status?.jobs?.j0?.phase).toBe("Succeeded");
-  const told = Object.values(world.run.status?.jobs ?? {}).find(({ reason }) => reason === "OutputsTooLarge");
-  expect(told).toMatchObject({
+  const statusJson = Object.values(world.run.status?.jobs ?? {}).find(({ reason }) => reason === "OutputsTooLarge");
+  expect(statusJson).toMatchObject({
     phase: "Failed",
     message: "the outputs would exceed the size limit of the WorkflowRun's status",
   });

@@ -68,7 +68,7 @@ export function* advancing(seen: Seen, now: number): Work<Advanced> {
     ...(seen.heldBy !== undefined && { heldBy: seen.heldBy }),
     waitingBelow: () => seen.waitingBelow(),
     runUids: new Set(
-      [...seen.runs.values()].flatMap((found) => (found.kind === "ours" ? [found.object.metadata.uid] : [])),
+      [...seen.runs.values()].flatMap((found) => (found.kind === "owned" ? [found.object.metadata.uid] : [])),
     ),
     withOutputs: (event, status) => withOutputs(event, seen, status),
     reserveBytes: (bytes) => budget.take(bytes),
@@ -171,6 +171,6 @@ function endingOf({ phase, reason, message }: WorkflowRunStatus, mayWork: boolea
     reason: cancelReasons.find((each) => each === reason) ?? "TimedOut",
     // The run's status has the full message. Each job repeats only its beginning.
     message: clip(message ?? "the run is stopping", 2 * shortMessage),
-    ...(reason === "Stopped" && mayWork && { cleansUp: true }),
+    ...(reason === "Stopped" && mayWork && { hasCleanupJobs: true }),
   };
 }

@@ -12,15 +12,15 @@ import { createWorkflowRunController } from "./index.ts";
 const namespace = "default";
 let plane: ControlPlane;
 /** Messages of Events. */
-let said: string[] = [];
+let reported: string[] = [];
 beforeEach(async () => {
   plane = new ControlPlane();
   await plane.create(runtimes, {
     metadata: { name: "bash", namespace },
     spec: { template: { spec: { containers: [{ name: "runtime", image: "x" }] } } },
   });
-  said = [];
-  const recorder = { event: (_: unknown, __: unknown, ___: unknown, message: string) => void said.push(message) };
+  reported = [];
+  const recorder = { event: (_: unknown, __: unknown, ___: unknown, message: string) => void reported.push(message) };
   await plane.start((deps, informers) => [
     createWorkflowRunController({ ...deps, recorder }, informers, { workspaceTtlSeconds: 60 }),
   ]);
@@ -83,18 +83,18 @@ test("no Run is created in another owner's workspace, however late that is disco
 
 test("a job's Run is created only after its workspace exists, however long that takes", async () => {
   const made: string[] = [];
-  let trouble = true;
+  let isFailing = true;
   plane.api.faults.onRequest = (request) => {
     const isWorkspace = isCreation(request, persistentWorkspaces);
     if (!isWorkspace && !isCreation(request, runs)) return undefined;
-    if (isWorkspace && trouble) return { kind: "internal" };
+    if (isWorkspace && isFailing) return { kind: "internal" };
     made.push(request.resource);
     return undefined;
   };
   await start();
   await plane.elapse(600_000);
   expect(made).toEqual([]);
-  trouble = false;
+  isFailing = false;
   await plane.until(async () => (await child()) !== undefined);
   expect(made).toEqual(["persistentworkspaces.kruntimes.io", "runs.kruntimes.io"]);
 });
@@ -112,8 +112,8 @@ test.each([
   await start();
   await plane.elapse(600_000);
   expect(await job()).toMatchObject({ phase: "Running", steps: [{ phase: "Running" }] });
-  expect(said.some((message) => message.includes("cannot be created yet: forbidden: exceeded quota"))).toBe(true);
-  expect(said.length).toBeLessThan(50);
+  expect(reported.some((message) => message.includes("cannot be created yet: forbidden: exceeded quota"))).toBe(true);
+  expect(reported.length).toBeLessThan(50);
   why = "";
   await plane.until(async () => (await child()) !== undefined, 120_000);
 

@@ -3,8 +3,8 @@ import { type KubeObject, keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { withStatus } from "#api/status.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { lookAgainMs } from "#controllers/behind.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { gatesWait, recordEvent, workflowEnd } from "#controllers/status-events.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { drive } from "#kube/drive.ts";
@@ -229,7 +229,7 @@ export function createWorkflowRunController(
     informer: Informer<T>,
     live: ResourceClient<T>,
   ): Promise<Map<string, Found<T>>> {
-    const found = new Map<string, Found<T>>(own.map((object) => [object.metadata.name, { kind: "ours", object }]));
+    const found = new Map<string, Found<T>>(own.map((object) => [object.metadata.name, { kind: "owned", object }]));
     const { namespace } = owner.metadata;
     await Promise.all(
       names
@@ -237,7 +237,7 @@ export function createWorkflowRunController(
         .map(async (name) => {
           const object = informer.get(`${namespace}/${name}`) ?? (await orNothing(live.get({ namespace, name })));
           if (object === undefined) found.set(name, { kind: "absent" });
-          else found.set(name, isChildOf(object, owner) ? { kind: "ours", object } : { kind: "foreign" });
+          else found.set(name, isChildOf(object, owner) ? { kind: "owned", object } : { kind: "foreign" });
         }),
     );
     return found;
@@ -252,7 +252,7 @@ export function createWorkflowRunController(
     if (actionInbox.hasReportedResults(effects.stored(seen)))
       return after(0, "remove the records of completed actions");
     const times = deadlines(seen, status, now);
-    if (!hasEnded(status.phase) && isCacheStale(seen)) times.push(now + lookAgainMs);
+    if (!hasEnded(status.phase) && isCacheStale(seen)) times.push(now + recheckIntervalMs);
     return times.length === 0
       ? done
       : after(Math.min(...times) - now, "a timeout, a retry, or a child status to record");
@@ -261,7 +261,7 @@ export function createWorkflowRunController(
   /** Whether a live read found a child that is missing from the caches. */
   function isCacheStale({ run, runs: ownRuns, workspaces, children }: Seen): boolean {
     const knows = (informer: Informer<KubeObject>, found: Iterable<[string, Found<unknown>]>) =>
-      [...found].every(([name, { kind }]) => kind !== "ours" || informer.get(`${run.metadata.namespace}/${name}`));
+      [...found].every(([name, { kind }]) => kind !== "owned" || informer.get(`${run.metadata.namespace}/${name}`));
     return (
       !knows(informers.runs, ownRuns) ||
       !knows(informers.workspaces, workspaces) ||

@@ -16,7 +16,7 @@ export function deadlines(seen: Seen, status: WorkflowRunStatus, now: number): n
   const times: (number | undefined)[] = [timeoutDeadline(seen, status)];
   for (const [id, job] of Object.entries(status.jobs ?? {})) times.push(...jobTimes(seen, id, job, now));
   for (const found of [...seen.runs.values(), ...seen.children.values()]) {
-    const since = found.kind === "ours" ? seen.sightings.get(found.object.metadata.uid) : undefined;
+    const since = found.kind === "owned" ? seen.sightings.get(found.object.metadata.uid) : undefined;
     if (since !== undefined && since + sightingDelayMs > now) times.push(since + sightingDelayMs);
   }
   return times.filter((time) => time !== undefined);

@@ -35,13 +35,13 @@ export function followUps(seen: Seen, status: WorkflowRunStatus): FollowUps {
   }
   const abandoned: Run[] = [];
   for (const found of seen.runs.values()) {
-    if (found.kind !== "ours") continue;
+    if (found.kind !== "owned") continue;
     const { object } = found;
     if (isUnasked(object) && !wanted.has(object.metadata.name)) abandoned.push(object);
   }
   const unneeded: PersistentWorkspace[] = [];
   for (const found of seen.workspaces.values()) {
-    if (found.kind !== "ours") continue;
+    if (found.kind !== "owned") continue;
     const { object } = found;
     const { [labels.job]: id = "", [labels.attempt]: attempt } = object.metadata.labels ?? {};
     const job = status.jobs?.[id];

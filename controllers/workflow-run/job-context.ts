@@ -112,7 +112,7 @@ export function workspaceNameOf(
 
 /** Returns why a job's files are unavailable, or undefined if they exist or the workspace is still being bound. */
 export function whyGone(found: Found<PersistentWorkspace>): string | undefined {
-  const phase = found.kind === "ours" ? (found.object.status?.phase ?? "Pending") : "Released";
+  const phase = found.kind === "owned" ? (found.object.status?.phase ?? "Pending") : "Released";
   if (phase === "Lost") return "the job's Pod was lost, along with its files";
   return phase === "Released" ? "the job's files were deleted" : undefined;
 }

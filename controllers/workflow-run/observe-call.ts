@@ -107,7 +107,7 @@ function observeChild(
   // The child was requested in this pass, so it cannot exist yet.
   if (stored?.workflowRunName !== name) return undefined;
   const found = seen.children.get(name) ?? { kind: "absent" };
-  if (found.kind !== "ours") {
+  if (found.kind !== "owned") {
     const child = {
       kind: "WorkflowRun",
       name,
@@ -124,7 +124,7 @@ function observeChild(
   return (
     observeEnd(context, job, found.object, ending, budget) ??
     (ending !== undefined && job.phase === "Running" ? { type: "CANCEL", ...ending, now } : undefined) ??
-    observeSight(context, job, found.object)
+    observeChildStatus(context, job, found.object)
   );
 }
 
@@ -156,7 +156,7 @@ function observeEnd(
 }
 
 /** Records that the child exists once it has reached the same minimum age as child Runs. */
-function observeSight(context: JobContext, job: JobStatus, child: WorkflowRun): JobWorkflowEvent | undefined {
+function observeChildStatus(context: JobContext, job: JobStatus, child: WorkflowRun): JobWorkflowEvent | undefined {
   const since = firstSeen(context, child);
   if (job.phase !== "Running" || job.startTime !== undefined || context.now - since < sightingDelayMs) return undefined;
   return { type: "CHILD_SEEN", startTime: child.metadata.creationTimestamp ?? timestamp(since) };

@@ -1,7 +1,7 @@
 import { formatDuration } from "#api/duration.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
-import { isActive, mustStartAnother, noStepEnded } from "#machines/derive.ts";
+import { hasStepToStart, isActive, noStepEnded } from "#machines/derive.ts";
 import type { JobEvent } from "#machines/job.ts";
 import { isCancelReason } from "#machines/job-status.ts";
 import { cannotStartReasons, skipReasons } from "#machines/step-status.ts";
@@ -167,7 +167,7 @@ function observeWorkspace(
   if (gone === undefined) return undefined;
   // Files that a step has used cannot be recovered, whatever object has the name now.
   if ((job.steps ?? []).some((step) => wasUsed(context, step))) {
-    if (!mustStartAnother(job.steps ?? [])) return undefined;
+    if (!hasStepToStart(job.steps ?? [])) return undefined;
     const again = nextAttempt(context, job, { reason: "WorkspaceLost", message: gone });
     if (again !== undefined) return again;
     return { type: "WORKSPACE_LOST", message: gone, ...leftBehind(endOf(context, job, budget)) };
@@ -203,5 +203,5 @@ function wasUsed(context: JobContext, step: Pick<StepStatus, "phase" | "runName"
   if (step.steps?.some((inner) => wasUsed(context, inner))) return true;
   if (!noStepEnded([step])) return true;
   const found = context.seen.runs.get(step.runName ?? "");
-  return isActive(step) && found?.kind === "ours" && !neverClaimed(found.object);
+  return isActive(step) && found?.kind === "owned" && !neverClaimed(found.object);
 }

@@ -14,7 +14,7 @@ export interface Ending {
   readonly reason: JobCancelReason;
   readonly message: string;
   /** Jobs that check how other jobs ended (`if: always()`, `if: cancelled()`) still run. */
-  readonly cleansUp?: true;
+  readonly hasCleanupJobs?: true;
 }
 
 /** The situation of a job during a pass. */
@@ -36,7 +36,7 @@ export interface JobPassContext {
  */
 export function endingOf(ending: Ending | undefined, context: JobContext, { phase }: JobStatus): Ending | undefined {
   const { job, jobs } = context;
-  if (ending?.cleansUp !== true || job.if?.asksStatus !== true) return ending;
+  if (ending?.hasCleanupJobs !== true || job.if?.asksStatus !== true) return ending;
   if (phase === "Waiting") return undefined; // it is evaluated when its turn comes
   const asked = asks(job.if, () => ({ ok: true, values: headOf(context) }), progressOfNeeds(job, jobs, true));
   return asked.ok && asked.holds ? undefined : ending;

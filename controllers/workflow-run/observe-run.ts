@@ -1,7 +1,7 @@
 import { parseDuration } from "#api/duration.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
-import { cleansUp, workflowRunEvent } from "#machines/derive.ts";
+import { hasCleanupJobs, workflowRunEvent } from "#machines/derive.ts";
 import type { WorkflowRunEvent } from "#machines/workflow-run.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { formatErrors } from "#workflows/field-error.ts";
@@ -44,16 +44,16 @@ function observePhase(seen: Seen, status: WorkflowRunStatus, now: number): Workf
       return (
         observeSum(seen, status, now) ??
         observeEnding(seen, status, now) ??
-        (cleansUp(status) ? observeWorkspaces(seen, status, now) : undefined)
+        (hasCleanupJobs(status) ? observeWorkspaces(seen, status, now) : undefined)
       );
   }
 }
 
 /** Returns the event that ends a started run or its cleanup for a cause other than a WorkflowAction on that run. */
 export function observeEnding(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
-  const goesOn = status.phase === "Running" || status.phase === "Suspended";
+  const continues = status.phase === "Running" || status.phase === "Suspended";
   return (
-    (goesOn ? observeParent(seen, now) : observeTermination(seen, status, now)) ?? observeTimeout(seen, status, now)
+    (continues ? observeParent(seen, now) : observeTermination(seen, status, now)) ?? observeTimeout(seen, status, now)
   );
 }
 
@@ -81,7 +81,7 @@ function observeParent({ parent, run }: Seen, now: number, haste?: "at once"): W
 function observeTermination(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
   if (status.phase !== "Stopping" || status.shutdown === "Terminate") return undefined;
   const event = observeParent(seen, now);
-  return event?.type === "TERMINATE" || (event?.type === "TIME_OUT" && cleansUp(status)) ? event : undefined;
+  return event?.type === "TERMINATE" || (event?.type === "TIME_OUT" && hasCleanupJobs(status)) ? event : undefined;
 }
 
 function observePending({ run, source }: Seen, now: number): WorkflowRunEvent | undefined {
@@ -123,7 +123,7 @@ export function timeoutDeadline({ run }: Seen, status: WorkflowRunStatus): numbe
   const timeout = parseDuration(run.spec.timeout);
   const start = parseTime(status.startTime);
   const { phase } = status;
-  const counts = phase === "Running" || phase === "Suspended" || (phase === "Stopping" && cleansUp(status));
+  const counts = phase === "Running" || phase === "Suspended" || (phase === "Stopping" && hasCleanupJobs(status));
   return !counts || timeout === undefined || start === undefined ? undefined : start + timeout;
 }
 
@@ -137,7 +137,7 @@ function observeTimeout(seen: Seen, status: WorkflowRunStatus, now: number): Wor
 function observeWorkspaces(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
   const waits: string[] = [];
   for (const found of seen.workspaces.values()) {
-    if (found.kind !== "ours") continue;
+    if (found.kind !== "owned") continue;
     const { phase = "Pending", reason, message } = found.object.status ?? {};
     const job = found.object.metadata.labels?.["workflows.kruntimes.io/job"];
     const jobPhase = status.jobs?.[job ?? ""]?.phase;
@@ -150,8 +150,8 @@ function observeWorkspaces(seen: Seen, status: WorkflowRunStatus, now: number): 
     return waited ? { type: "WORKSPACE_READY", now } : undefined;
   }
   const message = waits.sort().join("; ");
-  const said = status.conditions?.some(
+  const isRecorded = status.conditions?.some(
     (each) => each.type === "WorkspaceReady" && each.status === "False" && each.message === message,
   );
-  return said ? undefined : { type: "WORKSPACE_WAITS", message, now };
+  return isRecorded ? undefined : { type: "WORKSPACE_WAITS", message, now };
 }

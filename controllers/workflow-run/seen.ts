@@ -12,7 +12,7 @@ import type { Turns } from "./concurrency/groups.ts";
  * that it does not exist.
  */
 export type Found<T> =
-  | { readonly kind: "ours"; readonly object: T }
+  | { readonly kind: "owned"; readonly object: T }
   | { readonly kind: "foreign" }
   | { readonly kind: "absent" };
 

@@ -28,11 +28,11 @@ export function templateStatus(
   schedules: readonly ObservedSchedule[] = [],
 ): WorkflowStatus | ActionStatus | undefined {
   const observedGeneration = object.metadata.generation ?? 0;
-  const says = verdict.ok
+  const readiness = verdict.ok
     ? ({ status: "True", reason: "Valid", message: "the template compiles" } as const)
     : ({ status: "False", reason: "Invalid", message: formatErrors(verdict.errors) } as const);
   const old = object.status?.conditions ?? [];
-  const conditions = setCondition(old, { type: "Valid", ...says, observedGeneration }, now);
+  const conditions = setCondition(old, { type: "Valid", ...readiness, observedGeneration }, now);
   const { schedules: oldSchedules = [], ...status }: WorkflowStatus & ActionStatus = object.status ?? {};
   if (conditions === old && status.observedGeneration === observedGeneration && jsonEqual(schedules, oldSchedules))
     return undefined;

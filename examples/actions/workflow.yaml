@@ -37,7 +37,7 @@ spec:
       steps:
         - name: approve
           suspend:
-            message: Where is it to go?
+            message: Which environment do you want to deploy to?
             duration: 5s
             outputs:
               environment: { default: staging, options: [staging, production] }

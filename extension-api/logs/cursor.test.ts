@@ -8,12 +8,12 @@ test("a cursor decodes to its position, for any adapter position", () => {
     pod: fc.uuid().map(podKey),
     position: fc.stringMatching(/^[\w.]{1,60}$/),
   });
-  const place = fc.record(
+  const position = fc.record(
     { attempt: fc.integer({ min: 1, max: 100 }), seq: fc.nat(), at },
     { requiredKeys: ["attempt", "seq"] },
   );
   fc.assert(
-    fc.property(fc.uuid().map(runKey), place, (run, one) => {
+    fc.property(fc.uuid().map(runKey), position, (run, one) => {
       expect(decodeCursor(run, encodeCursor(run, one))).toEqual(one);
     }),
   );
@@ -25,8 +25,8 @@ test("the beginning has the same cursor for every Run", () => {
 });
 
 test("a cursor is short, because every record carries one", () => {
-  const place = { attempt: 1, seq: 1000, at: { pod: podKey("x"), position: "123456789" } };
-  expect(encodeCursor(runKey("run"), place).length).toBeLessThan(50);
+  const position = { attempt: 1, seq: 1000, at: { pod: podKey("x"), position: "123456789" } };
+  expect(encodeCursor(runKey("run"), position).length).toBeLessThan(50);
 });
 
 const bad: Record<string, { cursor: string; code: number }> = {
@@ -46,6 +46,6 @@ test.each(Object.entries(bad))("refused: %s", (_, { cursor, code }) => {
 });
 
 test("only the very beginning is the cursor `start`, and a position before the first record is kept", () => {
-  const place = { ...start, at: { pod: podKey("p"), position: "17" } };
-  expect(decodeCursor(runKey("r"), encodeCursor(runKey("r"), place))).toEqual(place);
+  const position = { ...start, at: { pod: podKey("p"), position: "17" } };
+  expect(decodeCursor(runKey("r"), encodeCursor(runKey("r"), position))).toEqual(position);
 });

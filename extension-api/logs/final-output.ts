@@ -6,8 +6,8 @@ import type { Wakeup } from "./wakeup.ts";
 const timeoutMs = 2000;
 
 /** The polling interval during the wait, in milliseconds. It grows when nothing has arrived for a while. */
-const lookAgainMs = 50;
-const lookAgainQuietMs = 250;
+const recheckIntervalMs = 50;
+const quietRecheckIntervalMs = 250;
 
 /**
  * A stream that is silent for this many milliseconds may have lost its end, because nodes do not finish sending a log that they
@@ -54,7 +54,7 @@ export class FinalOutputWait {
    */
   async wait(wakeup: Wakeup): Promise<boolean> {
     if (this.#signal.aborted || this.#clock.monotonic() >= this.#untilMs) return false;
-    const cancel = this.#clock.after(this.isQuiet ? lookAgainQuietMs : lookAgainMs, wakeup.wake);
+    const cancel = this.#clock.after(this.isQuiet ? quietRecheckIntervalMs : recheckIntervalMs, wakeup.wake);
     await wakeup.wait();
     cancel();
     return !this.#signal.aborted;

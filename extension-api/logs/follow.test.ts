@@ -89,7 +89,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   const moments: Record<string, boolean> = {
-    "an attempt that the status does not tell yet is not read before the attempts between": false,
+    "an attempt that is not in the status yet is not read before the earlier attempts": false,
     "neither is one that was printed before anybody followed": true,
   };
 

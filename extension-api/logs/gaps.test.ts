@@ -30,7 +30,7 @@ const cases: Record<string, { start: [number, number | undefined]; records: At[]
     ],
     want: [0, 1],
   },
-  "reading goes on after a cursor": {
+  "reading resumes after a cursor": {
     start: [1, 7],
     records: [
       [1, 8],

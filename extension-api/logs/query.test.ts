@@ -21,23 +21,23 @@ test.each(Object.entries(good))("%s", (_, { query, want }) => {
   expect(parseLogQuery(query)).toEqual({ ...defaults, ...want });
 });
 
-const bad: Record<string, { query: Record<string, string>; says: string }> = {
-  "no records": { query: { tailLines: "0" }, says: 'tailLines must be a positive integer, not "0"' },
-  "a negative number": { query: { tailLines: "-1" }, says: "tailLines must be a positive integer" },
-  "a fraction": { query: { tailLines: "1.5" }, says: "tailLines must be a positive integer" },
-  "a word": { query: { tailLines: "all" }, says: "tailLines must be a positive integer" },
-  "an empty number": { query: { tailLines: "" }, says: "tailLines must be a positive integer" },
-  "attempt 0": { query: { attempt: "0" }, says: "attempt must be a positive integer" },
-  "a follow that is neither": { query: { follow: "yes" }, says: 'follow must be true or false, not "yes"' },
-  "a time that is none": { query: { sinceTime: "yesterday" }, says: 'not "yesterday"' },
+const bad: Record<string, { query: Record<string, string>; expectedMessage: string }> = {
+  "no records": { query: { tailLines: "0" }, expectedMessage: 'tailLines must be a positive integer, not "0"' },
+  "a negative number": { query: { tailLines: "-1" }, expectedMessage: "tailLines must be a positive integer" },
+  "a fraction": { query: { tailLines: "1.5" }, expectedMessage: "tailLines must be a positive integer" },
+  "a word": { query: { tailLines: "all" }, expectedMessage: "tailLines must be a positive integer" },
+  "an empty number": { query: { tailLines: "" }, expectedMessage: "tailLines must be a positive integer" },
+  "attempt 0": { query: { attempt: "0" }, expectedMessage: "attempt must be a positive integer" },
+  "a follow that is neither": { query: { follow: "yes" }, expectedMessage: 'follow must be true or false, not "yes"' },
+  "a time that is none": { query: { sinceTime: "yesterday" }, expectedMessage: 'not "yesterday"' },
   "a parameter that does not exist": {
     query: { tail: "5" },
-    says: 'unknown query parameter "tail"; the supported parameters are follow, tailLines',
+    expectedMessage: 'unknown query parameter "tail"; the supported parameters are follow, tailLines',
   },
 };
 
-test.each(Object.entries(bad))("refused: %s", (_, { query, says }) => {
+test.each(Object.entries(bad))("refused: %s", (_, { query, expectedMessage }) => {
   expect(() => parseLogQuery(query)).toThrowError(
-    expect.objectContaining({ code: 400, message: expect.stringContaining(says) }),
+    expect.objectContaining({ code: 400, message: expect.stringContaining(expectedMessage) }),
   );
 });

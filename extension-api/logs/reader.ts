@@ -224,7 +224,7 @@ export class RunLogReader {
     const lastWords = this.#lastWords(segment);
     const begun = this.#logPosition;
     try {
-      for (let goesOn = true; goesOn; ) {
+      for (let continues = true; continues; ) {
         this.#wakeup.reset();
         const before = this.#logPosition;
         yield* this.#readOn(segment);
@@ -233,7 +233,7 @@ export class RunLogReader {
         const isWaiting = await lastWords.wait(this.#wakeup);
         // Check the node's stored log once, however long the stream took.
         const isDoubted = this.#open?.follows && (lastWords.isQuiet || !isWaiting) && !this.#signal.aborted;
-        goesOn = (isDoubted && (await this.#leaveStream(segment))) || isWaiting;
+        continues = (isDoubted && (await this.#leaveStream(segment))) || isWaiting;
       }
       const isNew = this.#logPosition.attempt !== begun.attempt || this.#logPosition.seq !== begun.seq;
       if (!isNew && this.#ended < segment.to && !this.#signal.aborted) {

@@ -15,7 +15,7 @@ const cases: Record<string, { status: RunStatus; want: Partial<Segment>[]; only?
     want: [now("p1", 1)],
   },
   "a running Run": { status: { phase: "Running", attempt: 1, assignedPod: "p1" }, want: [now("p1", 1)] },
-  "an attempt that is over stays where it was": {
+  "a finished attempt stays where it was": {
     status: { phase: "Pending", attempt: 1, attempts: [one] },
     want: [past("p1", 1)],
   },
@@ -74,17 +74,17 @@ test.each(Object.entries(starts))("the start: %s", (_, { status, want, only }) =
 });
 
 const ends: Record<string, { status: RunStatus; only?: number; want: boolean }> = {
-  "a running Run goes on": { status: { phase: "Running", attempt: 1 }, want: false },
-  "a Run between attempts goes on": { status: { phase: "Pending", attempt: 1, attempts: [one] }, want: false },
-  "an ended Run is over": { status: { phase: "Timeout", attempt: 1 }, want: true },
-  "an attempt that is in the history is over": {
+  "a running Run continues": { status: { phase: "Running", attempt: 1 }, want: false },
+  "a Run between attempts continues": { status: { phase: "Pending", attempt: 1, attempts: [one] }, want: false },
+  "an ended Run is finished": { status: { phase: "Timeout", attempt: 1 }, want: true },
+  "an attempt in the history is finished": {
     status: { phase: "Pending", attempt: 1, attempts: [one] },
     only: 1,
     want: true,
   },
-  "an attempt after which another runs is over": { status: { phase: "Running", attempt: 20 }, only: 3, want: true },
-  "an attempt that runs goes on": { status: { phase: "Running", attempt: 2, attempts: [one] }, only: 2, want: false },
-  "an attempt to come goes on": { status: { phase: "Running", attempt: 2 }, only: 3, want: false },
+  "an attempt followed by a running attempt is finished": { status: { phase: "Running", attempt: 20 }, only: 3, want: true },
+  "a running attempt continues": { status: { phase: "Running", attempt: 2, attempts: [one] }, only: 2, want: false },
+  "a future attempt continues": { status: { phase: "Running", attempt: 2 }, only: 3, want: false },
 };
 
 test.each(Object.entries(ends))("%s", (_, { status, only, want }) => {

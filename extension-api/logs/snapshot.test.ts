@@ -196,9 +196,14 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
 
   const refusals: Record<
     string,
-    { act: (world: LogWorld) => Promise<unknown>; code: number; reason: string; says: string }
+    { act: (world: LogWorld) => Promise<unknown>; code: number; reason: string; expectedMessage: string }
   > = {
-    "a Run that does not exist": { act: (w) => w.snapshot("x"), code: 404, reason: "NotFound", says: '"x" not found' },
+    "a Run that does not exist": {
+      act: (w) => w.snapshot("x"),
+      code: 404,
+      reason: "NotFound",
+      expectedMessage: '"x" not found',
+    },
     "a Pod that is gone": {
       act: (w) => {
         w.deletePod("p1");
@@ -206,7 +211,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       },
       code: 409,
       reason: "Conflict",
-      says: "Pod p1 no longer exists",
+      expectedMessage: "Pod p1 no longer exists",
     },
     "a Pod that is gone, after the Run's end": {
       act: (w) => {
@@ -216,7 +221,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       },
       code: 409,
       reason: "Conflict",
-      says: "Pod p1 no longer exists",
+      expectedMessage: "Pod p1 no longer exists",
     },
     "another Pod of the same name": {
       act: (w) => {
@@ -225,7 +230,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       },
       code: 409,
       reason: "Conflict",
-      says: "Pod p1 no longer exists",
+      expectedMessage: "Pod p1 no longer exists",
     },
     "a chosen attempt whose Pod is gone": {
       act: (w) => {
@@ -234,7 +239,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       },
       code: 409,
       reason: "Conflict",
-      says: "Pod p0 no longer exists",
+      expectedMessage: "Pod p0 no longer exists",
     },
     "a node that does not answer": {
       act: (w) => {
@@ -243,13 +248,13 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       },
       code: 503,
       reason: "ServiceUnavailable",
-      says: "the node does not answer",
+      expectedMessage: "the node does not answer",
     },
     "a cursor that is none": {
       act: (w) => w.snapshot("a", { cursor: "x" }),
       code: 400,
       reason: "BadRequest",
-      says: "cursor",
+      expectedMessage: "cursor",
     },
     "a cursor of an earlier Run of the name": {
       act: async (w) => {
@@ -259,7 +264,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       },
       code: 410,
       reason: "Expired",
-      says: "another Run with the same name; retry without a cursor",
+      expectedMessage: "another Run with the same name; retry without a cursor",
     },
     "a cursor older than the file": {
       act: async (w) => {
@@ -269,17 +274,17 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       },
       code: 410,
       reason: "Expired",
-      says: "no longer contains the record that the cursor points to; retry without a cursor",
+      expectedMessage: "no longer contains the record that the cursor points to; retry without a cursor",
     },
   };
 
-  test.each(Object.entries(refusals))("refused: %s", async (_, { act, code, reason, says }) => {
+  test.each(Object.entries(refusals))("refused: %s", async (_, { act, code, reason, expectedMessage }) => {
     const error = (await act(busy(3)).then(
       () => expect.unreachable("it is not refused"),
       (thrown: unknown) => thrown,
     )) as StatusError;
     expect(error).toMatchObject({ name: "StatusError", status: { kind: "Status", status: "Failure", code, reason } });
-    expect(error.message).toContain(says);
+    expect(error.message).toContain(expectedMessage);
   });
 
   test("snapshots above the concurrency limit are asked to retry", async () => {

@@ -174,11 +174,11 @@ export class PodLog implements AgentLog {
 
   async *#stored(run: string, from: Position | undefined, sinceMs: number): AsyncGenerator<LogBatch> {
     const begun = this.#begun;
-    const goesOn = begun !== undefined && begun.at === from;
-    if (goesOn) this.#begun = undefined;
+    const continues = begun !== undefined && begun.at === from;
+    if (continues) this.#begun = undefined;
     const at = storedAtOf(from, sinceMs);
     const read = async () => new History(this.#options.open, at, await this.#isRestarted()).read();
-    for await (const lines of goesOn ? following(begun) : await read()) {
+    for await (const lines of continues ? following(begun) : await read()) {
       const last = lines.at(-1);
       if (last !== undefined) yield { lines: lines.filter((line) => line.run === run), end: last.end };
     }

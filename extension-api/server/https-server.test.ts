@@ -28,30 +28,37 @@ test("the API server gets the log on behalf of the user", async () => {
 });
 
 const stranger = makeCertificate("stranger-ca");
-const refused: Record<string, { client: Certificate | undefined; headers?: Record<string, string>; says: string }> = {
+const refused: Record<
+  string,
+  { client: Certificate | undefined; headers?: Record<string, string>; expectedMessage: string }
+> = {
   "forged headers on a connection without a certificate": {
     client: undefined,
     headers: { "x-remote-user": "admin", "x-remote-group": "system:masters" },
-    says: "only accepts requests through the Kubernetes API server",
+    expectedMessage: "only accepts requests through the Kubernetes API server",
   },
   "forged headers with a certificate of another authority": {
     client: makeCertificate("front-proxy-client", stranger),
-    says: "not signed by the aggregation layer's CA",
+    expectedMessage: "not signed by the aggregation layer's CA",
   },
   "forged headers with a certificate that signs itself": {
     client: makeCertificate("front-proxy-client"),
-    says: "not signed by the aggregation layer's CA",
+    expectedMessage: "not signed by the aggregation layer's CA",
   },
   "a certificate of the authority with a name that is not allowed": {
     client: makeCertificate("kube-scheduler", frontProxyCa),
-    says: "kube-scheduler is not an allowed client name for the aggregation layer",
+    expectedMessage: "kube-scheduler is not an allowed client name for the aggregation layer",
   },
-  "a right connection that names no user": { client: frontProxy, headers: {}, says: "does not identify a user" },
+  "a valid connection that names no user": {
+    client: frontProxy,
+    headers: {},
+    expectedMessage: "does not identify a user",
+  },
 };
 
 test.each(Object.entries(refused))(
   "identity headers are trusted only over verified aggregation mTLS: %s is rejected",
-  async (_, { client, headers, says }) => {
+  async (_, { client, headers, expectedMessage }) => {
     for (const asked of [path, `${path}?follow=true`, "/apis", "/openapi/v2", "/nothing"]) {
       const { code, status } = await api.ask(asked, { client, ...(headers && { headers }) });
       expect(code).toBe(401);
@@ -62,7 +69,7 @@ test.each(Object.entries(refused))(
         reason: "Unauthorized",
         code: 401,
       });
-      expect(status().message).toContain(says);
+      expect(status().message).toContain(expectedMessage);
     }
   },
 );
@@ -178,7 +185,7 @@ const failures: Record<string, { path: string; method?: string; code: number; re
   "another method": { path, method: "DELETE", code: 405, reason: "MethodNotAllowed" },
   "a parameter that is wrong": { path: `${path}?tailLines=0`, code: 400, reason: "BadRequest" },
   "a parameter that is given twice": { path: `${path}?attempt=1&attempt=2`, code: 400, reason: "BadRequest" },
-  "a parameter that nobody knows": { path: `${path}?tail=3`, code: 400, reason: "BadRequest" },
+  "an unknown parameter": { path: `${path}?tail=3`, code: 400, reason: "BadRequest" },
   "a cursor of another API": { path: `${path}?cursor=abc&follow=true`, code: 400, reason: "BadRequest" },
 };
 

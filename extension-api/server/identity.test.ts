@@ -33,7 +33,7 @@ test.each([
   ["another name", trusted("other"), config.allowedNames, headers],
   ["a certificate without a name, where there are names", trusted(undefined), config.allowedNames, headers],
   ["a certificate without a name, where every name is good", trusted(undefined), [], headers],
-  ["a request that names nobody", trusted("front-proxy"), config.allowedNames, {}],
+  ["a request that names no user", trusted("front-proxy"), config.allowedNames, {}],
 ])("refused: %s", (_, peer, allowedNames, sent) => {
   expect(() => callerOf(peer, sent, { ...config, allowedNames })).toThrow(expect.objectContaining({ code: 401 }));
 });

@@ -130,11 +130,11 @@ export const openApiV3 = {
     [path]: {
       get: {
         ...operation,
-        parameters: parameters.map(({ name, in: place, type, description }) => ({
+        parameters: parameters.map(({ name, in: location, type, description }) => ({
           name,
-          in: place,
+          in: location,
           description,
-          ...(place === "path" && { required: true }),
+          ...(location === "path" && { required: true }),
           schema: { type },
         })),
         responses: Object.fromEntries(

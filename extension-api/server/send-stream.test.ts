@@ -8,16 +8,16 @@ class Connection extends EventEmitter {
   destroyed = false;
   ended = false;
   text = "";
-  room: number;
+  capacity: number;
 
-  constructor(room: number) {
+  constructor(capacity: number) {
     super();
-    this.room = room;
+    this.capacity = capacity;
   }
 
   write(bytes: Uint8Array): boolean {
     this.text += Buffer.from(bytes).toString();
-    return --this.room > 0;
+    return --this.capacity > 0;
   }
 
   end(): void {
@@ -60,7 +60,7 @@ test("a stalled reader applies backpressure, and is cut off after a minute", asy
   const sent = sendStream(all, connection, clock, () => {});
   await clock.elapse(59_000);
   expect(source.read).toBe(2);
-  connection.room = 2;
+  connection.capacity = 2;
   connection.emit("drain");
   await clock.elapse(59_000);
   expect({ read: source.read, destroyed: connection.destroyed }).toEqual({ read: 4, destroyed: false });

@@ -68,27 +68,27 @@ test("without the ConfigMap no caller can be trusted, and the service does not s
   await expect(watch()).rejects.toThrow("there is no ConfigMap kube-system/extension-apiserver-authentication");
 });
 
-const faults: Record<string, { change: Record<string, string>; says: string }> = {
-  "no authority": { change: { "requestheader-client-ca-file": "" }, says: "runs without an aggregation layer" },
+const faults: Record<string, { change: Record<string, string>; message: string }> = {
+  "no authority": { change: { "requestheader-client-ca-file": "" }, message: "runs without an aggregation layer" },
   "no header for the user": {
     change: { "requestheader-username-headers": "[]" },
-    says: "the caller cannot be identified",
+    message: "the caller cannot be identified",
   },
   "a list that is none": {
     change: { "requestheader-allowed-names": "front" },
-    says: "requestheader-allowed-names is not a JSON array",
+    message: "requestheader-allowed-names is not a JSON array",
   },
   "a list of numbers": {
     change: { "requestheader-group-headers": "[1]" },
-    says: "requestheader-group-headers is not a JSON array",
+    message: "requestheader-group-headers is not a JSON array",
   },
 };
 
 test.each(Object.entries(faults))(
   "a ConfigMap with %s is rejected, and the error names the key",
-  (_, { change, says }) => {
+  (_, { change, message }) => {
     expect(() => parseRequestHeaders({ metadata: { ...metadata, uid: "uid" }, data: { ...data, ...change } })).toThrow(
-      says,
+      message,
     );
   },
 );

@@ -8,7 +8,7 @@ import { tokenReviews } from "./token-review.ts";
 /** An API server that knows one token and some permissions, and counts its requests. */
 function world() {
   const clock = new VirtualClock();
-  const rights = new Set(["call a"]);
+  const permissions = new Set(["call a"]);
   const asked: string[] = [];
   const state = { valid: true, down: false };
   const transport = {
@@ -22,7 +22,7 @@ function world() {
       const { verb, name, resource } = body.spec.resourceAttributes as Record<string, string>;
       expect(body.spec).toMatchObject({ user: "ada", groups: ["team"] });
       expect(resource).toBe("runs");
-      return { status: { allowed: rights.has(`${verb} ${name}`), reason: "no role" } };
+      return { status: { allowed: permissions.has(`${verb} ${name}`), reason: "no role" } };
     },
   } as unknown as Transport;
   const access = new AccessControl({ transport, clock, authenticate: tokenReviews(transport) });
@@ -34,7 +34,7 @@ function world() {
       return error instanceof StatusError ? error.code : String(error);
     }
   };
-  return { clock, rights, asked, state, access, call };
+  return { clock, permissions, asked, state, access, call };
 }
 
 test("the token and the separate permission to call are each reviewed once for several seconds of calls", async () => {
@@ -48,12 +48,12 @@ test("the token and the separate permission to call are each reviewed once for s
 });
 
 test("a revoked permission or token stops working within seconds", async () => {
-  const { call, rights, state, clock } = world();
+  const { call, permissions, state, clock } = world();
   expect(await call("a")).toBe(200);
-  rights.clear();
+  permissions.clear();
   clock.advance(5000);
   expect(await call("a")).toBe(403);
-  rights.add("call a");
+  permissions.add("call a");
   clock.advance(1000);
   expect(await call("a")).toBe(200);
   state.valid = false;

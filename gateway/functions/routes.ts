@@ -9,7 +9,7 @@ import { passAnswer } from "./pass-answer.ts";
 
 export interface FunctionRouteDeps {
   readonly access: AccessControl;
-  readonly places: FunctionEndpoints;
+  readonly functionEndpoints: FunctionEndpoints;
   readonly agents: AgentPools;
   readonly random: Random;
 }
@@ -37,12 +37,12 @@ const withheld = new Set([
 
 /** Adds the routes that call functions and list the ready functions. */
 export function addFunctionRoutes(gateway: FastifyInstance, deps: FunctionRouteDeps): void {
-  const { access, places } = deps;
+  const { access, functionEndpoints } = deps;
   const root = "/v1/namespaces/:namespace/functions";
 
   gateway.get<Named>(root, async ({ requester, params: { namespace } }) => {
     await access.demand(requester, "list", { namespace });
-    return { items: places.list(namespace) };
+    return { items: functionEndpoints.list(namespace) };
   });
   // Runs before the body is read, so that a user without permission cannot hold a slot by sending the body slowly.
   const onRequest = ({ requester, params: { namespace, name } }: FastifyRequest<Named>) =>
@@ -59,22 +59,22 @@ export function addFunctionRoutes(gateway: FastifyInstance, deps: FunctionRouteD
 
 /** Forwards a request to the agent that hosts the function, and relays its response. */
 async function pass(
-  { places, agents, random }: FunctionRouteDeps,
+  { functionEndpoints, agents, random }: FunctionRouteDeps,
   request: FastifyRequest<Named>,
   reply: FastifyReply,
   path: string,
 ): Promise<void> {
   const { namespace, name } = request.params;
-  const place = await places.find(namespace, name);
+  const endpoint = await functionEndpoints.find(namespace, name);
   const id = request.headers[callIdHeader] ?? random.uuid();
   const headers: Record<string, string | string[]> = { [callIdHeader]: id };
   for (const [key, value] of Object.entries(request.raw.headersDistinct)) {
     if (value !== undefined && !withheld.has(key)) headers[key] = value;
   }
   const body = request.body instanceof Buffer ? request.body : null;
-  const asked = { method: request.method, path: `/runs/${place.runUid}/${path}`, headers, body };
+  const asked = { method: request.method, path: `/runs/${endpoint.runUid}/${path}`, headers, body };
   const begun = Promise.withResolvers<void>();
-  agents.send(place, asked, passAnswer(reply, id, begun));
+  agents.send(endpoint, asked, passAnswer(reply, id, begun));
   await begun.promise.catch((error: unknown) => {
     const message = `the Pod of function ${name} did not respond; the call may or may not have started`;
     // No Retry-After: it would invite HTTP libraries to repeat a call that may have started.

@@ -129,12 +129,12 @@ test("an expired key is rejected and removed by the next replica, and a valid ke
   const deps = { client, clock, installation };
   await publishKey({ ...deps, clock: { ...clock, now: () => 0 } }, "gateway", "old", "AA");
   expect(await callerKeys(deps)("AA")).toBeUndefined();
-  const told = async () => {
+  const reported = async () => {
     await publishKey(deps, "gateway", "new", "BB");
     return client.of(configMaps).get({ namespace: "default", name: "k-gateway-keys" });
   };
-  const first = await told();
-  expect([Object.keys(first.data ?? {}), await callerKeys(deps)("BB"), await told()]).toEqual([
+  const first = await reported();
+  expect([Object.keys(first.data ?? {}), await callerKeys(deps)("BB"), await reported()]).toEqual([
     ["new"],
     "gateway",
     first,

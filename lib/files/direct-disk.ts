@@ -44,7 +44,7 @@ const pooled = {
 class DirectHandle implements Handle {
   /** -1 after closing, because the descriptor may then be reused for another file. */
   fd: number;
-  #underWay: Promise<unknown> | undefined;
+  #inFlight: Promise<unknown> | undefined;
 
   constructor(fd: number) {
     this.fd = fd;
@@ -83,12 +83,12 @@ class DirectHandle implements Handle {
   async close(): Promise<void> {
     const { fd } = this;
     this.fd = -1;
-    if (this.#underWay !== undefined) await this.#underWay;
+    if (this.#inFlight !== undefined) await this.#inFlight;
     if (fd >= 0) fs.closeSync(fd);
   }
 
   #track<T>(work: Promise<T>): Promise<T> {
-    this.#underWay = Promise.allSettled([this.#underWay, work]).then(() => {});
+    this.#inFlight = Promise.allSettled([this.#inFlight, work]).then(() => {});
     return work;
   }
 }

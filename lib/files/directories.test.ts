@@ -36,10 +36,10 @@ test("a Run without a workspace has separate directories for its work and the ag
 test("a Run with a workspace runs in it, and the agent's files are next to it", () => {
   const layout = runLayout(root, { runUid: "u1", attempt: 1, workspace: "ci-build" });
   expect(layout.workingDirectory).toBe("/workspace/persistent/ci-build");
-  const { root: _, workspace, workingDirectory, ...ours } = layout;
+  const { root: _, workspace, workingDirectory, ...owned } = layout;
   expect(workspace).toEqual(workspaceLayout(root, "ci-build"));
   expect(workspace?.uidMarker).toBe("/workspace/.kruntimes/persistent/ci-build/workspace-uid");
-  for (const path of Object.values(ours))
+  for (const path of Object.values(owned))
     expect(path).toMatch(/^\/workspace\/\.kruntimes\/(persistent\/ci-build|runs\/u1)/);
   expect(layout.attemptDirectory).toBe("/workspace/.kruntimes/runs/u1/1");
 });

@@ -71,15 +71,15 @@ test("if one entry cannot be removed, waits for its siblings before closing thei
 });
 
 /** Removes the tree in a process that, like the agent, lacks root's ability to override file modes. */
-function removeWithoutRights(): void {
+function removeWithoutPermissions(): void {
   const module = fileURLToPath(new URL("system-files.ts", import.meta.url));
   const program = `
     import { openSystemFiles } from ${JSON.stringify(module)};
     await (await openSystemFiles(${JSON.stringify(root)})).remove(${JSON.stringify(`${root}/tree`)});
   `;
   const node = [process.execPath, "--input-type=module", "--eval", program];
-  const withoutRights = ["setpriv", "--bounding-set=-dac_override,-dac_read_search", ...node];
-  const [command = "", ...args] = process.getuid?.() === 0 ? withoutRights : node;
+  const withoutPermissions = ["setpriv", "--bounding-set=-dac_override,-dac_read_search", ...node];
+  const [command = "", ...args] = process.getuid?.() === 0 ? withoutPermissions : node;
   execFileSync(command, args, { stdio: "pipe" });
 }
 
@@ -99,7 +99,7 @@ test("removes entries whose modes deny access to their owner", () => {
       cwd: join(root, "tree"),
     },
   );
-  removeWithoutRights();
+  removeWithoutPermissions();
   expectOnlyTheOther();
 });
 

@@ -20,16 +20,18 @@ test.each([
 test("repeats the warning, because Events expire", async () => {
   const clock = new VirtualClock();
   const stop = new AbortController();
-  const told: string[] = [];
-  const recorder = { event: (_about: unknown, type: string, reason: string) => void told.push(`${type} ${reason}`) };
+  const reported: string[] = [];
+  const recorder = {
+    event: (_about: unknown, type: string, reason: string) => void reported.push(`${type} ${reason}`),
+  };
   const about = { apiVersion: "v1", kind: "Pod", name: "p" };
   const end = clock.now() + warnBeforeMs + 90 * 60_000;
   void warnOfExpiry(use, () => end, about, { recorder, clock, signal: stop.signal });
   await clock.elapse(60 * 60_000);
-  expect(told).toEqual([]);
+  expect(reported).toEqual([]);
   await clock.elapse(120 * 60_000);
-  expect(told).toEqual(["Warning CertificateExpiring", "Warning CertificateExpiring"]);
+  expect(reported).toEqual(["Warning CertificateExpiring", "Warning CertificateExpiring"]);
   stop.abort();
   await clock.elapse(600 * 60_000);
-  expect(told).toHaveLength(2);
+  expect(reported).toHaveLength(2);
 });

@@ -13,7 +13,7 @@ export interface CertificateFiles {
 }
 
 /** How often the files are checked, in milliseconds. The kubelet takes up to a minute to replace them. */
-const lookAgainMs = 10_000;
+const recheckIntervalMs = 10_000;
 
 /** @throws Error if a file cannot be read or is not a certificate, or if the key does not match the certificate */
 export async function readKeyPair(files: CertificateFiles): Promise<KeyPair> {
@@ -60,7 +60,7 @@ export async function followKeyPair(
 ): Promise<void> {
   let current = first;
   while (!signal.aborted) {
-    await sleep(clock, lookAgainMs, signal);
+    await sleep(clock, recheckIntervalMs, signal);
     if (signal.aborted) return;
     try {
       const pair = await readKeyPair(files);

@@ -94,7 +94,7 @@ function begin(port: number, text: string): { readonly answered: Promise<string>
 test("unfinished bodies leave capacity for others, and a request over budget is asked to retry", async () => {
   const routes: Routes = { "POST /echo": ({ body }) => ({ status: 200, body: `${body.length}` }) };
   const mebibyte = 1024 * 1024;
-  const server = await serve(routes, { maxBodyBytes: mebibyte, bodyRoomBytes: 4 * mebibyte });
+  const server = await serve(routes, { maxBodyBytes: mebibyte, bodyBudgetBytes: 4 * mebibyte });
   const unfinished = `POST /echo HTTP/1.1\r\nhost: a\r\ncontent-length: ${mebibyte}\r\n\r\n${"x".repeat(mebibyte - 1)}`;
   const held = Array.from({ length: 12 }, () => begin(server.port, unfinished));
   const answers: string[] = [];
@@ -220,19 +220,19 @@ test("with a client CA, only serves clients that it signed, and the CA can be re
   const own = makeCertificate("server", authority);
   const [caller, other] = [makeCertificate("api-server", callers), makeCertificate("api-server", others)];
   let answered = 0;
-  const told: unknown[] = [];
+  const reported: unknown[] = [];
   const server = await serve(
     { "GET /healthz": () => ({ status: 200, body: `${answered++}` }) },
     {
       tls: { ...own, clientCa: callers.cert },
-      logger: { ...silentLogger, info: (message) => void told.push(message) },
+      logger: { ...silentLogger, info: (message) => void reported.push(message) },
     },
   );
   expect(await answerTo(server.port, authority, caller)).toBe(200);
   expect(await answerTo(server.port, authority)).toMatch(/^(ERR_SSL|ECONNRESET)/);
   expect(await answerTo(server.port, authority, other)).toMatch(/^(ERR_SSL|ECONNRESET)/);
   expect(answered).toBe(1);
-  expect(told).toContain("rejected a client during the TLS handshake");
+  expect(reported).toContain("rejected a client during the TLS handshake");
   server.useKeyPair({ ...own, clientCa: others.cert });
   expect(await answerTo(server.port, authority, other)).toBe(200);
   expect(await answerTo(server.port, authority, caller)).toMatch(/^(ERR_SSL|ECONNRESET)/);

@@ -42,7 +42,7 @@ export interface ServeOptions {
   /** Largest body of a request in bytes; default 0, no body. */
   readonly maxBodyBytes?: number;
   /** The budget for all request bodies in progress, in bytes. Default: twice the largest body. Requests beyond it get a 503. */
-  readonly bodyRoomBytes?: number;
+  readonly bodyBudgetBytes?: number;
   /**
    * The maximum number of connections. Default: 200. At the limit, connections without a complete request in progress are
    * closed.
@@ -66,7 +66,7 @@ const slowestReaderMs = 30_000;
 /** Starts a small HTTP server for probes, metrics and admission reviews. It matches exact paths and buffers whole bodies. */
 export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
   const { routes, logger, tls, maxBodyBytes = 0 } = options;
-  const bodyBudget = new ByteBudget(options.bodyRoomBytes ?? 2 * maxBodyBytes);
+  const bodyBudget = new ByteBudget(options.bodyBudgetBytes ?? 2 * maxBodyBytes);
   let closing = false;
   const listener = (request: IncomingMessage, response: ServerResponse) => {
     answerTo(request, response).then(

@@ -4,12 +4,12 @@ import { filesystemDescriptor } from "./filesystem/descriptor.ts";
 import { s3Descriptor } from "./s3/descriptor.ts";
 
 /** All drivers that a Runtime can name. */
-export const places: Readonly<Record<ArtifactStoreSpec["driver"], StoreDescriptor>> = {
+export const storeDescriptors: Readonly<Record<ArtifactStoreSpec["driver"], StoreDescriptor>> = {
   Filesystem: filesystemDescriptor,
   S3: s3Descriptor,
 };
 
 /** Returns the configuration that a Runtime's agent needs to reach its store, or undefined if the Runtime has no store. */
 export function storeAccess(store: ArtifactStoreSpec | undefined): StoreAccess | undefined {
-  return store && places[store.driver].access(store);
+  return store && storeDescriptors[store.driver].access(store);
 }

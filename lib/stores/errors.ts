@@ -29,8 +29,8 @@ export async function blameStore<T>(call: () => Promise<T>): Promise<T> {
 export const missingError = (path: string) =>
   new ArtifactMissingError(`nothing is stored at ${path}; the Run that produced the artifact may have been deleted`);
 
-/** @param where the artifact's location; `ours` is the location that this Runtime uses instead */
-export const otherStoreError = (where: string, ours: string) =>
+/** @param where the artifact's location; `ownLocation` is the location that this Runtime uses instead */
+export const otherStoreError = (where: string, ownLocation: string) =>
   new ArtifactInvalidError(
-    `the artifact is ${where}, but this Runtime uses ${ours}; configure both Runtimes with the same artifactStore`,
+    `the artifact is ${where}, but this Runtime uses ${ownLocation}; configure both Runtimes with the same artifactStore`,
   );

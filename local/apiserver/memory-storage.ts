@@ -176,8 +176,8 @@ export function createMemoryStorage(historyLength: number, restored?: Restored):
 /** Returns the index of the first namespace that may have objects after a position. */
 function firstNamespace({ namespaces }: Shelf, after: { readonly namespace: string } | undefined): number {
   if (after === undefined) return 0;
-  const behind = namespaces.indexAfter(after.namespace);
-  return namespaces.at(behind - 1) === after.namespace ? behind - 1 : behind;
+  const nextNamespace = namespaces.indexAfter(after.namespace);
+  return namespaces.at(nextNamespace - 1) === after.namespace ? nextNamespace - 1 : nextNamespace;
 }
 
 function firstAfter(history: readonly Change[], revision: number): number {

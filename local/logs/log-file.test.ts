@@ -20,7 +20,7 @@ test("output printed before a process reports its end on another channel is avai
   });
   const ended = new Promise((resolve) => child.once("close", resolve));
   let text = "";
-  const told = new Promise<{ before: number; after: number }>((resolve) => {
+  const reported = new Promise<{ before: number; after: number }>((resolve) => {
     child.stdio[3]?.on("data", async (part: Buffer) => {
       text += part;
       if (!text.includes("over")) return;
@@ -34,7 +34,7 @@ test("output printed before a process reports its end on another channel is avai
   writeFileSync(go, "");
   const limit = performance.now() + 10_000;
   while (!existsSync(done) && performance.now() < limit);
-  expect(await told).toEqual({ before: 0, after: 40_000 });
+  expect(await reported).toEqual({ before: 0, after: 40_000 });
   await ended;
   rmSync(directory, { recursive: true });
 });

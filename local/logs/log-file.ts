@@ -23,20 +23,20 @@ class SystemLogFile implements LogFile {
 
   constructor(path: string) {
     this.#path = path;
-    this.#goOn();
+    this.#resume();
   }
 
   start(): number {
-    return this.#goOn()[0]?.start ?? 0;
+    return this.#resume()[0]?.start ?? 0;
   }
 
   size(): number {
-    const last = this.#goOn().at(-1);
+    const last = this.#resume().at(-1);
     return last === undefined ? 0 : last.start + last.size();
   }
 
   async read(from: number, to: number): Promise<Buffer> {
-    const segments = this.#goOn();
+    const segments = this.#resume();
     const parts: Buffer[] = [];
     for (const [index, segment] of segments.entries()) {
       const end = Math.min(to, segments[index + 1]?.start ?? Number.POSITIVE_INFINITY);
@@ -57,7 +57,7 @@ class SystemLogFile implements LogFile {
   }
 
   /** Returns the files that the node currently retains. After the Pod is deleted, it returns the files that were open. */
-  #goOn(): readonly Segment[] {
+  #resume(): readonly Segment[] {
     if (this.#closed) throw new Error("the log file is closed");
     const growing = statSync(this.#path, { throwIfNoEntry: false })?.ino;
     if (growing === undefined || growing === this.#segments.at(-1)?.inode) return this.#segments;

@@ -60,14 +60,14 @@ test("a follower gets each line once across rotations, and so does a backward re
       append(files, 1, 1);
       const log = open();
       const followed: number[] = [];
-      let place: string | undefined;
+      let position: string | undefined;
       let printed = 1;
       for (const step of steps) {
         append(files, printed + 1, printed + step);
         printed += step;
-        for await (const { lines, end } of log.forwards(anything, place)) {
+        for await (const { lines, end } of log.forwards(anything, position)) {
           followed.push(...lines.map(({ text }) => numberOf(text)));
-          place = end;
+          position = end;
         }
       }
       expect(followed).toEqual(steps.length === 0 ? [] : range(1, printed));
@@ -87,12 +87,12 @@ test("a discarded position cannot be resumed, and a reader that was there gets t
   const files = new FileLines(limits);
   append(files, 1, 3);
   const log = open();
-  const place = await log.end();
-  expect(await log.has(place)).toBe(true);
+  const position = await log.end();
+  expect(await log.has(position)).toBe(true);
   append(files, 4, 500);
-  expect(await log.has(place)).toBe(false);
+  expect(await log.has(position)).toBe(false);
   expect(await log.has("0")).toBe(false);
-  const left = await numbers(log, place);
+  const left = await numbers(log, position);
   expect(left).toEqual(range(left[0] ?? 0, 500));
   expect(left[0]).toBeGreaterThan(400);
   await log.close();
@@ -113,13 +113,13 @@ test("after a node restart, the log continues and its positions stay valid", asy
   const before = new FileLines(limits);
   append(before, 1, 15);
   const first = open();
-  const place = await first.end();
+  const position = await first.end();
   await first.close();
   before.close();
   const after = new FileLines(limits);
   append(after, 16, 25);
   const log = open();
-  expect(await numbers(log, place)).toEqual(range(16, 25));
+  expect(await numbers(log, position)).toEqual(range(16, 25));
   await log.close();
   after.close();
 });

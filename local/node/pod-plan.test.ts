@@ -62,42 +62,42 @@ test("maps Pod paths to local directories, in flags and variables", () => {
   expect(plan.directories).toEqual(["/state/pods/u1/workspace", "/state/pods/u1/socket", "/state/claims/ns/store"]);
 });
 
-const failures: Record<string, { change: (pod: Pod) => void; want: PlanFailure["reason"]; says: string }> = {
+const failures: Record<string, { change: (pod: Pod) => void; want: PlanFailure["reason"]; expectedMessage: string }> = {
   "a claim that does not exist is waited for": {
     change: () => {},
     want: "ClaimNotFound",
-    says: 'persistentvolumeclaim "store" not found; create it',
+    expectedMessage: 'persistentvolumeclaim "store" not found; create it',
   },
-  "a volume that needs a real node is refused": {
+  "a volume that needs a real node is rejected": {
     change: (made) => {
       made.spec.volumes = [{ name: "disk", nfs: { server: "x" } }];
     },
     want: "UnsupportedVolume",
-    says: "does not support nfs",
+    expectedMessage: "does not support nfs",
   },
-  "a Secret of the template's own is refused": {
+  "a Secret added by the template is rejected": {
     change: (made) => {
       made.spec.volumes = [{ name: "mine", secret: { secretName: "x" } }];
     },
     want: "UnsupportedVolume",
-    says: "does not support secret",
+    expectedMessage: "does not support secret",
   },
-  "a directory of a node as workspace is refused": {
+  "a node directory as the workspace is rejected": {
     change: (made) => {
       made.spec.volumes = [{ name: "workspace", hostPath: { path: "/srv" } }];
     },
     want: "UnsupportedVolume",
-    says: "does not support hostPath; use emptyDir",
+    expectedMessage: "does not support hostPath; use emptyDir",
   },
-  "a container that needs its image is refused": {
+  "a container that needs its image is rejected": {
     change: (made) => {
       made.spec.volumes = [];
       made.spec.containers.push({ name: "db", image: "postgres" });
     },
     want: "UnsupportedContainer",
-    says: 'container "db"',
+    expectedMessage: 'container "db"',
   },
-  "a variable that only the kubelet knows is refused": {
+  "a variable that only the kubelet knows is rejected": {
     change: (made) => {
       made.spec.volumes = [];
       made.spec.containers[0]?.volumeMounts?.splice(0);
@@ -107,14 +107,14 @@ const failures: Record<string, { change: (pod: Pod) => void; want: PlanFailure["
       });
     },
     want: "UnsupportedVariable",
-    says: "variable X",
+    expectedMessage: "variable X",
   },
 };
 
-test.each(Object.entries(failures))("%s", (_, { change, want, says }) => {
+test.each(Object.entries(failures))("%s", (_, { change, want, expectedMessage }) => {
   const failure = planPod(pod(change), layout, new Set()) as PlanFailure;
   expect(failure.reason).toBe(want);
-  expect(failure.message).toContain(says);
+  expect(failure.message).toContain(expectedMessage);
 });
 
 test("the error names a state directory whose path is too long for a socket", () => {

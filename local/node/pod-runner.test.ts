@@ -15,10 +15,10 @@ class Doubles implements Processes {
   readonly started: Started[] = [];
   readonly endedPods: { except: readonly number[] }[] = [];
   /** When true, the machine cannot start or list processes. */
-  trouble = false;
+  isFailing = false;
 
   start(request: StartRequest): Process {
-    if (this.trouble) throw new Error("EMFILE: too many open files");
+    if (this.isFailing) throw new Error("EMFILE: too many open files");
     let end: (how: string) => void = () => {};
     const ended = new Promise<string>((resolve) => {
       end = resolve;
@@ -40,7 +40,7 @@ class Doubles implements Processes {
   }
 
   async endPod(_: string, except: ReadonlySet<number> = new Set()): Promise<void> {
-    if (this.trouble) throw new Error("EMFILE: too many open files");
+    if (this.isFailing) throw new Error("EMFILE: too many open files");
     this.endedPods.push({ except: [...except] });
   }
 
@@ -132,23 +132,23 @@ test("the restart delay resets after a process has run for ten minutes", async (
 
 test("if no process can be started, retries with a growing delay and reports why", async () => {
   const processes = new Doubles();
-  processes.trouble = true;
+  processes.isFailing = true;
   const { clock, runner } = start(processes);
   await clock.elapse(500);
   expect(runner.containerStatuses()[1]).toMatchObject({
     state: { waiting: { message: "could not be started: EMFILE: too many open files" } },
   });
-  processes.trouble = false;
+  processes.isFailing = false;
   await clock.elapse(30_000);
   expect([processes.count("agent"), processes.count("executor")]).toEqual([1, 1]);
 });
 
 test("an executor is restarted even if its programs could not be listed", async () => {
   const { clock, processes } = start();
-  processes.trouble = true;
+  processes.isFailing = true;
   processes.last("executor").end("signal SIGKILL");
   await clock.settle();
-  processes.trouble = false;
+  processes.isFailing = false;
   await clock.elapse(1000);
   expect(processes.count("executor")).toBe(2);
 });

@@ -1,7 +1,7 @@
 import { errorMessage } from "#api/error-message.ts";
 import { jsonEqual } from "#api/json.ts";
 import { keyOf } from "#api/meta.ts";
-import { lookAgainMs } from "#controllers/behind.ts";
+import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { createController } from "#kube/controller.ts";
 import { createInformer } from "#kube/informer.ts";
@@ -86,7 +86,7 @@ export function createReplicaSetController(deps: ReplicaSetControllerDeps): Repl
     const isSettled = planned.create === 0 && planned.remove.length === 0;
     const { create, remove } = isSettled ? planned : await confirmed(set, planned);
     // A Pod that the caches have not seen can be deleted without any event.
-    const isBehind = create < planned.create || remove.length < planned.remove.length;
+    const isCacheStale = create < planned.create || remove.length < planned.remove.length;
 
     const failure =
       (await attempt("FailedCreate", () => createPods(set, create))) ??
@@ -94,7 +94,7 @@ export function createReplicaSetController(deps: ReplicaSetControllerDeps): Repl
     const time = `${new Date(clock.now()).toISOString().slice(0, 19)}Z`;
     await writeStatus(set, withFailure(status, failure, time));
     if (failure !== undefined) return retry(failure.error);
-    if (isBehind) return after(lookAgainMs, "the caches are behind");
+    if (isCacheStale) return after(recheckIntervalMs, "the caches are behind");
     return nextAvailableMs === undefined ? done : after(nextAvailableMs, "minReadySeconds");
   }
 

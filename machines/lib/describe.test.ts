@@ -161,7 +161,7 @@ test("branches of one event are distinguished by their number", () => {
   const fail = transitions.filter(({ event, from }) => event === "FAIL" && from === "Running");
   expect(fail.map(({ id, guard, to }) => ({ id, guard, to }))).toEqual([
     { id: "Running FAIL 1", guard: "retryAllowed", to: "Pending" },
-    { id: "Running FAIL 2", guard: "ranOutOfTime", to: "Timeout" },
+    { id: "Running FAIL 2", guard: "timedOut", to: "Timeout" },
     { id: "Running FAIL 3", guard: undefined, to: "Failed" },
   ]);
 });

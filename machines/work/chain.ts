@@ -3,7 +3,7 @@
  * phases.
  */
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { isActive, mustStartAnother, sumOfSteps } from "../derive.ts";
+import { hasStepToStart, isActive, sumOfSteps } from "../derive.ts";
 import { causeOf, type OutputsFailedReason, outputsFailedReasons, skipWaiting } from "../job-status.ts";
 import { write } from "../lib/write.ts";
 import { cannotStartReasons } from "../step-status.ts";
@@ -35,7 +35,7 @@ export const chainGuards = {
   aStepIsActive: ({ context }: Of) => (context.status.steps ?? []).some(isActive),
   noStepIsActive: ({ context }: Of) => !(context.status.steps ?? []).some(isActive),
   /** No step is active, and another step that needs the files has yet to start. */
-  mustStartAnother: ({ context }: Of) => mustStartAnother(context.status.steps ?? []),
+  hasStepToStart: ({ context }: Of) => hasStepToStart(context.status.steps ?? []),
 };
 
 /** Returns the transitions that leave Running when the steps end. */
@@ -72,7 +72,7 @@ export function followsSteps<Fields extends WithSteps>({
       meta: { writer: "controller", reason: outputsFailedReasons },
     },
     WORKSPACE_LOST: {
-      guard: "mustStartAnother",
+      guard: "hasStepToStart",
       target: "Failed",
       actions: write(giveUp, { reason: "WorkspaceLost" }),
       description:

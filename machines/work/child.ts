@@ -20,7 +20,7 @@ type Of = { readonly context: { readonly status: { readonly startTime?: string; 
 
 export const childGuards = {
   /** The child was recorded as existing, so it must have been deleted. */
-  wasSeen: ({ context }: Of) => context.status.startTime !== undefined,
+  childWasObserved: ({ context }: Of) => context.status.startTime !== undefined,
   /** Not every name has been tried. */
   hasNamesLeft: ({ context }: Of) => hasNamesLeft(context.status),
 };
@@ -58,7 +58,7 @@ export function followsChild<Fields extends object, Name extends object, const C
     },
     CHILD_MISSING: [
       {
-        guard: "wasSeen",
+        guard: "childWasObserved",
         target: "Failed",
         actions: write(failDeleted),
         description: "The child object was deleted before it finished.",
@@ -73,7 +73,7 @@ export function followsChild<Fields extends object, Name extends object, const C
     ],
     NAME_TAKEN: [
       {
-        guard: "wasSeen",
+        guard: "childWasObserved",
         target: "Failed",
         actions: write(fail, { reason: "ChildDeleted" }),
         description:

@@ -31,7 +31,7 @@ export function createDrain(
   drainMs: number,
 ): Drain {
   const { client, clock, logger, self } = deps;
-  let underWay: Promise<string> | undefined;
+  let inFlight: Promise<string> | undefined;
   let confirmed: Drain["confirmed"];
 
   async function wish(): Promise<Wish> {
@@ -81,10 +81,10 @@ export function createDrain(
       return confirmed;
     },
     request() {
-      underWay ??= drain().finally(() => {
-        underWay = undefined;
+      inFlight ??= drain().finally(() => {
+        inFlight = undefined;
       });
-      return underWay;
+      return inFlight;
     },
   };
 }

@@ -31,16 +31,16 @@ test("parses the flags that the pool writes into a Pod template", () => {
   expect(parse().drainMs).toBe(300_000);
 });
 
-const wrong: Record<string, { change: Record<string, string | undefined>; says: string }> = {
-  "a missing flag": { change: { socket: undefined }, says: "--socket is required" },
-  "an unknown flag": { change: { sokcet: "x" }, says: "--socket" },
-  "a drain timeout that is none": { change: { "drain-timeout": "soon" }, says: "use a value such as 5m" },
-  "a capacity that is no JSON": { change: { capacity: "2" }, says: 'use a value such as {"runs":2}' },
-  "a capacity of halves": { change: { capacity: '{"runs":0.5}' }, says: 'use a value such as {"runs":2}' },
+const wrong: Record<string, { change: Record<string, string | undefined>; message: string }> = {
+  "a missing flag": { change: { socket: undefined }, message: "--socket is required" },
+  "an unknown flag": { change: { sokcet: "x" }, message: "--socket" },
+  "a drain timeout that is none": { change: { "drain-timeout": "soon" }, message: "use a value such as 5m" },
+  "a capacity that is no JSON": { change: { capacity: "2" }, message: 'use a value such as {"runs":2}' },
+  "a capacity of halves": { change: { capacity: '{"runs":0.5}' }, message: 'use a value such as {"runs":2}' },
 };
 
-test.each(Object.entries(wrong))("rejects %s with advice", (_, { change, says }) => {
-  expect(() => parse(change)).toThrow(says);
+test.each(Object.entries(wrong))("rejects %s with advice", (_, { change, message }) => {
+  expect(() => parse(change)).toThrow(message);
 });
 
 test("rejects a Pod without its own identity", () => {

@@ -284,7 +284,7 @@ const wrongRefs: Record<string, { change: (ref: ArtifactRef) => ArtifactRef; mes
     }),
     message: /on claim x/,
   },
-  "a file said to be a directory": { change: (ref) => ({ ...ref, type: "Directory" }), message: /archive is damaged/ },
+  "a file declared as a directory": { change: (ref) => ({ ...ref, type: "Directory" }), message: /archive is damaged/ },
 };
 
 test.each(Object.entries(wrongRefs))("refused: %s", async (_, { change, message }) => {

@@ -86,8 +86,8 @@ async function stageOne(
   if (violation !== undefined) throw new ArtifactInvalidError(`${violation.message}; ${violation.advice}`);
   const destination = `${layout.workingDirectory}/${path}`;
   const existing = await files.stat(destination);
-  const ours = existing !== undefined && (await stagedBy(files, layout.staged, path, owner));
-  if (existing !== undefined && !ours) {
+  const isOwned = existing !== undefined && (await stagedBy(files, layout.staged, path, owner));
+  if (existing !== undefined && !isOwned) {
     if (existing.kind !== ref.type) throw occupied(existing);
     if (ref.type === "File") {
       if (existing.sizeBytes === ref.sizeBytes && (await fileDigest(files, destination)) === ref.digest) return;
@@ -103,7 +103,7 @@ async function stageOne(
   if (ref.type === "Directory") {
     await files.makeDirectory(complete, 0o750);
     await unpack(files, received, complete, limits, signal);
-    if (existing !== undefined && !ours) {
+    if (existing !== undefined && !isOwned) {
       if (await sameTree(files, complete, destination, limits)) return;
       throw occupied(existing);
     }

@@ -84,10 +84,10 @@ export function withStallTimeout(store: ArtifactStore, { clock, signal, stallMs,
 }
 
 /** Passes the bytes through, and reports progress for each chunk that is requested. */
-async function* watched(bytes: AsyncIterable<Uint8Array>, tell: () => void): AsyncGenerator<Uint8Array> {
+async function* watched(bytes: AsyncIterable<Uint8Array>, onProgress: () => void): AsyncGenerator<Uint8Array> {
   for await (const chunk of bytes) {
-    tell();
+    onProgress();
     yield chunk;
-    tell();
+    onProgress();
   }
 }

@@ -52,7 +52,7 @@ const cases: [string, Partial<Command>, object, "spawned" | "forked"][] = [
   ],
   ["no other descriptor of its pipes", script(ownPipes), { output: "1\n2\n" }, "spawned"],
   ["nothing to read", script("readlink /proc/$$/fd/0"), { output: "/dev/null\n" }, "spawned"],
-  ["a session of its own", script('[ "$(cut -d" " -f5,6 /proc/$$/stat)" = "$$ $$" ]'), { code: 0 }, "spawned"],
+  ["a separate session", script('[ "$(cut -d" " -f5,6 /proc/$$/stat)" = "$$ $$" ]'), { code: 0 }, "spawned"],
   ["its name and its directory", script("echo $0; pwd"), { output: `sh\n${directory}\n` }, "spawned"],
   [
     "its variables and no others",
@@ -74,7 +74,7 @@ const cases: [string, Partial<Command>, object, "spawned" | "forked"][] = [
   ["no PATH", { file: "true", env: {} }, { code: 0 }, "forked"],
   ["a script without #!", { file: "./bare", input: true }, { output: "bare\n" }, "forked"],
   ["no program", { file: "none" }, { error: "ENOENT" }, "forked"],
-  ["no right to execute", { file: "./closed" }, { error: "EACCES" }, "forked"],
+  ["no execute permission", { file: "./closed" }, { error: "EACCES" }, "forked"],
   ["no directory", { workingDir: "/none" }, { error: "ENOENT" }, "forked"],
   ["a zero byte", script("true\0; false"), { error: "ERR_INVALID_ARG_VALUE" }, "forked"],
   ["an argument that is too long", script("x".repeat(200_000)), { error: "E2BIG" }, "forked"],

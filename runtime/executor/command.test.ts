@@ -12,18 +12,18 @@ test("accepts an interpreter by name, or a command word by word", () => {
   });
 });
 
-const bad: Record<string, { args: string[]; says: string }> = {
-  "no socket": { args: ["--interpreter=bash"], says: "--socket=PATH is required" },
-  "an empty socket": { args: ["--socket=", "--interpreter=bash"], says: "--socket=PATH is required" },
+const bad: Record<string, { args: string[]; message: string }> = {
+  "no socket": { args: ["--interpreter=bash"], message: "--socket=PATH is required" },
+  "an empty socket": { args: ["--socket=", "--interpreter=bash"], message: "--socket=PATH is required" },
   "nothing to run scripts": {
     args: ["--socket=/s"],
-    says: "--interpreter or --command is required; supported interpreters: bash, python, node",
+    message: "--interpreter or --command is required; supported interpreters: bash, python, node",
   },
-  "an unknown interpreter": { args: ["--socket=/s", "--interpreter=perl"], says: "unknown --interpreter=perl" },
-  both: { args: ["--socket=/s", "--interpreter=bash", "--command=sh"], says: "not both" },
-  "an unknown flag": { args: ["--socket=/s", "--interpreter=bash", "--verbose"], says: "--verbose" },
+  "an unknown interpreter": { args: ["--socket=/s", "--interpreter=perl"], message: "unknown --interpreter=perl" },
+  both: { args: ["--socket=/s", "--interpreter=bash", "--command=sh"], message: "not both" },
+  "an unknown flag": { args: ["--socket=/s", "--interpreter=bash", "--verbose"], message: "--verbose" },
 };
 
-test.each(Object.entries(bad))("rejects %s with advice", (_, { args, says }) => {
-  expect(() => parseFlags(args)).toThrow(says);
+test.each(Object.entries(bad))("rejects %s with advice", (_, { args, message }) => {
+  expect(() => parseFlags(args)).toThrow(message);
 });

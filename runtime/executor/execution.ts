@@ -189,7 +189,7 @@ export class Execution implements ProcessListener {
 
   /** Runs after the first process exits. Stops the other processes, reads the remaining output, and records the result. */
   async #settle(cause: ExitCause, end: { exitCode: number } | { signal: string }): Promise<void> {
-    const outOfMemory = cause === "exited" && this.#memory.ranOut(end);
+    const outOfMemory = cause === "exited" && this.#memory.wasOomKilled(end);
     if (this.id.operation === undefined) await this.#windDown();
     const owner = this.#request.backgroundOwner;
     let leftoverProcesses = 0;

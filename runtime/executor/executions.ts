@@ -116,7 +116,7 @@ export class Executions {
     // When a task's program ends, all its processes end. Operations may leave processes running.
     if (live.length > 0 && this.#table.has(executionKey(id)) && id.operation === undefined) return;
     const grace = { due: this.#world.clock.monotonic() + graceMs };
-    await killAll({ owns: (marks) => this.#isOurs(marks) && isOf(id, marks) }, grace, this.#world);
+    await killAll({ owns: (marks) => this.#isOwned(marks) && isOf(id, marks) }, grace, this.#world);
   }
 
   /** @throws {StillRunningError} */
@@ -149,7 +149,7 @@ export class Executions {
     const { background } = this.#world;
     await Promise.all([this.#sweeping, ...background.owners.map((owner) => background.endFor(owner, graceMs))]);
     const due = this.#world.clock.monotonic() + graceMs;
-    await killAll({ owns: (marks) => this.#isOurs(marks) }, { due }, this.#world);
+    await killAll({ owns: (marks) => this.#isOwned(marks) }, { due }, this.#world);
   }
 
   /**
@@ -166,11 +166,11 @@ export class Executions {
 
   async #sweep(): Promise<void> {
     const due = this.#world.clock.monotonic() + sweepGraceMs;
-    await killAll({ owns: (marks) => this.#isOurs(marks) && !this.#isLive(marks) }, { due }, this.#world);
+    await killAll({ owns: (marks) => this.#isOwned(marks) && !this.#isLive(marks) }, { due }, this.#world);
     this.#world.tags.prune((id) => this.#table.get(executionKey(id))?.over === false);
   }
 
-  #isOurs(marks: Marks): boolean {
+  #isOwned(marks: Marks): boolean {
     return marks.executor === this.#world.executor;
   }
 

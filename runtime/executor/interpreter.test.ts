@@ -110,51 +110,66 @@ test("a missing directory, a missing script and a script that is not a file cann
 
 const failure = (code: string) => Object.assign(new Error(`spawn ${code}`), { code });
 
-const failures: Record<string, { error: Error; program: string; exitCode: number; says: string }> = {
+const failures: Record<string, { error: Error; program: string; exitCode: number; expectedMessage: string }> = {
   "a program that is not there": {
     error: failure("ENOENT"),
     program: "frob",
     exitCode: 127,
-    says: "frob was not found",
+    expectedMessage: "frob was not found",
   },
   "a script whose interpreter is not there": {
     error: failure("ENOENT"),
     program: "DIR/no-interpreter",
     exitCode: 127,
-    says: '"/opt/none/perl -w", was not found',
+    expectedMessage: '"/opt/none/perl -w", was not found',
   },
   "a script with Windows line ends": {
     error: failure("ENOENT"),
     program: "DIR/windows",
     exitCode: 127,
-    says: "carriage return: save the file with Unix line endings",
+    expectedMessage: "carriage return: save the file with Unix line endings",
   },
-  "a program without permission": { error: failure("EACCES"), program: "x", exitCode: 126, says: "not executable" },
-  "a file that is no program": { error: failure("ENOEXEC"), program: "x", exitCode: 126, says: "begins with #!" },
-  "too much to hand over": { error: failure("E2BIG"), program: "x", exitCode: 126, says: "128 KiB per item" },
-  "no room for a process": {
+  "a program without permission": {
+    error: failure("EACCES"),
+    program: "x",
+    exitCode: 126,
+    expectedMessage: "not executable",
+  },
+  "a file that is no program": {
+    error: failure("ENOEXEC"),
+    program: "x",
+    exitCode: 126,
+    expectedMessage: "begins with #!",
+  },
+  "too much to hand over": {
+    error: failure("E2BIG"),
+    program: "x",
+    exitCode: 126,
+    expectedMessage: "128 KiB per item",
+  },
+  "no resources for a new process": {
     error: failure("EAGAIN"),
     program: "x",
     exitCode: 126,
-    says: "reached its process or memory limit",
+    expectedMessage: "reached its process or memory limit",
   },
-  "anything else": { error: failure("EIO"), program: "x", exitCode: 126, says: "spawn EIO" },
+  "anything else": { error: failure("EIO"), program: "x", exitCode: 126, expectedMessage: "spawn EIO" },
 };
 
-test.each(Object.entries(failures))("%s is explained", (_, { error, program, exitCode, says }) => {
+test.each(Object.entries(failures))("%s is explained", (_, { error, program, exitCode, expectedMessage }) => {
   const result = startFailure(error, [program.replace("DIR", directory)]);
   expect(result.exitCode).toBe(exitCode);
-  expect(result.message).toContain(says);
+  expect(result.message).toContain(expectedMessage);
 });
 
 test("names the Run's PATH as the cause if it hides a program", () => {
-  const told = (own: string | undefined, program = "bash") =>
+  const reported = (own: string | undefined, program = "bash") =>
     startFailure(failure("ENOENT"), [program], { own, container: process.env.PATH }).message;
-  expect(told("/opt/tool/bin")).toMatch(
+  expect(reported("/opt/tool/bin")).toMatch(
     /^bash was not found, because env sets PATH to "\/opt\/tool\/bin": add \/.*bin to that PATH, or extend PATH in the script$/,
   );
-  expect(told("/opt/tool/bin", "frob")).toBe("frob was not found");
-  expect(told(undefined, "frob")).toBe("frob was not found");
+  expect(reported("/opt/tool/bin", "frob")).toBe("frob was not found");
+  expect(reported(undefined, "frob")).toBe("frob was not found");
 });
 
 test("also names the Run's PATH if a script's shebang uses env to find the program", async () => {

@@ -44,10 +44,10 @@ export function findInterpreter(
 
 /** Absolute path of an executable file, as a shell finds it. */
 export function findProgram(name: string, path: string | undefined): string | undefined {
-  const places = name.includes("/")
+  const candidatePaths = name.includes("/")
     ? [name]
     : (path ?? "/usr/local/bin:/usr/bin:/bin").split(":").map((dir) => `${dir}/${name}`);
-  return places.find((candidate) => name !== "" && isExecutable(candidate));
+  return candidatePaths.find((candidate) => name !== "" && isExecutable(candidate));
 }
 
 /** The program could not be started. The exit code follows shell conventions. */

@@ -3,7 +3,7 @@ import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { killAll, membersOf } from "#runtime/executor/kill.ts";
 import type { ProcessEntry, Processes, ProcessSignal } from "#runtime/executor/proc-scan.ts";
 
-const ours = { runUid: "u", attempt: 1, executor: "/s" };
+const owned = { runUid: "u", attempt: 1, executor: "/s" };
 const owns = (marks: { runUid: string }) => marks.runUid === "u";
 
 function entry(pid: number, over: Partial<ProcessEntry> = {}): ProcessEntry {
@@ -14,8 +14,8 @@ const alive = new AbortController().signal;
 const exited = AbortSignal.abort("exited");
 
 const cases: Record<string, { all: ProcessEntry[]; leader?: AbortSignal; want: number[] }> = {
-  "a marked process belongs, wherever it is": { all: [entry(5, { marks: ours }), entry(6)], want: [5] },
-  "a process of another attempt does not": { all: [entry(5, { marks: { ...ours, runUid: "v" } })], want: [] },
+  "a marked process belongs, wherever it is": { all: [entry(5, { marks: owned }), entry(6)], want: [5] },
+  "a process of another attempt does not": { all: [entry(5, { marks: { ...owned, runUid: "v" } })], want: [] },
   "the group and the session of the leader belong, marked or not": {
     all: [entry(10), entry(11, { group: 10 }), entry(12, { group: 12, session: 10 }), entry(13)],
     leader: alive,
@@ -27,12 +27,12 @@ const cases: Record<string, { all: ProcessEntry[]; leader?: AbortSignal; want: n
     want: [11],
   },
   "a number that was given to a foreign process is not the leader any more": {
-    all: [entry(10, { marks: { ...ours, runUid: "v" } }), entry(11, { group: 10, session: 10 })],
+    all: [entry(10, { marks: { ...owned, runUid: "v" } }), entry(11, { group: 10, session: 10 })],
     leader: exited,
     want: [],
   },
   "descendants belong even without marks, group or session": {
-    all: [entry(10, { marks: ours }), entry(20, { parent: 10 }), entry(30, { parent: 20 }), entry(40, { parent: 1 })],
+    all: [entry(10, { marks: owned }), entry(20, { parent: 10 }), entry(30, { parent: 20 }), entry(40, { parent: 1 })],
     want: [10, 20, 30],
   },
 };
@@ -86,7 +86,7 @@ async function finished(clock: VirtualClock, killing: Promise<number>): Promise<
 test("the group gets one SIGTERM, escaped processes get their own, and none gets it twice", async () => {
   const clock = new VirtualClock();
   const processes = new FakeProcesses(
-    [entry(10), entry(11, { group: 10 }), entry(12, { marks: ours })],
+    [entry(10), entry(11, { group: 10 }), entry(12, { marks: owned })],
     (_, signal) => signal === "SIGTERM",
   );
   const killing = killAll({ owns, leader: { pid: 10, exited: alive } }, { due: 1000 }, { clock, processes });
@@ -133,7 +133,7 @@ test("a process that hides in one scan, as during an exec, is found by the next"
   const clock = new VirtualClock();
   const processes = new FakeProcesses([], (_, signal) => signal === "SIGKILL");
   processes.onScan = (scan) => {
-    if (scan === 2) processes.entries = [entry(12, { marks: ours })];
+    if (scan === 2) processes.entries = [entry(12, { marks: owned })];
   };
   expect(await finished(clock, killAll({ owns }, { due: 0 }, { clock, processes }))).toBe(1);
   expect(processes.sent).toEqual(["SIGKILL 12"]);
@@ -141,9 +141,9 @@ test("a process that hides in one scan, as during an exec, is found by the next"
 
 test("processes that multiply are killed until none is left", async () => {
   const clock = new VirtualClock();
-  const processes = new FakeProcesses([entry(10, { marks: ours })], (_, signal) => signal === "SIGKILL");
+  const processes = new FakeProcesses([entry(10, { marks: owned })], (_, signal) => signal === "SIGKILL");
   processes.onScan = (scan) => {
-    if (scan < 6) processes.entries.push(entry(100 + scan, { marks: ours }));
+    if (scan < 6) processes.entries.push(entry(100 + scan, { marks: owned }));
   };
   expect(await finished(clock, killAll({ owns }, { due: 0 }, { clock, processes }))).toBe(6);
   expect(processes.entries).toEqual([]);

@@ -74,12 +74,12 @@ const families: Record<string, { script: string; processes: number }> = {
     script: "(trap '' TERM; echo $BASHPID; sleep 100 & wait; sleep 100) & wait",
     processes: 1,
   },
-  "a session of its own": { script: "setsid bash -c 'echo $$; exec sleep 100' & sleep 100", processes: 1 },
-  "a group of its own, as timeout makes": {
+  "a separate session": { script: "setsid bash -c 'echo $$; exec sleep 100' & sleep 100", processes: 1 },
+  "a separate process group, as timeout creates": {
     script: "timeout 100 bash -c 'echo $PPID; echo $$; sleep 100'; sleep 1",
     processes: 2,
   },
-  "an orphan in a session of its own": {
+  "an orphan in a separate session": {
     script: "(setsid bash -c 'trap \"\" TERM; echo $$; while :; do sleep 1; done' &) ; sleep 100",
     processes: 1,
   },
@@ -265,31 +265,31 @@ test.concurrent("a command without a script is any program", async () => {
   });
 });
 
-const failures: Record<string, { over: Partial<ExecuteRequest>; exitCode: number; says: string }> = {
+const failures: Record<string, { over: Partial<ExecuteRequest>; exitCode: number; expectedMessage: string }> = {
   "a program that does not exist": {
     over: { args: ["no-such-program"] },
     exitCode: 127,
-    says: "no-such-program was not found",
+    expectedMessage: "no-such-program was not found",
   },
-  "a directory": { over: { args: ["/"] }, exitCode: 126, says: "not executable" },
+  "a directory": { over: { args: ["/"] }, exitCode: 126, expectedMessage: "not executable" },
   "a working directory that is gone": {
     over: { args: ["true"], workingDir: "/none" },
     exitCode: 127,
-    says: "/none does not exist",
+    expectedMessage: "/none does not exist",
   },
   "an argument exceed the kernel's size limit": {
     over: { args: ["true", "x".repeat(200_000)] },
     exitCode: 126,
-    says: "exceed the kernel's size limit",
+    expectedMessage: "exceed the kernel's size limit",
   },
 };
 
 test.concurrent.each(Object.entries(failures))(
   "%s ends the execution with a code and a message",
-  async (_, { over, exitCode, says }) => {
+  async (_, { over, exitCode, expectedMessage }) => {
     const result = await outcome(await start(over));
     expect(result).toMatchObject({ cause: "start-failed", exitCode });
-    expect(result.message).toContain(says);
+    expect(result.message).toContain(expectedMessage);
   },
 );
 

@@ -38,7 +38,7 @@ export async function serveDirectly(path: string, service: Service): Promise<Lis
 function attend(socket: Socket, service: Service): () => void {
   /** The controllers that abort each watch when its caller disconnects, by call number. */
   const watches = new Map<unknown, AbortController>();
-  let underWay = 0;
+  let inFlight = 0;
   let finishing = false;
   let drained: PromiseWithResolvers<void> | undefined;
   const send = carryFrames(socket, ({ head: { call, path }, body }) => {
@@ -55,7 +55,7 @@ function attend(socket: Socket, service: Service): () => void {
   });
 
   async function answer(call: unknown, path: unknown, body: Buffer): Promise<void> {
-    underWay++;
+    inFlight++;
     try {
       const method = methods.get(path);
       if (method !== undefined) {
@@ -71,7 +71,7 @@ function attend(socket: Socket, service: Service): () => void {
     } catch (error) {
       send({ call, ...service.failureOf(error) });
     } finally {
-      if (--underWay === 0 && finishing) socket.end();
+      if (--inFlight === 0 && finishing) socket.end();
     }
   }
 
@@ -95,6 +95,6 @@ function attend(socket: Socket, service: Service): () => void {
 
   return () => {
     finishing = true;
-    if (underWay === 0) socket.end();
+    if (inFlight === 0) socket.end();
   };
 }

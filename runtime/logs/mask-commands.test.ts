@@ -6,18 +6,18 @@ import { defaultLogLimits } from "./limits.ts";
 import { secretPatterns } from "./masker.ts";
 import { RunLog } from "./run-log.ts";
 
-function arrange(room: number) {
+function arrange(capacity: number) {
   const sink = new MemorySink();
   const named: string[] = [];
   const onMasks = async (values: readonly string[]) =>
-    named.push(...values) > room ? undefined : secretPatterns(named);
+    named.push(...values) > capacity ? undefined : secretPatterns(named);
   const clock = new VirtualClock();
   const log = new RunLog({ runUid: "u", attempt: 1, sink, clock, limits: defaultLogLimits, secrets: [], onMasks });
   return { log, sink };
 }
 
-async function logged(text: string, size: number, room = 9) {
-  const { log, sink } = arrange(room);
+async function logged(text: string, size: number, capacity = 9) {
+  const { log, sink } = arrange(capacity);
   for (let at = 0; at < text.length; at += size) await log.write("stdout", Buffer.from(text.slice(at, at + size)));
   await log.end();
   return sink.records.filter(({ last }) => !last);

@@ -101,8 +101,8 @@ test.each(Object.keys(schema.messages))(
     const { serialize, deserialize } = referenceOf(name);
     fc.assert(
       fc.property(arbitrary(name), (message) => {
-        const ours = codec.encode(name, message);
-        expect(plain(deserialize(ours))).toEqual(plain(message));
+        const encoded = codec.encode(name, message);
+        expect(plain(deserialize(encoded))).toEqual(plain(message));
         expect(plain(codec.decode(name, serialize(message)))).toEqual(plain(message));
       }),
       { numRuns: 40 },

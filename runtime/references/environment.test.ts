@@ -50,27 +50,33 @@ test.each(Object.entries(found))("found: %s", async (_, { env, value, isSecret }
   });
 });
 
-const missing: Record<string, { env: EnvVar; says: string }> = {
-  "a key": { env: secret("user"), says: "Secret db has no key user; add it" },
-  "a key of a ConfigMap": { env: config("colour"), says: "ConfigMap settings has no key colour; add it" },
-  "an object": { env: secret("k", { name: "later" }), says: "Secret later with key k was not found; create it" },
+const missing: Record<string, { env: EnvVar; expectedMessage: string }> = {
+  "a key": { env: secret("user"), expectedMessage: "Secret db has no key user; add it" },
+  "a key of a ConfigMap": { env: config("colour"), expectedMessage: "ConfigMap settings has no key colour; add it" },
+  "an object": {
+    env: secret("k", { name: "later" }),
+    expectedMessage: "Secret later with key k was not found; create it",
+  },
   "a place in the list of the Runtime": {
     env: secret("k", { name: "other" }),
-    says: "Secret other is not available to Runs of Runtime bash; add it to spec.secrets of the Runtime",
+    expectedMessage: "Secret other is not available to Runs of Runtime bash; add it to spec.secrets of the Runtime",
   },
   "a place in the list, also when it is optional": {
     env: config("k", { name: "db", optional: true }),
-    says: "ConfigMap db is not available to Runs of Runtime bash; add it to spec.configMaps of the Runtime",
+    expectedMessage: "ConfigMap db is not available to Runs of Runtime bash; add it to spec.configMaps of the Runtime",
   },
-  "a value without a zero byte": { env: secret("zero"), says: "it contains a NUL byte; store it as base64 text" },
-  "a value that is text": { env: secret("latin"), says: "it is not UTF-8 text; store it as base64 text" },
-  "a value that fits": { env: secret("large"), says: "it has 131072 bytes, more than 131069" },
+  "a value without a zero byte": {
+    env: secret("zero"),
+    expectedMessage: "it contains a NUL byte; store it as base64 text",
+  },
+  "a value that is text": { env: secret("latin"), expectedMessage: "it is not UTF-8 text; store it as base64 text" },
+  "a value that fits": { env: secret("large"), expectedMessage: "it has 131072 bytes, more than 131069" },
 };
 
-test.each(Object.entries(missing))("missing: %s", async (_, { env, says }) => {
+test.each(Object.entries(missing))("missing: %s", async (_, { env, expectedMessage }) => {
   const error = await environment(env).catch((reason: unknown) => reason);
   expect(error).toBeInstanceOf(MissingReferenceError);
-  expect((error as Error).message).toContain(says);
+  expect((error as Error).message).toContain(expectedMessage);
 });
 
 test("a variable may have any name", async () => {

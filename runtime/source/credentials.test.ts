@@ -45,28 +45,32 @@ test.each(Object.entries(good))("%s", (_, { url, values, want }) => {
   expect(credentials(url, values)).toEqual(want);
 });
 
-const bad: Record<string, { url: string; values: Record<string, string>; says: string }> = {
+const bad: Record<string, { url: string; values: Record<string, string>; message: string }> = {
   "no Secret": {
     url: https,
     values: {},
-    says: "Secret git is missing or has no key token, which an HTTPS repository",
+    message: "Secret git is missing or has no key token, which an HTTPS repository",
   },
-  "a user without a password": { url: https, values: { username: "ada" }, says: "has no value for key token" },
-  "an empty password": { url: https, values: { password: "" }, says: "has no value for key password" },
-  "a password of two lines": { url: https, values: { password: "a\nb" }, says: "key password of Secret git must be" },
-  "a user with a zero byte": { url: https, values: { username: "a\0", password: "p" }, says: "key username" },
+  "a user without a password": { url: https, values: { username: "ada" }, message: "has no value for key token" },
+  "an empty password": { url: https, values: { password: "" }, message: "has no value for key password" },
+  "a password of two lines": {
+    url: https,
+    values: { password: "a\nb" },
+    message: "key password of Secret git must be",
+  },
+  "a user with a zero byte": { url: https, values: { username: "a\0", password: "p" }, message: "key username" },
   "no key": {
     url: ssh,
     values: { known_hosts: "h" },
-    says: "no value for key ssh-privatekey, which an SSH repository",
+    message: "no value for key ssh-privatekey, which an SSH repository",
   },
-  "no hosts": { url: ssh, values: { "ssh-privatekey": "K" }, says: "ssh-keyscan" },
-  "empty hosts": { url: ssh, values: { "ssh-privatekey": "K", known_hosts: "" }, says: "key known_hosts" },
+  "no hosts": { url: ssh, values: { "ssh-privatekey": "K" }, message: "ssh-keyscan" },
+  "empty hosts": { url: ssh, values: { "ssh-privatekey": "K", known_hosts: "" }, message: "key known_hosts" },
 };
 
-test.each(Object.entries(bad))("rejects without revealing a value: %s", (_, { url, values, says }) => {
+test.each(Object.entries(bad))("rejects without revealing a value: %s", (_, { url, values, message }) => {
   expect(() => credentials(url, values)).toThrow(MissingReferenceError);
-  expect(() => credentials(url, values)).toThrow(says);
+  expect(() => credentials(url, values)).toThrow(message);
 });
 
 test("only the password and the key are masked in messages", () => {

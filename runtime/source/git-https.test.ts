@@ -62,9 +62,9 @@ test("the clone contains no data from the Secret", async () => {
   await rm(temporary, { recursive: true });
 });
 
-const wrong: Record<string, { values?: Record<string, string>; says: RegExp }> = {
-  "a wrong password": { values: { username: "ada", password: "wr0ng-p4ss" }, says: /Authentication failed/ },
-  "no credentials": { says: /could not read Username/ },
+const wrong: Record<string, { values?: Record<string, string>; expectedMessage: RegExp }> = {
+  "a wrong password": { values: { username: "ada", password: "wr0ng-p4ss" }, expectedMessage: /Authentication failed/ },
+  "no credentials": { expectedMessage: /could not read Username/ },
 };
 
 test.each(Object.entries(wrong))("%s is reported with git's message, without the password", async (_, one) => {
@@ -74,7 +74,7 @@ test.each(Object.entries(wrong))("%s is reported with git's message, without the
     .fetch({ url: server.url, directory, ...(values && { credentials: secret(values) }) })
     .catch((reason: unknown) => reason);
   expect(error).toBeInstanceOf(SourceFailedError);
-  expect((error as Error).message).toMatch(one.says);
+  expect((error as Error).message).toMatch(one.expectedMessage);
   expect((error as Error).message).not.toContain("wr0ng");
 });
 

@@ -16,7 +16,7 @@ import {
   TreeSize,
 } from "#runtime/source/git-command.ts";
 import { checkGitRef, type GitUrl, parseGitUrl } from "#runtime/source/git-url.ts";
-import { placeCheckout } from "#runtime/source/place-checkout.ts";
+import { installCheckout } from "#runtime/source/install-checkout.ts";
 import { type GitFetcher, type GitRequest, type GitResult, SourceFailedError } from "#runtime/source/port.ts";
 import { type GitExit, runGit } from "#runtime/source/run-git.ts";
 
@@ -130,7 +130,7 @@ async function fetchInto(
     "read the commit",
     git(gitCommands.commit, checkoutTimeoutMs, (chunk) => id.push(chunk)),
   );
-  await handingOver(() => settings.files.hold(request.directory, (held) => placeCheckout(checkout, held, both)));
+  await handingOver(() => settings.files.hold(request.directory, (held) => installCheckout(checkout, held, both)));
   return { commit: Buffer.concat(id).toString().trim() };
 }
 

@@ -9,7 +9,7 @@ const ready = [{ data: "ready\n" }];
 
 export const cancelChecks: readonly Check[] = [
   {
-    name: "Cancel ends a program with SIGTERM at once; the end has the cause and is recorded when it answers",
+    name: "Cancel sends SIGTERM immediately, and the exit is recorded with its cause before Cancel returns",
     async run({ client, request }) {
       const execution = await request({ durationMs: 60_000, output: ready });
       await client.execute(execution);
@@ -24,7 +24,7 @@ export const cancelChecks: readonly Check[] = [
     },
   },
   {
-    name: "a program that ignores SIGTERM is killed when the grace is over",
+    name: "a program that ignores SIGTERM is killed after the grace period",
     async run({ client, request }) {
       const execution = await request({ durationMs: 60_000, output: ready, onSigterm: "ignores" });
       await client.execute(execution);
@@ -37,7 +37,7 @@ export const cancelChecks: readonly Check[] = [
     },
   },
   {
-    name: "a program that handles SIGTERM ends in its own way",
+    name: "a program that handles SIGTERM chooses how it exits",
     async run({ client, request }) {
       const onSigterm = { afterMs: 20, exitCode: 42 };
       const execution = await request({ durationMs: 60_000, output: ready, onSigterm });
@@ -49,7 +49,7 @@ export const cancelChecks: readonly Check[] = [
     },
   },
   {
-    name: "Cancel without grace kills at once",
+    name: "Cancel without a grace period kills immediately",
     async run({ client, request }) {
       const execution = await request({ durationMs: 60_000, output: ready, onSigterm: "ignores" });
       await client.execute(execution);
@@ -59,20 +59,20 @@ export const cancelChecks: readonly Check[] = [
     },
   },
   {
-    name: "a second Cancel with less grace shortens the wait of the first; its cause does not count",
+    name: "a second Cancel with a shorter grace period shortens the wait, but does not change the cause",
     async run({ client, request }) {
       const execution = await request({ durationMs: 60_000, output: ready, onSigterm: "ignores" });
       await client.execute(execution);
       await untilFirstOutput(client, execution);
-      const patient = client.cancel(execution, 60_000, "cancelled");
+      const longGrace = client.cancel(execution, 60_000, "cancelled");
       await client.cancel(execution, 50, "timed-out");
-      await patient;
+      await longGrace;
       const { cause, signal } = exitOf(await eventsOf(client, execution));
       assert.deepEqual([cause, signal], ["cancelled", "SIGKILL"]);
     },
   },
   {
-    name: "Cancel of a program that nobody reads and whose output is full ends it, and the end is recorded",
+    name: "Cancel ends a program that is blocked on unread output, and the exit is recorded",
     async run({ client, request }) {
       const execution = await request({ durationMs: 0, output: [{ data: Buffer.alloc(2 * 1024 * 1024, "x") }] });
       await client.execute(execution);
@@ -83,7 +83,7 @@ export const cancelChecks: readonly Check[] = [
     },
   },
   {
-    name: "Cancel after the end changes nothing",
+    name: "Cancel has no effect after the program has exited",
     async run({ client, request }) {
       const execution = await request({ durationMs: 0, exitCode: 7 });
       await client.execute(execution);
@@ -93,7 +93,7 @@ export const cancelChecks: readonly Check[] = [
     },
   },
   {
-    name: "a Cancel that overtakes its Execute wins: the attempt never starts",
+    name: "a Cancel that arrives before its Execute prevents the attempt from starting",
     async run({ client, request }) {
       const execution = await request({ durationMs: 0 });
       await client.cancel(execution, 1000);

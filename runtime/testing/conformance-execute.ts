@@ -11,7 +11,7 @@ import { eventsOf, exitOf, find, outputOf, until } from "#runtime/testing/confor
 
 export const executeChecks: readonly Check[] = [
   {
-    name: "Health says healthy with a boot id and boot time that stay the same",
+    name: "Health reports healthy, with a stable boot ID and boot time",
     async run({ client }) {
       const first = await client.health();
       const second = await client.health();
@@ -22,7 +22,7 @@ export const executeChecks: readonly Check[] = [
     },
   },
   {
-    name: "a program that succeeds gives started, its output and exited with code 0, numbered from 1 without gaps",
+    name: "a successful program emits started, its output and exited with code 0, numbered from 1 without gaps",
     async run({ client, request }) {
       const execution = await request({ durationMs: 0, output: [{ data: "hello\n" }] });
       assert.deepEqual(await client.execute(execution), { alreadyRunning: false });
@@ -39,7 +39,7 @@ export const executeChecks: readonly Check[] = [
     },
   },
   {
-    name: "an exit code is reported as it is",
+    name: "the exit code is reported unchanged",
     async run({ client, request }) {
       const execution = await request({ durationMs: 0, exitCode: 203 });
       await client.execute(execution);
@@ -48,7 +48,7 @@ export const executeChecks: readonly Check[] = [
     },
   },
   {
-    name: "a program that somebody else kills is reported with the signal, as an end by itself",
+    name: "a program killed by another process is reported as an ordinary exit with the signal",
     async run({ client, request }) {
       const execution = await request({ durationMs: 0, signal: "SIGKILL" });
       await client.execute(execution);
@@ -57,7 +57,7 @@ export const executeChecks: readonly Check[] = [
     },
   },
   {
-    name: "a program that cannot be started is an end with code 127 and a message, not an error of Execute",
+    name: "a program that cannot start exits with code 127 and a message, and Execute does not fail",
     async run({ client, request }) {
       const execution = await request({ durationMs: 0, startFailure: { exitCode: 127, message: "was not found" } });
       assert.deepEqual(await client.execute(execution), { alreadyRunning: false });
@@ -69,7 +69,7 @@ export const executeChecks: readonly Check[] = [
     },
   },
   {
-    name: "Execute again, at the same time, later and after the end, starts nothing",
+    name: "a repeated Execute starts nothing, whether it is concurrent, later or after the exit",
     async run({ client, request }) {
       const execution = await request({ durationMs: 50, output: [{ data: "once\n" }] });
       const answers = await Promise.all([1, 2, 3].map(() => client.execute(execution)));
@@ -81,7 +81,7 @@ export const executeChecks: readonly Check[] = [
     },
   },
   {
-    name: "Execute with another boot id is refused and starts nothing",
+    name: "Execute with another boot ID is rejected and starts nothing",
     async run({ client, request }) {
       const execution = await request({ durationMs: 0 });
       await assert.rejects(client.execute({ ...execution, bootId: "of-another-boot" }), BootIdChangedError);
@@ -89,7 +89,7 @@ export const executeChecks: readonly Check[] = [
     },
   },
   {
-    name: "two attempts of one Run, and two Runs, are executions of their own",
+    name: "two attempts of one Run, and two Runs, are separate executions",
     async run({ client, request }) {
       const first = await request({ durationMs: 0, exitCode: 1 });
       const second = await request({ durationMs: 0, exitCode: 2 }, { runUid: first.runUid, attempt: 2 });
@@ -103,7 +103,7 @@ export const executeChecks: readonly Check[] = [
     },
   },
   {
-    name: "an attempt lower than one that is known never starts",
+    name: "an attempt numbered lower than a known attempt never starts",
     async run({ client, request }) {
       const second = await request({ durationMs: 0 }, { attempt: 2 });
       await client.execute(second);
@@ -111,7 +111,7 @@ export const executeChecks: readonly Check[] = [
     },
   },
   {
-    name: "malformed requests are refused with the name of the field",
+    name: "malformed requests are rejected with the name of the field",
     async run({ client, request }) {
       const good = await request({ durationMs: 0 });
       const { script, ...withoutScript } = good;
@@ -134,7 +134,7 @@ export const executeChecks: readonly Check[] = [
     },
   },
   {
-    name: "List has running and finished executions until they are forgotten",
+    name: "List returns running and finished executions until they are forgotten",
     async run({ client, request }) {
       const running = await request({ durationMs: 60_000 });
       const finished = await request({ durationMs: 0, exitCode: 5 });
@@ -154,7 +154,7 @@ export const executeChecks: readonly Check[] = [
     },
   },
   {
-    name: "Forget refuses what is running, and does not mind what is unknown",
+    name: "Forget rejects a running execution and ignores an unknown one",
     async run({ client, request }) {
       const execution = await request({ durationMs: 60_000 });
       await client.execute(execution);
@@ -165,7 +165,7 @@ export const executeChecks: readonly Check[] = [
     },
   },
   {
-    name: "a forgotten attempt never starts again, the next one does",
+    name: "a forgotten attempt never starts again, but the next attempt does",
     async run({ client, request }) {
       const execution = await request({ durationMs: 0 });
       await client.execute(execution);

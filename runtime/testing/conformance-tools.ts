@@ -42,7 +42,7 @@ export async function find(client: ExecutorClient, id: ExecutionId): Promise<Exe
 export async function until(what: string, holds: () => Promise<boolean>, clock: Clock = systemClock): Promise<void> {
   const deadline = clock.monotonic() + 10_000;
   while (!(await holds())) {
-    assert.ok(clock.monotonic() < deadline, `waited 10 s in vain until ${what}`);
+    assert.ok(clock.monotonic() < deadline, `timed out after 10 s waiting until ${what}`);
     await sleep(clock, 5);
   }
 }

@@ -27,7 +27,7 @@ function digest(bytes: Uint8Array): string {
 
 export const watchChecks: readonly Check[] = [
   {
-    name: "Watch of an unknown execution is NOT_FOUND, also after Forget",
+    name: "Watch returns NOT_FOUND for an unknown or forgotten execution",
     async run({ client, request }) {
       const execution = await request({ durationMs: 0 });
       await assert.rejects(eventsOf(client, execution), ExecutionNotFoundError);
@@ -38,7 +38,7 @@ export const watchChecks: readonly Check[] = [
     },
   },
   {
-    name: "Watch after the end gives all that happened",
+    name: "Watch returns all events after the program has exited",
     async run({ client, request }) {
       const execution = await request({
         durationMs: 0,
@@ -53,7 +53,7 @@ export const watchChecks: readonly Check[] = [
     },
   },
   {
-    name: "events come while the program runs",
+    name: "events arrive while the program runs",
     async run({ client, request }) {
       const execution = await request({ durationMs: 60_000, output: [{ data: "early" }] });
       await client.execute(execution);
@@ -76,7 +76,7 @@ export const watchChecks: readonly Check[] = [
     },
   },
   {
-    name: "a watch goes on from a sequence number without gap or repetition",
+    name: "a watch resumes from a sequence number without gaps or duplicates",
     async run({ client, request }) {
       const execution = await request({
         durationMs: 90,
@@ -105,7 +105,7 @@ export const watchChecks: readonly Check[] = [
     },
   },
   {
-    name: "each output says how many bytes of its stream came before it, also after a watch that went on later",
+    name: "each output event has its byte offset in the stream, including in a resumed watch",
     async run({ client, request }) {
       const execution = await request({
         durationMs: 90,
@@ -132,7 +132,7 @@ export const watchChecks: readonly Check[] = [
     },
   },
   {
-    name: "output of both streams that is apart in time comes in the order of writing",
+    name: "output written to the two streams at different times arrives in order",
     async run({ client, request }) {
       const words = ["a", "b", "c", "d", "e", "f"];
       const output = words.map((word, index) => ({
@@ -148,7 +148,7 @@ export const watchChecks: readonly Check[] = [
     },
   },
   {
-    name: "2 MiB of arbitrary bytes without a line end arrive as they were written",
+    name: "2 MiB of arbitrary bytes without a newline arrive unchanged",
     async run({ client, request }) {
       const data = noise(2 * mebibyte);
       const execution = await request({ durationMs: 0, output: [{ data }] });
@@ -160,7 +160,7 @@ export const watchChecks: readonly Check[] = [
     },
   },
   {
-    name: "output that nobody takes pauses the program; a slow reader then gets all of it",
+    name: "unread output pauses the program, and a slow reader receives all of it",
     async run({ client, request }) {
       const data = noise(2 * mebibyte);
       const execution = await request({ durationMs: 0, output: [{ data }, { stream: "stderr", data: "end" }] });
@@ -185,7 +185,7 @@ export const watchChecks: readonly Check[] = [
     },
   },
   {
-    name: "a reader that dies and comes back misses nothing, even if it does not know where it was",
+    name: "a reader that crashes and reconnects misses nothing, even if it lost its position",
     async run({ client, request }) {
       const data = noise(mebibyte);
       const execution = await request({ durationMs: 0, output: [{ data }] });
@@ -210,7 +210,7 @@ export const watchChecks: readonly Check[] = [
     },
   },
   {
-    name: "an error of the reader ends its watch and harms nothing else",
+    name: "an error in the reader ends its watch and affects nothing else",
     async run({ client, request }) {
       const execution = await request({ durationMs: 0, output: [{ data: "x" }] });
       await client.execute(execution);
@@ -222,7 +222,7 @@ export const watchChecks: readonly Check[] = [
     },
   },
   {
-    name: "a watch that is aborted before or while nothing happens ends without an error",
+    name: "a watch that is aborted before it starts or while idle ends without an error",
     async run({ client, request }) {
       const execution = await request({ durationMs: 60_000 });
       await client.execute(execution);

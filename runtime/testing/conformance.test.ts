@@ -40,9 +40,9 @@ test("reports each failed check of a server that only pretends to conform", asyn
   );
   await new Promise((done) => server.bindAsync(`unix:${directory}/s`, ServerCredentials.createInsecure(), done));
   const chosen = [
-    "Health says healthy with a boot id and boot time that stay the same",
-    "Execute with another boot id is refused and starts nothing",
-    "an exit code is reported as it is",
+    "Health reports healthy, with a stable boot ID and boot time",
+    "Execute with another boot ID is rejected and starts nothing",
+    "the exit code is reported unchanged",
   ];
   const results = await runConformance(`${directory}/s`, `${directory}/programs`, (check) =>
     chosen.includes(check.name),

@@ -53,27 +53,27 @@ export class SessionStage {
   /** Connects a client. Sending a message resolves with the last message received so far. */
   connect(session: Pick<Session, "connect">) {
     const line = new PassThrough({ objectMode: true });
-    const heard: (ServerMessage & { readonly text: string })[] = [];
+    const received: (ServerMessage & { readonly text: string })[] = [];
     const closes: unknown[] = [];
     const served = session.connect({
       protocol: "",
       messages: () => line,
       async send(bytes) {
         const { message, data } = decodeMessage<ServerMessage>(Buffer.from(bytes));
-        heard.push({ ...message, text: data.toString() });
+        received.push({ ...message, text: data.toString() });
       },
       close: (code) => void closes.push(code),
     });
-    const say = async (message: ClientMessage | string, text = "") => {
+    const sendMessage = async (message: ClientMessage | string, text = "") => {
       line.write(typeof message === "string" ? Buffer.from(message) : encodeMessage(message, Buffer.from(text)));
       await this.clock.elapse(0);
-      return heard.at(-1);
+      return received.at(-1);
     };
     return {
       closes,
-      say,
-      send: (id: string, operation: SessionOperation) => say({ type: "send", id, operation }),
-      of: (id: string) => heard.filter((one) => "id" in one && one.id === id),
+      sendMessage,
+      send: (id: string, operation: SessionOperation) => sendMessage({ type: "send", id, operation }),
+      of: (id: string) => received.filter((one) => "id" in one && one.id === id),
       leave() {
         line.end();
         return served;

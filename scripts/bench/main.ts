@@ -39,20 +39,20 @@ interface Options {
   compare?: string;
 }
 const options: Options = new Command("npm run bench --")
-  .description("Measures the cluster of KUBECONFIG, which has kruntimes installed, as its administrator.")
+  .description("Benchmarks the cluster in KUBECONFIG. Requires kruntimes to be installed, and administrator access.")
   .option("--local", "measure a local cluster instead")
   .option("--only <parts>", `some of ${names.join(",")}`, namesOf(names))
-  .option("--repeats <number>", "of each measure", wholeNumber(1), 3)
+  .option("--repeats <number>", "number of samples for each measurement", wholeNumber(1), 3)
   .option("--mebibytes <number>", "size of the artifact in S3", wholeNumber(1), 1024)
-  .option("--idle-pods <number>", "size of the pool that does nothing; its budget is for 100", wholeNumber(1), 2)
+  .option("--idle-pods <number>", "size of the idle pool; the budget assumes 100", wholeNumber(1), 2)
   .option("--image <name>", "an image with bash", "localhost/kruntimes-bash:test")
-  .option("--json <file>", "write the numbers there")
-  .option("--compare <file>", "show those of an earlier --json beside them")
+  .option("--json <file>", "write the results to this file")
+  .option("--compare <file>", "show the results of an earlier --json run for comparison")
   .parse()
   .opts();
 
 if (!options.local && !process.env.KUBECONFIG && Object.keys(onCluster).some(isChosen)) {
-  console.error("It puts a cluster under load: name that by KUBECONFIG, or pass --local.");
+  console.error("The benchmark puts a cluster under load. Select the cluster with KUBECONFIG, or pass --local.");
   process.exit(2);
 }
 

@@ -36,9 +36,9 @@ for (const [name, shape] of Object.entries(shapes)) {
   for (const { run } of placed.slice(0, ends)) {
     cluster.setStatus(run.key, { phase: "Succeeded" });
     const before = times.length;
-    const told = performance.now();
+    const notifiedAt = performance.now();
     cluster.runs.deliver();
-    const noted = performance.now() - told;
+    const noted = performance.now() - notifiedAt;
     decideAll(cluster, (task) => cluster.perform(task), next);
     followUps.push(times.slice(before).reduce((sum, ms) => sum + ms, noted));
   }

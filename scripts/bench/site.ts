@@ -94,12 +94,12 @@ async function copyOfRuns(client: Client, ending: AsyncDisposableStack): Promise
       method: "GET",
       path,
     });
-    const ours = items.find(({ metadata }) => metadata.name.endsWith("-runs-status"));
-    if (ours === undefined) continue;
-    const spec = JSON.stringify(ours.spec)
+    const kruntimes = items.find(({ metadata }) => metadata.name.endsWith("-runs-status"));
+    if (kruntimes === undefined) continue;
+    const spec = JSON.stringify(kruntimes.spec)
       .replace('["kruntimes.io"]', `["${group}"]`)
       .replace('"runs/status"', `"${plural}/status"`)
-      .replace(ours.metadata.name, name);
+      .replace(kruntimes.metadata.name, name);
     await transport.request({ method: "POST", path, body: { metadata: { name }, spec: JSON.parse(spec) } });
     ending.defer(() => transport.request({ method: "DELETE", path: `${path}/${name}` }));
   }

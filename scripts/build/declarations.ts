@@ -16,7 +16,7 @@ export async function buildDeclarations(root: string, directory: string): Promis
   const compiler = join(root, "node_modules/typescript/bin/tsc");
   await promisify(execFile)(process.execPath, [compiler, "--project", project, "--outDir", directory]).catch(
     (error: { stdout: string }) => {
-      throw new Error(`the declarations cannot be written:\n${error.stdout}`);
+      throw new Error(`could not write the declarations:\n${error.stdout}`);
     },
   );
   const { imports: aliases }: { imports: Aliases } = JSON.parse(await readFile(join(root, "package.json"), "utf8"));

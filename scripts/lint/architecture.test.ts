@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { adapters, check, touchesWorld } from "./architecture.ts";
 
 const cases: Record<string, { file: string; text: string; want: string[] }> = {
-  "an arrow that points back is refused": {
+  "an import against the layer order is rejected": {
     file: "machines/run.ts",
     text: 'import { x } from "#kube/drive.ts";',
     want: ["machines must not import kube (#kube/drive.ts)"],
@@ -19,7 +19,7 @@ const cases: Record<string, { file: string; text: string; want: string[] }> = {
     text: 'import { x } from "#apiserver/table/x.ts";',
     want: ["cli must not import apiserver (#apiserver/table/x.ts)"],
   },
-  "a front end has no watch of its own": {
+  "a front end may not open a watch directly": {
     file: "cli/commands/wait.ts",
     text: "await watchObject(runs, ref, options, deps);",
     want: ["following and waiting belong in sdk/typescript/"],
@@ -51,7 +51,7 @@ const cases: Record<string, { file: string; text: string; want: string[] }> = {
   },
   "comments and tests are free": { file: "controllers/a.ts", text: "// Date.now()\n/* Math.random */", want: [] },
   "a test may import anything": { file: "api/a.test.ts", text: 'import "#local/x.ts"; Date.now()', want: [] },
-  "the right arrow passes": { file: "kube/drive.ts", text: 'import { settle } from "#machines/settle.ts";', want: [] },
+  "an import that follows the layer order passes": { file: "kube/drive.ts", text: 'import { settle } from "#machines/settle.ts";', want: [] },
 };
 
 test.each(Object.entries(cases))("%s", (_, { file, text, want }) => {

@@ -112,7 +112,7 @@ export const adapters: readonly string[] = [
   "lib/files/system-files.ts",
   "runtime/references/system-references.ts",
   "runtime/source/directory-size.ts",
-  "runtime/source/place-checkout.ts",
+  "runtime/source/install-checkout.ts",
   "runtime/source/run-git.ts",
   "runtime/source/system-git.ts",
   "runtime/agent/artifacts/artifact-server-http.ts",

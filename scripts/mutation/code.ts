@@ -3,7 +3,7 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { Stryker } from "@stryker-mutator/core";
 import { type Equivalent, equivalents } from "./equivalents.ts";
-import { excludedMutations, type MutationSite, placesOf, sample } from "./sites.ts";
+import { excludedMutations, type MutationSite, mutationSitesOf, sample } from "./sites.ts";
 
 /** The code to mutate, with the tests that cover it. */
 const areas = {
@@ -43,9 +43,9 @@ export async function* huntCode(
   { faults, seed, resume }: HuntOptions,
 ): AsyncGenerator<Hunt> {
   const files = areaNames.flatMap((area) => globSync(`${area}/**/*.ts`)).filter(isSource);
-  const places: MutationSite[] = [];
-  for (const file of files.sort()) places.push(...(await placesOf(file)));
-  const drawn = sample(places, faults, seed);
+  const sites: MutationSite[] = [];
+  for (const file of files.sort()) sites.push(...(await mutationSitesOf(file)));
+  const drawn = sample(sites, faults, seed);
   for (const area of chosen) {
     const here = drawn.filter(({ file }) => file.startsWith(`${area}/`));
     if (here.length > 0) yield await hunt(area, here, resume);
@@ -56,9 +56,9 @@ export async function* huntCode(
 const isSource = (file: string) =>
   !/\.(?:test|gen|d)\.ts$|(?:cases|-contract)\.ts$|\/testing\/|\/conformance-/.test(file);
 
-async function hunt(area: Area, places: readonly MutationSite[], resume: string | undefined): Promise<Hunt> {
+async function hunt(area: Area, sites: readonly MutationSite[], resume: string | undefined): Promise<Hunt> {
   const results = await new Stryker({
-    mutate: places.map(({ file, range }) => `${file}:${range}`),
+    mutate: sites.map(({ file, range }) => `${file}:${range}`),
     testFiles: [...areas[area]],
     testRunner: "vitest",
     plugins: ["@stryker-mutator/vitest-runner"],
@@ -80,7 +80,7 @@ async function hunt(area: Area, places: readonly MutationSite[], resume: string 
   }).runMutationTest();
   // The results also include earlier runs, which may have used another sample.
   const isDrawn = (fileName: string, line: number) =>
-    places.some(({ file, lines: [first, last] }) => resolve(file) === fileName && first <= line && line <= last);
+    sites.some(({ file, lines: [first, last] }) => resolve(file) === fileName && first <= line && line <= last);
   const tried = results.filter(
     ({ status, fileName, location }) => status !== "Ignored" && isDrawn(resolve(fileName), location.start.line),
   );

@@ -20,7 +20,7 @@ export interface MutationSite {
 export const excludedMutations = ["StringLiteral", "ObjectLiteral", "ArrowFunction", "OptionalChaining"];
 
 /** A site with more mutations is a whole function, and its contents are separate sites. */
-const mostFaults = 4;
+const maxMutants = 4;
 
 const never = () => false;
 const silent = () => {};
@@ -54,7 +54,7 @@ export async function mutantsOf(file: string, excluded: readonly string[]): Prom
 }
 
 /** Returns all mutation sites in a file. */
-export async function placesOf(file: string): Promise<MutationSite[]> {
+export async function mutationSitesOf(file: string): Promise<MutationSite[]> {
   const lines = readFileSync(file, "utf8").split("\n");
   const spans = (await mutantsOf(file, excludedMutations)).map(({ location: { start, end } }) => ({
     range: `${start.line + 1}:${start.column}-${end.line + 1}:${end.column}`,
@@ -63,13 +63,13 @@ export async function placesOf(file: string): Promise<MutationSite[]> {
     from: start.line * maxColumns + start.column,
     to: end.line * maxColumns + end.column,
   }));
-  const places = spans.map(({ from, to, ...where }) => ({
+  const sites = spans.map(({ from, to, ...where }) => ({
     file,
     ...where,
     faults: spans.filter((other) => other.from >= from && other.to <= to).length,
   }));
-  const distinct = new Map(places.map((place) => [place.range, place]));
-  return [...distinct.values()].filter(({ faults }) => faults <= mostFaults);
+  const distinct = new Map(sites.map((site) => [site.range, site]));
+  return [...distinct.values()].filter(({ faults }) => faults <= maxMutants);
 }
 
 type Point = Readonly<Record<"line" | "column", number>>;
@@ -84,14 +84,14 @@ const maxColumns = 10_000;
  * Samples sites until they have the requested number of mutations. Each site's rank depends only on the seed and the site's
  * text, so a code change does not affect the rest of the sample.
  */
-export function sample(places: readonly MutationSite[], faults: number, seed: number): MutationSite[] {
-  const lots = places.map((place) => ({ place, lot: hash("sha256", `${seed}\0${place.file}\0${place.text}`) }));
+export function sample(sites: readonly MutationSite[], faults: number, seed: number): MutationSite[] {
+  const lots = sites.map((site) => ({ place: site, lot: hash("sha256", `${seed}\0${site.file}\0${site.text}`) }));
   const drawn: MutationSite[] = [];
   let count = 0;
-  for (const { place } of lots.sort((a, b) => a.lot.localeCompare(b.lot))) {
+  for (const { place: site } of lots.sort((a, b) => a.lot.localeCompare(b.lot))) {
     if (count >= faults) break;
-    drawn.push(place);
-    count += place.faults;
+    drawn.push(site);
+    count += site.faults;
   }
   return drawn;
 }

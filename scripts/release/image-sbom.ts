@@ -5,7 +5,7 @@ import type { OciImage } from "./oci-image.ts";
 const app = "usr/lib/kruntimes/app/sbom.cdx.json";
 
 /** Matches the files that describe an image's contents. */
-export const tellsContents = (path: string): boolean =>
+export const isPackageMetadata = (path: string): boolean =>
   path === app || /^(etc|usr\/lib)\/os-release$/.test(path) || /^var\/lib\/dpkg\/(status|status\.d\/[^/]+)$/.test(path);
 
 /** Lists the image's Debian packages and, if it contains the kruntimes programs, their bundled packages. */
@@ -14,10 +14,13 @@ export function imageSbom(name: string, version: string, { digest, files }: OciI
   const release = `debian-${/^VERSION_ID="?([^"\n]+)/m.exec(system)?.[1] ?? "unknown"}`;
   const status = [...files].filter(([path]) => path.startsWith("var/lib/dpkg/"));
   const debian = status.flatMap(([, text]) => debianPackages(text, release));
-  if (debian.length === 0) throw new Error(`the image ${name} does not say which packages of Debian are in it`);
+  if (debian.length === 0) throw new Error(`the image ${name} does not list its Debian packages`);
   const programs = files.get(app);
-  const ours = programs === undefined ? undefined : (JSON.parse(programs) as Sbom);
+  const programSbom = programs === undefined ? undefined : (JSON.parse(programs) as Sbom);
   const purl = `pkg:oci/${name}@${encodeURIComponent(digest)}`;
   const component: Component = { type: "container", name, version, purl, "bom-ref": purl };
-  return sbomOf(component, [...debian, ...(ours === undefined ? [] : [ours.metadata.component, ...ours.components])]);
+  return sbomOf(component, [
+    ...debian,
+    ...(programSbom === undefined ? [] : [programSbom.metadata.component, ...programSbom.components]),
+  ]);
 }

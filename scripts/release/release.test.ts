@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { create } from "tar";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { baseImages } from "../release.ts";
-import { imageSbom, tellsContents } from "./image-sbom.ts";
+import { imageSbom, isPackageMetadata } from "./image-sbom.ts";
 import { readOciImage } from "./oci-image.ts";
 import { provenance } from "./provenance.ts";
 
@@ -52,7 +52,7 @@ async function sbomOfImage(layers: readonly Layer[]) {
   const { file, digest } = await archive(layers);
   const scratch = join(directory, "scratch");
   await mkdir(scratch);
-  const image = await readOciImage(file, scratch, tellsContents);
+  const image = await readOciImage(file, scratch, isPackageMetadata);
   expect(image.digest).toBe(digest);
   return imageSbom("bash", "1.2.3", image);
 }
@@ -99,5 +99,5 @@ test("base images are pinned by digest and listed in the provenance", async () =
       },
     },
   });
-  expect(() => provenance({ ...build, baseImages: ["debian:bookworm-slim"] })).toThrow("is not named by digest");
+  expect(() => provenance({ ...build, baseImages: ["debian:bookworm-slim"] })).toThrow("is not pinned by digest");
 });

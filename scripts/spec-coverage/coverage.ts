@@ -83,9 +83,9 @@ export function checkExist(rules: readonly Rule[], read: (file: string) => strin
   for (const { id, tests, line } of rules) {
     for (const { file, title } of tests) {
       const text = read(file);
-      const fault = text === undefined ? undefined : tooWide(title, text);
+      const problem = text === undefined ? undefined : tooWide(title, text);
       if (text === undefined) findings.push({ line, message: `${id}: there is no file ${file}` });
-      else if (fault !== undefined) findings.push({ line, message: `${id}: ${file}: ${fault}` });
+      else if (problem !== undefined) findings.push({ line, message: `${id}: ${file}: ${problem}` });
       else if (!title.split("…").every((part) => text.includes(part.trim()))) {
         findings.push({ line, message: `${id}: ${file} has no test "${title}"` });
       }

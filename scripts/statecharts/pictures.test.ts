@@ -101,8 +101,8 @@ describe.each(charts)("the pictures of $name", async ({ chart }) => {
   test("draw each state inside its parents and outside all other parents", () => {
     for (const { states } of diagrams) {
       for (const state of states) {
-        const around = states.filter((other) => other !== state && contains(other, state)).map(({ name }) => name);
-        expect(around).toEqual(chart.states.find(({ name }) => name === state.name)?.parents);
+        const enclosing = states.filter((other) => other !== state && contains(other, state)).map(({ name }) => name);
+        expect(enclosing).toEqual(chart.states.find(({ name }) => name === state.name)?.parents);
       }
     }
   });

@@ -35,7 +35,7 @@ test("with kubectl create and wait, a Resume with nothing suspended completes at
       input: JSON.stringify(manifest),
     });
     await kubectl(["wait", "-n", namespace.name, "--for=condition=Finished", "--timeout=20s", made.trim()]);
-    const said = await kubectl([
+    const output = await kubectl([
       "get",
       "-n",
       namespace.name,
@@ -43,11 +43,11 @@ test("with kubectl create and wait, a Resume with nothing suspended completes at
       "-o",
       "jsonpath={.status.phase} {.status.reason}",
     ]);
-    return { said };
+    return { output };
   };
   const resumed = await answer("Resume");
-  expect(resumed.said).toBe("Failed NothingToResume");
-  expect((await answer("Stop")).said).toBe("Succeeded ActionApplied");
+  expect(resumed.output).toBe("Failed NothingToResume");
+  expect((await answer("Stop")).output).toBe("Succeeded ActionApplied");
   const ended = await until(
     admin,
     workflowRuns,
@@ -55,7 +55,7 @@ test("with kubectl create and wait, a Resume with nothing suspended completes at
     ({ status }) => status?.phase === "Failed",
   );
   expect(ended.status?.reason).toBe("Stopped");
-  expect((await answer("Retry")).said).toBe("Succeeded ActionApplied");
+  expect((await answer("Retry")).output).toBe("Succeeded ActionApplied");
   const again = await until(
     admin,
     workflowRuns,
@@ -63,7 +63,7 @@ test("with kubectl create and wait, a Resume with nothing suspended completes at
     ({ status }) => status?.attempt === 2,
   );
   expect(again.status?.phase).toBe("Running");
-  expect((await answer("Terminate")).said).toBe("Succeeded ActionApplied");
+  expect((await answer("Terminate")).output).toBe("Succeeded ActionApplied");
 });
 
 test("Retry inputs are validated at admission against the frozen Workflow, and a valid Retry runs again", async () => {

@@ -193,10 +193,10 @@ test("the gateway publishes its address and CA to authenticated users, and canno
   const leaf = new X509Certificate(Buffer.from(named("Secret", "kruntimes-gateway-tls").data["tls.crt"], "base64"));
   expect(leaf.verify(new X509Certificate(data["ca.crt"]).publicKey)).toBe(true);
   const { rules } = named("ClusterRole", "kruntimes-gateway");
-  const rights = rules.flatMap(({ resources, verbs }: { resources: string[]; verbs: string[] }) =>
+  const permissions = rules.flatMap(({ resources, verbs }: { resources: string[]; verbs: string[] }) =>
     resources.map((resource) => `${resource}: ${verbs.join(" ")}`),
   );
-  expect(rights).toEqual(["runs: get list watch", "tokenreviews: create", "subjectaccessreviews: create"]);
+  expect(permissions).toEqual(["runs: get list watch", "tokenreviews: create", "subjectaccessreviews: create"]);
   expect((await render("kruntimes", { policies: { enabled: false } })).stdout).not.toMatch(/name: \S*gateway/);
 });
 
@@ -266,7 +266,7 @@ const refusals: Record<string, { chart: Chart; values: object; message: string; 
     values: { runtimes: { mine: {} } },
     message: "missing property 'image'",
   },
-  "a Secret that nobody asked for": {
+  "a Secret that was not requested": {
     chart: "kruntimes",
     values: { webhook: { tls: { existingSecret: "mine" } } },
     message: "webhook.tls.existingSecret is set, but webhook.tls.source is chart: set the source to secret",

@@ -32,11 +32,11 @@ if [ -x "$bin/kubectl" ] && ask get --raw /readyz >/dev/null 2>&1; then
       ask logs -n "$test_namespace" "$pod" --previous=$which >>"$folder/platform.log" 2>/dev/null
     done
   done
-  echo "-- Pods that do not run"
+  echo "-- Pods that are not running"
   grep -vE ' (Running|Completed) ' "$folder/pods.txt" | tail -n 20
   echo "-- the last warnings"
   grep ' Warning ' "$folder/events.txt" | grep -v 'Readiness probe failed' | tail -n 20 | cut -c 1-300
-  echo "-- the last complaints of scheduler, controller and webhook"
+  echo "-- recent warnings and errors of the scheduler, controller and webhook"
   grep -E '"level":"?(warn|error|fatal|[456]0)' "$folder/platform.log" 2>/dev/null | tail -n 15 | cut -c 1-300
 else
   echo "-- the API server does not answer"

@@ -131,14 +131,14 @@ test("a credential with only get on the named runs/log gets a snapshot through k
   expect(followed).toEqual({ code: 0, stdout: "begun\nended\n", stderr: "" });
   expect((await finished(client, running)).status?.phase).toBe("Succeeded");
 
-  for (const right of [
+  for (const permission of [
     "get runs.kruntimes.io",
     "list pods",
     "get pods --subresource=log",
     "create pods --subresource=portforward",
   ]) {
     const as = `--as=system:serviceaccount:${namespace.name}:only-logs`;
-    expect((await attempt("kubectl", ["auth", "can-i", ...right.split(" "), as, ...flags])).stdout).toBe("no\n");
+    expect((await attempt("kubectl", ["auth", "can-i", ...permission.split(" "), as, ...flags])).stdout).toBe("no\n");
   }
 });
 

@@ -218,8 +218,11 @@ test("the controller needs no permission for a workspace that it proves is the j
     "no labels": [childOf(build, "x", { labels: {} }), "is not the UID of the WorkflowRun"],
     "a user's workspace": [inWorkspace(n, "x", "reports"), "the Run is not controlled by a WorkflowRun"],
   };
-  for (const [what, [run, says]] of Object.entries(refused)) {
-    expect(await answer(controller(), run), what).toMatchObject({ code: 403, text: expect.stringContaining(says) });
+  for (const [what, [run, expectedMessage]] of Object.entries(refused)) {
+    expect(await answer(controller(), run), what).toMatchObject({
+      code: 403,
+      text: expect.stringContaining(expectedMessage),
+    });
   }
 });
 

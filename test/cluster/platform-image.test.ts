@@ -30,14 +30,14 @@ test.each([65532, 1000, 1_000_700_000])("user %i has a name, so it can run ssh",
 
 test("git fetches over https only from a server with the configured CA", async () => {
   await using repository = await serveRepository(await roots.writable("git"));
-  const told = await runInRoot(root, ["/usr/bin/git", "ls-remote", repository.url, "HEAD"], {
+  const configured = await runInRoot(root, ["/usr/bin/git", "ls-remote", repository.url, "HEAD"], {
     env: { ...env, GIT_SSL_CAINFO: "/authority/ca.crt" },
     mounts: { "/authority": repository.authority },
   });
-  expect(told.output).toContain(repository.head);
-  const untold = await shell(`git ls-remote ${repository.url}`);
-  expect(untold.code).not.toBe(0);
-  expect(untold.output).toMatch(/certificate/);
+  expect(configured.output).toContain(repository.head);
+  const unconfigured = await shell(`git ls-remote ${repository.url}`);
+  expect(unconfigured.code).not.toBe(0);
+  expect(unconfigured.output).toMatch(/certificate/);
 });
 
 test("the image includes the public CAs", async () => {

@@ -167,8 +167,8 @@ test("the controller can write only the Pods, ReplicaSets and bindings of Runtim
       "a=b",
     ]),
   };
-  for (const [says, { code, stderr }] of Object.entries(refused)) {
-    expect(stderr).toContain(says);
+  for (const [message, { code, stderr }] of Object.entries(refused)) {
+    expect(stderr).toContain(message);
     expect(code).toBe(1);
   }
 });

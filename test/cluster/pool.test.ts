@@ -79,7 +79,7 @@ const mistakes: Record<string, Mistake> = {
     message: /terminationMessagePolicy/,
     repair: (namespace) => patchRuntime(namespace, container({})),
   },
-  "a ServiceAccount of somebody else with the name of ours": {
+  "an unrelated ServiceAccount with the same name": {
     change: {},
     reason: "NameCollision",
     message: /^ServiceAccount runtime-bash does not belong to this Runtime; delete it/,
@@ -97,14 +97,14 @@ test.each(Object.entries(mistakes))(
       await kubectl(["create", "serviceaccount", "runtime-bash", "-n", namespace.name]);
     }
     await client.of(runtimes).create(bashRuntime(namespace.name, mistake.change));
-    const told = await until(
+    const reported = await until(
       client,
       runtimes,
       ref,
       (one) => mistake.message.test(degraded(one)?.message ?? ""),
       30_000,
     );
-    expect(degraded(told)).toMatchObject({ status: "True", reason: mistake.reason });
+    expect(degraded(reported)).toMatchObject({ status: "True", reason: mistake.reason });
     await expect
       .poll(() => kubectl(["events", "-n", namespace.name, "--for=runtime.kruntimes.io/bash", "--types=Warning"]), {
         timeout: 10_000,

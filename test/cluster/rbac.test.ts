@@ -6,7 +6,7 @@ import { adminClient, kubectl, testNamespace } from "./support.ts";
 beforeAll(() => installPlatform());
 
 /** Returns the lines of `kubectl auth can-i --list`, excluding permissions that every authenticated user has. */
-async function rightsOf(user: string, namespace: string): Promise<string[]> {
+async function permissionsOf(user: string, namespace: string): Promise<string[]> {
   // Include the service account's groups, whose permissions everyone has.
   const groups = ["system:serviceaccounts", "system:authenticated"].map((group) => `--as-group=${group}`);
   const list = (as: readonly string[]) =>
@@ -31,7 +31,7 @@ const lease = (component: string) => [
   `leases.coordination.k8s.io [kruntimes-${component}] [get update]`,
 ];
 
-interface Rights {
+interface Permissions {
   readonly everywhere: readonly string[];
   /** Additional permissions in the platform's namespace. */
   readonly atHome?: readonly string[];
@@ -42,7 +42,7 @@ interface Rights {
 const written = ["actions", "persistentworkspaces", "runs", "runtimes", "workflowactions", "workflowruns", "workflows"];
 
 /** All permissions of each component's ServiceAccount. None can read a Secret or exec into a Pod. */
-const table: Record<string, Rights> = {
+const table: Record<string, Permissions> = {
   scheduler: {
     everywhere: [
       `persistentworkspaces.kruntimes.io ${follow}`,
@@ -103,19 +103,19 @@ test("every identity of the platform has a row in the table", async () => {
   expect(own.sort()).toEqual(Object.keys(table).sort());
 });
 
-test.each(Object.entries(table))("the %s has exactly the permissions in the table", async (name, rights) => {
+test.each(Object.entries(table))("the %s has exactly the permissions in the table", async (name, permissions) => {
   const user = `system:serviceaccount:${platformNamespace}:${release}-${name}`;
-  const { everywhere, atHome = [], inKubeSystem = [] } = rights;
-  expect(await rightsOf(user, "default")).toEqual([...everywhere].sort());
-  expect(await rightsOf(user, platformNamespace)).toEqual([...everywhere, ...atHome].sort());
-  expect(await rightsOf(user, "kube-system")).toEqual([...everywhere, ...inKubeSystem].sort());
+  const { everywhere, atHome = [], inKubeSystem = [] } = permissions;
+  expect(await permissionsOf(user, "default")).toEqual([...everywhere].sort());
+  expect(await permissionsOf(user, platformNamespace)).toEqual([...everywhere, ...atHome].sort());
+  expect(await permissionsOf(user, "kube-system")).toEqual([...everywhere, ...inKubeSystem].sort());
 });
 
 test("an agent has permissions only in its namespace, and cannot access Secrets or ConfigMaps or create Runs", async () => {
   await using namespace = await testNamespace("rbac");
   await readyRuntime(adminClient(), bashRuntime(namespace.name));
   const user = `system:serviceaccount:${namespace.name}:runtime-bash`;
-  expect(await rightsOf(user, namespace.name)).toEqual(
+  expect(await permissionsOf(user, namespace.name)).toEqual(
     [
       `runs.kruntimes.io ${read}`,
       "workflowruns.kruntimes.io [get list]",
@@ -126,5 +126,5 @@ test("an agent has permissions only in its namespace, and cannot access Secrets 
       "leases.coordination.k8s.io [get create update]",
     ].sort(),
   );
-  expect(await rightsOf(user, "default")).toEqual([]);
+  expect(await permissionsOf(user, "default")).toEqual([]);
 });

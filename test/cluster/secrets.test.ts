@@ -43,8 +43,8 @@ test("values reach only the program, missing values are reported, and changes ap
   expect(run.status?.message).toContain("level debug, password ***");
   const log = await kubectl(["logs", "-n", namespace.name, podName, "-c", "runtimed"]);
   expect(log).toContain("level debug, password ***");
-  const told = await client.of(events).list({ namespace: namespace.name });
-  expect(`${log}${JSON.stringify([run, told.items])}`).not.toContain(password);
+  const recordedEvents = await client.of(events).list({ namespace: namespace.name });
+  expect(`${log}${JSON.stringify([run, recordedEvents.items])}`).not.toContain(password);
 
   // A program cannot get the value through its container's mounts or the agent's permissions.
   const exec = (container: string, ...command: string[]) =>
@@ -82,14 +82,14 @@ test("a workspace on a missing claim is reported, and recovers when the claim is
   const ref = { name: "bash", namespace: namespace.name };
   const workspace = { persistentVolumeClaim: { claimName: "files" } };
   await client.of(runtimes).create(bashRuntime(namespace.name, { workspace }));
-  const told = await until(
+  const recordedEvents = await until(
     client,
     runtimes,
     ref,
     (one) => /persistentvolumeclaim "files" not found/.test(degraded(one)?.message ?? ""),
     30_000,
   );
-  expect(degraded(told)).toMatchObject({ status: "True", reason: "PodsFailing" });
+  expect(degraded(recordedEvents)).toMatchObject({ status: "True", reason: "PodsFailing" });
   await using volume = await volumeFor(namespace.name, "files");
   await apply([claimOf(namespace.name, "files", volume)]);
   await until(client, runtimes, ref, ({ status }) => status?.readyReplicas === 1, 90_000);

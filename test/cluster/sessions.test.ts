@@ -20,7 +20,7 @@ beforeAll(async () => {
 });
 afterAll(() => namespace[Symbol.asyncDispose]());
 
-const place = (): ClientContext => ({
+const context = (): ClientContext => ({
   client: adminClient(),
   namespace: namespace.name,
   clock: systemClock,
@@ -28,7 +28,7 @@ const place = (): ClientContext => ({
 });
 
 test("commands, files and terminals of a session work in a Pod", async () => {
-  await using session = await openSession({ runtime: "bash", env: { WHO: "you" } }, place());
+  await using session = await openSession({ runtime: "bash", env: { WHO: "you" } }, context());
   const input = "x".repeat(3_000_000);
   await session.writeFile("deep/file", input);
   expect(await session.exec("echo $WHO; wc -c < deep/file; exit 3")).toMatchObject({
@@ -47,8 +47,8 @@ test("commands, files and terminals of a session work in a Pod", async () => {
 });
 
 test("krt needs both get on the named runs/session and get on runs", async () => {
-  await using mine = await openSession({ runtime: "bash", name: "mine" }, place());
-  await using other = await openSession({ runtime: "bash", name: "other" }, place());
+  await using mine = await openSession({ runtime: "bash", name: "mine" }, context());
+  await using other = await openSession({ runtime: "bash", name: "other" }, context());
   const one = { ...inSessions, resourceNames: [mine.run.name] };
   const exec = async (user: string, rules: readonly object[], session: string) => {
     await using krt = await KrtUser.make(async () => ({ token: await tokenWith(namespace.name, user, rules) }));
@@ -62,7 +62,7 @@ test("krt needs both get on the named runs/session and get on runs", async () =>
 });
 
 test("by default a role with get on everything can connect, and krt doctor names it", async () => {
-  await using session = await openSession({ runtime: "bash" }, place());
+  await using session = await openSession({ runtime: "bash" }, context());
   await using krt = await KrtUser.make(async () => ({ token: await tokenWith(namespace.name, "auditor", [readAll]) }));
   expect((await krt.run(["session", "exec", "-n", namespace.name, session.run.name, "--", "echo", "in"])).stdout).toBe(
     "in\n",
@@ -73,7 +73,7 @@ test("by default a role with get on everything can connect, and krt doctor names
 });
 
 test("a program in the Pod cannot use the session port, which the NetworkPolicy opens only to the platform", async () => {
-  await using session = await openSession({ runtime: "bash" }, place());
+  await using session = await openSession({ runtime: "bash" }, context());
   const { metadata, status } = await session.run.get();
   const asked = await session.exec([
     "curl",
@@ -95,11 +95,11 @@ test("a program in the Pod cannot use the session port, which the NetworkPolicy 
 test("an isolated session gets a warm Pod, which is replaced while it runs and deleted afterwards", async () => {
   const client = adminClient();
   await client.of(runtimes).create(bashRuntime(namespace.name, { replicas: 0, isolatedPods: { warm: 1 } }, "apart"));
-  const first = await openSession({ runtime: "apart", isolation: "Pod" }, place());
+  const first = await openSession({ runtime: "apart", isolation: "Pod" }, context());
   await first.exec("touch /tmp/left");
   await expect.poll(() => podsOf(client, namespace.name, "apart"), { timeout: 60_000 }).toHaveLength(2);
   await first.close();
-  await using second = await openSession({ runtime: "apart", isolation: "Pod" }, place());
+  await using second = await openSession({ runtime: "apart", isolation: "Pod" }, context());
   expect((await second.exec("test -e /tmp/left")).exitCode).toBe(1);
   await untilGone(
     client,

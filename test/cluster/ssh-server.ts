@@ -47,12 +47,12 @@ export async function startSshServer(host: string): Promise<SshServer> {
   const server = spawn("/usr/sbin/sshd", ["-D", "-e", "-f", path("config")], { stdio: ["ignore", "ignore", "pipe"] });
   const ended = new Promise<void>((resolve) => server.once("close", () => resolve()));
   await new Promise<void>((resolve, reject) => {
-    let said = "";
+    let output = "";
     server.stderr.setEncoding("utf8").on("data", (text: string) => {
-      said += text;
-      if (said.includes("Server listening")) resolve();
+      output += text;
+      if (output.includes("Server listening")) resolve();
     });
-    void ended.then(() => reject(new Error(`sshd has ended: ${said}`)));
+    void ended.then(() => reject(new Error(`sshd has ended: ${output}`)));
   });
   const [type, key] = (await readFile(path("host.pub"), "utf8")).split(" ");
   return {

@@ -11,7 +11,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/node.sh"
 . "$here/images.sh"
 . "$here/leftovers.sh"
-. "$here/able.sh"
+. "$here/preflight.sh"
 
 if foreign_cluster; then
   "$here/check-foreign.sh"

@@ -1,6 +1,6 @@
 import type { Assets } from "#console/server/assets.ts";
-import { tokenDoor } from "#console/server/door.ts";
-import { reviewMs } from "#console/server/rights.ts";
+import { tokenAuthenticator } from "#console/server/authenticator.ts";
+import { reviewMs } from "#console/server/permissions.ts";
 import { type Console, serveConsole } from "#console/server/server.ts";
 import type { SingleSignOn } from "#console/server/single-sign-on.ts";
 import { createClient } from "#kube/client.ts";
@@ -32,7 +32,7 @@ export function consoleForMany(transport: Transport, tokens: Tokens, options: Op
     host: "127.0.0.1",
     tls: { cert: certificate.cert, key: certificate.key },
     key: new Uint8Array(32).fill(7),
-    door: tokenDoor({ connect: (token) => createClient(guarded(transport, token, tokens)), clock }),
+    authenticator: tokenAuthenticator({ connect: (token) => createClient(guarded(transport, token, tokens)), clock }),
     singleSignOn,
     assets,
     server: "https://cluster.test",

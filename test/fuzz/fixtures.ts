@@ -1,14 +1,14 @@
 import fc from "fast-check";
 import { defineTarget, type Target } from "./target.ts";
 
-const fixture = (name: string, check: (input: number) => string, patienceMs?: number): Target =>
+const fixture = (name: string, check: (input: number) => string, timeLimitMs?: number): Target =>
   defineTarget({
     name,
     holds: "nothing happens",
     outcomes: ["done"],
     inputs: fc.nat({ max: 1000 }),
     check,
-    ...(patienceMs !== undefined && { patienceMs }),
+    ...(timeLimitMs !== undefined && { timeLimitMs }),
   });
 
 /** Targets with each possible outcome, for testing the harness itself. */

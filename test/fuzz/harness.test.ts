@@ -40,12 +40,12 @@ test("a failure reports the smallest input, and its seed and path replay it", as
 test.each([
   ["endless", /did not end within/, 1000],
   ["hungry", /ended the process with SIGABRT: .*memory/, 20_000],
-])("an input that is %s is found, and its path replays it", async (name, says, hangMs) => {
+])("an input that is %s is found, and its path replays it", async (name, message, hangMs) => {
   const { failure } = await fuzz(name, {}, hangMs);
   expect(Number(failure?.input)).toBeGreaterThan(500);
-  expect(failure?.error).toMatch(says);
+  expect(failure?.error).toMatch(message);
   const again = await fuzz(name, { seed: failure?.seed ?? 0, path: failure?.path ?? "" }, hangMs);
-  expect(again.failure).toMatchObject({ input: failure?.input, error: expect.stringMatching(says) });
+  expect(again.failure).toMatchObject({ input: failure?.input, error: expect.stringMatching(message) });
 });
 
 test("an input that takes too long is a failure, however it ends", async () => {

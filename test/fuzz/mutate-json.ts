@@ -44,7 +44,7 @@ export const jsonText = (value: Json): string =>
   JSON.stringify(value).replace(`"${deepMarker}"`, "[".repeat(veryDeep) + "]".repeat(veryDeep));
 
 /** Values with more members and items are not mutated further, because nested lists would exhaust memory. */
-const maxPlaces = 2_000;
+const maxSlots = 2_000;
 
 /** JSON values of real examples with a few members and items changed. */
 export function mutatedJson(examples: readonly Json[]): fc.Arbitrary<Json> {
@@ -97,45 +97,45 @@ export function mutatedJson(examples: readonly Json[]): fc.Arbitrary<Json> {
   );
   return fc.tuple(fc.nat({ max: texts.length - 1 }), fc.array(edit, { maxLength: 5 })).map(([index, changes]) => {
     const root = { value: JSON.parse(texts[index] ?? "null") as Json };
-    for (const change of changes) if (placesOf(root).length < maxPlaces) change(root);
+    for (const change of changes) if (slotsOf(root).length < maxSlots) change(root);
     return root.value ?? null;
   });
 }
 
 const on =
-  (at: number, change: (place: JsonSlot) => void): Edit =>
+  (at: number, change: (slot: JsonSlot) => void): Edit =>
   (root) => {
-    const place = find(root, at);
-    if (place !== undefined) change(place);
+    const slot = find(root, at);
+    if (slot !== undefined) change(slot);
   };
 
 function find(root: Json, at: number): JsonSlot | undefined {
-  const places = placesOf(root);
-  return places[at % Math.max(1, places.length)];
+  const slots = slotsOf(root);
+  return slots[at % Math.max(1, slots.length)];
 }
 
 /** Returns every member and item, outermost first. It is iterative, because values may be deeply nested. */
-function placesOf(root: Json): JsonSlot[] {
-  const places: JsonSlot[] = [];
+function slotsOf(root: Json): JsonSlot[] {
+  const slots: JsonSlot[] = [];
   const queue: Json[] = [root];
   for (let next = 0; next < queue.length; next++) {
     const value = queue[next];
     if (typeof value !== "object" || value === null) continue;
     const parent = value as JsonSlot["parent"];
     for (const key of Object.keys(parent)) {
-      places.push({ parent, key });
+      slots.push({ parent, key });
       queue.push(Reflect.get(parent, key));
     }
   }
-  return places;
+  return slots;
 }
 
 const read = ({ parent, key }: JsonSlot): Json => Reflect.get(parent, key);
 
 const set =
   (change: (old: Json) => Json) =>
-  (place: JsonSlot): void => {
-    define(place.parent, place.key, change(read(place)));
+  (slot: JsonSlot): void => {
+    define(slot.parent, slot.key, change(read(slot)));
   };
 
 function remove({ parent, key }: JsonSlot): void {
@@ -145,11 +145,11 @@ function remove({ parent, key }: JsonSlot): void {
 
 const rename =
   (name: string) =>
-  (place: JsonSlot): void => {
-    if (Array.isArray(place.parent)) return;
-    const value = read(place);
-    remove(place);
-    define(place.parent, name, value);
+  (slot: JsonSlot): void => {
+    if (Array.isArray(slot.parent)) return;
+    const value = read(slot);
+    remove(slot);
+    define(slot.parent, name, value);
   };
 
 /** Avoids assignment, because a member may be named `__proto__`. */
@@ -159,7 +159,7 @@ function define(parent: JsonSlot["parent"], key: string, value: Json): void {
 
 /** Repeats a value, fewer times if it is already large. */
 function repeated(value: Json, times: number): Json {
-  return Array<Json>(Math.min(times, Math.ceil((10 * maxPlaces) / (placesOf(value).length + 1)))).fill(value);
+  return Array<Json>(Math.min(times, Math.ceil((10 * maxSlots) / (slotsOf(value).length + 1)))).fill(value);
 }
 
 function nested(value: Json, depth: number): Json {

@@ -7,7 +7,7 @@ import fc from "fast-check";
 type Edit = (bytes: Buffer) => Buffer;
 
 /** Positions are fractions of 65536, so that an edit applies to whatever the earlier edits left. */
-const place = fc.nat({ max: 0xffff });
+const position = fc.nat({ max: 0xffff });
 const at = (bytes: Uint8Array, part: number): number => Math.floor((part / 0x10000) * (bytes.length + 1));
 const replace = (bytes: Uint8Array, from: number, to: number, by: Uint8Array): Buffer =>
   Buffer.concat([bytes.subarray(0, from), by, bytes.subarray(to)]);
@@ -25,26 +25,26 @@ export function mutatedBytes(
 function edits(examples: readonly Uint8Array[], tokens: readonly Uint8Array[]): fc.Arbitrary<Edit> {
   const size = fc.oneof(fc.nat({ max: 4 }), fc.nat({ max: 200 }));
   const byte = fc.oneof(fc.nat({ max: 255 }), fc.constantFrom(0, 0x7f, 0x80, 0xff, 0x0a, 0x20, 0x22));
-  const set = fc.tuple(place, byte).map(
+  const set = fc.tuple(position, byte).map(
     ([where, value]): Edit =>
       (bytes) => {
         const from = at(bytes, where);
         return replace(bytes, from, from + 1, Uint8Array.of(value));
       },
   );
-  const remove = fc.tuple(place, size).map(
+  const remove = fc.tuple(position, size).map(
     ([where, count]): Edit =>
       (bytes) => {
         const from = at(bytes, where);
         return replace(bytes, from, from + count, Buffer.alloc(0));
       },
   );
-  const insert = fc.tuple(place, fc.uint8Array({ maxLength: 8 })).map(
+  const insert = fc.tuple(position, fc.uint8Array({ maxLength: 8 })).map(
     ([where, value]): Edit =>
       (bytes) =>
         replace(bytes, at(bytes, where), at(bytes, where), value),
   );
-  const repeat = fc.tuple(place, size, fc.constantFrom(1, 2, 10, 300)).map(
+  const repeat = fc.tuple(position, size, fc.constantFrom(1, 2, 10, 300)).map(
     ([where, count, times]): Edit =>
       (bytes) => {
         const from = at(bytes, where);
@@ -52,12 +52,12 @@ function edits(examples: readonly Uint8Array[], tokens: readonly Uint8Array[]): 
         return replace(bytes, from, from, Buffer.concat(Array<Uint8Array>(times).fill(part)));
       },
   );
-  const cut = place.map(
+  const cut = position.map(
     (where): Edit =>
       (bytes) =>
         bytes.subarray(0, at(bytes, where)),
   );
-  const splice = fc.tuple(place, fc.nat({ max: examples.length - 1 }), place, fc.nat({ max: 400 })).map(
+  const splice = fc.tuple(position, fc.nat({ max: examples.length - 1 }), position, fc.nat({ max: 400 })).map(
     ([where, index, from, count]): Edit =>
       (bytes) => {
         const other = Buffer.from(examples[index] ?? []);
@@ -67,7 +67,7 @@ function edits(examples: readonly Uint8Array[], tokens: readonly Uint8Array[]): 
   );
   const all = [set, remove, insert, repeat, cut, splice];
   if (tokens.length === 0) return fc.oneof(...all);
-  const token = fc.tuple(place, fc.constantFrom(...tokens)).map(
+  const token = fc.tuple(position, fc.constantFrom(...tokens)).map(
     ([where, value]): Edit =>
       (bytes) =>
         replace(bytes, at(bytes, where), at(bytes, where), value),

@@ -139,8 +139,8 @@ export const plants: Readonly<Record<string, Target>> = {
       realRecords.encode(records.flatMap(recordsIn).map((one) => ({ ...one, message: one.message.trimEnd() }))),
   }),
   "a cursor goes on one record too late": cursors((run, text) => {
-    const place = decodeCursor(run, text);
-    return { ...place, seq: place.seq + 1 };
+    const position = decodeCursor(run, text);
+    return { ...position, seq: position.seq + 1 };
   }),
   "a number of lines is not checked": logQueries((query) => ({
     ...parseLogQuery({}),

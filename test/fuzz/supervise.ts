@@ -38,13 +38,13 @@ export async function supervise(
     if (tried === seen && tried > 0) resolve(`it did not end within ${limits.hangMs / 1000} s`);
     seen = tried;
   }, limits.hangMs);
-  let said = "";
+  let output = "";
   child.stderr?.on("data", (chunk) => {
-    said += chunk;
+    output += chunk;
   });
   child.once("message", (report) => resolve(report as Report));
   child.once("close", (code, signal) => {
-    const fatal = /^FATAL ERROR.*/m.exec(said)?.[0] ?? said.slice(-shownEnd);
+    const fatal = /^FATAL ERROR.*/m.exec(output)?.[0] ?? output.slice(-shownEnd);
     resolve(`it ended the process with ${signal ?? code}: ${fatal}`);
   });
   child.send(task);

@@ -18,7 +18,7 @@ export interface Definition<Input> {
   /** The number of executions to run on each code change. Defaults to 400. Slow targets use fewer. */
   readonly sliceRuns?: number;
   /** The CPU time limit of one execution, in milliseconds. Defaults to 1000. */
-  readonly patienceMs?: number;
+  readonly timeLimitMs?: number;
 }
 
 /** Selects the inputs to try. The same batch always produces the same inputs. */
@@ -71,7 +71,7 @@ export function defineTarget<Input>(definition: Definition<Input>): Target {
     outcomes: expected,
     inputs,
     check,
-    patienceMs = 1000,
+    timeLimitMs = 1000,
     sliceRuns = 400,
     show = fc.stringify,
   } = definition;
@@ -92,9 +92,9 @@ export function defineTarget<Input>(definition: Definition<Input>): Target {
       const { user, system } = process.threadCpuUsage(before);
       fastest = Math.min(fastest, (user + system) / 1000);
       if (!expected.includes(outcome)) throw new Error(`"${outcome}" is none of ${expected.join(", ")}`);
-      if (fastest <= patienceMs) return outcome;
+      if (fastest <= timeLimitMs) return outcome;
     }
-    throw new Error(`it took ${Math.round(fastest)} ms of processor time, over ${patienceMs}`);
+    throw new Error(`it took ${Math.round(fastest)} ms of processor time, over ${timeLimitMs}`);
   }
 
   return {
@@ -148,10 +148,10 @@ export function defineTarget<Input>(definition: Definition<Input>): Target {
 function describe(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const message = `${error.name}: ${error.message}`.slice(0, shownError);
-  const places = (error.stack ?? "")
+  const frames = (error.stack ?? "")
     .split("\n")
     .filter((line) => /^ {4}at /.test(line) && !/node_modules|node:internal/.test(line));
-  return [message, ...places].join("\n");
+  return [message, ...frames].join("\n");
 }
 
 /** Derives a batch's seed from the main seed. Consecutive batches get distant seeds, so that their inputs are unrelated. */

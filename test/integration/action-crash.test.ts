@@ -31,8 +31,8 @@ async function world(
   const seen = createInformer(plane.client, workflowRuns, deps);
   seen.onChange((_, next) => {
     const { phase = "Pending", suspended = false, shutdown } = next?.status ?? {};
-    const told = { phase, suspended, shutdown };
-    if (next !== undefined && JSON.stringify(told) !== JSON.stringify(story.at(-1))) story.push(told);
+    const reported = { phase, suspended, shutdown };
+    if (next !== undefined && JSON.stringify(reported) !== JSON.stringify(story.at(-1))) story.push(reported);
   });
   const asked = createInformer(plane.client, workflowActions, deps);
   asked.onChange((old, next) => {

@@ -61,8 +61,8 @@ test("Events come from the controller that applied the action, not from one that
       metadata: { name: "bash", namespace },
       spec: { template: { spec: { containers: [{ name: "runtime", image: "x" }] } } },
     });
-    const said: string[] = [];
-    const recorder = { event: (_: unknown, __: string, reason: string) => void said.push(reason) };
+    const reported: string[] = [];
+    const recorder = { event: (_: unknown, __: string, reason: string) => void reported.push(reason) };
     const before = new Life(plane);
     await begin();
     before.end();
@@ -74,7 +74,9 @@ test("Events come from the controller that applied the action, not from one that
     await plane.until(async () => (await phaseOf("hold")) === "Succeeded");
     await plane.elapse(2000);
     for (const reason of ["WorkflowActionApplied", "WorkflowActionSucceeded"]) {
-      expect(said.filter((each) => each === reason).length, `${reason} after ${writes} writes`).toBeLessThanOrEqual(1);
+      expect(reported.filter((each) => each === reason).length, `${reason} after ${writes} writes`).toBeLessThanOrEqual(
+        1,
+      );
     }
     second.end();
     plane.stop();

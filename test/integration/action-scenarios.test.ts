@@ -63,7 +63,7 @@ test.each([
     const path = (file: string) => `${cluster.directory}/${name}-${file}`;
     const runName = await begin(name, script.replace("MARKER", path("marker")).replace("READY", path("ready")));
     await expect.poll(() => existsSync(path("ready")), { interval: 20 }).toBe(true);
-    const told: (string | undefined)[] = [];
+    const reported: (string | undefined)[] = [];
     const watching = new AbortController();
     const events = await cluster.client.of(workflowActions).watch({ namespace, signal: watching.signal });
     expect((await krt(["stop", name, "--message", "enough"])).code).toBe(0);
@@ -76,12 +76,12 @@ test.each([
     expect(existsSync(path("marker"))).toBe(script.includes("MARKER"));
     for await (const { object } of events) {
       if (!("spec" in object) || object.spec.workflowRef.name !== name) continue;
-      told.push(object.status?.phase);
+      reported.push(object.status?.phase);
       if (object.status?.phase === "Succeeded") break;
     }
     watching.abort();
     // A watcher sees each action being created and completed.
-    expect(told).toEqual(["Pending", "Succeeded"]);
+    expect(reported).toEqual(["Pending", "Succeeded"]);
   },
 );
 
@@ -172,12 +172,12 @@ test("an action that is deleted while krt waits ends the command with 5 and its 
   await begin("deleted", "sleep 300");
   nobodyAnswers();
   const waiting = krt(["stop", "deleted"]);
-  const ours = async () => {
+  const owned = async () => {
     const { items } = await cluster.client.of(workflowActions).list({ namespace });
     return items.find(({ spec }) => spec.workflowRef.name === "deleted")?.metadata;
   };
-  await expect.poll(ours, { interval: 20 }).toBeDefined();
-  const metadata = await ours();
+  await expect.poll(owned, { interval: 20 }).toBeDefined();
+  const metadata = await owned();
   if (metadata !== undefined) await cluster.client.of(workflowActions).delete(metadata);
   const ended = await waiting;
   expect(ended.code).toBe(5);

@@ -357,16 +357,16 @@ test("a finished Run leaves its agent's watch", async () => {
   await world.assign("a");
   await world.untilOver("a");
   await world.until(async () => (await world.executor.list()).length === 0);
-  let told = 0;
+  let notifiedAt = 0;
   world.api.faults.onWatchEvent = ({ resource, fieldSelector }) => {
-    if (resource === "runs.kruntimes.io" && fieldSelector?.includes(pod.name)) told++;
+    if (resource === "runs.kruntimes.io" && fieldSelector?.includes(pod.name)) notifiedAt++;
     return undefined;
   };
   await world.client.of(runs).patch({ name: "a", namespace }, { metadata: { labels: { seen: "yes" } } });
   await world.createRun("b");
   await world.assign("b");
   await world.untilOver("b");
-  expect(told).toBe(3); // assigned, claimed, ended
+  expect(notifiedAt).toBe(3); // assigned, claimed, ended
 });
 
 test("a program that finished in time while the agent was down does not time out", async () => {

@@ -205,20 +205,26 @@ test("a draining agent hands back unclaimed Runs and waits for claimed Runs", as
   await world.until(() => drained);
 });
 
-const endings: Record<string, { outputs?: string; artifacts?: Record<string, string>; reason: string; says: string }> =
-  {
-    "a line without = in the outputs file": { outputs: "nonsense\n", reason: "OutputsInvalid", says: "line 1" },
-    "an output over its limit": { outputs: `k=${"x".repeat(9000)}\n`, reason: "OutputsTooLarge", says: "8" },
-    "an artifact on a Runtime without a store": {
-      artifacts: { f: "x" },
-      reason: "ArtifactInvalid",
-      says: "no artifactStore",
-    },
-  };
+const endings: Record<
+  string,
+  { outputs?: string; artifacts?: Record<string, string>; reason: string; expectedMessage: string }
+> = {
+  "a line without = in the outputs file": {
+    outputs: "nonsense\n",
+    reason: "OutputsInvalid",
+    expectedMessage: "line 1",
+  },
+  "an output over its limit": { outputs: `k=${"x".repeat(9000)}\n`, reason: "OutputsTooLarge", expectedMessage: "8" },
+  "an artifact on a Runtime without a store": {
+    artifacts: { f: "x" },
+    reason: "ArtifactInvalid",
+    expectedMessage: "no artifactStore",
+  },
+};
 
 test.each(Object.entries(endings))(
   "%s is a final failure with its reason",
-  async (_, { outputs, artifacts, reason, says }) => {
+  async (_, { outputs, artifacts, reason, expectedMessage }) => {
     world = new AgentWorld();
     world.hasStore = false;
     world.start();
@@ -236,7 +242,7 @@ test.each(Object.entries(endings))(
     await world.assign("a");
     const status = await world.untilOver("a");
     expect(status).toMatchObject({ phase: "Failed", reason });
-    expect(status.message).toContain(says);
+    expect(status.message).toContain(expectedMessage);
   },
 );
 

@@ -70,24 +70,26 @@ test("files, directories and executables are in place before the program starts"
 
 const digest = (bytes: Uint8Array) => `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
 
-const refused: Record<string, { inputs: () => Promise<Run["spec"]["artifactInputs"]>; says: RegExp }> = {
+const refused: Record<string, { inputs: () => Promise<Run["spec"]["artifactInputs"]>; expectedMessage: RegExp }> = {
   "a wrong digest": {
     inputs: async () => [input("file", "x", { digest: `sha256:${"0".repeat(64)}` })],
-    says: /spec\.artifactInputs\[0\] \("file" to "x"\): the downloaded data has digest sha256:[0-9a-f]{64}, but the expected digest is/,
+    expectedMessage:
+      /spec\.artifactInputs\[0\] \("file" to "x"\): the downloaded data has digest sha256:[0-9a-f]{64}, but the expected digest is/,
   },
   "bytes that were changed since": {
     inputs: async () => {
       await writeFile(stored(ref("damaged")), "PLAIN\n");
       return [input("file", "ok"), input("damaged", "x")];
     },
-    says: /spec\.artifactInputs\[1\] \("damaged" to "x"\): the downloaded data has digest/,
+    expectedMessage: /spec\.artifactInputs\[1\] \("damaged" to "x"\): the downloaded data has digest/,
   },
   "an object that has vanished": {
     inputs: async () => {
       await rm(stored(ref("vanished")));
       return [input("vanished", "x")];
     },
-    says: /nothing is stored at runs\/.*\/artifacts\/vanished; the Run that produced the artifact may have been deleted/,
+    expectedMessage:
+      /nothing is stored at runs\/.*\/artifacts\/vanished; the Run that produced the artifact may have been deleted/,
   },
   "an archive with a way out": {
     inputs: async () => {
@@ -95,7 +97,7 @@ const refused: Record<string, { inputs: () => Promise<Run["spec"]["artifactInput
       await writeFile(stored(ref("tree")), bytes);
       return [input("tree", "x", { digest: digest(bytes), sizeBytes: bytes.length })];
     },
-    says: /segment "\.\."/,
+    expectedMessage: /segment "\.\."/,
   },
   "an archive with a link": {
     inputs: async () => {
@@ -103,7 +105,7 @@ const refused: Record<string, { inputs: () => Promise<Run["spec"]["artifactInput
       await writeFile(stored(ref("tree")), bytes);
       return [input("tree", "x", { digest: digest(bytes), sizeBytes: bytes.length })];
     },
-    says: /link/,
+    expectedMessage: /link/,
   },
 };
 
@@ -113,7 +115,7 @@ test.each(Object.entries(refused))("%s permanently fails the Run before its prog
   const status = await outcome(name, "true", { artifactInputs, retryPolicy: { maxAttempts: 3 } });
   expect(status).toMatchObject({ phase: "Failed", reason: "ArtifactInputFailed", attempt: 1 });
   expect(status).not.toHaveProperty("exitCode");
-  expect(status?.message).toMatch(one.says);
+  expect(status?.message).toMatch(one.expectedMessage);
 });
 
 test("a location outside the store is rejected at creation", async () => {

@@ -36,7 +36,7 @@ async function logIn(token: string): Promise<ConsolePage> {
 async function watchRuns(page: ConsolePage) {
   const live = await page.live();
   const id = live.follow({ watch: { resource: "runs", namespace: "default" } });
-  await live.until(id, (told) => told.some(({ synced }) => synced));
+  await live.until(id, (received) => received.some(({ synced }) => synced));
   return { live, id };
 }
 
@@ -103,7 +103,7 @@ test("connections that send nothing neither block a login nor close a page", asy
   }
   expect(await act(await logIn("bob"))).toBe(400);
   const id = live.follow({ watch: { resource: "pods", namespace: "default" } });
-  expect(await live.until(id, (told) => told.length > 0)).toEqual([{ id, synced: true }]);
+  expect(await live.until(id, (received) => received.length > 0)).toEqual([{ id, synced: true }]);
 });
 
 test("the unfinished requests of one user do not block another user", async () => {

@@ -77,7 +77,7 @@ test("a logged-in user is identified by name and receives the page's context", a
 test("a run is followed from its start to its end, with its plan and its logs", async () => {
   const live = await page.live();
   const list = live.follow({ watch: { resource: "workflowruns", namespace } });
-  await live.until(list, (told) => told.some(({ synced }) => synced));
+  await live.until(list, (received) => received.some(({ synced }) => synced));
   const step = (run: string) => ({ "runs-on": "bash", steps: [{ name: "say", run }] });
   await cluster.create(
     workflowRuns,
@@ -167,7 +167,9 @@ test("a followed log and a download end when the permission is revoked", async (
   await cluster.finished("large");
   const live = await ann.live();
   const log = live.follow({ log: { namespace, name: "endless" } });
-  await live.until(log, (told) => told.some(({ log = [] }) => log.some(({ message }) => message === "started")));
+  await live.until(log, (received) =>
+    received.some(({ log = [] }) => log.some(({ message }) => message === "started")),
+  );
   const download = await fetch(`${ann.origin}/api/artifacts/runs/default/large/large`, {
     headers: { cookie: ann.cookie },
     dispatcher: new Agent({ connect: tls }),
@@ -176,8 +178,8 @@ test("a followed log and a download end when the permission is revoked", async (
 
   tokens.set("ann", []);
   clock.skip();
-  const told = await live.until(log, (all) => all.some(({ error }) => error !== undefined));
-  expect(told.at(-1)?.error).toMatchObject({ code: 403, message: expect.stringContaining("was revoked") });
+  const received = await live.until(log, (all) => all.some(({ error }) => error !== undefined));
+  expect(received.at(-1)?.error).toMatchObject({ code: 403, message: expect.stringContaining("was revoked") });
   await expect(download.arrayBuffer()).rejects.toThrow("terminated");
   live.close();
 });
@@ -201,7 +203,7 @@ test("krt console prints a login link and exits on Ctrl-C", async () => {
 test("a page that requests something nonexistent gets an error or is disconnected", async () => {
   const live = await page.live();
   const missing = live.follow({ log: { namespace, name: "nobody" } });
-  const [answer] = await live.until(missing, (told) => told.length > 0);
+  const [answer] = await live.until(missing, (received) => received.length > 0);
   expect(answer?.error).toMatchObject({ code: 404 });
   live.sendText('{"id":9,"watch":{"resource":"secrets"}}');
   expect(await live.closed).toBe(1007);

@@ -78,7 +78,7 @@ test("on a full workspace volume, Runs fail before starting, files are kept, and
   const workspace = { name: "ws" };
   expect(await ended("first", { workspace })).toMatchObject({ phase: "Succeeded" });
   expect(await ended("second", { workspace: { name: "other" } })).toMatchObject({ phase: "Succeeded" });
-  const makeRoom = await fill(files);
+  const freeSpace = await fill(files);
 
   for (const [name, spec] of [
     ["in-workspace", { workspace }],
@@ -96,7 +96,7 @@ test("on a full workspace volume, Runs fail before starting, files are kept, and
   await world.until(async () => (await orNothing(api.get({ name: "other", namespace }))) === undefined);
   expect(await files.stat(`${files.root}/persistent/other`)).toBeUndefined();
 
-  await makeRoom();
+  await freeSpace();
   expect(await ended("later", { workspace })).toMatchObject({ phase: "Succeeded" });
   expect(await ended("later-alone")).toMatchObject({ phase: "Succeeded" });
 });
@@ -138,14 +138,14 @@ test("a Run waits for a full store without damaging it or leaving partial files,
   world.programs.set("second", leaves("2".repeat(100 * kib)));
   world.start();
   const first = await ended("first");
-  const makeRoom = await fill(volume);
+  const freeSpace = await fill(volume);
   await world.createRun("second");
   await world.assign("second");
   const begun = world.clock.now();
   await world.until(() => world.clock.now() > begun + 120_000);
   expect((await world.status("second")).phase).toBe("Running");
   expect((await filesBelow(volume, `${volume.root}/runs`)).filter((name) => name.includes("incoming"))).toEqual([]);
-  await makeRoom();
+  await freeSpace();
   expect(await world.untilOver("second")).toMatchObject({ phase: "Succeeded", attempt: 1 });
   for (const { artifactRefs = [] } of [first, await world.status("second")]) {
     const [ref] = artifactRefs;

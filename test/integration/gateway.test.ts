@@ -283,9 +283,9 @@ test("a spec may start with a byte order mark, and waiting for a deleted task re
 
 test("a client that failed to find the gateway looks for it again", async () => {
   await using user = await connect({ kubeconfig: `${cluster.directory}/kubeconfig` });
-  const tell = (url: string | null) => cluster.client.of(configMaps).patch(gatewayAddress, { data: { url } });
-  await tell(null);
+  const publishUrl = (url: string | null) => cluster.client.of(configMaps).patch(gatewayAddress, { data: { url } });
+  await publishUrl(null);
   await expect(user.callFunction("echo", 1)).rejects.toThrow("no Runtime Gateway");
-  await tell(address.url);
+  await publishUrl(address.url);
   expect(await user.callFunction("echo", 1)).toBe(1);
 });

@@ -70,7 +70,7 @@ test("an idle cluster makes no writes, with finished, bound, waiting, running, s
   const placed = { assignedPod: "p", assignedPodUID: pod.metadata.uid, assignmentEpoch: 1 };
   const claimed = { ...placed, attempt: 1, startTime: timestamp(clock.now()) };
   const ended = { phase: "Succeeded" as const, ...claimed, completionTime: timestamp(clock.now()) };
-  const atWork = [
+  const active = [
     { phase: "Scheduled" as const, ...placed },
     { phase: "Running" as const, ...claimed },
   ] as const;
@@ -78,9 +78,9 @@ test("an idle cluster makes no writes, with finished, bound, waiting, running, s
     metadata: { name: "ws", namespace },
     spec: { runtime: "bash", ttlSecondsAfterUnused: 7200 },
   });
-  await plane.create(runs, run("over"), ...atWork, ended);
-  await plane.create(runs, run("kept", { ttlSecondsAfterFinished: 7200 }), ...atWork, ended);
-  await plane.create(runs, run("long", { timeout: "24h", workspace: { name: "ws" } }), ...atWork);
+  await plane.create(runs, run("over"), ...active, ended);
+  await plane.create(runs, run("kept", { ttlSecondsAfterFinished: 7200 }), ...active, ended);
+  await plane.create(runs, run("long", { timeout: "24h", workspace: { name: "ws" } }), ...active);
   void createScheduler({ client, clock, random: seededRandom(9), logger: silentLogger }).start(ending.signal);
   await plane.create(runs, run("too-large", { resources: { requests: { runs: 100 } } }));
   await plane.create(runs, run("homeless", { runtime: "none" }));

@@ -35,10 +35,10 @@ const ran = async (...run: Parameters<typeof bashRun>) =>
   cluster.finished((await cluster.create(runs, bashRun(...run))).metadata.name);
 const request = (name: string, options?: RunLogOptions) =>
   createLogs({ transport: cluster.transport, clock, random }).getLogs(namespace, name, options);
-const said = (items: readonly LogItem[]) =>
+const summarize = (items: readonly LogItem[]) =>
   items.map(({ attempt, stream, message }) => `${attempt} ${stream} ${message}`);
 const read = async (name: string, options?: RunLogOptions) =>
-  said(await Array.fromAsync(await request(name, options).stream()));
+  summarize(await Array.fromAsync(await request(name, options).stream()));
 
 test("after its Pod is deleted, a log can be read by tail, cursor, time and attempt, or is a 409 if not stored", async () => {
   const env = [{ name: "PW", valueFrom: { secretKeyRef: { name: "pw", key: "pw" } } }];
@@ -59,7 +59,7 @@ test("after its Pod is deleted, a log can be read by tail, cursor, time and atte
   const answers = async () => {
     const query = { follow: "true", tailLines: "450" };
     const found = [
-      said(
+      summarize(
         await Array.fromAsync(
           await cluster.transport.stream<LogItem>({ method: "GET", path: logPath(namespace, "long"), query }),
         ),
@@ -81,7 +81,7 @@ test("after its Pod is deleted, a log can be read by tail, cursor, time and atte
   expect(await answers()).toEqual(before);
   const again = await cluster.logOf("twice");
   for (const [n, { cursor }] of again.entries())
-    expect(await read("twice", { cursor })).toEqual(said(all.slice(n + 1)));
+    expect(await read("twice", { cursor })).toEqual(summarize(all.slice(n + 1)));
 });
 
 test("output that the node has rotated away is read from the store", async () => {

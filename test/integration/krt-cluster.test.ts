@@ -84,7 +84,7 @@ test("the command exits with 124 if the Run times out, and with 125 if the progr
 
 const answers = {
   "Ctrl-C and yes": { answer: "y", phase: "Cancelled", code: 130 },
-  "Ctrl-C where nobody can be asked": { answer: undefined, phase: "Cancelled", code: 130 },
+  "Ctrl-C without a terminal to prompt on": { answer: undefined, phase: "Cancelled", code: 130 },
   "Ctrl-C and detach": { answer: "d", phase: "Running", code: 130 },
 } as const;
 
@@ -109,12 +109,16 @@ test.each(Object.entries(answers))("%s", async (what, { answer, phase, code }) =
 });
 
 const endings = {
-  "a workflow, Ctrl-C and yes": { answer: "y", phase: "Failed", says: "Stopping WorkflowRun" },
-  "a workflow, Ctrl-C where nobody can be asked": { answer: undefined, phase: "Failed", says: "Stopping WorkflowRun" },
-  "a workflow, Ctrl-C and detach": { answer: "d", phase: "Running", says: "workflow watch" },
+  "a workflow, Ctrl-C and yes": { answer: "y", phase: "Failed", message: "Stopping WorkflowRun" },
+  "a workflow, Ctrl-C without a terminal to prompt on": {
+    answer: undefined,
+    phase: "Failed",
+    message: "Stopping WorkflowRun",
+  },
+  "a workflow, Ctrl-C and detach": { answer: "d", phase: "Running", message: "workflow watch" },
 } as const;
 
-test.each(Object.entries(endings))("%s", async (_, { answer, phase, says }) => {
+test.each(Object.entries(endings))("%s", async (_, { answer, phase, message }) => {
   const interrupt = new AbortController();
   const asked: string[] = [];
   const change = {
@@ -137,7 +141,7 @@ test.each(Object.entries(endings))("%s", async (_, { answer, phase, says }) => {
   const ended = krtHere(cluster.cluster.kubeconfig, args, { ...change, ...file });
   await cluster.until(workflowRuns, name, ({ status }) => status?.jobs?.build?.steps?.[0]?.phase === "Running");
   interrupt.abort();
-  expect(await ended).toMatchObject({ code: 130, err: expect.stringContaining(says) });
+  expect(await ended).toMatchObject({ code: 130, err: expect.stringContaining(message) });
   expect(asked).toEqual([`\nStop WorkflowRun ${name}? [y]es, [n]o, [d]etach and leave it running: `]);
   expect((await cluster.get(workflowRuns, name)).status?.phase).toBe(phase);
   const { items } = await cluster.client.of(workflowActions).list({ namespace });
@@ -368,8 +372,8 @@ test("workflow run --follow shows what every attempt printed, however short it w
   const run = () => krtHere(cluster.cluster.kubeconfig, ["wf", "run", "-f", "-", "--follow"], withInput(file));
   const { code, out } = await run();
   expect(code).toBe(1);
-  const said = lines(out).filter((line) => line.includes(" | "));
-  expect(said.map((line) => line.replace(/^.* \| /, ""))).toEqual(["this is 1", "this is 2", "this is 3"]);
+  const output = lines(out).filter((line) => line.includes(" | "));
+  expect(output.map((line) => line.replace(/^.* \| /, ""))).toEqual(["this is 1", "this is 2", "this is 3"]);
   expect(await run()).toMatchObject({
     code: 2,
     err: expect.stringMatching(
@@ -381,9 +385,9 @@ test("workflow run --follow shows what every attempt printed, however short it w
 test("logs of a Run that failed before its program started explain why, followed or not", async () => {
   const spec = { runtime: "bash", mode: { task: { args: ["no-such-program"] } } };
   await cluster.create(runs, { metadata: { name: "unstarted", namespace }, spec });
-  const told = /^krt: Run unstarted failed before its program started: it ended as Failed: StartFailed: .+\n$/;
-  expect(await krt("logs", "-f", "unstarted")).toEqual({ code: 0, out: "", err: expect.stringMatching(told) });
-  expect(await krt("logs", "unstarted")).toEqual({ code: 0, out: "", err: expect.stringMatching(told) });
+  const expected = /^krt: Run unstarted failed before its program started: it ended as Failed: StartFailed: .+\n$/;
+  expect(await krt("logs", "-f", "unstarted")).toEqual({ code: 0, out: "", err: expect.stringMatching(expected) });
+  expect(await krt("logs", "unstarted")).toEqual({ code: 0, out: "", err: expect.stringMatching(expected) });
 });
 
 test("logs of a Run that has not started explain why they are empty", async () => {
@@ -592,7 +596,7 @@ const mistakes: Record<string, { args: string[]; code: number; want: RegExp }> =
     code: 5,
     want: /^krt: seven has no artifact named "x"\n {5}It has no artifacts\.\n$/,
   },
-  "a Run that the server refuses": {
+  "a Run that the server rejects": {
     args: ["run", "--name", "Not_Valid", "--", "true"],
     code: 2,
     want: /^krt: .*\n?.*metadata\.name/,

@@ -191,16 +191,16 @@ test("two Runtimes on one claim do not touch each other's files, even when an ag
 
 test("a namespace with every kind of object works and can be deleted", async () => {
   const where = "team-a";
-  const place = <T extends New<KubeObject>>(object: T): T => ({
+  const inNamespace = <T extends New<KubeObject>>(object: T): T => ({
     ...object,
     metadata: { ...object.metadata, namespace: where },
   });
   await cluster.client.of(namespaces).create({ metadata: { name: where } });
-  await cluster.create(persistentVolumeClaims, place(claim));
-  await cluster.create(runtimes, place(bashRuntime({ replicas: 2 })));
+  await cluster.create(persistentVolumeClaims, inNamespace(claim));
+  await cluster.create(runtimes, inNamespace(bashRuntime({ replicas: 2 })));
   await cluster.create(
     workflowRuns,
-    place(
+    inNamespace(
       workflowRun("w", {
         make: {
           "runs-on": "bash",
@@ -214,9 +214,9 @@ test("a namespace with every kind of object works and can be deleted", async () 
       }),
     ),
   );
-  await cluster.create(persistentWorkspaces, place({ metadata: { name: "ws" }, spec: { runtime: "bash" } }));
+  await cluster.create(persistentWorkspaces, inNamespace({ metadata: { name: "ws" }, spec: { runtime: "bash" } }));
   await started("team");
-  await cluster.create(runs, place(bashRun("plain", waiting("plain"))));
+  await cluster.create(runs, inNamespace(bashRun("plain", waiting("plain"))));
   await started("plain");
   await cluster.client.of(namespaces).delete({ name: where });
   await gone(namespaces, where);

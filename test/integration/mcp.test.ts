@@ -85,8 +85,8 @@ test("a client of the current revision starts krt from the printed configuration
 });
 
 async function overHttp() {
-  const place = { client: createClient(cluster.transport), namespace, clock: systemClock, random: systemRandom };
-  const createSandbox = () => new Sandbox((options) => openSession({ runtime: "bash", ...options }, place));
+  const context = { client: createClient(cluster.transport), namespace, clock: systemClock, random: systemRandom };
+  const createSandbox = () => new Sandbox((options) => openSession({ runtime: "bash", ...options }, context));
   const clock = new VirtualClock();
   const server = await serveMcpHttp({
     version: "1",

@@ -34,7 +34,7 @@ interface State {
   readonly reason: string;
   readonly message: RegExp;
   /** Unblocks the Run. By default, recreates the workspace on the ready Pod. */
-  mend?(pod: Pod): Promise<unknown>;
+  fix?(pod: Pod): Promise<unknown>;
 }
 
 const bound = (pod: Pod) => ({
@@ -49,13 +49,13 @@ const states: Record<string, State> = {
     arrange: async () => {},
     reason: "WorkspaceNotFound",
     message: /^there is no PersistentWorkspace ws in namespace default$/,
-    mend: (pod) => world.boundWorkspace("ws", pod),
+    fix: (pod) => world.boundWorkspace("ws", pod),
   },
   "a workspace that is not bound yet": {
     arrange: () => bare(),
     reason: "WorkspaceNotBound",
     message: /^workspace ws is not bound to a Pod yet$/,
-    mend: async (pod) =>
+    fix: async (pod) =>
       world.setWorkspace(await world.client.of(persistentWorkspaces).get({ namespace, name: "ws" }), bound(pod)),
   },
   "a workspace that is Lost": {
@@ -99,13 +99,13 @@ const states: Record<string, State> = {
     },
     reason: "WorkspacePodNotReady",
     message: /^Pod p1 of workspace ws is not ready$/,
-    mend: (pod) => world.setReady(pod, true),
+    fix: (pod) => world.setReady(pod, true),
   },
 };
 
 test.each(Object.entries(states))(
   "a Run that refers to %s stays Pending with a clear message, and proceeds when that changes",
-  async (_, { arrange, reason, message, mend = replaceWorkspace }) => {
+  async (_, { arrange, reason, message, fix = replaceWorkspace }) => {
     const [pod] = (await world.pool(2)) as [Pod];
     await arrange(pod);
     await world.start();
@@ -122,7 +122,7 @@ test.each(Object.entries(states))(
     await world.elapse(3_600_000);
     expect(await world.status("a")).toMatchObject({ phase: "Pending", reason });
     expect(world.statusWrites()).toBe(writes);
-    await mend(pod);
+    await fix(pod);
     await world.settle();
     expect(await world.status("a")).toMatchObject({ phase: "Scheduled", assignedPod: "p1" });
     expect((await world.status("a")).reason).toBeUndefined();

@@ -52,7 +52,7 @@ const at = "spec.jobs.take.steps[1].artifacts";
 interface Case {
   readonly spec: string;
   /** Path and part of the message of each error. */
-  readonly want: readonly (readonly [path: string, says: RegExp])[];
+  readonly want: readonly (readonly [path: string, expectedMessage: RegExp])[];
 }
 
 const graphs: Record<string, Case> = {
@@ -68,7 +68,7 @@ const graphs: Record<string, Case> = {
     spec: `{jobs: {a: {needs: [c], ${plain}}, b: {needs: [a], ${plain}}, c: {needs: [b], ${plain}}}}`,
     want: [["spec.jobs.b.needs[0]", /a -> c -> b -> a/]],
   },
-  "ids that names of objects cannot tell apart": {
+  "IDs that map to the same object name": {
     spec: `{jobs: {a_b: {${plain}}, A-b: {${plain}}}}`,
     want: [["spec.jobs.A-b", /conflict, because both become/]],
   },
@@ -232,7 +232,7 @@ test.each(Object.entries(all))(
     const known = Object.values(templates);
     const ofRun = await answerOf("WorkflowRun", parse(spec));
     expect(ofRun.errors.map((text) => text.slice(0, text.indexOf(": ")))).toEqual(want.map(([path]) => path));
-    for (const [index, [, says]] of want.entries()) expect(ofRun.errors[index]).toMatch(says);
+    for (const [index, [, expectedMessage]] of want.entries()) expect(ofRun.errors[index]).toMatch(expectedMessage);
     const linted = await lintOf("WorkflowRun", spec, known);
     expect(linted.toSorted()).toEqual(ofRun.errors.map(plainly).toSorted());
   },
@@ -269,11 +269,11 @@ const absent = {
 test.each(Object.entries(absent))(
   "a missing %s: rejected for a WorkflowRun, which freezes it, and a warning for a Workflow",
   async (what, [spec, path]) => {
-    const says = `${path}: there is no ${what.replace(/^an? /, "")} "gone"`;
+    const expectedMessage = `${path}: there is no ${what.replace(/^an? /, "")} "gone"`;
     const { errors } = await answerOf("WorkflowRun", parse(spec));
-    expect(errors).toEqual([expect.stringContaining(says)]);
+    expect(errors).toEqual([expect.stringContaining(expectedMessage)]);
     expect(await lintOf("WorkflowRun", spec, [])).toEqual(errors);
-    expect(await answerOf("Workflow", parse(spec))).toEqual({ errors: [], warnings: [says] });
+    expect(await answerOf("Workflow", parse(spec))).toEqual({ errors: [], warnings: [expectedMessage] });
     expect(await lintOf("Workflow", spec, [])).toEqual([]);
   },
 );

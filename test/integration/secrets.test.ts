@@ -91,51 +91,51 @@ test("neither status nor Events reveal a value, whatever the program does with i
   expect(handed.status).toMatchObject({ phase: "Failed", reason: "OutputsInvalid" });
   expect(handed.status?.message).toContain('output "token" contains the value of a Secret');
   const { items } = await cluster.client.of(runs).list({ namespace });
-  const told = await cluster.client.of(events).list({ namespace });
+  const recordedEvents = await cluster.client.of(events).list({ namespace });
   expect(items.length).toBeGreaterThan(2);
-  expect(JSON.stringify([items.map(({ status }) => status), told.items])).not.toContain("horse");
+  expect(JSON.stringify([items.map(({ status }) => status), recordedEvents.items])).not.toContain("horse");
 });
 
-const slips: Record<string, { script: string; reason: string; says: string }> = {
+const slips: Record<string, { script: string; reason: string; expectedMessage: string }> = {
   "as a line of the outputs file": {
     script: 'echo "$LONG" >> "$KRUNTIME_OUTPUTS"',
     reason: "OutputsInvalid",
-    says: '"***" is neither KEY=VALUE',
+    expectedMessage: '"***" is neither KEY=VALUE',
   },
   "as a delimiter that never comes": {
     script: 'echo "x<<$LONG" >> "$KRUNTIME_OUTPUTS"',
     reason: "OutputsInvalid",
-    says: 'the closing delimiter "***" was not found',
+    expectedMessage: 'the closing delimiter "***" was not found',
   },
   "as a line of a key in an output": {
     script: 'echo "x=$(echo "$KEY" | sed -n 3p)" >> "$KRUNTIME_OUTPUTS"',
     reason: "OutputsInvalid",
-    says: 'output "x" contains the value of a Secret',
+    expectedMessage: 'output "x" contains the value of a Secret',
   },
   "as a link in place of an artifact": {
     script: 'ln -s /nowhere "$KRUNTIME_ARTIFACTS_DIR/$LONG"',
     reason: "ArtifactInvalid",
-    says: 'artifact "***" is a symbolic link',
+    expectedMessage: 'artifact "***" is a symbolic link',
   },
   "as the name of an artifact": {
     script: 'touch "$KRUNTIME_ARTIFACTS_DIR/log-$LONG.txt"',
     reason: "ArtifactInvalid",
-    says: "an artifact name contains the value of a Secret",
+    expectedMessage: "an artifact name contains the value of a Secret",
   },
   "as a name within an artifact": {
     script: 'mkdir "$KRUNTIME_ARTIFACTS_DIR/logs"; mkfifo "$KRUNTIME_ARTIFACTS_DIR/logs/$LONG"',
     reason: "ArtifactInvalid",
-    says: 'artifact "logs": "***" is a device',
+    expectedMessage: 'artifact "logs": "***" is a device',
   },
 };
 
 test.each(Object.entries(slips))(
   "no part of a value gets into the status %s",
-  async (what, { script, reason, says }) => {
+  async (what, { script, reason, expectedMessage }) => {
     const env = [fromSecret("LONG", "odd", "long"), fromSecret("KEY", "odd", "key")];
     const { run } = await outcome(what.replaceAll(" ", "-"), { env }, script);
     expect(run.status).toMatchObject({ phase: "Failed", reason });
-    expect(run.status?.message).toContain(says);
+    expect(run.status?.message).toContain(expectedMessage);
     const parts = [...keyLines.slice(1), ...(long.match(/.{8}/g) ?? [])];
     expect(parts.filter((part) => JSON.stringify(run.status).includes(part))).toEqual([]);
   },
@@ -152,28 +152,34 @@ test("a Run that fails before its program starts does not reveal its Secrets", a
   expect(run.status?.message).toContain('the repository has no file "bin/***"');
 });
 
-const missing: Record<string, { env: EnvVar; says: string }> = {
+const missing: Record<string, { env: EnvVar; expectedMessage: string }> = {
   "a Secret that does not exist": {
     env: fromSecret("V", "later", "key"),
-    says: "Secret later with key key was not found; create it",
+    expectedMessage: "Secret later with key key was not found; create it",
   },
-  "a key that does not exist": { env: fromSecret("V", "db", "port"), says: "Secret db has no key port; add it" },
+  "a key that does not exist": {
+    env: fromSecret("V", "db", "port"),
+    expectedMessage: "Secret db has no key port; add it",
+  },
   "a ConfigMap that does not exist": {
     env: fromConfigMap("V", "none", "key"),
-    says: "ConfigMap none with key key was not found",
+    expectedMessage: "ConfigMap none with key key was not found",
   },
   "binary data": {
     env: fromConfigMap("V", "settings", "raw"),
-    says: "it contains a NUL byte; store it as base64 text",
+    expectedMessage: "it contains a NUL byte; store it as base64 text",
   },
 };
 
-test.each(Object.entries(missing))("%s fails the Run immediately, with advice", async (what, { env, says }) => {
-  const name = what.replaceAll(" ", "-").toLowerCase();
-  const { run } = await outcome(name, { env: [env], retryPolicy: { maxAttempts: 3 } });
-  expect(run.status).toMatchObject({ phase: "Failed", reason: "SecretNotAvailable", attempt: 1 });
-  expect(run.status?.message).toContain(says);
-});
+test.each(Object.entries(missing))(
+  "%s fails the Run immediately, with advice",
+  async (what, { env, expectedMessage }) => {
+    const name = what.replaceAll(" ", "-").toLowerCase();
+    const { run } = await outcome(name, { env: [env], retryPolicy: { maxAttempts: 3 } });
+    expect(run.status).toMatchObject({ phase: "Failed", reason: "SecretNotAvailable", attempt: 1 });
+    expect(run.status?.message).toContain(expectedMessage);
+  },
+);
 
 test("a reference that the Runtime does not list is rejected at creation", async () => {
   const creating = cluster.create(runs, bashRun("unlisted", "true", { env: [fromSecret("V", "other", "key")] }));

@@ -22,14 +22,14 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-const placeOf = (transport: Transport): ClientContext => ({
+const contextOf = (transport: Transport): ClientContext => ({
   client: createClient(transport),
   namespace,
   clock: systemClock,
   random: systemRandom,
 });
 const open = (options: Partial<OpenSessionOptions> = {}, transport = cluster.transport) =>
-  openSession({ runtime: "bash", ...options }, placeOf(transport));
+  openSession({ runtime: "bash", ...options }, contextOf(transport));
 
 async function gather<T>(items: AsyncIterable<T>): Promise<T[]> {
   const all: T[] = [];
@@ -145,7 +145,7 @@ test("large files transfer in both directions", async () => {
 
 test("another client can continue an operation", async () => {
   await using session = await open();
-  const other = await joinSession(session.run, placeOf(cluster.transport));
+  const other = await joinSession(session.run, contextOf(cluster.transport));
   const first = session.spawn("read line; echo got $line", { input: true, id: "reader" });
   await first.write("");
   await expect
@@ -249,7 +249,7 @@ test("an invalid message closes the connection and names the field", async () =>
 test("a session with a client can be cancelled with a long reason", async () => {
   const session = await open();
   const { result } = session.spawn("sleep 600");
-  await cancelRun(session.run.name, "überflüssig ".repeat(20), placeOf(cluster.transport));
+  await cancelRun(session.run.name, "überflüssig ".repeat(20), contextOf(cluster.transport));
   await expect(result).rejects.toThrow("überflüssig");
   expect((await cluster.finished(session.run.name)).status?.phase).toBe("Cancelled");
 });

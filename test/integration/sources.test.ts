@@ -87,57 +87,64 @@ async function stateOf(pid: number): Promise<string> {
   return stat === undefined ? "gone" : (/\) (\w) /.exec(stat)?.[1] ?? "");
 }
 
-const hostile: Record<string, { script: string; reason: string; says: string }> = {
+const hostile: Record<string, { script: string; reason: string; expectedMessage: string }> = {
   "an outputs file that is not UTF-8": {
     script: "printf 'k=\\xff\\n' >> $KRUNTIME_OUTPUTS",
     reason: "OutputsInvalid",
-    says: "UTF-8",
+    expectedMessage: "UTF-8",
   },
-  "a line without =": { script: "echo nonsense >> $KRUNTIME_OUTPUTS", reason: "OutputsInvalid", says: "line 1" },
+  "a line without =": {
+    script: "echo nonsense >> $KRUNTIME_OUTPUTS",
+    reason: "OutputsInvalid",
+    expectedMessage: "line 1",
+  },
   "too many outputs": {
     script: "for i in $(seq 65); do echo k$i=v >> $KRUNTIME_OUTPUTS; done",
     reason: "OutputsTooLarge",
-    says: "64",
+    expectedMessage: "64",
   },
   "an output that is too long": {
     script: "echo k=$(head -c 8193 /dev/zero | tr '\\0' x) >> $KRUNTIME_OUTPUTS",
     reason: "OutputsTooLarge",
-    says: "8",
+    expectedMessage: "8",
   },
   "an outputs file replaced by a link": {
     script: "ln -sf /etc/passwd $KRUNTIME_OUTPUTS",
     reason: "OutputsInvalid",
-    says: "outputs",
+    expectedMessage: "outputs",
   },
   "a link among the artifacts": {
     script: 'ln -s /etc/passwd "$KRUNTIME_ARTIFACTS_DIR/passwd"',
     reason: "ArtifactInvalid",
-    says: "passwd",
+    expectedMessage: "passwd",
   },
   "a link deep inside a directory artifact": {
     script: 'mkdir -p "$KRUNTIME_ARTIFACTS_DIR/d/e" && ln -s / "$KRUNTIME_ARTIFACTS_DIR/d/e/root"',
     reason: "ArtifactInvalid",
-    says: "root",
+    expectedMessage: "root",
   },
   "a pipe among the artifacts": {
     script: 'mkfifo "$KRUNTIME_ARTIFACTS_DIR/pipe"',
     reason: "ArtifactInvalid",
-    says: "pipe",
+    expectedMessage: "pipe",
   },
   "too many artifacts": {
     script: 'for i in $(seq 33); do touch "$KRUNTIME_ARTIFACTS_DIR/$i"; done',
     reason: "ArtifactInvalid",
-    says: "32",
+    expectedMessage: "32",
   },
 };
 
-test.each(Object.entries(hostile))("%s is a final failure with its reason", async (name, { script, reason, says }) => {
-  const id = `hostile-${name.replaceAll(/[^A-Za-z]+/g, "-").toLowerCase()}x`;
-  await cluster.create(runs, bashRun(id, script, { retryPolicy: { maxAttempts: 5 } }));
-  const { status } = await cluster.finished(id);
-  expect(status).toMatchObject({ phase: "Failed", reason, attempt: 1 });
-  expect(status?.message).toContain(says);
-});
+test.each(Object.entries(hostile))(
+  "%s is a final failure with its reason",
+  async (name, { script, reason, expectedMessage }) => {
+    const id = `hostile-${name.replaceAll(/[^A-Za-z]+/g, "-").toLowerCase()}x`;
+    await cluster.create(runs, bashRun(id, script, { retryPolicy: { maxAttempts: 5 } }));
+    const { status } = await cluster.finished(id);
+    expect(status).toMatchObject({ phase: "Failed", reason, attempt: 1 });
+    expect(status?.message).toContain(expectedMessage);
+  },
+);
 
 test("output that is not UTF-8 is preserved and does not harm the Run", async () => {
   await run("binary", "bash", "printf 'a\\xff\\xfeb\\n'");

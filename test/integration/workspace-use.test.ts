@@ -26,7 +26,7 @@ const note = (change: object) =>
   world.client.of(persistentWorkspaces).patch({ name: "ws", namespace }, { status: change }, { subresource: "status" });
 
 /** Removes the ownership records, as if someone had cleaned up the volume. */
-const cleanOurs = () => world.files.remove("/workspace/.kruntimes/persistent");
+const cleanOwned = () => world.files.remove("/workspace/.kruntimes/persistent");
 
 async function restart(): Promise<void> {
   world.crash();
@@ -45,7 +45,7 @@ test.each([
   await world.assign("writer");
   expect(await world.untilOver("writer")).toMatchObject({ phase: "Succeeded" });
   await note({ lastUsedTime: timestamp(world.clock.now() + aheadMs) });
-  await cleanOurs();
+  await cleanOwned();
   await restart();
   await world.assign("reader");
   expect(await world.untilOver("reader")).toMatchObject({ phase: "Succeeded" });
@@ -55,7 +55,7 @@ test.each([
 test("files are kept if the controller has not yet recorded that the workspace was used", async () => {
   await world.assign("writer");
   expect(await world.untilOver("writer")).toMatchObject({ phase: "Succeeded" });
-  await cleanOurs();
+  await cleanOwned();
   await restart();
   await world.assign("reader");
   expect(await world.untilOver("reader")).toMatchObject({ phase: "Succeeded" });
@@ -66,7 +66,7 @@ test("a running Run keeps its files while its agent is replaced", async () => {
   world.programs.set("writer", () => ({ durationMs: 60_000, writesFiles: [{ path: "kept", content: "x" }] }));
   await world.assign("writer");
   await world.until(isKept);
-  await cleanOurs();
+  await cleanOwned();
   await restart();
   await world.assign("reader");
   expect(await world.untilOver("reader")).toMatchObject({ phase: "Succeeded" });

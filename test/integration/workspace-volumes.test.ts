@@ -38,9 +38,11 @@ test("an emptyDir with limit and medium is a directory of the Pod", async () => 
 
 test("a missing claim is reported in status and Events, and the Pod starts once it is created", async () => {
   await cluster.create(runtimes, withWorkspace("kept", { persistentVolumeClaim: { claimName: "files" } }));
-  const told = await cluster.until(runtimes, "kept", (one) => degraded(one)?.status === "True");
-  expect(degraded(told)).toMatchObject({ reason: "PodsFailing" });
-  expect(degraded(told)?.message).toContain('ClaimNotFound: persistentvolumeclaim "files" not found; create it');
+  const degradedRuntime = await cluster.until(runtimes, "kept", (one) => degraded(one)?.status === "True");
+  expect(degraded(degradedRuntime)).toMatchObject({ reason: "PodsFailing" });
+  expect(degraded(degradedRuntime)?.message).toContain(
+    'ClaimNotFound: persistentvolumeclaim "files" not found; create it',
+  );
   const noted = async () => (await cluster.client.of(events).list({ namespace })).items.map(({ note }) => note).join();
   await expect.poll(noted).toContain('persistentvolumeclaim "files" not found');
   await cluster.create(persistentVolumeClaims, { ...claim, metadata: { name: "files", namespace } });
@@ -53,8 +55,8 @@ test("a missing claim is reported in status and Events, and the Pod starts once 
 
 test("an unsupported volume is reported, and the Runtime recovers with another volume", async () => {
   await cluster.create(runtimes, withWorkspace("remote", { nfs: { server: "nfs.example.com", path: "/runs" } }));
-  const told = await cluster.until(runtimes, "remote", (one) => degraded(one)?.status === "True");
-  expect(degraded(told)?.message).toContain(
+  const degradedRuntime = await cluster.until(runtimes, "remote", (one) => degraded(one)?.status === "True");
+  expect(degraded(degradedRuntime)?.message).toContain(
     'UnsupportedVolume: volume "workspace": the local cluster does not support nfs',
   );
   await cluster.client

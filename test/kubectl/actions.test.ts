@@ -40,8 +40,8 @@ spec:
 async function ask(target: string, spec: string) {
   const name = (await kubectl("create -o name -f -", manifest(target, spec))).trim();
   await kubectl(`wait ${name} --for=condition=Finished --timeout=20s`);
-  const said = await kubectl(["get", name, "-o", "jsonpath={.status.phase} {.status.reason}: {.status.message}"]);
-  return { name, said };
+  const output = await kubectl(["get", name, "-o", "jsonpath={.status.phase} {.status.reason}: {.status.message}"]);
+  return { name, output };
 }
 
 async function begin(name: string, job: JobSpec, phase: "Running" | "Suspended"): Promise<void> {
@@ -52,19 +52,19 @@ async function begin(name: string, job: JobSpec, phase: "Running" | "Suspended")
 test("create and wait: every verb completes and has its effect on the run", async () => {
   await begin("ci", sleeping, "Running");
   const phase = () => kubectl(["get", "wfr/ci", "-o", "jsonpath={.status.phase} {.status.reason}"]);
-  expect((await ask("ci", "action: Suspend")).said).toBe("Succeeded ActionApplied: WorkflowRun ci is suspended");
+  expect((await ask("ci", "action: Suspend")).output).toBe("Succeeded ActionApplied: WorkflowRun ci is suspended");
   expect(await phase()).toBe("Suspended ");
-  expect((await ask("ci", "action: Resume")).said).toBe("Succeeded ActionApplied: WorkflowRun ci was resumed");
+  expect((await ask("ci", "action: Resume")).output).toBe("Succeeded ActionApplied: WorkflowRun ci was resumed");
   expect(await phase()).toBe("Running ");
-  expect((await ask("ci", "action: Stop\n  stop: {message: wrong branch}")).said).toContain("is stopped");
+  expect((await ask("ci", "action: Stop\n  stop: {message: wrong branch}")).output).toContain("is stopped");
   await kubectl("wait wfr/ci --for=condition=Finished --timeout=20s");
   expect(await phase()).toBe("Failed Stopped");
-  expect((await ask("ci", "action: Retry")).said).toContain("WorkflowRun ci was restarted: 1 job will run again");
+  expect((await ask("ci", "action: Retry")).output).toContain("WorkflowRun ci was restarted: 1 job will run again");
   expect(await phase()).toBe("Running ");
-  expect((await ask("ci", "action: Terminate")).said).toContain("is terminated");
+  expect((await ask("ci", "action: Terminate")).output).toContain("is terminated");
   await kubectl("wait wfr/ci --for=condition=Finished --timeout=20s");
   expect(await phase()).toBe("Failed Terminated");
-  expect((await ask("ci", "action: Stop")).said).toBe(
+  expect((await ask("ci", "action: Stop")).output).toBe(
     "Failed WorkflowCompleted: WorkflowRun ci has ended as Failed (Terminated)",
   );
 });
@@ -73,11 +73,11 @@ test("a gate is resumed with values that the other steps read", async () => {
   await begin("gate", gated, "Suspended");
   const selector = "nodeFieldSelector: name=a/approve";
   const without = await ask("gate", `action: Resume\n  resume: {${selector}}`);
-  expect(without.said).toContain(
+  expect(without.output).toContain(
     'Failed InvalidOutputParameters: gate a/approve requires a value for the output "who"',
   );
   const opened = await ask("gate", `action: Resume\n  resume: {${selector}, outputParameters: {who: alice}}`);
-  expect(opened.said).toContain("Succeeded ActionApplied: resumed a/approve");
+  expect(opened.output).toContain("Succeeded ActionApplied: resumed a/approve");
   await kubectl("wait wfr/gate --for=condition=Succeeded --timeout=20s");
   expect(await kubectl("get wfr gate -o jsonpath={.status.jobs.a.steps[1].outputs.by}")).toBe("alice");
 });
@@ -91,7 +91,7 @@ test("a Stop with a selector fails a gate with its message", async () => {
 
 test("create and wait on a Resume with nothing suspended reports the error immediately", async () => {
   await begin("busy", sleeping, "Running");
-  expect((await ask("busy", "action: Resume")).said).toContain(
+  expect((await ask("busy", "action: Resume")).output).toContain(
     "Failed NothingToResume: WorkflowRun busy is not suspended",
   );
   // A client that waits for success also learns the result immediately, from the condition.
@@ -127,26 +127,26 @@ test("explain describes an action down to the parameters", async () => {
   expect(await kubectl("explain wfa.status.completionTime")).toContain("applied or rejected");
 });
 
-const refusals: Record<string, { spec: string; says: string }> = {
+const refusals: Record<string, { spec: string; expectedMessage: string }> = {
   "parameters of two actions": {
     spec: "action: Stop\n  stop: {message: x}\n  resume: {nodeFieldSelector: type=Gate}",
-    says: 'spec.resume: Invalid value: "object": resume is only valid when action is Resume',
+    expectedMessage: 'spec.resume: Invalid value: "object": resume is only valid when action is Resume',
   },
   "parameters of another action": {
     spec: "action: Suspend\n  stop: {message: x}",
-    says: 'spec.stop: Invalid value: "object": stop is only valid when action is Stop',
+    expectedMessage: 'spec.stop: Invalid value: "object": stop is only valid when action is Stop',
   },
   "values for a gate without a selector": {
     spec: "action: Resume\n  resume: {outputParameters: {who: me}}",
-    says: 'spec.resume: Invalid value: "object": outputParameters requires nodeFieldSelector',
+    expectedMessage: 'spec.resume: Invalid value: "object": outputParameters requires nodeFieldSelector',
   },
-  "an action that is no word": { spec: "action: stop it", says: "spec.action" },
-  "no action": { spec: "{}", says: "spec.action: Required value" },
-  "a typo": { spec: "action: Stop\n  stop: {mesage: x}", says: 'unknown field "spec.stop.mesage"' },
+  "an action that is no word": { spec: "action: stop it", expectedMessage: "spec.action" },
+  "no action": { spec: "{}", expectedMessage: "spec.action: Required value" },
+  "a typo": { spec: "action: Stop\n  stop: {mesage: x}", expectedMessage: 'unknown field "spec.stop.mesage"' },
 };
 
-test.each(Object.entries(refusals))("create rejects %s", async (_, { spec, says }) => {
-  expect(await cluster.refused("create -f -", manifest("ci", spec === "{}" ? "" : spec))).toContain(says);
+test.each(Object.entries(refusals))("create rejects %s", async (_, { spec, expectedMessage }) => {
+  expect(await cluster.refused("create -f -", manifest("ci", spec === "{}" ? "" : spec))).toContain(expectedMessage);
 });
 
 test("an action cannot be changed, but can be deleted", async () => {
@@ -163,7 +163,7 @@ test("an action cannot be changed, but can be deleted", async () => {
 
 test("an action with an unknown value is created, because other versions may know it, and gets a result", async () => {
   await begin("skipped", sleeping, "Running");
-  expect((await ask("skipped", "action: Skip")).said).toBe(
+  expect((await ask("skipped", "action: Skip")).output).toBe(
     "Failed UnsupportedAction: this controller does not support the action Skip",
   );
 });

@@ -152,7 +152,7 @@ test("create's subcommands work for the simple kinds", async () => {
     "create service clusterip words --tcp=80:8080": "service/words created\n",
     "create rolebinding words --clusterrole=view --user=me": "rolebinding.rbac.authorization.k8s.io/words created\n",
   };
-  for (const [args, said] of Object.entries(words)) expect(await kubectl(args), args).toBe(said);
+  for (const [args, expected] of Object.entries(words)) expect(await kubectl(args), args).toBe(expected);
   expect(await kubectl("get secret words -o jsonpath={.data.a}")).toBe(Buffer.from("b").toString("base64"));
   expect((await cluster.cluster.get(configMaps, "words")).data).toEqual({ a: "b" });
 });
@@ -249,8 +249,8 @@ test("diff shows what apply would change", async () => {
 });
 
 test("server-side apply says what to do instead", async () => {
-  const said = await cluster.refused("apply --server-side -f -", runtime(0));
-  expect(said).toContain(
+  const expected = await cluster.refused("apply --server-side -f -", runtime(0));
+  expect(expected).toContain(
     "server-side apply is not supported by this API server: use kubectl apply without --server-side",
   );
 });

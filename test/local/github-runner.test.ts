@@ -44,7 +44,7 @@ test.each([
   ["a value without quotes that begins with ~/ is in HOME", "tilde", "c ~/kept"],
   ["inputs of the event are texts", "event", "true true"],
   ["hashFiles hashes the hashes of what is not excluded", "hash", hash("sha256", hash("sha256", "a\n", "buffer"))],
-  ["hashFiles of nothing is empty, and of a directory that of its files", "hashes", "true true"],
+  ["hashFiles is empty if nothing matches, and hashes the files of a directory", "hashes", "true true"],
   ["the pattern of hashFiles can be computed", "computed-hash", "true"],
   ["a shell that is written out has only its own options", "shell", "0 u"],
   [
@@ -59,7 +59,7 @@ test.each([
   ],
   ["an artifact of a computed matrix is taken by its name", "second", "2"],
   ["contexts can be printed whole", "whole-contexts", "main Linux"],
-  ["setup-python reads the version of a project, and says where Python is", "python", "found"],
+  ["setup-python reads a project's version and reports the path of Python", "python", "found"],
   [
     "a runner that is chosen late runs where it fits, and a pattern finds names that only their jobs knew",
     "chosen",

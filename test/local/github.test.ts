@@ -172,9 +172,9 @@ test("secrets come from variables and from a file as Windows saves it, and are m
 test.each([
   ["NOT_THERE", "--secret NOT_THERE: this environment variable is not set"],
   ["TOKEN=horse", "a secret name can contain only letters"],
-])("--secret %s is refused", async (name, said) => {
+])("--secret %s is refused", async (name, expected) => {
   const { code, err } = await runOwn("\n    steps: [{run: exit}]", ["--secret", name]);
-  expect([code, err.includes(said), err.includes("horse")], err).toEqual([2, true, false]);
+  expect([code, err.includes(expected), err.includes("horse")], err).toEqual([2, true, false]);
 });
 
 test("a value that looks like a place for a variable of the runner stays text", async () => {

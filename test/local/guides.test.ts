@@ -88,7 +88,7 @@ const examples: Record<string, readonly RegExp[]> = {
   ],
   "retry-inputs": [/^deploy\.1\/deploy \| deployed to south$/m, /^report\/say \| the regions are north and south$/m],
   actions: [
-    /^deploy\/approve Suspended WaitsForResume: Where is it to go\?$/m,
+    /^deploy\/approve Suspended WaitsForResume: Which environment do you want to deploy to\?$/m,
     /^deploy\/deploy \| deployed to staging$/m,
     /^tidy\/tidy \| tidied up$/m,
     /^✔ rollout {2}Succeeded .* 3\/3 jobs$/m,

@@ -35,21 +35,21 @@ interface Config {
 
 /** Returns mutants without any mutation. A finding in these is a bug in the detection. */
 export function unchanged({ machine }: Modelled): Mutant[] {
-  return placesOf(machine).map((place) => mutant(machine, place, "is as it was", [place.branch]));
+  return sitesOf(machine).map((site) => mutant(machine, site, "is as it was", [site.branch]));
 }
 
 /** Returns one mutant for each deleted transition. */
 export function deleted({ machine }: Modelled): Mutant[] {
-  return placesOf(machine).map((place) => mutant(machine, place, "is gone", []));
+  return sitesOf(machine).map((site) => mutant(machine, site, "is gone", []));
 }
 
 /** Returns one mutant for each way to redirect a transition. */
 export function retargeted({ machine }: Modelled): Mutant[] {
   const states = Object.keys(machine.states);
-  return placesOf(machine).flatMap((place) =>
+  return sitesOf(machine).flatMap((site) =>
     states
-      .filter((target) => target !== (place.branch.target ?? place.state))
-      .map((target) => mutant(machine, place, `leads to ${target}`, [{ ...place.branch, target }])),
+      .filter((target) => target !== (site.branch.target ?? site.state))
+      .map((target) => mutant(machine, site, `leads to ${target}`, [{ ...site.branch, target }])),
   );
 }
 
@@ -57,25 +57,25 @@ export function retargeted({ machine }: Modelled): Mutant[] {
 export function negated({ machine }: Modelled): Mutant[] {
   type Guard = (args: unknown, params: unknown) => boolean;
   const known = machine.implementations.guards as Readonly<Record<string, Guard>>;
-  return guardedPlacesOf(machine).map((place) => {
-    const { guard } = place.branch;
+  return guardedSitesOf(machine).map((site) => {
+    const { guard } = site.branch;
     const named = typeof guard === "string" ? { type: guard } : (guard as { readonly type: string });
     const name = `not ${named.type}`;
     const opposite: Guard = (args, params) => !known[named.type]?.(args, params);
-    const by = { ...place.branch, guard: { ...named, type: name } };
-    return mutant(machine, place, "has its guard negated", [by], { [name]: opposite });
+    const by = { ...site.branch, guard: { ...named, type: name } };
+    return mutant(machine, site, "has its guard negated", [by], { [name]: opposite });
   });
 }
 
 /** Returns one mutant for each guard that is made always true. */
 export function unguarded({ machine }: Modelled): Mutant[] {
-  return guardedPlacesOf(machine).map((place) => {
-    const { guard: _, ...branch } = place.branch;
-    return mutant(machine, place, "has no guard", [branch]);
+  return guardedSitesOf(machine).map((site) => {
+    const { guard: _, ...branch } = site.branch;
+    return mutant(machine, site, "has no guard", [branch]);
   });
 }
 
-function placesOf(machine: AnyStateMachine): TransitionRef[] {
+function sitesOf(machine: AnyStateMachine): TransitionRef[] {
   return Object.entries((machine.config as unknown as Config).states).flatMap(([state, { on = {} }]) =>
     Object.entries(on).flatMap(([event, branches]) =>
       [branches].flat().map((branch, index) => ({ state, event, index, branch })),
@@ -83,18 +83,18 @@ function placesOf(machine: AnyStateMachine): TransitionRef[] {
   );
 }
 
-const guardedPlacesOf = (machine: AnyStateMachine) =>
-  placesOf(machine).filter(({ branch }) => branch.guard !== undefined);
+const guardedSitesOf = (machine: AnyStateMachine) =>
+  sitesOf(machine).filter(({ branch }) => branch.guard !== undefined);
 
 /** Returns the statechart with the branches at one location replaced. */
 function mutant(
   machine: AnyStateMachine,
-  place: TransitionRef,
+  site: TransitionRef,
   what: string,
   by: readonly Branch[],
   guards: object = {},
 ): Mutant {
-  const { state, event, index } = place;
+  const { state, event, index } = site;
   const config = machine.config as unknown as Config;
   const old = config.states[state];
   const branches = [old?.on?.[event] ?? []].flat();

@@ -21,7 +21,7 @@ export interface Tally {
 }
 
 /** How long to wait for an event, in virtual milliseconds. Every scene takes less than two minutes. */
-const patienceMs = 180_000;
+const timeoutMs = 180_000;
 
 /**
  * Tests every mutant of one statechart, on the pure machine and through the status. The real components get every deleted
@@ -31,7 +31,7 @@ const patienceMs = 180_000;
 export async function huntAll(of: Modelled): Promise<Tally> {
   const hunt = new Hunt(of);
   const retargets = retargeted(of);
-  const thorough = new Set([...deleted(of), ...oneForEachPlace(retargets), ...negated(of)]);
+  const thorough = new Set([...deleted(of), ...oneForEachSite(retargets), ...negated(of)]);
   const faults = [...new Set([...thorough, ...retargets, ...unguarded(of)])];
   const paths = arrangedPaths(of, arrangementsOf(of.name));
   const by: Record<Finder, Count> = { pure: none(), status: none(), components: none() };
@@ -61,9 +61,9 @@ function note(count: Count, { name }: Mutant, isFound: boolean): boolean {
 }
 
 /** Picks one mutant per transition by its position, because the first target would always be the same state. */
-function oneForEachPlace(mutants: readonly Mutant[]): Mutant[] {
-  const places = Map.groupBy(mutants, ({ state, event, branch }) => `${state} ${event} ${branch}`);
-  return [...places.values()].flatMap((group, index) => group.slice(index % group.length, (index % group.length) + 1));
+function oneForEachSite(mutants: readonly Mutant[]): Mutant[] {
+  const sites = Map.groupBy(mutants, ({ state, event, branch }) => `${state} ${event} ${branch}`);
+  return [...sites.values()].flatMap((group, index) => group.slice(index % group.length, (index % group.length) + 1));
 }
 
 /** Runs the real components with the mutant, on the paths through the mutated location. */
@@ -95,7 +95,7 @@ export async function isFoundByComponents(
 async function playBy(of: Modelled, machine: AnyStateMachine, path: ArrangedPath): Promise<readonly Recorded[]> {
   const undo = substitute(of.machine, machine);
   try {
-    return await play(of, arrangementsOf(of.name), path, patienceMs);
+    return await play(of, arrangementsOf(of.name), path, timeoutMs);
   } finally {
     undo();
   }

@@ -35,7 +35,7 @@ const children: Record<string, { write: Omit<Write, "resource">; refused: unknow
     write: { username: "ann", object: owned(owner("WorkflowRun", "1", false)) },
     refused: [],
   },
-  "a Run of nobody": { write: { username: "ann", object: owned(undefined) }, refused: [] },
+  "a Run without an owner": { write: { username: "ann", object: owned(undefined) }, refused: [] },
   "a step by the controller": { write: { object: ofWorkflow }, refused: [] },
 };
 
@@ -70,7 +70,7 @@ const ofRuntimes: Record<string, { write: Write; refused: boolean }> = {
     write: { resource: "replicasets", operation: "UPDATE", object: pool, oldObject: owned(undefined) },
     refused: true,
   },
-  "Pods with the identity of somebody else": {
+  "Pods with another identity": {
     write: { resource: "replicasets", object: owned(runtime, template("default"), "bash-1") },
     refused: true,
   },
@@ -83,7 +83,7 @@ const ofRuntimes: Record<string, { write: Write; refused: boolean }> = {
     write: { resource: "rolebindings", object: owned(runtime, binding("runtime-bash")) },
     refused: false,
   },
-  "the binding of somebody else": {
+  "a binding with another owner": {
     write: { resource: "rolebindings", object: owned(runtime, binding("default")) },
     refused: true,
   },
@@ -100,8 +100,8 @@ const ofRuntimes: Record<string, { write: Write; refused: boolean }> = {
     write: removal("networkpolicies", held([role])),
     refused: false,
   },
-  "the removal of a ServiceAccount of nobody": { write: removal("serviceaccounts", held([])), refused: true },
-  "the removal of a NetworkPolicy of nobody": { write: removal("networkpolicies", owned(undefined)), refused: true },
+  "the removal of a ServiceAccount without an owner": { write: removal("serviceaccounts", held([])), refused: true },
+  "the removal of a NetworkPolicy without an owner": { write: removal("networkpolicies", owned(undefined)), refused: true },
   "the removal of another ServiceAccount of a role": {
     write: removal("serviceaccounts", held([role], "ci")),
     refused: true,
@@ -138,7 +138,7 @@ const marks: Record<string, { object: object; oldObject: object; refused: boolea
   "another annotation": { object: pod({ note: "b" }), oldObject: pod({ note: "a" }), refused: true },
   "the loss of another annotation": { object: pod({}), oldObject: pod({ note: "a" }), refused: true },
   "another image": { object: pod({}, undefined, "b"), oldObject: pod({}), refused: true },
-  "a Pod of somebody else": { object: pod(draining, {}), oldObject: pod({ note: "a" }, {}), refused: true },
+  "a Pod with another owner": { object: pod(draining, {}), oldObject: pod({ note: "a" }, {}), refused: true },
 };
 
 test.each(Object.entries(marks))("what the controller may change in Pods: %s", (_, { refused, ...objects }) => {

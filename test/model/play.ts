@@ -8,7 +8,7 @@ import { drawnTransition, type Replay } from "./replay.ts";
 type Modelled = (typeof modelled)[number];
 
 /** How long to wait for an event, in virtual milliseconds. */
-const patienceMs = 600_000;
+const timeoutMs = 600_000;
 
 /**
  * Plays one path with the real components, by arranging each event and waiting for a component to fire it. The statechart must
@@ -20,7 +20,7 @@ export async function play(
   of: Modelled,
   arrangements: AnyArrangements,
   path: ArrangedPath,
-  limitMs = patienceMs,
+  limitMs = timeoutMs,
 ): Promise<readonly Recorded[]> {
   const recorder = new Recorder();
   let stage: Stage | undefined;
@@ -34,8 +34,8 @@ export async function play(
       try {
         await stage.until(() => find() >= 0, limitMs);
       } catch (cause) {
-        const found = new Set(recorder.records.slice(cursor).map((record) => tell(of, record)));
-        throw new Error(`${tellStep(each)} did not happen; since then: ${[...found].join(", ")}`, { cause });
+        const found = new Set(recorder.records.slice(cursor).map((record) => summarize(of, record)));
+        throw new Error(`${describeStep(each)} did not happen; since then: ${[...found].join(", ")}`, { cause });
       }
       cursor = find() + 1;
     }
@@ -98,11 +98,11 @@ export function judge(records: readonly Recorded[], replays: ReadonlyMap<string,
   }
 }
 
-function tell(of: Modelled, { chart, before, event }: Recorded): string {
+function summarize(of: Modelled, { chart, before, event }: Recorded): string {
   if (chart !== of.name) return `(${chart}: ${event.type})`;
   return drawnTransition(of.machine, before, event)?.id ?? `${before.value} ${event.type} refused`;
 }
 
-function tellStep({ event, from, transition }: ArrangedStep): string {
+function describeStep({ event, from, transition }: ArrangedStep): string {
   return `${transition?.id ?? `${from} ${event.type} refused`} (${JSON.stringify(event)})`;
 }

@@ -123,7 +123,7 @@ const fence: Record<string, { request: Omit<Request, "username">; refused: strin
     refused: [onlyOwn],
   },
   "a token that is bound to no Pod is worth nothing": { request: claim, refused: [onlyOwn] },
-  "nobody is the agent of a Run that is assigned to no Pod": {
+  "an unassigned Run has no agent": {
     request: { object: run("Pending", {}), oldObject: run("Pending", {}), pod: own },
     refused: [onlyOwn.replace("Pod p", "no Pod")],
   },
@@ -139,7 +139,7 @@ const fence: Record<string, { request: Omit<Request, "username">; refused: strin
     request: { object: run("Running", { ...assigned, assignmentEpoch: 2 }), oldObject: run("Scheduled"), pod: own },
     refused: ["an agent may clear the assignment of a Run, but may not change it"],
   },
-  "somebody with the right to override does anything": { request: { ...claim, override: true }, refused: [] },
+  "a user with the override permission can do anything": { request: { ...claim, override: true }, refused: [] },
 };
 
 test.each(Object.entries(fence))("%s", (_, { request, refused }) => {
@@ -192,7 +192,7 @@ const workspaceFence: Record<string, { request: Omit<Request, "username">; refus
     request: { object: after, oldObject: before, pod: { name: "q", uid: "v" } },
     refused: [onlyBound],
   },
-  "nobody does while the workspace lives": {
+  "no one does while the workspace exists": {
     request: { object: workspace({}), oldObject: workspace({ finalizers: [workspaceFinalizer] }), pod: own },
     refused: [onlyBound],
   },

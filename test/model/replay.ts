@@ -12,11 +12,11 @@ type Modelled = (typeof modelled)[number];
 export type Carrier = "memory" | "status";
 
 function refusableOf({ transitions }: ChartModel): Set<string> {
-  const open = new Set(transitions.filter(({ guard }) => guard === undefined).map(placeOf));
-  return new Set(transitions.map(placeOf).filter((place) => !open.has(place)));
+  const open = new Set(transitions.filter(({ guard }) => guard === undefined).map(siteOf));
+  return new Set(transitions.map(siteOf).filter((site) => !open.has(site)));
 }
 
-const placeOf = ({ from, event }: TransitionModel) => `${from} ${event}`;
+const siteOf = ({ from, event }: TransitionModel) => `${from} ${event}`;
 
 const charts = new WeakMap<AnyStateMachine, ChartModel>();
 

@@ -25,7 +25,7 @@ export class Dice {
   }
 
   /** Returns whole milliseconds with the given mean, capped at ten times the mean. */
-  around(meanMs: number): number {
+  withMean(meanMs: number): number {
     return Math.round(Math.min(10 * meanMs, -meanMs * Math.log(1 - this.random.next())));
   }
 

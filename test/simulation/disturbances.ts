@@ -31,7 +31,7 @@ export class Disturbances {
     const { faults, clock } = this.#world;
     const intensity = faults.intensity(kind);
     if (intensity === 0) return;
-    clock.after(faults.dice(`time of ${kind}`).around(meanBetweenMs[kind] / intensity), () => {
+    clock.after(faults.dice(`time of ${kind}`).withMean(meanBetweenMs[kind] / intensity), () => {
       if (!faults.active) return;
       if (this.#strike(kind)) faults.count(kind);
       this.#schedule(kind);

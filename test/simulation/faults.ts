@@ -159,14 +159,14 @@ export class Faults {
   requestLatency(): number {
     const dice = this.dice("latency");
     if (dice.chance(0.5)) return 0;
-    if (this.strikes("requestDelay", 0.03)) return this.dice("requestDelay").around(1500);
+    if (this.strikes("requestDelay", 0.03)) return this.dice("requestDelay").withMean(1500);
     return dice.int(1, 12);
   }
 
   #watchDelay(): number {
     const dice = this.dice("watch latency");
     if (dice.chance(0.4)) return 0;
-    if (this.strikes("watchDelay", 0.03)) return this.dice("watchDelay").around(1500);
+    if (this.strikes("watchDelay", 0.03)) return this.dice("watchDelay").withMean(1500);
     return dice.int(1, 30);
   }
 }

@@ -46,7 +46,7 @@ export class SimPod implements PodFacts {
         const member: unknown = Reflect.get(target, key, target);
         if (typeof member !== "function") return member;
         return (...args: unknown[]) => {
-          if (key === "remove") world.tell((rule) => rule.remove?.(this, String(args[0])));
+          if (key === "remove") world.notifyRules((rule) => rule.remove?.(this, String(args[0])));
           return Reflect.apply(member, target, args);
         };
       },
@@ -57,7 +57,7 @@ export class SimPod implements PodFacts {
       program: (request) => this.#program(request),
       writeFile: async (path, content) => {
         await this.#volume.writeFile(path, content);
-        world.tell((rule) => rule.wrote?.(this, path, content));
+        world.notifyRules((rule) => rule.wrote?.(this, path, content));
       },
       before: (method, id) => this.#lose("request", method, id),
       after: (method, id) => this.#lose("answer", method, id),
@@ -88,7 +88,7 @@ export class SimPod implements PodFacts {
     const run = this.#world.runOf(request.runUid);
     const script = readScript(run?.spec.source?.inline ?? "", request.env, request);
     this.#world.trace.add(`${this.name} starts ${executionKey(request)} of ${request.platformEnv?.KRUNTIME_RUN_NAME}`);
-    this.#world.tell((rule) => rule.start?.({ pod: this, request, script }));
+    this.#world.notifyRules((rule) => rule.start?.({ pod: this, request, script }));
     return script.program;
   }
 
@@ -99,7 +99,7 @@ export class SimPod implements PodFacts {
     if (life !== undefined) this.#world.atPoint(life, `${what} of ${method}`, what === "request" ? "before" : "after");
     if (faults.strikes("executorLoss", lossPerCall)) {
       const dice = faults.dice("executorLoss");
-      if (dice.chance(0.5)) await sleep(clock, dice.around(300));
+      if (dice.chance(0.5)) await sleep(clock, dice.withMean(300));
       if (dice.chance(0.7)) {
         this.#world.trace.add(
           `${this.name} loses the ${what} of ${method} ${id === undefined ? "" : executionKey(id)}`,
@@ -111,8 +111,8 @@ export class SimPod implements PodFacts {
 
   /** Notifies the rules of each exit that an agent observes. */
   #watchExits(executor: SimulatedExecutor): ExecutorClient {
-    const told = (id: ExecutionId, exit: ExecutionExit) =>
-      this.#world.tell((rule: Rule) => rule.exit?.(this, id, exit));
+    const notify = (id: ExecutionId, exit: ExecutionExit) =>
+      this.#world.notifyRules((rule: Rule) => rule.exit?.(this, id, exit));
     return {
       health: (signal) => executor.health(signal),
       execute: (request) => executor.execute(request),
@@ -121,7 +121,7 @@ export class SimPod implements PodFacts {
           id,
           fromSeq,
           (event) => {
-            if (event.kind === "exited") told(id, event.exit);
+            if (event.kind === "exited") notify(id, event.exit);
             return onEvent(event);
           },
           signal,
@@ -129,7 +129,7 @@ export class SimPod implements PodFacts {
         ),
       async list() {
         const listed = await executor.list();
-        for (const { exit, ...id } of listed) if (exit !== undefined) told(id, exit);
+        for (const { exit, ...id } of listed) if (exit !== undefined) notify(id, exit);
         return listed;
       },
       cancel: (id, graceMs, cause) => executor.cancel(id, graceMs, cause),

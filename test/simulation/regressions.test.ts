@@ -13,7 +13,7 @@ const seeds: Record<string, number> = {
   "a Run and its workspace are deleted while no agent is there": 1349,
   "a Terminate is seen in the same pass as the end of a step": 294,
   "a suspended run with a run below it is terminated": 639,
-  "a run comes while its action is told that there is none": 4266,
+  "a run is created while its action is being rejected for a missing target": 4266,
 };
 
 test.each(Object.entries(seeds))("%s", async (_, seed) => {
@@ -25,7 +25,7 @@ test.each([
   ["a Run comes while the program of a deleted one is still being ended", 11531],
   ["a Runtime is deleted between the order of a step and the creation of its Run", 13257],
   ["the watch falls silent behind the creation of a run that has the turn in its group", 57080],
-  ["a run is superseded in the pass in which its time is over", 59604],
+  ["a run is superseded in the same pass in which it times out", 59604],
 ])("in a short world, %s", async (_, seed) => {
   expect((await simulate({ seed, seconds: 50 })).violations).toEqual([]);
 });

@@ -67,7 +67,7 @@ export class SimNode {
   async remove(path: string): Promise<void> {
     for (const pod of this.pods.values()) {
       if (layout.podDirectory(pod.uid) !== path) continue;
-      this.#world.tell((rule) => rule.podRemoved?.(pod));
+      this.#world.notifyRules((rule) => rule.podRemoved?.(pod));
       this.pods.delete(pod.uid);
     }
   }
@@ -185,7 +185,7 @@ export class SimNode {
             throw new FilesError("Failed", String(args[0]), "input/output error");
           }
           const [, runUid] = storedArtifacts.exec(String(args[0])) ?? [];
-          if (key === "remove" && runUid !== undefined) this.#world.tell((rule) => rule.removeStored?.(runUid));
+          if (key === "remove" && runUid !== undefined) this.#world.notifyRules((rule) => rule.removeStored?.(runUid));
           return Reflect.apply(member, target, args);
         };
       },

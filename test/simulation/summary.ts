@@ -12,8 +12,8 @@ export function describeChange({ type, resource, object }: Change): string {
     ...(deletionTimestamp === undefined ? [] : ["deleting"]),
     ...(finalizers.length === 0 ? [] : ["finalizer"]),
   ];
-  const says = type === "DELETED" ? "" : ` ${statusText(resource, object.status)}`;
-  return `${resource.split(".")[0]}/${name} ${verbs[type]}${says}${marks.length === 0 ? "" : ` (${marks.join(", ")})`}`;
+  const description = type === "DELETED" ? "" : ` ${statusText(resource, object.status)}`;
+  return `${resource.split(".")[0]}/${name} ${verbs[type]}${description}${marks.length === 0 ? "" : ` (${marks.join(", ")})`}`;
 }
 
 function statusText(resource: string, status: unknown): string {

@@ -24,7 +24,7 @@ export class Trace {
   /** Returns the end of the trace, preceded by earlier lines that mention one of the words. */
   excerpt(words: readonly string[], last = 25): string[] {
     const from = Math.max(0, this.lines.length - last);
-    const told = this.lines.slice(0, from).filter((line) => words.some((word) => line.includes(word)));
-    return [...told.slice(-60), ...this.lines.slice(from)];
+    const relevantLines = this.lines.slice(0, from).filter((line) => words.some((word) => line.includes(word)));
+    return [...relevantLines.slice(-60), ...this.lines.slice(from)];
   }
 }

@@ -114,7 +114,7 @@ export class World {
   }
 
   /** Calls a hook of every rule. */
-  tell(hook: (rule: Rule) => void): void {
+  notifyRules(hook: (rule: Rule) => void): void {
     for (const rule of this.#rules) hook(rule);
   }
 
@@ -219,7 +219,7 @@ export class World {
   #changed(change: Change): void {
     if (change.resource === runsResource) this.#runs.set(change.object.metadata.uid, change.object as unknown as Run);
     this.trace.add(describeChange(change));
-    this.tell((rule) => rule.change?.(change));
+    this.notifyRules((rule) => rule.change?.(change));
   }
 }
 

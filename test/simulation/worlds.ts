@@ -5,7 +5,7 @@
 import { expect, test } from "vitest";
 import { explainFailure } from "./failure.ts";
 import { faultKinds } from "./faults.ts";
-import { wrongRights } from "./rights.ts";
+import { permissionMismatches } from "./permissions.ts";
 import { simulate } from "./simulate.ts";
 
 /** Events that must occur across enough worlds. If they do not, the simulation has become too tame. */
@@ -68,7 +68,7 @@ export function testWorlds(from: number, count: number, { isWhole }: { readonly 
     const result = await simulate({ seed });
     for (const what of result.seen.keys()) seen.add(what);
     for (const kind of result.faults.keys()) faults.add(kind);
-    for (const right of result.asked) asked.add(right);
+    for (const permission of result.asked) asked.add(permission);
     if (result.violations.length > 0) expect.fail(await explainFailure(result, { seed }));
   });
 
@@ -79,6 +79,6 @@ export function testWorlds(from: number, count: number, { isWhole }: { readonly 
   });
 
   test("in these worlds, each component uses all of its permissions and needs no others", () => {
-    expect(wrongRights(asked)).toEqual([]);
+    expect(permissionMismatches(asked)).toEqual([]);
   });
 }

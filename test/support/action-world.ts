@@ -35,7 +35,7 @@ export interface RecordedEvent {
 export class ActionWorld {
   readonly plane = new ControlPlane();
   readonly tally = createTally();
-  readonly said: RecordedEvent[] = [];
+  readonly recordedEvents: RecordedEvent[] = [];
 
   async start(
     settings: { readonly actionTtlSeconds?: number; readonly deprecatedFields?: "honour" | "ignore" } = {},
@@ -46,7 +46,7 @@ export class ActionWorld {
     });
     const recorder = {
       event: ({ kind }: { kind: string }, type: string, reason: string, message: string) => {
-        this.said.push({ kind, type, reason, message });
+        this.recordedEvents.push({ kind, type, reason, message });
       },
     };
     await this.plane.start((deps, informers) => {

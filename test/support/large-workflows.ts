@@ -57,7 +57,7 @@ export function seenOf(
   workspaces: readonly PersistentWorkspace[] = [],
 ): Seen {
   const found = <T extends KubeObject>(objects: readonly T[]): Map<string, Found<T>> =>
-    new Map(objects.map((object) => [object.metadata.name, { kind: "ours", object }]));
+    new Map(objects.map((object) => [object.metadata.name, { kind: "owned", object }]));
   return {
     run,
     source: { kind: "plan", compiled: compileWorkflow({ jobs: run.spec.jobs ?? {} }), inputs: {} },

@@ -26,7 +26,7 @@ const sources: Record<string, { text: string; language: Language; options?: Scri
   "a #! line stays the first": { text: "#!/bin/bash -u\na", language: "bash", want: "#!/bin/bash -u\nset -e; a" },
   "a #! line alone stays alone": { text: "#!/bin/sh", language: "sh", want: "#!/bin/sh" },
   "Python is left as it is": { text: "a = 1", language: "python", want: "a = 1" },
-  "a program that nobody knows gets the text without expressions as it is": { text: "a", language: "other", want: "a" },
+  "an unknown program gets a script without expressions unchanged": { text: "a", language: "other", want: "a" },
   "an expression that stands twice is one variable": {
     text: "echo @ € @",
     language: "sh",
@@ -55,7 +55,7 @@ test("a step fails at its first failed command", () => {
 });
 
 test.each([
-  ["bash that is not asked for by name goes on behind a pipe that failed in the middle", undefined, "ab"],
+  ["the default bash continues after a failure in the middle of a pipeline", undefined, "ab"],
   ["bash that is asked for by name does not", "bash", "aexit 1"],
 ] as const)("%s", (_, shell, want) => {
   const source = sourceOf("printf a\nfalse | true\nprintf b", "bash", { shell });

@@ -10,7 +10,7 @@ import { placeInNode } from "./node.ts";
 import { type Placement, type Placer, type Refusal, ScriptParseError } from "./placement.ts";
 import { placeInPython } from "./python.ts";
 import { placeInShell, sitesInShell } from "./shell.ts";
-import { places } from "./shell-places.ts";
+import { shellPlacements } from "./shell-placements.ts";
 import { namesProgram, type Site } from "./shell-values.ts";
 import { arrayOf, isWords, type WordsForm } from "./words.ts";
 
@@ -126,7 +126,7 @@ function withSites(
 }
 
 function misplacedWords(expression: Expression, placement: Placement | undefined): Refusal | undefined {
-  if (placement === places.unquoted || !isWords(expression)) return undefined;
+  if (placement === shellPlacements.unquoted || !isWords(expression)) return undefined;
   return {
     message: "words() can only be used in a shell script, outside quotes",
     advice: "Remove the quotes, or remove words() to pass the value as a single word.",
@@ -138,7 +138,7 @@ export function unquotedValues({ text, expressions }: Template, language: Langua
   if (expressions.length === 0 || (language !== "bash" && language !== "sh")) return [];
   const found = placers[language](text, expressions);
   if (found instanceof ScriptParseError) return [];
-  return expressions.filter((expression, index) => found[index] === places.unquoted && !isWords(expression));
+  return expressions.filter((expression, index) => found[index] === shellPlacements.unquoted && !isWords(expression));
 }
 
 function substitute(

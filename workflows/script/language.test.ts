@@ -23,8 +23,8 @@ test.each(Object.entries(lines))("%j is read by %s", (text, want) => {
 });
 
 const runtimes: Record<string, { server: RuntimeSpec["server"]; want: Language }> = {
-  "a Runtime that says nothing is bash": { server: undefined, want: "bash" },
-  "the interpreter is what it says": { server: { interpreter: "node" }, want: "node" },
+  "a Runtime without an interpreter uses bash": { server: undefined, want: "bash" },
+  "the interpreter determines the language": { server: { interpreter: "node" }, want: "node" },
   "a command is not known": { server: { type: "Injected", command: ["deno", "run"] }, want: "other" },
   "a server of the user's own is not known": { server: { type: "Custom" }, want: "other" },
   "a server of the user's own that names its interpreter is known": {

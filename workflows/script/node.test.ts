@@ -4,7 +4,7 @@ import { expectPrinted, hostileText, refusals } from "../testing/programs.ts";
 const same = (value: string) => value;
 const print = (what: string) => `process.stdout.write(${what})`;
 
-const places: Record<string, { script: string; want: (value: string) => string }> = {
+const contexts: Record<string, { script: string; want: (value: string) => string }> = {
   "a value is a string": { script: print("@"), want: same },
   "joined with text": { script: print(`"'v" + @ + '"//'`), want: (v) => `'v${v}"//` },
   "in a template": {
@@ -27,7 +27,7 @@ const places: Record<string, { script: string; want: (value: string) => string }
   "behind divisions": { script: `const a = [8][0] / 2 + (4) / 2; ${print("a + @ + 'x/y'")}`, want: (v) => `6${v}x/y` },
 };
 
-test.each(Object.entries(places))("Node: %s", (_, { script, want }) =>
+test.each(Object.entries(contexts))("Node: %s", (_, { script, want }) =>
   expectPrinted("node", script, want, hostileText),
 );
 

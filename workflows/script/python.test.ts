@@ -6,7 +6,7 @@ const same = (value: string) => value;
 /** Write to Python's byte stream, so that line endings are preserved. */
 const print = (what: string) => `import sys; sys.stdout.buffer.write((${what}).encode())`;
 
-const places: Record<string, { script: string; want: (value: string) => string }> = {
+const contexts: Record<string, { script: string; want: (value: string) => string }> = {
   "a value is a string": { script: print("@"), want: same },
   "joined with text": { script: print(`"'v" + @ + '"#'`), want: (v) => `'v${v}"#` },
   "as a key and an argument": {
@@ -30,7 +30,7 @@ const places: Record<string, { script: string; want: (value: string) => string }
   "with a line to begin with": { script: `#!/usr/bin/env python3\n${print("@")}`, want: same },
 };
 
-test.each(Object.entries(places))("Python: %s", (_, { script, want }) =>
+test.each(Object.entries(contexts))("Python: %s", (_, { script, want }) =>
   expectPrinted("python", script, want, hostileText),
 );
 

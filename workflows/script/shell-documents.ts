@@ -1,6 +1,6 @@
 import { type Placement, type Refusal, ScriptParseError } from "./placement.ts";
 import type { ShellCommand } from "./shell-command.ts";
-import { places, refusals } from "./shell-places.ts";
+import { refusals, shellPlacements } from "./shell-placements.ts";
 import { ignoring, ShellWords } from "./shell-words.ts";
 
 /** A here-document that `<<` has introduced. Its text starts on the next line. */
@@ -73,7 +73,7 @@ export abstract class ShellDocuments extends ShellWords {
       const outerEnd = this.end;
       this.end = bodyEnd;
       while (!this.done) {
-        if (this.spanAt()) this.place(refusal ?? places.double);
+        if (this.spanAt()) this.place(refusal ?? shellPlacements.double);
         else this.readExpanded(ignoring());
       }
       this.end = outerEnd;

@@ -30,8 +30,8 @@ function runOf(shell: Shell, run: string, value: string): Run {
     return [name, result.ok ? result.value : ""] as const;
   });
   const env = Object.fromEntries(own);
-  const place = { job: "j", runtime: "r", jobAttempt: 1, workspace: "ws", language: "other" as const };
-  const child = childRun({ owner, step, values: { ...values, env }, env, ...place });
+  const context = { job: "j", runtime: "r", jobAttempt: 1, workspace: "ws", language: "other" as const };
+  const child = childRun({ owner, step, values: { ...values, env }, env, ...context });
   if (!child.ok) throw new Error(child.message);
   return withUid(child.run);
 }

@@ -2,7 +2,7 @@ import type { Placement } from "./placement.ts";
 import { filled, type ShellCommand, type Word } from "./shell-command.ts";
 import { ShellDocuments } from "./shell-documents.ts";
 import { ShellList } from "./shell-list.ts";
-import { places, refusals } from "./shell-places.ts";
+import { refusals, shellPlacements } from "./shell-placements.ts";
 import type { Site } from "./shell-values.ts";
 import type { WordSink } from "./shell-words.ts";
 
@@ -52,7 +52,7 @@ export class ShellReader extends ShellDocuments {
     while (!this.done) {
       const { char } = this;
       if (this.spanAt()) {
-        this.place(list.refusal() ?? places.unquoted);
+        this.place(list.refusal() ?? shellPlacements.unquoted);
         list.grow(filled, true);
       } else if (char === " " || char === "\t" || char === "\r") {
         this.at++;
@@ -161,7 +161,7 @@ export class ShellReader extends ShellDocuments {
     while (this.char !== ")") {
       if (this.done) this.lost("this parenthesis is not closed", opened);
       if (this.spanAt()) {
-        this.place(sink.refusal() ?? places.unquoted);
+        this.place(sink.refusal() ?? shellPlacements.unquoted);
         text += filled;
       } else if (this.char === "(") {
         this.#readWords(this.at++, "pattern");
@@ -188,7 +188,7 @@ export class ShellReader extends ShellDocuments {
     };
     for (;;) {
       if (this.spanAt()) {
-        this.place(sink.refusal() ?? places.unquoted);
+        this.place(sink.refusal() ?? shellPlacements.unquoted);
         sink.grow(filled, true);
       } else if (this.done || /[\s;&|<>()]/.test(this.char)) {
         if (word.text === "]]" && !word.quoted) break;

@@ -1,7 +1,7 @@
 import type { Span } from "../expressions/template.ts";
 import { Cursor, type Refusal, ScriptParseError } from "./placement.ts";
 import { filled } from "./shell-command.ts";
-import { places, refusals } from "./shell-places.ts";
+import { refusals, shellPlacements } from "./shell-placements.ts";
 
 export type Dialect = "bash" | "sh";
 
@@ -97,7 +97,7 @@ export abstract class ShellWords extends Cursor {
     while (this.char !== "'") {
       if (this.done) this.lost("this single quote is not closed", start);
       if (this.spanAt()) {
-        this.place(sink.refusal() ?? places.single);
+        this.place(sink.refusal() ?? shellPlacements.single);
         sink.grow(filled, true);
       } else sink.grow(this.text[this.at++] ?? "", true);
     }
@@ -116,7 +116,7 @@ export abstract class ShellWords extends Cursor {
     while (this.char !== "'") {
       if (this.done) this.lost("this single quote is not closed", start);
       if (this.spanAt()) {
-        this.place(sink.refusal() ?? places.dollarSingle);
+        this.place(sink.refusal() ?? shellPlacements.dollarSingle);
         sink.grow(filled, true);
       } else if (this.char === "\\") this.readEscape(sink);
       else sink.grow(this.text[this.at++] ?? "", true);
@@ -130,7 +130,7 @@ export abstract class ShellWords extends Cursor {
     while (this.char !== '"') {
       if (this.done) this.lost("this double quote is not closed", start);
       if (this.spanAt()) {
-        this.place(sink.refusal() ?? places.double);
+        this.place(sink.refusal() ?? shellPlacements.double);
         sink.grow(filled, true);
       } else this.readExpanded(sink);
     }
@@ -204,7 +204,7 @@ export abstract class ShellWords extends Cursor {
 
   protected readComment(): void {
     const lineEnd = this.text.indexOf("\n", this.at);
-    this.placeUntil(lineEnd < 0 ? this.end : Math.min(lineEnd, this.end), places.double);
+    this.placeUntil(lineEnd < 0 ? this.end : Math.min(lineEnd, this.end), shellPlacements.double);
   }
 
   /** Rejects the expression that starts after this character. */

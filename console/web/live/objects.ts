@@ -31,7 +31,7 @@ export function useObjects<T extends KubeObject>(selection: Selection | undefine
     const objects = new Map<string, T>();
     let synced = false;
     /** The objects received since the last reconnect. Any other object has been deleted. */
-    let anew: Set<string> | undefined;
+    let relisted: Set<string> | undefined;
     let error: ApiStatus | undefined;
     let cancel: (() => void) | undefined;
     const publish = () => {
@@ -42,18 +42,19 @@ export function useObjects<T extends KubeObject>(selection: Selection | undefine
     const leave = follow({
       ask: () => ({ watch: selected }),
       again: () => {
-        anew = new Set();
+        relisted = new Set();
       },
       onMessage(serverMessage: ServerMessage) {
         for (const object of (serverMessage.set ?? []) as T[]) {
           const { namespace = "", name } = object.metadata;
           objects.set(`${namespace}/${name}`, object);
-          anew?.add(`${namespace}/${name}`);
+          relisted?.add(`${namespace}/${name}`);
         }
         for (const gone of serverMessage.gone ?? []) objects.delete(gone);
         if (serverMessage.synced) {
-          if (anew !== undefined) for (const old of [...objects.keys()]) if (!anew.has(old)) objects.delete(old);
-          anew = undefined;
+          if (relisted !== undefined)
+            for (const old of [...objects.keys()]) if (!relisted.has(old)) objects.delete(old);
+          relisted = undefined;
           synced = true;
         }
         error = serverMessage.error;

@@ -37,7 +37,7 @@ async function check(): Promise<void> {
     if (info.refreshInMs !== undefined) cancelCheck = after(Math.max(info.refreshInMs, refreshPauseMs), checkSession);
   } catch (error) {
     if (isUnauthorized(error)) endSession(expiryMessage());
-    else if (error instanceof RefusedError && error.refusal.code === 413) endSession(ssoTroubles["too-large"]);
+    else if (error instanceof RefusedError && error.refusal.code === 413) endSession(ssoErrors["too-large"]);
     else {
       // An outage of the console, the cluster or the identity provider does not log anyone out.
       sessionError.value = errorMessage(error);
@@ -97,7 +97,7 @@ export async function logOut(): Promise<void> {
 }
 
 /** The reasons why a login at the identity provider can fail. */
-const ssoTroubles: Readonly<Record<string, string>> = {
+const ssoErrors: Readonly<Record<string, string>> = {
   unavailable: "The identity provider cannot be reached. Try again, or log in with a token.",
   late: "The login took too long or was started in another browser. Try again.",
   refused: "The identity provider or the cluster rejected the login. Check the console's log for the reason.",
@@ -128,7 +128,7 @@ export async function begin(): Promise<void> {
   const loginError = /^#login=(.+)$/.exec(location.hash)?.[1];
   if (loginError !== undefined) {
     history.replaceState(null, "", location.pathname + location.search);
-    logoutMessage.value = ssoTroubles[loginError];
+    logoutMessage.value = ssoErrors[loginError];
   }
   await checkSession();
 }

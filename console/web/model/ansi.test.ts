@@ -22,7 +22,7 @@ test.each([
   ["a hyperlink", `${code}]8;;https://x.test${code}\\link${code}]8;;${code}\\`, "link"],
   ["moves of the cursor", `a${code}[2J${code}[1;1Hb`, "ab"],
   ["other control characters", "a\u0000\u0008b\tc", "ab\tc"],
-  ["a line that was written anew", "10%\r50%\r100%", "100%"],
+  ["an overwritten line", "10%\r50%\r100%", "100%"],
   ["the end of a line of Windows", "text\r", "text"],
 ])("%s leaves only text", (_, line, text) => {
   expect(plainText(line)).toBe(text);

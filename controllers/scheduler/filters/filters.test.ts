@@ -50,7 +50,7 @@ const cases: Record<string, Case> = {
     run: referring("db"),
     want: undefined,
   },
-  "a Pod from before the Runtime listed it is refused": {
+  "a Pod created before the Runtime listed it is rejected": {
     filter: references,
     world: mounting(["Secret/other"], ["Secret/db", "Secret/other"]),
     run: referring("db"),
@@ -62,7 +62,7 @@ const cases: Record<string, Case> = {
     run: referring("db"),
     want: undefined,
   },
-  "what is not listed is for the agent of any Pod to refuse": {
+  "an unlisted reference is left for the agent of any Pod to reject": {
     filter: references,
     world: mounting([], ["ConfigMap/db"]),
     run: referring("db"),
@@ -80,13 +80,13 @@ const cases: Record<string, Case> = {
     run: makeWorkload("a"),
     want: undefined,
   },
-  "a Pod that is not ready is refused": {
+  "a Pod that is not ready is rejected": {
     filter: podAvailable,
     world: new SmallWorld(makeView("p", { runs: 2 }, "notReady")),
     run: makeWorkload("a"),
     want: "not ready",
   },
-  "a draining Pod is refused": {
+  "a draining Pod is rejected": {
     filter: podAvailable,
     world: new SmallWorld(makeView("p", { runs: 2 }, "draining")),
     run: makeWorkload("a"),
@@ -104,7 +104,7 @@ const cases: Record<string, Case> = {
     run: inWorkspace,
     want: "draining",
   },
-  "a Pod of somebody else is refused": {
+  "a Pod with another owner is rejected": {
     filter: podAvailable,
     world: new SmallWorld(makeView("p", { runs: 2 }, "foreign")),
     run: makeWorkload("a"),
@@ -160,7 +160,7 @@ const cases: Record<string, Case> = {
     run: makeWorkload("a", { spec: requires({ team: "x" }) }),
     want: "without a Run that matches the required affinity",
   },
-  "a matching Run of another Runtime is nobody to be with, so a cohort may start": {
+  "a matching Run of another Runtime does not count, so a cohort may start": {
     filter: runAffinity,
     world: new SmallWorld("p").put("elsewhere", makeWorkload("b", { ...team("x"), runtime: "python" })),
     run: makeWorkload("a", { ...team("x"), spec: requires({ team: "x" }) }),
@@ -185,13 +185,13 @@ const cases: Record<string, Case> = {
     want: undefined,
   },
 
-  "a Pod with room is taken": {
+  "a Pod with free capacity is accepted": {
     filter: capacity,
     world: new SmallWorld("p").put("p", makeWorkload("b")),
     run: makeWorkload("a"),
     want: undefined,
   },
-  "a full Pod is refused": {
+  "a full Pod is rejected": {
     filter: capacity,
     world: new SmallWorld("p").put("p", makeWorkload("b"), makeWorkload("c")),
     run: makeWorkload("a"),
@@ -222,7 +222,7 @@ const cases: Record<string, Case> = {
     want: "already in use (isolation: Pod requires an empty Pod)",
   },
   "an empty Pod takes a session": { filter: capacity, world: new SmallWorld("p"), run: session, want: undefined },
-  "beside a session there is no room": {
+  "a Pod with a session has no free capacity": {
     filter: capacity,
     world: new SmallWorld("p").put("p", session),
     run: makeWorkload("a"),

@@ -28,7 +28,7 @@ const pending: Record<string, { run: Run; want: PendingAction }> = {
     run: makeRun("a", { requests: { gpu: -1 } }),
     want: { kind: "invalid", message: "spec.resources.requests.gpu is -1; use non-negative integers" },
   },
-  "P3: every wrong request is named, the right ones are not": {
+  "P3: every invalid request is named, and valid requests are not": {
     run: makeRun("a", { requests: { runs: "500m", gpu: 1, mem: "much" } }),
     want: {
       kind: "invalid",
@@ -44,7 +44,7 @@ const pending: Record<string, { run: Run; want: PendingAction }> = {
     run: makeRun("a", { status: { nextAttemptTime: at(5000) } }),
     want: { kind: "sleep", until: now + 5000 },
   },
-  "P5: at its very end the back-off is over": {
+  "P5: the back-off expires exactly at its end time": {
     run: makeRun("a", { status: { nextAttemptTime: at(0) } }),
     want: { kind: "place" },
   },
@@ -114,7 +114,7 @@ const reports: Record<string, { state: WaitState; written?: Written; now: number
     now: 200,
     want: write,
   },
-  "the back-off that is over makes way for the reason of now": {
+  "an expired back-off is replaced by the current reason": {
     state: waits,
     written: { reason: "BackingOff", message: "x", at: 0 },
     now: 5000,

@@ -57,7 +57,7 @@ const cases: Record<string, { score: Score; world: SmallWorld; run: Workload; wa
     }),
     want: 0.75,
   },
-  "an anti-wish is fulfilled where nobody matches": {
+  "a preferred anti-affinity is satisfied where no Run matches": {
     score: preferredAffinity,
     world: new SmallWorld("p").put("p", makeWorkload("b", x)),
     run: makeWorkload("a", {

@@ -21,12 +21,12 @@ type Listener<T> = (old: T | undefined, next: T | undefined) => void;
 class Kind<T extends KubeObject> {
   readonly truth = new Map<string, T>();
   readonly seen = new Map<string, T>();
-  readonly #tell: Listener<T>;
+  readonly #listener: Listener<T>;
   readonly #shows: (object: T) => boolean;
   readonly #late: string[] = [];
 
-  constructor(tell: Listener<T>, shows: (object: T) => boolean = () => true) {
-    this.#tell = tell;
+  constructor(listener: Listener<T>, shows: (object: T) => boolean = () => true) {
+    this.#listener = listener;
     this.#shows = shows;
   }
 
@@ -62,9 +62,9 @@ class Kind<T extends KubeObject> {
     if (next === undefined) this.seen.delete(key);
     else this.seen.set(key, next);
     if (old !== undefined && next !== undefined && old.metadata.uid !== next.metadata.uid) {
-      this.#tell(old, undefined);
-      this.#tell(undefined, next);
-    } else this.#tell(old, next);
+      this.#listener(old, undefined);
+      this.#listener(undefined, next);
+    } else this.#listener(old, next);
   }
 }
 

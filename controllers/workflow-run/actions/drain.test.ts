@@ -17,10 +17,10 @@ function storyOf(name: string): string[] {
   const story: string[] = [];
   const { client, clock } = world.plane;
   const seen = createInformer(client, workflowRuns, { clock, random: seededRandom(3), logger: silentLogger });
-  const say = ({ phase, attempt }: WorkflowRunStatus) => `${phase} ${attempt}`;
+  const summarize = ({ phase, attempt }: WorkflowRunStatus) => `${phase} ${attempt}`;
   seen.onChange((_, next) => {
     if (next?.metadata.name !== name || next.status === undefined) return;
-    if (say(next.status) !== story.at(-1)) story.push(say(next.status));
+    if (summarize(next.status) !== story.at(-1)) story.push(summarize(next.status));
   });
   seen.start(AbortSignal.timeout(60_000));
   return story;
@@ -35,6 +35,8 @@ test("a Retry queued after the action that ends the run is applied only after th
   await world.plane.settle();
   expect(story).toEqual(["Suspended 1", "Failed 1", "Running 2", "Suspended 2"]);
   for (const name of ["a", "b", "c"]) expect((await world.action(name)).status?.phase, name).toBe("Succeeded");
-  expect(world.said.filter(({ kind }) => kind === "WorkflowRun").map(({ reason }) => reason)).toContain("Terminated");
+  expect(world.recordedEvents.filter(({ kind }) => kind === "WorkflowRun").map(({ reason }) => reason)).toContain(
+    "Terminated",
+  );
   expect(await world.status("ci")).not.toHaveProperty("shutdown");
 });

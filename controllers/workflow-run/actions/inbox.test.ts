@@ -142,7 +142,7 @@ test.each(["conflict", "timeoutAfterCommit", "internal"] as const)(
     const status = await world.status("ci");
     expect(status.phase).toBe("Running");
     expect(status.appliedActions).toBeUndefined();
-    const applied = world.said.filter(({ reason }) => reason === "WorkflowActionApplied");
+    const applied = world.recordedEvents.filter(({ reason }) => reason === "WorkflowActionApplied");
     expect(applied.length).toBeLessThanOrEqual(2);
   },
 );

@@ -262,7 +262,7 @@ test("stop, timeout and job failure have distinct reasons, and no Event reports 
     "JobFailed",
   ]);
   const before = new Set(["WorkflowActionApplied", "WaitsForResume"]);
-  const ends = world.said.filter(({ kind, reason }) => kind === "WorkflowRun" && !before.has(reason));
+  const ends = world.recordedEvents.filter(({ kind, reason }) => kind === "WorkflowRun" && !before.has(reason));
   expect(ends.map(({ type, reason }) => `${type} ${reason}`)).toEqual([
     "Normal Stopped",
     "Warning TimedOut",

@@ -60,7 +60,7 @@ test("instances are identified by their values across any sequence of Retries", 
           else expect(status).toMatchObject({ phase: "Waiting", opened: { runAttempt: index + 2 } });
         }
         run(jobs, ends, repeats, used, past);
-        expect(remembered(jobs)).toEqual(new Map([...past].filter(([, told]) => told.length > 0)));
+        expect(remembered(jobs)).toEqual(new Map([...past].filter(([, reported]) => reported.length > 0)));
       }
     }),
   );
@@ -78,12 +78,12 @@ function run(
 ): void {
   for (const [index, [id, job]] of Object.entries(jobs).entries()) {
     if (job.phase !== "Waiting") continue;
-    const told = past.get(job.matrix?.n) ?? [];
-    past.set(job.matrix?.n, told);
+    const reported = past.get(job.matrix?.n) ?? [];
+    past.set(job.matrix?.n, reported);
     const phase = ends[index % ends.length] ?? "Failed";
     if (phase === "Skipped") {
       jobs[id] = { ...job, phase };
-      if (job.attempt !== undefined) told.push(`${job.attempt} ${phase}`);
+      if (job.attempt !== undefined) reported.push(`${job.attempt} ${phase}`);
       continue;
     }
     let { attempt = 1, attempts = [] } = job;
@@ -91,13 +91,13 @@ function run(
       // The names of children contain the attempt number.
       expect(used).not.toContain(`${id} ${attempt}`);
       used.add(`${id} ${attempt}`);
-      told.push(`${attempt} ${n === repeats ? phase : "Failed"}`);
+      reported.push(`${attempt} ${n === repeats ? phase : "Failed"}`);
       if (n === repeats) continue;
       attempts = [...attempts, { number: attempt, phase: "Failed" as const }].slice(-maxJobAttempts);
       attempt++;
     }
     jobs[id] = { ...job, phase, attempt, ...(attempts.length > 0 && { attempts }) };
-    past.set(job.matrix?.n, told.slice(-maxJobAttempts));
+    past.set(job.matrix?.n, reported.slice(-maxJobAttempts));
   }
   const all = instancesOf(jobs);
   jobs.m = {
@@ -108,13 +108,13 @@ function run(
 
 /** Returns the histories in a status, for both current and former instances. */
 function remembered({ m, ...instances }: Record<string, JobStatus>): Past {
-  const tell = (attempts: JobStatus["attempts"] = []) => attempts.map(({ number, phase }) => `${number} ${phase}`);
+  const summarize = (attempts: JobStatus["attempts"] = []) => attempts.map(({ number, phase }) => `${number} ${phase}`);
   const pasts = [
     ...Object.values(instances).map(({ matrix, attempts, attempt, phase }) => {
       const last = attempt === undefined ? [] : [`${attempt} ${phase}`];
-      return [matrix?.n, [...tell(attempts), ...last].slice(-maxJobAttempts)] as const;
+      return [matrix?.n, [...summarize(attempts), ...last].slice(-maxJobAttempts)] as const;
     }),
-    ...(m?.former ?? []).map(({ matrix, attempts }) => [matrix.n, tell(attempts)] as const),
+    ...(m?.former ?? []).map(({ matrix, attempts }) => [matrix.n, summarize(attempts)] as const),
   ];
-  return new Map(pasts.filter(([, told]) => told.length > 0));
+  return new Map(pasts.filter(([, reported]) => reported.length > 0));
 }

@@ -52,7 +52,7 @@ function reopenMatrix(
   const { former: _, ...rest } = reopen({ ...old, attempt: highest }, opened);
   const group: JobStatus = { ...rest, ...formerInstances(old.former, left) };
   if (rerun === "all") return { [id]: group };
-  const placed = rerun.map((each, index) => [instanceKey(id, index), place(jobs, group, each)] as const);
+  const placed = rerun.map((each, index) => [instanceKey(id, index), reopenInstance(jobs, group, each)] as const);
   const { former = [], ...fields } = group;
   const known = stillFormer(former, rerun);
   const begun: JobStatus = {
@@ -65,7 +65,7 @@ function reopenMatrix(
   return { [id]: begun, ...Object.fromEntries(placed) };
 }
 
-function place(jobs: Jobs, group: JobStatus, { values, from, runs }: Placed): JobStatus {
+function reopenInstance(jobs: Jobs, group: JobStatus, { values, from, runs }: Placed): JobStatus {
   const old = from === undefined ? undefined : memberOf(jobs, from);
   if (old === undefined) return newInstance(group, values);
   if (!runs) return old;

@@ -25,7 +25,7 @@ const jobs = async () => (await world.status("ci")).jobs ?? {};
 const phases = async () => Object.entries(await jobs()).map(([id, { phase }]) => `${id} ${phase}`);
 const source = async (id: string) => (await world.child("ci", id, "one"))?.spec.source?.inline;
 
-const says = (text: string, more = {}) => ({ ...job([], more), steps: [{ name: "one", run: text }] });
+const echoJob = (text: string, more = {}) => ({ ...job([], more), steps: [{ name: "one", run: text }] });
 const typed: WorkflowSpec = {
   inputs: {
     region: { type: "choice", options: ["north", "south"], default: "north" },
@@ -33,9 +33,9 @@ const typed: WorkflowSpec = {
     note: {},
   },
   jobs: {
-    build: says("true"),
-    deploy: says("echo ${{ inputs.region }} ${{ inputs.count }}", { needs: ["build"] }),
-    report: says("echo ${{ inputs.note }}", { needs: ["deploy"] }),
+    build: echoJob("true"),
+    deploy: echoJob("echo ${{ inputs.region }} ${{ inputs.count }}", { needs: ["build"] }),
+    report: echoJob("echo ${{ inputs.note }}", { needs: ["deploy"] }),
   },
 };
 
@@ -95,10 +95,10 @@ test("a job that used a changed input reruns with its dependents, even if it had
   const spec: WorkflowSpec = {
     inputs: { x: {}, y: {} },
     jobs: {
-      uses: says("echo ${{ inputs.x }}"),
-      after: says("true", { needs: ["uses"] }),
-      other: says("echo ${{ inputs.y }}"),
-      bad: says("true"),
+      uses: echoJob("echo ${{ inputs.x }}"),
+      after: echoJob("true", { needs: ["uses"] }),
+      other: echoJob("echo ${{ inputs.y }}"),
+      bad: echoJob("true"),
     },
   };
   await run(spec, { x: "1", y: "1" });
@@ -131,13 +131,13 @@ test("inputs do not reopen a successful run, and a selector does not keep jobs t
 test("conditions, child WorkflowRuns and outputs see the new value", async () => {
   await world.plane.create(workflows, {
     metadata: { name: "inner", namespace },
-    spec: { inputs: { who: {} }, jobs: { a: says("echo ${{ inputs.who }}") } },
+    spec: { inputs: { who: {} }, jobs: { a: echoJob("echo ${{ inputs.who }}") } },
   });
   const spec: WorkflowSpec = {
     inputs: { who: {}, deploy: { type: "boolean" } },
     outputs: { greeted: { value: "${{ inputs.who }}" } },
     jobs: {
-      maybe: says("true", { if: "inputs.deploy" }),
+      maybe: echoJob("true", { if: "inputs.deploy" }),
       call: { uses: "inner", with: { who: "${{ inputs.who }}" } },
     },
   };
@@ -162,7 +162,7 @@ test("run outputs that had no value with the old input are recomputed, although 
   const spec: WorkflowSpec = {
     inputs: { list: {} },
     outputs: { first: { value: "${{ fromJSON(inputs.list)[0] }}" } },
-    jobs: { a: says("true") },
+    jobs: { a: echoJob("true") },
   };
   await run(spec, { list: "no JSON" });
   await world.finish("ci", "a", "one");
@@ -179,13 +179,13 @@ test("run outputs that had no value with the old input are recomputed, although 
 const fan: WorkflowSpec = {
   inputs: { list: { default: '["a","b","c"]' } },
   jobs: {
-    first: says("true"),
-    m: says("echo ${{ matrix.n }}", {
+    first: echoJob("true"),
+    m: echoJob("echo ${{ matrix.n }}", {
       needs: ["first"],
       outputs: { last: "${{ steps.one.outputs.n }}" },
       strategy: { matrix: { n: "${{ fromJSON(inputs.list) }}" }, "fail-fast": false },
     }),
-    z: says("echo ${{ needs.m.outputs.last }}", { needs: ["m"] }),
+    z: echoJob("echo ${{ needs.m.outputs.last }}", { needs: ["m"] }),
   },
 };
 const done = (n: string) => ["Succeeded", { outputs: { n } }] as const;
@@ -266,7 +266,7 @@ test("a matrix whose job also uses the value elsewhere reruns fully, and keeps i
   const spec: WorkflowSpec = {
     inputs: { list: {}, flag: {} },
     jobs: {
-      m: says("echo ${{ matrix.n }} ${{ inputs.flag }}", {
+      m: echoJob("echo ${{ matrix.n }} ${{ inputs.flag }}", {
         strategy: { matrix: { n: "${{ fromJSON(inputs.list) }}" } },
       }),
     },

@@ -154,13 +154,13 @@ test("both objects have Events, and every action is counted by its outcome", asy
   await world.run("ci", chain);
   await world.ask("ci", "Stop");
   await world.ask("ci", "Skip");
-  expect(world.said.map(({ kind, type, reason }) => `${kind} ${type} ${reason}`)).toEqual([
+  expect(world.recordedEvents.map(({ kind, type, reason }) => `${kind} ${type} ${reason}`)).toEqual([
     "WorkflowRun Normal WorkflowActionApplied",
     "WorkflowAction Normal WorkflowActionSucceeded",
     "WorkflowAction Warning WorkflowActionFailed",
   ]);
   await world.finish("ci", "a", "one", "Cancelled");
-  expect(world.said.at(-1)).toMatchObject({ kind: "WorkflowRun", type: "Normal", reason: "Stopped" });
+  expect(world.recordedEvents.at(-1)).toMatchObject({ kind: "WorkflowRun", type: "Normal", reason: "Stopped" });
   const [counted] = world.tally.metrics("k_");
   expect(counted?.samples).toEqual([
     { labels: { action: "Stop", outcome: "Succeeded" }, value: 1 },

@@ -102,7 +102,7 @@ test("spec.suspend starts a run suspended, and has no effect after a Resume", as
   await world.plane.elapse(60_000);
   expect(await world.status("ci")).toMatchObject({ phase: "Running" });
   // Starting suspended is not deprecated.
-  expect(world.said.filter(({ reason }) => reason === "DeprecatedField")).toEqual([]);
+  expect(world.recordedEvents.filter(({ reason }) => reason === "DeprecatedField")).toEqual([]);
 });
 
 test("an action that arrives before the first pass sees the effect of spec.suspend", async () => {
@@ -120,7 +120,7 @@ test("changes to spec.suspend are honored as deprecated, with a warning and a me
   expect(await world.status("ci")).toMatchObject({ phase: "Suspended", observedSpecSuspend: true });
   await world.change("ci", { suspend: false });
   expect(await world.status("ci")).toMatchObject({ phase: "Running", observedSpecSuspend: false });
-  const warned = world.said.filter(({ reason }) => reason === "DeprecatedField");
+  const warned = world.recordedEvents.filter(({ reason }) => reason === "DeprecatedField");
   expect(warned).toHaveLength(2);
   expect(warned[0]).toMatchObject({
     kind: "WorkflowRun",
@@ -152,7 +152,7 @@ test.each([
     observedSpecShutdown: shutdown,
     reason,
   });
-  expect(world.said.filter((said) => said.reason === "DeprecatedField")).toHaveLength(1);
+  expect(world.recordedEvents.filter((recordedEvents) => recordedEvents.reason === "DeprecatedField")).toHaveLength(1);
   await world.run("other", chain);
   await world.ask("other", "Terminate");
   await world.change("other", { shutdown });
@@ -170,7 +170,7 @@ test("a setting disables the deprecated fields, but starting suspended still wor
   expect(await world.status("other")).toMatchObject({ phase: "Suspended" });
   await world.change("other", { suspend: false });
   expect(await world.status("other")).toMatchObject({ phase: "Suspended" });
-  expect(world.said.filter(({ reason }) => reason === "DeprecatedField")).toEqual([]);
+  expect(world.recordedEvents.filter(({ reason }) => reason === "DeprecatedField")).toEqual([]);
 });
 
 test("simultaneous actions are applied by age and then by name", async () => {

@@ -185,7 +185,7 @@ test("a controller without permission to terminate Runs reports that, and the ru
   expect(await world.ask("ci", "Stop")).toMatchObject({ phase: "Succeeded" });
   await world.plane.elapse(600_000);
   expect(await world.status("ci")).toMatchObject({ phase: "Stopping", reason: "Stopped" });
-  expect(world.said).toContainEqual({
+  expect(world.recordedEvents).toContainEqual({
     kind: "WorkflowRun",
     type: "Warning",
     reason: "ChildRefused",

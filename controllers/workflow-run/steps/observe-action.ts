@@ -1,7 +1,7 @@
 import { formatDuration } from "#api/duration.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
-import { isActive, mustStartAnother, noStepEnded } from "#machines/derive.ts";
+import { hasStepToStart, isActive, noStepEnded } from "#machines/derive.ts";
 import type { StepActionEvent } from "#machines/step-action.ts";
 import type { ActionWork, StepPlan } from "#workflows/plan.ts";
 import type { Budget } from "../budget.ts";
@@ -45,7 +45,7 @@ export function observeAction(input: ActionContext, step: StepStatus): StepActio
     return { type: "TIME_OUT", message, ...(steps.some(isActive) ? { ...continued(), now } : leftBehind(end)) };
   }
   // If no step has used the files, the job handles the loss by taking a new workspace.
-  const isMissed = mustStartAnother(steps) && !noStepEnded(input.job.steps ?? []);
+  const isMissed = hasStepToStart(steps) && !noStepEnded(input.job.steps ?? []);
   const gone = isMissed ? whyGone(workspaceOf(context, input.job)) : undefined;
   return gone === undefined
     ? undefined

@@ -61,7 +61,7 @@ export function observeRun(input: StepContext, step: StepStatus): StepEvent | un
   const found = seen.runs.get(name) ?? { kind: "absent" };
   const nextName = () => runNameOf(context, job, plan, stepList.parent, (step.collision ?? 0) + 1);
 
-  if (found.kind !== "ours") {
+  if (found.kind !== "owned") {
     const child = { kind: "Run", name, isTaken: found.kind === "foreign", isStopping: step.phase === "Stopping" };
     const cancel = isEnding ? ({ type: "CANCEL" } as const) : undefined;
     const event = observeAbsence(
@@ -168,7 +168,7 @@ function leftBy(run: Run, outputs: Left["outputs"], error: string | undefined, i
 
 function wordsOf(run: Run, { context, job }: StepContext): string | undefined {
   const workspace = workspaceOf(context, job);
-  return messageOf(run, workspace.kind === "ours" ? workspace.object.status?.boundPod : undefined);
+  return messageOf(run, workspace.kind === "owned" ? workspace.object.status?.boundPod : undefined);
 }
 
 /** Whether the job tolerates this step's failure. */

@@ -54,5 +54,5 @@ function advanceRun(chain: Chain, stepList: StepListContext, plan: StepPlan, old
 
 function artifactsOf({ seen }: JobContext, step: StepStatus): readonly ArtifactRef[] {
   const found = seen.runs.get(step.runName ?? "");
-  return found?.kind === "ours" ? (found.object.status?.artifactRefs ?? []) : [];
+  return found?.kind === "owned" ? (found.object.status?.artifactRefs ?? []) : [];
 }

@@ -140,8 +140,9 @@ class FilesystemStore implements Store {
     for (const entry of await blameStore(() => this.#entries(this.#path("runs")))) {
       if (entry.kind !== "Directory" || !isRunUid(entry.name)) continue;
       const marker = await blameStore(() => this.#marker(entry.name));
-      const isOurs = marker === undefined ? await this.#isEmpty(entry.name) : isOwner(marker, this.#options.owner);
-      if (!isOurs) continue;
+      const belongsToStore =
+        marker === undefined ? await this.#isEmpty(entry.name) : isOwner(marker, this.#options.owner);
+      if (!belongsToStore) continue;
       const artifacts = await blameStore(() => this.#files.stat(`${this.#path(runPath(entry.name))}/artifacts`));
       yield { runUid: entry.name, modifiedAt: Math.max(entry.modifiedAt, artifacts?.modifiedAt ?? 0) };
     }

@@ -6,12 +6,12 @@ import { syncEveryBytes, writeDurably } from "./write-durably.ts";
 
 /** Simulates a disk. A sync persists the data written before it began. Only the call with the number `failing` fails. */
 function disk(failing?: number) {
-  const state = { calls: 0, underWay: 0, written: 0, durable: 0 };
+  const state = { calls: 0, inFlight: 0, written: 0, durable: 0 };
   async function call(effect: () => unknown) {
     const number = ++state.calls;
-    state.underWay++;
+    state.inFlight++;
     await turn();
-    state.underWay--;
+    state.inFlight--;
     if (number === failing) throw new FilesError("Failed", "/file", "EIO");
     effect();
   }
@@ -31,17 +31,17 @@ async function* five(end?: Error) {
 test("syncs at regular byte intervals, and everything is durable at the end", async () => {
   const writer = disk();
   await writeDurably(writer, five());
-  expect(writer.state).toEqual({ calls: 8, underWay: 0, written: 5, durable: 5 });
+  expect(writer.state).toEqual({ calls: 8, inFlight: 0, written: 5, durable: 5 });
 });
 
 test.each([1, 2, 3, 4, 5, 6, 7, 8])("a failure of call %i is not lost", async (failing) => {
   const writer = disk(failing);
   await expect(writeDurably(writer, five())).rejects.toThrow(StoreUnavailableError);
-  expect(writer.state.underWay).toBe(0);
+  expect(writer.state.inFlight).toBe(0);
 });
 
 test("rethrows a source error unchanged, after all writes have finished", async () => {
   const [writer, error] = [disk(), new Error("cut")];
   await expect(writeDurably(writer, five(error))).rejects.toBe(error);
-  expect(writer.state.underWay).toBe(0);
+  expect(writer.state.inFlight).toBe(0);
 });

@@ -7,7 +7,7 @@ interface Failure {
   /** Retrying does not help. */
   readonly isFinal: boolean;
   /** Returns the rest of the message after "bucket NAME", given the source of the credentials. */
-  readonly says: (credentials: string) => string;
+  readonly describe: (credentials: string) => string;
 }
 
 const field = "spec.artifactStore.s3";
@@ -16,71 +16,71 @@ const failures: readonly Failure[] = [
   {
     codes: /^(NoSuchBucket|InvalidBucketName)$/,
     isFinal: true,
-    says: () => `does not exist; create it, or correct ${field}.bucket of the Runtime`,
+    describe: () => `does not exist; create it, or correct ${field}.bucket of the Runtime`,
   },
   {
     codes: /^(InvalidAccessKeyId|SignatureDoesNotMatch|InvalidToken|Unauthorized)$/,
     isFinal: true,
-    says: (from) => `does not recognize the credentials; correct ${from}`,
+    describe: (from) => `does not recognize the credentials; correct ${from}`,
   },
   {
     codes: /^KMS\.AccessDenied/,
     isFinal: true,
-    says: (from) =>
+    describe: (from) =>
       `is encrypted with a KMS key that denies access; grant kms:GenerateDataKey and kms:Decrypt on the key to ${from}`,
   },
   {
     codes: /^KMS\.(Disabled|NotFound|(KMS)?InvalidState|InvalidKeyUsage)/,
     isFinal: true,
-    says: () =>
+    describe: () =>
       "is encrypted with a KMS key that is disabled, deleted or unsuitable; enable the key, or correct the bucket's default encryption",
   },
   {
     codes: /^KMS\./,
     isFinal: false,
-    says: () =>
+    describe: () =>
       "cannot use its KMS key at the moment; check the key and the request quota of KMS, or enable an S3 Bucket Key",
   },
   {
     codes: /^(AccessDenied|AllAccessDisabled|403)$/,
     isFinal: true,
-    says: (from) => `denies access; allow ${from} to list the bucket and to get, put and delete its objects`,
+    describe: (from) => `denies access; allow ${from} to list the bucket and to get, put and delete its objects`,
   },
   {
     codes: /^(AuthorizationHeaderMalformed|PermanentRedirect|IllegalLocationConstraintException|InvalidRegion(Name)?)$/,
     isFinal: true,
-    says: () => `is in another region; correct ${field}.region of the Runtime`,
+    describe: () => `is in another region; correct ${field}.region of the Runtime`,
   },
   {
     codes: /QuotaExceeded$|StorageFull$|^507$/,
     isFinal: true,
-    says: () => "is full; raise its quota, or delete old Runs",
+    describe: () => "is full; raise its quota, or delete old Runs",
   },
   {
     codes: /CERT|UNABLE_TO_VERIFY/,
     isFinal: true,
-    says: () =>
+    describe: () =>
       `presented an untrusted certificate; check ${field}.endpoint of the Runtime, and set caBundle to the endpoint's CA`,
   },
   {
     codes: /^(ExpiredToken|TokenRefreshRequired)$/,
     isFinal: false,
-    says: (from) => `reports that the token has expired; renew ${from}`,
+    describe: (from) => `reports that the token has expired; renew ${from}`,
   },
   {
     codes: /^RequestTimeTooSkewed$/,
     isFinal: false,
-    says: () => "reports that its clock differs from the node's clock; synchronize both clocks",
+    describe: () => "reports that its clock differs from the node's clock; synchronize both clocks",
   },
   {
     codes: /^(BadDigest|XAmzContent(SHA256|Checksum)Mismatch)$/,
     isFinal: false,
-    says: () => "received corrupted data; check the network and any proxies",
+    describe: () => "received corrupted data; check the network and any proxies",
   },
   {
     codes: /^(SlowDown|429)$/,
     isFinal: false,
-    says: () => "is throttling requests; lower uploadConcurrency, or try again later",
+    describe: () => "is throttling requests; lower uploadConcurrency, or try again later",
   },
 ];
 
@@ -109,9 +109,9 @@ export function storeError(error: unknown, { bucket, credentialsSecretName }: Bu
   );
   const [known] = codes.flatMap((one) => failures.filter((failure) => failure.codes.test(one)));
   const from = credentialsSecretName === undefined ? "the identity of the Pod" : `Secret ${credentialsSecretName}`;
-  const says =
-    known?.says(from) ?? `did not respond as expected; check the server, and ${field}.endpoint of the Runtime`;
+  const describe =
+    known?.describe(from) ?? `did not respond as expected; check the server, and ${field}.endpoint of the Runtime`;
   return new (known?.isFinal ? StoreRefusedError : StoreUnavailableError)(
-    `bucket ${bucket} ${says} (${codes.join(", ")})`,
+    `bucket ${bucket} ${describe} (${codes.join(", ")})`,
   );
 }

@@ -58,7 +58,7 @@ describe("faults", () => {
 
   test.each<[string, S3Fault, boolean, RegExp]>([
     ["no bucket", refusal(404, "NoSuchBucket"), false, /^bucket artifacts does not exist; create it/],
-    ["no right", refusal(403, "AccessDenied"), false, /denies access; allow Secret s3 to list/],
+    ["no permission", refusal(403, "AccessDenied"), false, /denies access; allow Secret s3 to list/],
     ["a wrong key", refusal(403, "SignatureDoesNotMatch", keys.AWS_ACCESS_KEY_ID), false, /correct Secret s3/],
     [
       "a missing KMS permission",
@@ -72,13 +72,13 @@ describe("faults", () => {
     ["an expired token", refusal(400, "ExpiredToken"), true, /has expired; renew Secret s3/],
     ["a wrong digest", "damage", true, /received corrupted data/],
     ["resets", "reset", true, /did not respond as expected/],
-  ])("reports %s with advice, and leaves no upload open", async (_, fault, heals, message) => {
+  ])("reports %s with advice, and leaves no upload open", async (_, fault, recovers, message) => {
     s3.fail("UploadPart", fault);
     const error = await failureOf(put(open(), twoParts));
     expect(error).toBeInstanceOf(StoreUnavailableError);
     expect(error.message).toMatch(message);
     expect(error.message).not.toContain(keys.AWS_ACCESS_KEY_ID);
-    expect([isRetryable(error), s3.objects.has(key), s3.uploads.size]).toEqual([heals, false, 0]);
+    expect([isRetryable(error), s3.objects.has(key), s3.uploads.size]).toEqual([recovers, false, 0]);
   });
 
   test("a missing bucket is not mistaken for a missing artifact", async () => {

@@ -28,16 +28,16 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
   const bucket = new Bucket(options);
 
   /** Returns undefined if the Run has no owner marker. */
-  async function isOurs(runUid: string): Promise<boolean | undefined> {
+  async function belongsToStore(runUid: string): Promise<boolean | undefined> {
     const marker = await bucket.get(markerPath(runUid), 0, maxOwnerMarkerBytes);
     return marker && isOwner((await readAll(marker)).toString(), owner);
   }
 
   /** Whether this owner has stored anything for the Run. @throws ArtifactInvalidError if the Run has another owner */
   async function has(runUid: string): Promise<boolean> {
-    const ours = await isOurs(runUid);
-    if (ours === false) throw foreignError(runUid);
-    return ours === true;
+    const isOwned = await belongsToStore(runUid);
+    if (isOwned === false) throw foreignError(runUid);
+    return isOwned === true;
   }
 
   async function put(
@@ -105,7 +105,7 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
     for (const [runUid, { marker, ...run }] of found) {
       if (marker === undefined) continue;
       const content = marker.etag || runUid;
-      known.set(content, known.get(content) ?? (await isOurs(runUid)));
+      known.set(content, known.get(content) ?? (await belongsToStore(runUid)));
       if (known.get(content)) yield { runUid, ...run };
     }
   }
@@ -132,7 +132,7 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
     async abandonUploads(before) {
       for await (const { path, begunAt, abort } of bucket.openUploads("runs")) {
         const runUid = runOf(path);
-        if (begunAt < before && runUid !== undefined && (await isOurs(runUid))) await abort();
+        if (begunAt < before && runUid !== undefined && (await belongsToStore(runUid))) await abort();
       }
     },
     logs: {

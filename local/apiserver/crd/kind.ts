@@ -98,10 +98,10 @@ function validateStatus(schema: SchemaNode, draft: Draft, old: StoredObject | un
   if (node === undefined || draft.status === undefined) return [];
   const errors: FieldError[] = [];
   validateNode(node, draft.status, old?.status, "", errors);
-  return errors.map((error) => ({ ...error, field: placeInStatus(error.field) }));
+  return errors.map((error) => ({ ...error, field: fieldPathInStatus(error.field) }));
 }
 
-function placeInStatus(field: string): string {
+function fieldPathInStatus(field: string): string {
   return field === "" || field === noField ? "status" : childPath("status", field);
 }
 

@@ -92,7 +92,7 @@ const refused: Record<string, { crd: CustomResourceDefinition; problem: string }
     crd: withSpec(specOf({ rule: "self.a == 'x'", optionalOldSelf: true })),
     problem: "may not be set to true when oldSelf is not used",
   },
-  "oldSelf where old and new items cannot be told": {
+  "oldSelf where old and new items cannot be correlated": {
     crd: withSpec({
       type: "array",
       items: { type: "string", "x-kubernetes-validations": [{ rule: "self == oldSelf" }] },

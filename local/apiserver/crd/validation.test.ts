@@ -72,17 +72,17 @@ const refused: Record<string, Case> = {
       },
     ],
   },
-  "a text that is too long": {
+  "a string that is too long": {
     schema: object({ a: { type: "string", maxLength: 3 } }),
     spec: { a: "abcd" },
     message: "spec.a: Too long: may not be more than 3 bytes",
   },
-  "a text that is too short": {
+  "a string that is too short": {
     schema: object({ a: { type: "string", minLength: 3 } }),
     spec: { a: "ab" },
     message: 'spec.a: Invalid value: "ab": spec.a in body should be at least 3 chars long',
   },
-  "a text that does not match": {
+  "a string that does not match": {
     schema: object({ a: { type: "string", pattern: "^x+$" } }),
     spec: { a: "y" },
     message: "spec.a: Invalid value: \"y\": spec.a in body should match '^x+$'",
@@ -159,7 +159,7 @@ const refused: Record<string, Case> = {
     message: 'spec.s[2]: Duplicate value: "a"',
     causes: [{ reason: "FieldValueDuplicate", field: "spec.s[2]", message: 'Duplicate value: "a"' }],
   },
-  "an item of a set three times, told once": {
+  "a set item that appears three times is reported once": {
     schema: object({ s: { type: "array", "x-kubernetes-list-type": "set", items: { type: "string" } } }),
     spec: { s: ["a", "a", "a"] },
     message: 'spec.s[1]: Duplicate value: "a"',
@@ -233,7 +233,7 @@ const refused: Record<string, Case> = {
     spec: { o: {} },
     message: "[spec.o.apiVersion: Required value: must not be empty, spec.o.kind: Required value: must not be empty]",
   },
-  "everything at once": {
+  "all errors together": {
     schema: object(
       { a: { type: "string" }, n: { type: "integer" }, s: { type: "string", enum: ["x"] } },
       { required: ["a"] },
@@ -421,12 +421,12 @@ const accepted: Record<string, { schema: SchemaSource; spec: unknown; want: unkn
     spec: { l: [{}, { x: 5 }], m: { k: {} } },
     want: { l: [{ x: 1 }, { x: 5 }], m: { k: { y: 2 } } },
   },
-  "members that nobody declared are dropped": {
+  "undeclared members are dropped": {
     schema: object({ a: { type: "string" }, l: { type: "array", items: object({ x: { type: "integer" } }) } }),
     spec: { a: "x", b: 1, l: [{ x: 1, y: 2 }] },
     want: { a: "x", l: [{ x: 1 }] },
   },
-  "members that nobody declared are kept where the schema says so": {
+  "undeclared members are kept if the schema preserves them": {
     schema: object({ a: object({ known: object({}) }, { "x-kubernetes-preserve-unknown-fields": true }) }),
     spec: { a: { b: { c: 1 }, known: { dropped: 1 } } },
     want: { a: { b: { c: 1 }, known: {} } },

@@ -1,39 +1,51 @@
 import { expect, test } from "vitest";
 import { readBody } from "./body.ts";
 
-const refused: Record<string, { type: string; body: string; says: RegExp }> = {
+const refused: Record<string, { type: string; body: string; expectedMessage: RegExp }> = {
   "a number beyond every double": {
     type: "application/json",
     body: '{"a": [1, 1e999]}',
-    says: /number Infinity is out of range/,
+    expectedMessage: /number Infinity is out of range/,
   },
-  "a long one": { type: "application/json", body: `-${"9".repeat(400)}`, says: /number -Infinity is out of range/ },
+  "a long one": {
+    type: "application/json",
+    body: `-${"9".repeat(400)}`,
+    expectedMessage: /number -Infinity is out of range/,
+  },
   "YAML that is nested without end": {
     type: "application/yaml",
     body: "- ".repeat(20_000),
-    says: /not valid YAML: .*nested too deeply/,
+    expectedMessage: /not valid YAML: .*nested too deeply/,
   },
   "lists without end": {
     type: "application/yaml",
     body: "[".repeat(20_000),
-    says: /not valid YAML: .*nested too deeply/,
+    expectedMessage: /not valid YAML: .*nested too deeply/,
   },
   "JSON without end": {
     type: "application/json",
     body: `{"a": "\\"]]", "b": ${"[".repeat(5000)}${"]".repeat(5000)}}`,
-    says: /exceeded max depth/,
+    expectedMessage: /exceeded max depth/,
   },
   "a key that is a list": {
     type: "application/yaml",
     body: "? ".repeat(400),
-    says: /not valid YAML: .*keys must be strings/,
+    expectedMessage: /not valid YAML: .*keys must be strings/,
   },
-  "an infinity of YAML": { type: "application/yaml", body: "a: -.inf", says: /not valid YAML: the number -Infinity/ },
-  "no number of YAML": { type: "application/yaml", body: "a: {b: .NaN}", says: /not valid YAML: the number NaN/ },
+  "an infinity of YAML": {
+    type: "application/yaml",
+    body: "a: -.inf",
+    expectedMessage: /not valid YAML: the number -Infinity/,
+  },
+  "no number of YAML": {
+    type: "application/yaml",
+    body: "a: {b: .NaN}",
+    expectedMessage: /not valid YAML: the number NaN/,
+  },
 };
 
-test.each(Object.entries(refused))("rejects %s instead of storing it as null", (_, { type, body, says }) => {
-  const error = expect.objectContaining({ code: 400, message: expect.stringMatching(says) });
+test.each(Object.entries(refused))("rejects %s instead of storing it as null", (_, { type, body, expectedMessage }) => {
+  const error = expect.objectContaining({ code: 400, message: expect.stringMatching(expectedMessage) });
   expect(() => readBody("POST", Buffer.from(body), type)).toThrow(error);
 });
 

@@ -5,7 +5,7 @@ import { duplicateFields, memberOffsets } from "./duplicates.ts";
 const cases: Record<string, { text: string; want: string[] }> = {
   none: { text: '{"a": {"b": 1}, "b": [{"a": 1}, {"a": 2}]}', want: [] },
   "one on top": { text: '{"a":1,"b":2,"a":3}', want: ["a"] },
-  "three times is told once": { text: '{"a":1,"a":2,"a":3}', want: ["a"] },
+  "three occurrences are reported once": { text: '{"a":1,"a":2,"a":3}', want: ["a"] },
   "deep in a list": {
     text: '{"spec": {"steps": [ {}, {"name": "x", "name" : "y"} ] } }',
     want: ["spec.steps[1].name"],

@@ -367,9 +367,9 @@ test("reports duplicate and unknown fields together, in the order of a real API 
     'unknown field "spec.containers[0].zap"',
     'duplicate field "spec.nodeName"',
   ];
-  const said = (answer: HttpAnswer) => (json(answer) as { message: string }).message;
+  const messageOf = (answer: HttpAnswer) => (json(answer) as { message: string }).message;
   const strict = `fieldValidation=Strict&dryRun=All`;
-  expect(said(await send("POST", `${pods}?${strict}`, pod))).toBe(
+  expect(messageOf(await send("POST", `${pods}?${strict}`, pod))).toBe(
     `Pod in version "v1" cannot be handled as a Pod: strict decoding error: ${inOrder.join(", ")}`,
   );
   const warned = await send("POST", `${pods}?dryRun=All`, pod);
@@ -378,14 +378,14 @@ test("reports duplicate and unknown fields together, in the order of a real API 
   const yaml = { "content-type": "application/yaml" };
   const text =
     "metadata:\n  name: a\n  foo: 1\nspec:\n  bar: 2\n  containers:\n  - name: c\n    image: i\n    image: j\n    zap: true\n";
-  expect(said(await send("POST", `${pods}?${strict}`, text, yaml))).toBe(
+  expect(messageOf(await send("POST", `${pods}?${strict}`, text, yaml))).toBe(
     'Pod in version "v1" cannot be handled as a Pod: strict decoding error: yaml: unmarshal errors:\n' +
       '  line 9: key "image" already set in map, unknown field "metadata.foo", unknown field "spec.bar", unknown field "spec.containers[0].zap"',
   );
 
   const widget =
     '{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"w","foo":1},"spec":{"size":1,"size":2},"nope":1}';
-  expect(said(await send("POST", `${widgets}?${strict}`, widget))).toBe(
+  expect(messageOf(await send("POST", `${widgets}?${strict}`, widget))).toBe(
     'Widget in version "v1" cannot be handled as a Widget: strict decoding error: duplicate field "spec.size", ' +
       'unknown field "metadata.foo", unknown field "nope"',
   );

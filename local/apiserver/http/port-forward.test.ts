@@ -199,18 +199,30 @@ test("tries a renewed token before reporting a rejection", async () => {
   await renewing.close();
 });
 
-const refusals: Record<string, { open: () => Promise<unknown>; code: number; says: string }> = {
-  "without the token": { open: () => forwardPort(connect("wrong"), pod, 80), code: 401, says: "Unauthorized" },
+const refusals: Record<string, { open: () => Promise<unknown>; code: number; expectedMessage: string }> = {
+  "without the token": {
+    open: () => forwardPort(connect("wrong"), pod, 80),
+    code: 401,
+    expectedMessage: "Unauthorized",
+  },
   "a Pod that does not exist": {
     open: () => forwardPort(transport, { ...pod, name: "x" }, 80),
     code: 404,
-    says: 'pods "x" not found',
+    expectedMessage: 'pods "x" not found',
   },
-  "a port that is none": { open: () => forwardPort(transport, pod, 70_000), code: 400, says: "must be a single port" },
+  "a port that is none": {
+    open: () => forwardPort(transport, pod, 70_000),
+    code: 400,
+    expectedMessage: "must be a single port",
+  },
 };
 
-test.each(Object.entries(refusals))("refused: %s", async (_, { open, code, says }) => {
-  await expect(open()).rejects.toMatchObject({ name: "StatusError", code, message: expect.stringContaining(says) });
+test.each(Object.entries(refusals))("refused: %s", async (_, { open, code, expectedMessage }) => {
+  await expect(open()).rejects.toMatchObject({
+    name: "StatusError",
+    code,
+    message: expect.stringContaining(expectedMessage),
+  });
 });
 
 const upgrades: Record<string, { upgrade: string; protocol?: string; path?: string; code: number }> = {

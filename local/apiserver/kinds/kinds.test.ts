@@ -203,34 +203,34 @@ test("data is a map of strings with valid keys", async () => {
   ).toContain('binaryData[a]: Duplicate value: "a"');
 });
 
-const refusedSecrets: Record<string, { object: Partial<Secret>; says: string }> = {
+const refusedSecrets: Record<string, { object: Partial<Secret>; expectedMessage: string }> = {
   "a key that would be a directory": {
     object: { data: { "..": "eA==" } },
-    says: "data[..]: Invalid value: \"..\": must not be '..'",
+    expectedMessage: "data[..]: Invalid value: \"..\": must not be '..'",
   },
   "a key that begins like one": {
     object: { data: { "..data": "eA==" } },
-    says: "data[..data]: Invalid value: \"..data\": must not start with '..'",
+    expectedMessage: "data[..data]: Invalid value: \"..data\": must not start with '..'",
   },
   "more than a mebibyte": {
     object: { stringData: { a: "x".repeat(700_000), b: "x".repeat(400_000) } },
-    says: "data: Too long: may not be more than 1048576 bytes",
+    expectedMessage: "data: Too long: may not be more than 1048576 bytes",
   },
   "basic-auth without user and password": {
     object: { type: "kubernetes.io/basic-auth", stringData: { token: "x" } },
-    says: "data[username]: Required value",
+    expectedMessage: "data[username]: Required value",
   },
   "ssh-auth without a key": {
     object: { type: "kubernetes.io/ssh-auth", stringData: { known_hosts: "x" } },
-    says: "data[ssh-privatekey]: Required value",
+    expectedMessage: "data[ssh-privatekey]: Required value",
   },
 };
 
-test.each(Object.entries(refusedSecrets))("rejects a Secret: %s", async (_, { object, says }) => {
+test.each(Object.entries(refusedSecrets))("rejects a Secret: %s", async (_, { object, expectedMessage }) => {
   const creating = setup()
     .client.of(secrets)
     .create({ metadata: at("s"), ...object });
-  expect((await refusal(creating)).message).toContain(says);
+  expect((await refusal(creating)).message).toContain(expectedMessage);
 });
 
 test("an object marked immutable cannot change", async () => {

@@ -51,7 +51,7 @@ const cases: Record<string, { document: unknown; patch: unknown[]; want: unknown
     patch: [{ op: "copy", from: "/a", path: "/c" }],
     want: { a: { b: 1 }, c: { b: 1 } },
   },
-  "goes on after a test that holds": {
+  "continues after a test that passes": {
     document: { baz: "qux", foo: ["a", 2, "c"] },
     patch: [
       { op: "test", path: "/baz", value: "qux" },

@@ -81,7 +81,7 @@ const cases: Record<string, { current: object; patch: object; result: object }> 
     patch: { metadata: { labels: { $patch: "delete" } } },
     result: { metadata: { labels: {} } },
   },
-  "only the named alternatives remain where the patch says so": {
+  "only the named alternatives remain if the patch lists them": {
     current: { spec: { volumes: [{ name: "v", emptyDir: {} }] } },
     patch: { spec: { volumes: [{ name: "v", $retainKeys: ["name", "hostPath"], hostPath: { path: "/x" } }] } },
     result: { spec: { volumes: [{ name: "v", hostPath: { path: "/x" } }] } },

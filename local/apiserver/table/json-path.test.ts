@@ -25,7 +25,7 @@ test.each([
   ["an item by a number", ".status.conditions[?(@.at==2)].type", "Bound"],
   ["nothing where a member is missing", ".spec.a.b", undefined],
   ["nothing where a condition never holds", '.status.conditions[?(@.type=="X")].status', undefined],
-  ["no member of a text", ".metadata.name.length", undefined],
+  ["a string has no members", ".metadata.name.length", undefined],
   ["no member of the prototype", ".metadata.constructor", undefined],
 ])("finds %s", (_sentence, path, expected) => {
   expect(compileJsonPath(path)(object)).toBe(expected);

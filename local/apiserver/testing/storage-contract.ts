@@ -89,28 +89,33 @@ export function describeStorage(create: (historyLength: number) => Storage): voi
 
   test("the state at any earlier revision can be listed from any position", () => {
     fc.assert(
-      fc.property(fc.array(operation, { maxLength: 30 }), fc.nat(), fc.nat(), (operations, pickRevision, pickPlace) => {
-        const storage = create(1000);
-        const states = [{ revision: storage.revision, objects: [...storage.list("things")] }];
-        operations.forEach(({ namespace, name, remove }, index) => {
-          const key = keyOf(namespace, name);
-          if (!remove) storage.put("things", draft(namespace, name, index));
-          else if (storage.get(key) !== undefined) storage.delete(key);
-          states.push({ revision: storage.revision, objects: [...storage.list("things")] });
-        });
-        const state = states[pickRevision % states.length];
-        if (state === undefined) throw new Error("no state");
-        expect([...(listAt(storage, "things", undefined, state.revision) ?? [])]).toEqual(state.objects);
-        const last = state.objects[pickPlace % Math.max(1, state.objects.length)];
-        if (last === undefined) return;
-        const position = { namespace: last.metadata.namespace ?? "", name: last.metadata.name };
-        const rest = state.objects.slice(state.objects.indexOf(last) + 1);
-        expect(storage.count("things", undefined, position)).toBe(
-          [...storage.list("things", undefined, position)].length,
-        );
-        expect(storage.count("things", "a", position)).toBe([...storage.list("things", "a", position)].length);
-        expect([...(listAt(storage, "things", undefined, state.revision, position) ?? [])]).toEqual(rest);
-      }),
+      fc.property(
+        fc.array(operation, { maxLength: 30 }),
+        fc.nat(),
+        fc.nat(),
+        (operations, pickRevision, pickPosition) => {
+          const storage = create(1000);
+          const states = [{ revision: storage.revision, objects: [...storage.list("things")] }];
+          operations.forEach(({ namespace, name, remove }, index) => {
+            const key = keyOf(namespace, name);
+            if (!remove) storage.put("things", draft(namespace, name, index));
+            else if (storage.get(key) !== undefined) storage.delete(key);
+            states.push({ revision: storage.revision, objects: [...storage.list("things")] });
+          });
+          const state = states[pickRevision % states.length];
+          if (state === undefined) throw new Error("no state");
+          expect([...(listAt(storage, "things", undefined, state.revision) ?? [])]).toEqual(state.objects);
+          const last = state.objects[pickPosition % Math.max(1, state.objects.length)];
+          if (last === undefined) return;
+          const position = { namespace: last.metadata.namespace ?? "", name: last.metadata.name };
+          const rest = state.objects.slice(state.objects.indexOf(last) + 1);
+          expect(storage.count("things", undefined, position)).toBe(
+            [...storage.list("things", undefined, position)].length,
+          );
+          expect(storage.count("things", "a", position)).toBe([...storage.list("things", "a", position)].length);
+          expect([...(listAt(storage, "things", undefined, state.revision, position) ?? [])]).toEqual(rest);
+        },
+      ),
     );
   });
 }

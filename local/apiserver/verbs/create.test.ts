@@ -143,7 +143,7 @@ const unreadable: Record<string, { value: unknown; code: number; message: string
     message: /metadata.finalizers of type/,
   },
   "metadata that is a list": { value: { ...body({}), metadata: [] }, code: 400, message: /cannot unmarshal array/ },
-  "a version of its own": {
+  "a version set by the client": {
     value: body({ name: "a", resourceVersion: "1" }),
     code: 500,
     message: "resourceVersion should not be set on objects to be created",

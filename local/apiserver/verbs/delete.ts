@@ -21,7 +21,7 @@ export interface DeleteOptions {
   /** Only rehearse. */
   readonly dryRun?: boolean;
   /** `orphanDependents: false`, the deprecated form of Background. Such a request gets a 202 if the object still exists. */
-  readonly tellsWaiting?: boolean;
+  readonly respondsAccepted?: boolean;
 }
 
 /** Held by an owner until its dependents have lost their reference to it. */
@@ -46,7 +46,7 @@ export async function remove(context: Context, request: VerbRequest): Promise<An
     if (options.dryRun === true) return { code: 200, body: encode(target, old), warnings: [] };
     const { object, gone } = deleteObject(context, target.kind, old, options);
     const body = gone && !target.kind.returnsDeleted ? deletedStatus(target.kind, object) : encode(target, object);
-    return { code: !gone && options.tellsWaiting === true ? 202 : 200, body, warnings: [] };
+    return { code: !gone && options.respondsAccepted === true ? 202 : 200, body, warnings: [] };
   }
 }
 
@@ -195,7 +195,7 @@ function readDeleteOptions(request: VerbRequest): DeleteOptions {
   }
   return {
     dryRun: isDryRun({ dryRun }, "DeleteOptions"),
-    tellsWaiting: orphan === false,
+    respondsAccepted: orphan === false,
     // A negative period counts as one second, as on the real server.
     ...(typeof seconds === "number" ? { gracePeriodSeconds: seconds < 0 ? 1 : seconds } : {}),
     ...(typeof policy === "string" ? { propagationPolicy: policy } : {}),

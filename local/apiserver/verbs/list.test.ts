@@ -239,8 +239,8 @@ test("listing a page of 10,000 objects only reads the objects on that page", asy
     get revision() {
       return storage.revision;
     },
-    *list(...place) {
-      for (const object of storage.list(...place)) {
+    *list(...position) {
+      for (const object of storage.list(...position)) {
         looks++;
         yield object;
       }

@@ -142,67 +142,78 @@ const refusals: Record<
     method?: string;
     before?: () => Promise<unknown>;
     code: number;
-    says: string;
+    expectedMessage: string;
   }
 > = {
-  "an artifact that nobody recorded, though it is stored": {
+  "an artifact that is stored but not recorded": {
     before: () => put("secret.bin", Buffer.from("x")),
     path: () => `/runs/${uid}/artifacts/secret.bin?run=build`,
     code: 404,
-    says: "Run build has no artifact secret.bin",
+    expectedMessage: "Run build has no artifact secret.bin",
   },
   "an artifact of another Run, though it is stored": {
     before: () => put("dist.bin", Buffer.from("x"), "other"),
     path: () => "/runs/other/artifacts/dist.bin?run=build",
     code: 404,
-    says: "Run build has no artifact dist.bin of Run other",
+    expectedMessage: "Run build has no artifact dist.bin of Run other",
   },
   "a Run that does not exist": {
     path: () => path("?run=x"),
     code: 404,
-    says: 'Run "x" not found in namespace default',
+    expectedMessage: 'Run "x" not found in namespace default',
   },
   "a holder that is not named": {
     path: () => path(""),
     code: 400,
-    says: "exactly one of the query parameters run and workflowRun",
+    expectedMessage: "exactly one of the query parameters run and workflowRun",
   },
   "two holders": {
     path: () => path("?run=a&workflowRun=b"),
     code: 400,
-    says: "exactly one of the query parameters run and workflowRun",
+    expectedMessage: "exactly one of the query parameters run and workflowRun",
   },
   "a path out of the store": {
     path: () => `/runs/${uid}/artifacts/..%2f..%2fowner.json?run=build`,
     code: 404,
-    says: "/runs/<uid>/artifacts/<name>",
+    expectedMessage: "/runs/<uid>/artifacts/<name>",
   },
-  "a path that is none": { path: () => "/", code: 404, says: "/runs/<uid>/artifacts/<name>" },
-  writing: { method: "PUT", code: 405, says: "PUT is not allowed; use GET" },
-  "a part after the end": { headers: { range: "bytes=1000-" }, code: 416, says: "has 1000 bytes" },
-  "another digest than expected": { headers: { "if-match": '"sha256:00"' }, code: 412, says: "has a different digest" },
-  "bytes that are gone from the store": { before: () => store.delete(uid), code: 404, says: "nothing is stored" },
+  "a path that is none": { path: () => "/", code: 404, expectedMessage: "/runs/<uid>/artifacts/<name>" },
+  writing: { method: "PUT", code: 405, expectedMessage: "PUT is not allowed; use GET" },
+  "a part after the end": { headers: { range: "bytes=1000-" }, code: 416, expectedMessage: "has 1000 bytes" },
+  "another digest than expected": {
+    headers: { "if-match": '"sha256:00"' },
+    code: 412,
+    expectedMessage: "has a different digest",
+  },
+  "bytes that are gone from the store": {
+    before: () => store.delete(uid),
+    code: 404,
+    expectedMessage: "nothing is stored",
+  },
   "bytes that were replaced behind the reference": {
     before: () => put("dist.bin", Buffer.from("shorter")),
     code: 500,
-    says: "artifact dist.bin has 7 bytes in the store, but should have 1000",
+    expectedMessage: "artifact dist.bin has 7 bytes in the store, but should have 1000",
   },
   "a store that is down": {
     before: async () => {
       store = { ...store, open: () => Promise.reject(new StoreUnavailableError("the store is down")) };
     },
     code: 503,
-    says: "the store is down",
+    expectedMessage: "the store is down",
   },
 };
 
-test.each(Object.entries(refusals))("refused: %s", async (_, { before, headers, method, code, says, ...rest }) => {
-  await before?.();
-  const answer = await ask((rest.path ?? path)(), headers, method);
-  const status = JSON.parse(answer.body.toString()) as { kind: string; code: number; message: string };
-  expect(status).toMatchObject({ kind: "Status", code, message: expect.stringContaining(says) });
-  expect(answer.code).toBe(code);
-});
+test.each(Object.entries(refusals))(
+  "refused: %s",
+  async (_, { before, headers, method, code, expectedMessage, ...rest }) => {
+    await before?.();
+    const answer = await ask((rest.path ?? path)(), headers, method);
+    const status = JSON.parse(answer.body.toString()) as { kind: string; code: number; message: string };
+    expect(status).toMatchObject({ kind: "Status", code, message: expect.stringContaining(expectedMessage) });
+    expect(answer.code).toBe(code);
+  },
+);
 
 test("a namespace sees only its own Runs", async () => {
   const elsewhere = createArtifactServer({ client, store, namespace: "elsewhere" });

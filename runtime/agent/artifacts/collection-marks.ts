@@ -23,10 +23,10 @@ export function collectionMarks(
 ): Collections {
   const markOf = (id: ExecutionId) => `${prefix}${executionKey(id).replaceAll("/", "-")}`;
   // Marks only cover a rare case, so artifacts are still stored without them.
-  const isTrouble = (error: unknown) =>
+  const isFailure = (error: unknown) =>
     deps.logger.warn("could not record which Runs are uploading artifacts", { error });
   const blamed = blame().catch((error: unknown): ReadonlySet<string> => {
-    isTrouble(error);
+    isFailure(error);
     return new Set();
   });
 
@@ -44,9 +44,9 @@ export function collectionMarks(
     async begin(id) {
       const mark = markOf(id);
       if ((await blamed).has(mark)) return false;
-      await writeFile(join(directory, mark), "", { mode: 0o600 }).catch(isTrouble);
+      await writeFile(join(directory, mark), "", { mode: 0o600 }).catch(isFailure);
       return true;
     },
-    end: (id) => rm(join(directory, markOf(id)), { force: true }).catch(isTrouble),
+    end: (id) => rm(join(directory, markOf(id)), { force: true }).catch(isFailure),
   };
 }

@@ -50,7 +50,7 @@ export class WorkerPool {
   readonly #all = new Set<StartedWorker>();
   readonly #waiting = new Set<Waiting>();
   /** Worker starts and stops that are in progress. */
-  readonly #underWay = new Set<Promise<unknown>>();
+  readonly #inFlight = new Set<Promise<unknown>>();
   readonly #backoff: RestartBackoff;
   #starting = 0;
   #failedStarts = 0;
@@ -137,12 +137,12 @@ export class WorkerPool {
   async end(): Promise<void> {
     this.close("the function has ended");
     for (const { worker } of this.#all) await worker.gone;
-    while (this.#underWay.size > 0) await Promise.allSettled(this.#underWay);
+    while (this.#inFlight.size > 0) await Promise.allSettled(this.#inFlight);
   }
 
   #track<T>(work: Promise<T>): Promise<T> {
-    const tracked = work.catch(() => {}).finally(() => this.#underWay.delete(tracked)); // the owner of the work handles its errors
-    this.#underWay.add(tracked);
+    const tracked = work.catch(() => {}).finally(() => this.#inFlight.delete(tracked)); // the owner of the work handles its errors
+    this.#inFlight.add(tracked);
     return work;
   }
 

@@ -28,7 +28,7 @@ const uploadTimeoutMs = 600_000;
 export class LogKeeper {
   readonly #deps: KeeperDeps;
   readonly #uploads = new Semaphore(uploads);
-  readonly #underWay = new Set<Promise<void>>();
+  readonly #inFlight = new Set<Promise<void>>();
   #isSpoolFailing = false;
 
   constructor(deps: KeeperDeps) {
@@ -59,8 +59,8 @@ export class LogKeeper {
       .catch((error: unknown) =>
         this.#deps.logger.warn("could not store a log; it will be lost when this Pod is deleted", { ...target, error }),
       )
-      .finally(() => this.#underWay.delete(work));
-    this.#underWay.add(work);
+      .finally(() => this.#inFlight.delete(work));
+    this.#inFlight.add(work);
   }
 
   /** Stores the logs that the previous agent left. */
@@ -70,7 +70,7 @@ export class LogKeeper {
 
   /** Resolves when all started uploads have finished or been abandoned. */
   async settled(): Promise<void> {
-    await Promise.all(this.#underWay);
+    await Promise.all(this.#inFlight);
   }
 
   /** The log of an attempt, compressed with gzip. @throws as {@link LogStore.open} does */

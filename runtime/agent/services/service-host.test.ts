@@ -8,7 +8,12 @@ const quiet: SeenService = { drain: undefined, isFinalizing: false, busy: 0, alo
 
 test.each([
   ["it has no limits", {}, 1e9, undefined],
-  ["nobody is connected for its lease", { leaseMs: 60_000 }, 61_000, "no client was connected for 1m0s"],
+  [
+    "no client is connected for the length of its lease",
+    { leaseMs: 60_000 },
+    61_000,
+    "no client was connected for 1m0s",
+  ],
   ["its lease is not over", { leaseMs: 60_000 }, 60_999, undefined],
   ["nothing is asked of it for its time", { idleMs: 60_000 }, 65_000, "no requests were received for 1m0s"],
   ["it was asked something since", { idleMs: 60_000 }, 64_999, undefined],
@@ -22,38 +27,38 @@ test.each([
 
 async function hosted(limits = {}) {
   const stage = new SessionStage();
-  const told: unknown[] = [];
-  const tell = async (what: unknown) => told.push(what) > 0;
+  const reported: unknown[] = [];
+  const notify = async (what: unknown) => reported.push(what) > 0;
   const host = new ServiceHost((changed) => stage.create(changed), {
     clock: stage.clock,
     limits,
-    announce: () => tell("ready"),
-    finalize: tell,
+    announce: () => notify("ready"),
+    finalize: notify,
   });
-  void host.ended.then(({ kind }) => tell(kind));
+  void host.ended.then(({ kind }) => notify(kind));
   expect(await host.open()).toBe(true);
-  return { clock: stage.clock, host, told, client: stage.connect(host.service) };
+  return { clock: stage.clock, host, reported, client: stage.connect(host.service) };
 }
 
 test("a draining service accepts no new requests, and ends when the accepted ones finish", async () => {
-  const { clock, host, told, client } = await hosted();
+  const { clock, host, reported, client } = await hosted();
   await client.send("a", commandOf({ durationMs: 100 }));
   host.drain("enough");
   expect(await client.send("b", commandOf({ durationMs: 1 }))).toMatchObject({ reason: "Finalizing" });
-  expect(told).toEqual(["ready", "enough"]);
+  expect(reported).toEqual(["ready", "enough"]);
   await clock.elapse(100);
-  expect(told).toEqual(["ready", "enough", "drained"]);
+  expect(reported).toEqual(["ready", "enough", "drained"]);
 });
 
 test.each([
   [{ idleMs: 5000 }, 6000],
   [{ leaseMs: 5000 }, 7000],
 ])("%j counts from the end of the last request, or from when the last client left", async (limits, dueMs) => {
-  const { clock, told, client } = await hosted(limits);
+  const { clock, reported, client } = await hosted(limits);
   await client.send("a", commandOf({ durationMs: 1000 }));
   clock.after(2000, client.leave);
   await clock.elapse(dueMs - 1);
-  expect(told).toEqual(["ready"]);
+  expect(reported).toEqual(["ready"]);
   await clock.elapse(1);
-  expect(told).toEqual(["ready", "expired"]);
+  expect(reported).toEqual(["ready", "expired"]);
 });

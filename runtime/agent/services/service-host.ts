@@ -146,8 +146,8 @@ export class ServiceHost {
     switch (effect.type) {
       case "finalize":
         this.service.refuse();
-        void this.#deps.finalize(effect.message).then((isOurs) => {
-          this.#isFinalizing = isOurs;
+        void this.#deps.finalize(effect.message).then((isOwned) => {
+          this.#isFinalizing = isOwned;
           this.#look();
         }, this.#ended.reject);
         return;

@@ -15,7 +15,7 @@ beforeEach(async () => {
 async function done(operation: SessionOperation, input?: string) {
   const id = `op-${count++}`;
   await client.send(id, operation);
-  if (input !== undefined) await client.say({ type: "input", id, offset: 0, end: true }, input);
+  if (input !== undefined) await client.sendMessage({ type: "input", id, offset: 0, end: true }, input);
   const events = client.of(id).filter(({ type }) => type !== "taken");
   return { ...events.at(-1), text: events.map(({ text }) => text).join("") };
 }
@@ -67,22 +67,25 @@ test.each<[SessionOperation, string]>([
 
 test("repeated input is accepted once, and a cancelled write leaves the old file", async () => {
   await client.send("w", { writeFile: { path: "d/a" } });
-  await client.say({ type: "input", id: "w", offset: 0 }, "ab");
-  expect(await client.say({ type: "input", id: "w", offset: 1 }, "bc")).toMatchObject({ offset: 3 });
-  expect(await client.say({ type: "input", id: "w", offset: 9 }, "z")).toMatchObject({ offset: 3 });
-  expect(await client.say({ type: "cancel", id: "w" })).toMatchObject({ reason: "Cancelled" });
+  await client.sendMessage({ type: "input", id: "w", offset: 0 }, "ab");
+  expect(await client.sendMessage({ type: "input", id: "w", offset: 1 }, "bc")).toMatchObject({ offset: 3 });
+  expect(await client.sendMessage({ type: "input", id: "w", offset: 9 }, "z")).toMatchObject({ offset: 3 });
+  expect(await client.sendMessage({ type: "cancel", id: "w" })).toMatchObject({ reason: "Cancelled" });
   expect([await namesIn("/w/d"), await done({ readFile: { path: "d/a" } })]).toMatchObject([["a"], { text: "hello" }]);
 });
 
 test("an append that is cancelled adds nothing", async () => {
   await client.send("w", { writeFile: { path: "d/a", append: true } });
-  await client.say({ type: "input", id: "w", offset: 0 }, "ab");
-  expect(await client.say({ type: "cancel", id: "w" })).toMatchObject({ reason: "Cancelled" });
+  await client.sendMessage({ type: "input", id: "w", offset: 0 }, "ab");
+  expect(await client.sendMessage({ type: "cancel", id: "w" })).toMatchObject({ reason: "Cancelled" });
   expect([await namesIn("/w/d"), await done({ readFile: { path: "d/a" } })]).toMatchObject([["a"], { text: "hello" }]);
 });
 
 test("a file is read no further than 4 MiB ahead of its reader", async () => {
   await stage.files.writeFile("/w/large", Buffer.alloc(65 * sessionChunkBytes));
   expect(await client.send("r", { readFile: { path: "large" } })).toMatchObject({ type: "output", seq: 64 });
-  expect(await client.say({ type: "acknowledge", id: "r", seq: 64 })).toMatchObject({ type: "completed", seq: 66 });
+  expect(await client.sendMessage({ type: "acknowledge", id: "r", seq: 64 })).toMatchObject({
+    type: "completed",
+    seq: 66,
+  });
 });

@@ -10,7 +10,7 @@ test("input is delivered to a command that starts to read it after several minut
     clock.monotonic() < 120_000 ? Promise.reject(new ExecutorUnavailableError("not read yet")) : accept(request);
   const client = stage.connect(await stage.open());
   await client.send("a", commandOf({ durationMs: 600_000 }, { terminal: { columns: 80, rows: 24 }, input: true }));
-  await client.say({ type: "input", id: "a", offset: 0 }, "pasted");
+  await client.sendMessage({ type: "input", id: "a", offset: 0 }, "pasted");
   await clock.elapse(121_000);
   expect(client.of("a").at(-1)).toMatchObject({ type: "taken", offset: 6 });
 });

@@ -25,7 +25,7 @@ test("a command streams its events, resumes on another connection, and never run
   expect([session.connected, session.busy]).toEqual([0, 1]);
   await stage.clock.elapse(10);
   const next = stage.connect(session);
-  await next.say({ type: "send", id: "a", operation: printing, after: 2 });
+  await next.sendMessage({ type: "send", id: "a", operation: printing, after: 2 });
   expect([session.connected, session.busy]).toEqual([1, 0]);
   expect([...client.of("a"), ...next.of("a")]).toMatchObject([
     { type: "accepted" },
@@ -36,9 +36,9 @@ test("a command streams its events, resumes on another connection, and never run
     { type: "completed", seq: 4, result: { exitCode: 3 } },
   ]);
   expect(await next.send("a", commandOf(endless))).toMatchObject({ reason: "Conflict" });
-  await next.say({ type: "acknowledge", id: "a", seq: 4 });
+  await next.sendMessage({ type: "acknowledge", id: "a", seq: 4 });
   expect(await stage.executor.list()).toEqual([]);
-  expect(await next.say({ type: "attach", id: "a" })).toMatchObject({ reason: "NotFound" });
+  expect(await next.sendMessage({ type: "attach", id: "a" })).toMatchObject({ reason: "NotFound" });
   expect(await next.send("a", printing)).toMatchObject({ reason: "AlreadyDone" });
   expect(await next.send("b", commandOf(endless))).toMatchObject({ type: "started" });
 });
@@ -48,7 +48,7 @@ test("commands queue up to the limit, while terminals and file operations do not
   expect(await client.send("c", commandOf(endless))).toMatchObject({ reason: "QueueFull" });
   await client.send("t", commandOf(endless, { terminal }));
   await client.send("f", { makeDirectory: { path: "d" } });
-  expect(await client.say({ type: "list" })).toMatchObject({
+  expect(await client.sendMessage({ type: "list" })).toMatchObject({
     operations: [
       { id: "a", state: "Running", terminal: false, text: JSON.stringify(endless) },
       { id: "b", state: "Waiting" },
@@ -56,18 +56,18 @@ test("commands queue up to the limit, while terminals and file operations do not
       { id: "f", state: "Done", text: "makeDirectory" },
     ],
   });
-  expect(await client.say({ type: "cancel", id: "b" })).toMatchObject({ id: "b", reason: "Cancelled" });
+  expect(await client.sendMessage({ type: "cancel", id: "b" })).toMatchObject({ id: "b", reason: "Cancelled" });
   await client.send("d", commandOf(endless));
-  expect(await client.say({ type: "cancel", id: "t" })).toMatchObject({ id: "t", reason: "Cancelled" });
+  expect(await client.sendMessage({ type: "cancel", id: "t" })).toMatchObject({ id: "t", reason: "Cancelled" });
   expect(client.of("d")).toHaveLength(1);
-  await client.say({ type: "cancel", id: "a" });
+  await client.sendMessage({ type: "cancel", id: "a" });
   expect(client.of("d").at(-1)).toMatchObject({ type: "started" });
 });
 
 test("a command's directory and variables override the Run's, and its input waits while it is queued", async () => {
   await client.send("a", commandOf({ durationMs: 100 }, { directory: "." }));
   await client.send("b", commandOf(endless, { directory: "d", env: { OF: "own" }, input: true }));
-  await client.say({ type: "input", id: "b", offset: 0 }, "abc");
+  await client.sendMessage({ type: "input", id: "b", offset: 0 }, "abc");
   await stage.clock.elapse(200);
   await client.send("t", commandOf(endless, { terminal }));
   expect(client.of("b").at(-1)).toMatchObject({ type: "taken", offset: 3 });
@@ -111,7 +111,7 @@ test("the next agent resumes running commands, and a terminal still blocks no co
   await next.send("a.1", printing);
   await next.send("b", commandOf(endless));
   await stage.clock.elapse(10);
-  expect(await next.say({ type: "list" })).toMatchObject({
+  expect(await next.sendMessage({ type: "list" })).toMatchObject({
     operations: [
       { id: "t", state: "Running", terminal: true },
       { id: "a.1", state: "Done" },
@@ -130,14 +130,14 @@ test("an ending session accepts nothing new, and then disconnects its clients", 
 });
 
 test.each(["{", "{}"])("a client that sends %s is disconnected", async (text) => {
-  await client.say(text);
+  await client.sendMessage(text);
   expect([client.closes, session.connected]).toEqual([[4001], 0]);
 });
 
 test("a client is limited to 64 unacknowledged results and 256 running operations", async () => {
   for (let n = 0; n < 66; n++) await client.send(`done-${n}`, { makeDirectory: { path: "d" } });
-  expect(await client.say({ type: "attach", id: "done-0" })).toMatchObject({ reason: "NotFound" });
-  expect(await client.say({ type: "attach", id: "done-1" })).toMatchObject({ type: "completed" });
+  expect(await client.sendMessage({ type: "attach", id: "done-0" })).toMatchObject({ reason: "NotFound" });
+  expect(await client.sendMessage({ type: "attach", id: "done-1" })).toMatchObject({ type: "completed" });
   for (let n = 0; n < 257; n++) await client.send(`open-${n}`, { writeFile: { path: "f" } });
   expect([session.busy, client.of("open-256")]).toMatchObject([256, [{ reason: "QueueFull" }]]);
 });
@@ -146,14 +146,18 @@ test("a session finds none of the commands of other Runs or attempts on its Pod"
   await client.send("own", commandOf(endless));
   for (const other of [{ runUid: "other" }, { attempt: 2 }])
     await stage.executor.execute({ ...(stage.started[0] ?? expect.unreachable()), ...other, operation: "foreign.x" });
-  expect(await stage.connect(await stage.open()).say({ type: "list" })).toMatchObject({ operations: [{ id: "own" }] });
+  expect(await stage.connect(await stage.open()).sendMessage({ type: "list" })).toMatchObject({
+    operations: [{ id: "own" }],
+  });
 });
 
 test.each([{ runUid: "other" }, { attempt: 2 }])("a session does not take over the commands of %j", async (other) => {
   await client.send("a", commandOf(endless));
   const own = stage.started[0] ?? expect.unreachable();
   await stage.executor.execute({ ...own, ...other, operation: `foreign-${own.operation}` });
-  expect(await stage.connect(await stage.open()).say({ type: "list" })).toMatchObject({ operations: [{ id: "a" }] });
+  expect(await stage.connect(await stage.open()).sendMessage({ type: "list" })).toMatchObject({
+    operations: [{ id: "a" }],
+  });
 });
 
 const background = { background: true };
@@ -188,7 +192,7 @@ test("a background command is not paused while no client is attached, also after
   const next = stage.connect(await stage.open());
   await stage.clock.elapse(1000);
   expect(await next.send("a", commandOf(endless))).toMatchObject({ type: "started" });
-  await next.say({ type: "attach", id: "server" });
+  await next.sendMessage({ type: "attach", id: "server" });
   const kept = next.of("server").map(({ text }) => text);
   expect(kept.join("")).toMatch(/ 90 .* 99 +$/);
   expect(kept.join("").length).toBeLessThan(200_000);

@@ -24,16 +24,16 @@ const pageSize = 500;
  * directory, whichever Pod it is on: Pods may share a volume (a claim that several Pods mount), so another Pod may be using the
  * directory, or may start to. The promise therefore resolves only when all remaining directories belong to this agent.
  *
- * @param isOurs whether the Run with that UID is running here, and will remove its own directory
+ * @param isOwned whether the Run with that UID is running here, and will remove its own directory
  */
 export async function removeStrayFiles(
   deps: AgentDeps,
-  isOurs: (runUid: string) => boolean,
+  isOwned: (runUid: string) => boolean,
   signal: AbortSignal,
 ): Promise<void> {
   while (!signal.aborted) {
     try {
-      if ((await removeOnce(deps, isOurs, signal)) === 0) return;
+      if ((await removeOnce(deps, isOwned, signal)) === 0) return;
     } catch (error) {
       if (signal.aborted) return;
       deps.logger.warn("could not remove the files of finished Runs; retrying", { error });
@@ -43,11 +43,11 @@ export async function removeStrayFiles(
 }
 
 /** @returns how many directories remain because their Runs are unfinished */
-async function removeOnce(deps: AgentDeps, isOurs: (runUid: string) => boolean, signal: AbortSignal): Promise<number> {
+async function removeOnce(deps: AgentDeps, isOwned: (runUid: string) => boolean, signal: AbortSignal): Promise<number> {
   const strays = new Set<string>();
   let kept = 0;
   for await (const uid of listRuns(deps.files)) {
-    if (!isOurs(uid)) strays.add(uid);
+    if (!isOwned(uid)) strays.add(uid);
     if (strays.size < together) continue;
     kept += await removeEnded(strays, deps, signal);
     strays.clear();

@@ -126,7 +126,7 @@ export class Workspaces {
    */
   async cleanUp(cached: PersistentWorkspace): Promise<void> {
     const { name, uid } = cached.metadata;
-    if (!this.#isOurs(cached) || this.#view.isReferenced(name)) return;
+    if (!this.#isOwned(cached) || this.#view.isReferenced(name)) return;
     const { client, files, logger } = this.#deps;
     // From here on, no Run starts in the workspace.
     this.#removing.add(name);
@@ -137,7 +137,7 @@ export class Workspaces {
       });
       // Removal is permanent, and on a shared volume another workspace with the same name may have taken its place.
       const live = await orNothing(client.of(persistentWorkspaces).get(cached.metadata));
-      if (live === undefined || live.metadata.uid !== uid || !this.#isOurs(live)) return;
+      if (live === undefined || live.metadata.uid !== uid || !this.#isOwned(live)) return;
       await removeWorkspace(files, workspaceLayout(files.root, name));
       this.#used.delete(uid);
       const finalizers = live.metadata.finalizers?.filter((one) => one !== workspaceFinalizer);
@@ -152,7 +152,7 @@ export class Workspaces {
   }
 
   /** Returns whether the workspace is being deleted, and this Pod still has its files. */
-  #isOurs({ metadata, status }: PersistentWorkspace): boolean {
+  #isOwned({ metadata, status }: PersistentWorkspace): boolean {
     const { deletionTimestamp, finalizers = [] } = metadata;
     if (deletionTimestamp === undefined || !finalizers.includes(workspaceFinalizer)) return false;
     return status?.boundPodUID === this.#deps.self.podUid;

@@ -30,16 +30,21 @@ function container() {
     for (const [index, size] of all.entries()) sizes.set(index + 1, size);
     clock.runNext();
   };
-  return { become, killed, notes, ranOut: () => accounts.map((account) => account.ranOut({ signal: "SIGKILL" })) };
+  return {
+    become,
+    killed,
+    notes,
+    wasOomKilled: () => accounts.map((account) => account.wasOomKilled({ signal: "SIGKILL" })),
+  };
 }
 
 test("near the limit, kills all processes of the largest Run, and no other while memory is released", () => {
-  const { become, killed, ranOut } = container();
+  const { become, killed, wasOomKilled } = container();
   become(200, 140, 139);
   expect(killed).toEqual([]);
   become(200, 140, 141);
   become(200, 140, 141);
-  expect([killed, ranOut()]).toEqual([
+  expect([killed, wasOomKilled()]).toEqual([
     [2, 3],
     [false, true],
   ]);

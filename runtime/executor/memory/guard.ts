@@ -73,7 +73,11 @@ export function guardedMemory(world: GuardWorld): Memory {
         cancel?.();
         cancel = clock.after(soonestMs, look);
       }
-      return { within: (start) => start(), ranOut: () => killed.get(key) === true, close: () => killed.delete(key) };
+      return {
+        within: (start) => start(),
+        wasOomKilled: () => killed.get(key) === true,
+        close: () => killed.delete(key),
+      };
     },
     stop: () => cancel?.(),
   };

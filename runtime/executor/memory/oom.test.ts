@@ -30,7 +30,7 @@ const cases: Record<
   },
   "killed, but the killer did not act": { before: 2, after: 2, end: { signal: "SIGKILL" }, want: false },
   "the killer acted on another execution": { before: 0, after: 1, end: { exitCode: 1 }, want: false },
-  "the machine does not tell": { end: { signal: "SIGKILL" }, want: false },
+  "the machine does not report it": { end: { signal: "SIGKILL" }, want: false },
 };
 
 test.each(Object.entries(cases))("%s", (_, { before, after, end, want }) => {

@@ -56,7 +56,7 @@ export function countedMemory(count = oomCounter()): Memory {
       const before = count();
       return {
         within: (start) => start(),
-        ranOut: (end) => isKilled(end) && looksOutOfMemory(before, count(), end),
+        wasOomKilled: (end) => isKilled(end) && looksOutOfMemory(before, count(), end),
         close() {},
       };
     },

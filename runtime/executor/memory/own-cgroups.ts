@@ -59,7 +59,7 @@ export function ownCgroups(root: string): Memory | undefined {
             move(process.pid, home);
           }
         },
-        ranOut: (end) => (countIn(`${own}/memory.events`) ?? 0) > 0 || atHome.ranOut(end),
+        wasOomKilled: (end) => (countIn(`${own}/memory.events`) ?? 0) > 0 || atHome.wasOomKilled(end),
         close() {
           for (const one of left.add(own)) {
             if (succeeds(() => rmdirSync(one)) || textOf(`${one}/cgroup.events`) === "") left.delete(one);

@@ -5,7 +5,7 @@ export interface MemoryAccount {
   /** Processes that `start` creates before it returns belong to the execution. */
   within<T>(start: () => T): T;
   /** Returns whether the execution ended this way because it ran out of memory. */
-  ranOut(end: { readonly exitCode?: number; readonly signal?: string }): boolean;
+  wasOomKilled(end: { readonly exitCode?: number; readonly signal?: string }): boolean;
   close(): void;
 }
 

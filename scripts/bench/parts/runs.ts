@@ -15,7 +15,7 @@ import type { Site } from "../site.ts";
 import type { Table } from "../table.ts";
 
 const command = (runtime: string, ...args: string[]): RunSpec => ({ runtime, mode: { task: { args } } });
-const isOurs = (name: string) => !/apiserver|etcd|cluster/.test(name);
+const isKruntimesProcess = (name: string) => !/apiserver|etcd|cluster/.test(name);
 
 /** Replays the writes of a real Run, and returns the duration of each status write in milliseconds. */
 const replay =
@@ -82,7 +82,7 @@ export async function taskRuns(site: Site, table: Table, repeats: number): Promi
     if (cpu.length > 0)
       table.add(
         "CPU ms for a Run, all components",
-        cpu.reduce((sum, [name, ms]) => sum + (isOurs(name) ? ms : 0), 0) / count,
+        cpu.reduce((sum, [name, ms]) => sum + (isKruntimesProcess(name) ? ms : 0), 0) / count,
         { budget: "15 ms" },
       );
     for (const [name, ms] of cpu)
@@ -93,7 +93,7 @@ export async function taskRuns(site: Site, table: Table, repeats: number): Promi
     });
   }
   for (const [name, mb] of [...largestMemory(site.nameOf)].sort())
-    if (isOurs(name)) table.add(`resident MB, ${name}`, mb);
+    if (isKruntimesProcess(name)) table.add(`resident MB, ${name}`, mb);
 }
 
 export async function backlog(site: Site, table: Table, repeats: number): Promise<void> {
@@ -149,7 +149,7 @@ export async function idle(site: Site, table: Table, pods: number): Promise<void
   const used = countCpu(site.nameOf);
   const ms = await timed(() => setTimeout(20_000));
   const state = `idle with ${pods} Pods and ${100 * pods} finished Runs`;
-  for (const [name, cpu] of [...used()].sort().filter(([name]) => isOurs(name))) {
+  for (const [name, cpu] of [...used()].sort().filter(([name]) => isKruntimesProcess(name))) {
     const [who, count] = /agent|executor/.test(name) ? [`each ${name}`, pods] : [name, 1];
     table.add(`${state}, % of a core, ${who}`, (100 * cpu) / ms / count, { budget: "1 %" });
   }

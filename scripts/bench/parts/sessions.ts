@@ -27,13 +27,13 @@ export async function sessions(site: Site, table: Table, repeats: number): Promi
     await until(site.client, runs, { name: metadata.name, namespace: site.namespace }, hasEnded, 120_000);
     return seen;
   };
-  const tell = (what: string, opened: Sighting<Run>[][], shares: Record<string, number>, budget?: string) => {
+  const report = (what: string, opened: Sighting<Run>[][], shares: Record<string, number>, budget?: string) => {
     for (const [name, share] of Object.entries(shares))
       table.add(`session Ready, ${what}, ${name} ms`, percentile(timesTo("Ready", opened), share), { budget });
   };
   for (let n = 0; n < repeats; n++) {
     const burst = await repeat(300, 300, open);
-    tell("300 at once", burst, { p50: 0.5, p95: 0.95, all: 1 });
+    report("300 at once", burst, { p50: 0.5, p95: 0.95, all: 1 });
     await repeat(300, 10, () => close(burst.pop() ?? []));
     const staying: Promise<Sighting<Run>[]>[] = [];
     while (staying.length < 50) {
@@ -44,8 +44,8 @@ export async function sessions(site: Site, table: Table, repeats: number): Promi
           .then(close),
       );
     }
-    tell("5 a second at random that stay 2 s", await Promise.all(staying), { p50: 0.5, p95: 0.95 });
-    tell("alone", await repeat(30, 1, () => setTimeout(30).then(open).then(close)), { p50: 0.5 }, "60 ms");
+    report("5 a second at random that stay 2 s", await Promise.all(staying), { p50: 0.5, p95: 0.95 });
+    report("alone", await repeat(30, 1, () => setTimeout(30).then(open).then(close)), { p50: 0.5 }, "60 ms");
     await inSession(site, table);
   }
 }

@@ -9,7 +9,7 @@ import { listAll } from "#kube/client.ts";
 import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { isForbidden } from "#kube/transport.ts";
-import { places } from "#stores/descriptors.ts";
+import { storeDescriptors } from "#stores/descriptors.ts";
 
 /** The Pods that can read an artifact, or the reason why none can. */
 export type Readers = { readonly pods: readonly string[] } | { readonly problem: string };
@@ -32,18 +32,18 @@ export async function readersOf(
   signal?: AbortSignal,
 ): Promise<Readers> {
   const all = await listAll(client.of(runtimes), { namespace, signal });
-  const able = all.items.filter((runtime) => hasStoreOf(runtime, ref)).map(({ metadata }) => metadata.name);
-  const [name] = able;
+  const candidates = all.items.filter((runtime) => hasStoreOf(runtime, ref)).map(({ metadata }) => metadata.name);
+  const [name] = candidates;
   if (name === undefined) {
     return {
       problem: `no Runtime in namespace ${namespace} uses the artifact's store (${storeOf(ref)}); create a Runtime with that artifactStore (replicas: 0 is enough)`,
     };
   }
-  const selection = { namespace, labelSelector: `${labels.runtime} in (${able.join(",")}),!${labels.isolation}` };
+  const selection = { namespace, labelSelector: `${labels.runtime} in (${candidates.join(",")}),!${labels.isolation}` };
   const living = agentsAmong((await listAll(client.of(pods), { ...selection, signal })).items);
   if (living.length > 0) return { pods: living.map(({ metadata }) => metadata.name) };
 
-  const none = `no Pod of Runtime ${able.join(" or ")} is ready`;
+  const none = `no Pod of Runtime ${candidates.join(" or ")} is ready`;
   const late = new AbortController();
   const cancel = clock.after(readerStartMs, () => late.abort());
   try {
@@ -81,10 +81,10 @@ export function agentsAmong(all: readonly Pod[]): Pod[] {
 }
 
 function hasStoreOf({ spec: { artifactStore } }: Runtime, { driver, location }: ArtifactRef): boolean {
-  return artifactStore?.driver === driver && places[driver].holds(artifactStore, location);
+  return artifactStore?.driver === driver && storeDescriptors[driver].holds(artifactStore, location);
 }
 
 function storeOf({ driver, location }: ArtifactRef): string {
-  const where = places[driver].containerOf(location);
+  const where = storeDescriptors[driver].containerOf(location);
   return where === undefined ? driver : `${driver} ${where}`;
 }

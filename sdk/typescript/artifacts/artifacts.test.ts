@@ -219,55 +219,56 @@ test("retries an agent that is busy or briefly unavailable", async () => {
 
 const failures: Record<
   string,
-  { prepare?: () => unknown; respond?: typeof respond; name: string; says: string; times?: number }
+  { prepare?: () => unknown; respond?: typeof respond; name: string; expectedMessage: string; times?: number }
 > = {
   "other bytes than the reference describes": {
     respond: (socket, start) => socket.end(answer(start, Buffer.alloc(content.length - start, 9))),
     name: "ArtifactDamagedError",
-    says: "artifact dist.bin should be 200000 bytes",
+    expectedMessage: "artifact dist.bin should be 200000 bytes",
     times: 1,
   },
   "an artifact that is not there any more": {
     respond: (socket) => socket.end(failed(404, "nothing is stored at x")),
     name: "StatusError",
-    says: "nothing is stored",
+    expectedMessage: "nothing is stored",
     times: 1,
   },
   "an agent that never gets anything across": {
     respond: (socket) => socket.destroy(),
     name: "TransportError",
-    says: "",
+    expectedMessage: "",
     times: 8,
   },
   "a file that is there": {
     prepare: () => writeFile(target(), "mine"),
     name: "ArtifactNotReadableError",
-    says: "out.bin already exists; choose another file, or overwrite it",
+    expectedMessage: "out.bin already exists; choose another file, or overwrite it",
     times: 0,
   },
-  "no Pod that is ready, and no right to ask for one": {
+  "no ready Pod, and no permission to request one": {
     prepare: async () => {
       const pod = await client.of(pods).get({ name: "runtime-1", namespace });
       await client.of(pods).delete(pod.metadata, { gracePeriodSeconds: 0 });
     },
     name: "ArtifactNotReadableError",
-    says: "no Pod of Runtime bash is ready, and starting a temporary Pod for the download requires permission to patch runtimes",
+    expectedMessage:
+      "no Pod of Runtime bash is ready, and starting a temporary Pod for the download requires permission to patch runtimes",
     times: 0,
   },
   "no Runtime with the store": {
     prepare: () => client.of(runtimes).delete({ name: "bash", namespace }),
     name: "ArtifactNotReadableError",
-    says: "no Runtime in namespace default uses the artifact's store (Filesystem artifacts)",
+    expectedMessage: "no Runtime in namespace default uses the artifact's store (Filesystem artifacts)",
     times: 0,
   },
 };
 
-test.each(Object.entries(failures))("refused: %s", async (_, { prepare, name, says, times, ...rest }) => {
+test.each(Object.entries(failures))("refused: %s", async (_, { prepare, name, expectedMessage, times, ...rest }) => {
   respond = rest.respond ?? respond;
   await prepare?.();
   await expect(artifacts.download(entry, target())).rejects.toMatchObject({
     name,
-    message: expect.stringContaining(says),
+    message: expect.stringContaining(expectedMessage),
   });
   expect(asked).toHaveLength(times ?? 0);
   const kept = await readFile(target(), "utf8").catch(() => undefined);

@@ -40,7 +40,7 @@ const ofFunction = (code: number, type: string, body: string): Answer => [
   body,
 ];
 const task = (fields: object): Answer => [200, {}, JSON.stringify({ name: "a", ...fields })];
-const said = (asked: readonly IncomingMessage[]) =>
+const summarize = (asked: readonly IncomingMessage[]) =>
   asked.map(({ method, url }) => `${method} ${url?.replace("/below/v1/namespaces/team", "")}`);
 
 test.each([
@@ -104,7 +104,7 @@ test("renews a rejected token once, but does not repeat a call if the function r
 test("submits a task with its key and polls until it is done", async () => {
   const { client, asked } = await serve(task({}), task({ done: false }), task({ done: true }));
   expect(await client.runTask({ runtime: "bash" }, { key: "once" })).toEqual({ name: "a", done: true });
-  expect(said(asked)).toEqual(["POST /tasks", "GET /tasks/a?wait=10s", "GET /tasks/a?wait=10s"]);
+  expect(summarize(asked)).toEqual(["POST /tasks", "GET /tasks/a?wait=10s", "GET /tasks/a?wait=10s"]);
   expect(asked[0]?.headers["idempotency-key"]).toBe("once");
 });
 
@@ -115,7 +115,7 @@ test("a session that never opens reports why and is cleaned up", async () => {
     task({}),
   );
   await expect(client.openSession({ runtime: "bash" })).rejects.toThrow("session a is Failed: no source");
-  expect(said(asked)).toEqual(["POST /sessions", "GET /sessions/a?wait=1s", "DELETE /tasks/a"]);
+  expect(summarize(asked)).toEqual(["POST /sessions", "GET /sessions/a?wait=1s", "DELETE /tasks/a"]);
 });
 
 test("a value that JSON cannot represent is not sent as an empty body", async () => {
@@ -137,7 +137,7 @@ test.each<[string, Answer]>([
     const { client, asked } = await serve(failed, task({}), failed, task({ done: true }), failed);
     expect(await client.runTask({ runtime: "bash" })).toMatchObject({ done: true });
     await expect(client.callFunction("f")).rejects.toThrow();
-    expect(said(asked)).toEqual([
+    expect(summarize(asked)).toEqual([
       "POST /tasks",
       "POST /tasks",
       "GET /tasks/a?wait=10s",
@@ -155,7 +155,7 @@ test("aborting between two submissions cancels the task that the first may have 
   await expect.poll(() => asked.length).toBe(1);
   stop.abort(new Error("stop"));
   await expect(running).rejects.toThrow("stop");
-  expect(said(asked)).toEqual(["POST /tasks", `DELETE /tasks/${nameForKey("task", "once")}`]);
+  expect(summarize(asked)).toEqual(["POST /tasks", `DELETE /tasks/${nameForKey("task", "once")}`]);
 });
 
 test("closing the client ends its retries", async () => {

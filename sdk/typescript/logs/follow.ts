@@ -14,7 +14,7 @@ export interface FollowDeps {
   readonly clock: Clock;
   readonly random: Random;
   /** Called once per outage, when an immediate reconnect has failed and more attempts will follow. */
-  readonly onTrouble?: (error: Error) => void;
+  readonly onRepeatedFailure?: (error: Error) => void;
 }
 
 /** The start of a followed log: the existing records, the cursor after them, and optionally a stream that is already open there. */
@@ -56,7 +56,7 @@ export async function* followFrom(
       if (!isTransient(error) || clock.monotonic() - lastReceivedAt > reconnectTimeoutMs) throw error;
       const asked = error instanceof StatusError ? (error.retryAfterMs ?? 0) : 0;
       failures++;
-      if (failures === 2 && error instanceof Error) deps.onTrouble?.(error);
+      if (failures === 2 && error instanceof Error) deps.onRepeatedFailure?.(error);
       await sleep(clock, Math.max(asked, backoff(failures, firstPauseMs, longestPauseMs, random)), signal);
     }
   }

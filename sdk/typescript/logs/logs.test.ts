@@ -28,20 +28,20 @@ afterEach(async () => {
 const hurried: Clock = { ...systemClock, after: (ms, fn) => systemClock.after(ms > 10_000 ? ms : ms / 100, fn) };
 
 /** Intercepts a request before the service sees it. Returns undefined to let it through. */
-type Trouble = (request: HttpRequest, n: number) => HttpAnswer | "cut" | undefined;
+type Fault = (request: HttpRequest, n: number) => HttpAnswer | "cut" | undefined;
 
 /** Serves a world's logs over real HTTP, and cuts streams after `cutAfter` records. */
 async function serve(
   world: LogWorld,
-  options: { trouble?: Trouble; cutAfter?: number; grouped?: boolean; onTrouble?: (error: Error) => void } = {},
+  options: { fault?: Fault; cutAfter?: number; grouped?: boolean; onRepeatedFailure?: (error: Error) => void } = {},
 ) {
-  const { trouble = () => undefined, cutAfter = Number.POSITIVE_INFINITY, onTrouble } = options;
+  const { fault = () => undefined, cutAfter = Number.POSITIVE_INFINITY, onRepeatedFailure } = options;
   const route = createLogRoute(world.service);
   const requests: HttpRequest[] = [];
   listener = await listen(async (request) => {
     requests.push(request);
     try {
-      const made = trouble(request, requests.length);
+      const made = fault(request, requests.length);
       if (made === "cut") throw new Error("cut");
       if (made !== undefined) return made;
       const { path, query, signal } = request;
@@ -68,7 +68,7 @@ async function serve(
     random,
     logger: silentLogger,
   });
-  const logs = createLogs({ transport, clock: hurried, random, ...(onTrouble && { onTrouble }) });
+  const logs = createLogs({ transport, clock: hurried, random, ...(onRepeatedFailure && { onRepeatedFailure }) });
   return { requests, get: (name: string, options?: RunLogOptions) => logs.getLogs(namespace, name, options) };
 }
 
@@ -139,11 +139,11 @@ test("batches contain the stream's records, and the last cursors are enough to r
 test("a stream that keeps breaking resumes without losing or repeating records", async () => {
   const world = new LogWorld();
   world.run("a", world.on("p1"));
-  const told: string[] = [];
+  const reported: string[] = [];
   const { get, requests } = await serve(world, {
-    onTrouble: ({ message }) => told.push(message),
+    onRepeatedFailure: ({ message }) => reported.push(message),
     cutAfter: 7,
-    trouble: (_, n) => {
+    fault: (_, n) => {
       if (n === 3) return "cut";
       if (n === 5) return statusAnswer(failure(503, "ServiceUnavailable", "restarting"));
       if (n === 6) return statusAnswer(failure(429, "TooManyRequests", "busy"), 10);
@@ -161,7 +161,7 @@ test("a stream that keeps breaking resumes without losing or repeating records",
   expect(await all).toEqual(numbered(1, 50));
   expect(requests.length).toBeGreaterThan(6);
   // An immediate successful reconnect is not reported.
-  expect(told).toEqual(["restarting"]);
+  expect(reported).toEqual(["restarting"]);
 });
 
 test("reconnects after a service error in a stream, but throws an error that concerns the Run", async () => {
@@ -186,8 +186,8 @@ test("reconnects after a service error in a stream, but throws an error that con
 
 test("a broken stream keeps reconnecting for as long as the service is at capacity", async () => {
   const refused = failure(429, "TooManyRequests", "too many log streams");
-  const trouble: Trouble = (_, n) => (n > 1 && n < 15 ? statusAnswer(refused, 10) : undefined);
-  const { get, requests } = await serve(ended(2), { trouble, cutAfter: 1 });
+  const fault: Fault = (_, n) => (n > 1 && n < 15 ? statusAnswer(refused, 10) : undefined);
+  const { get, requests } = await serve(ended(2), { fault, cutAfter: 1 });
   expect(await messages(await get("a", { follow: true }).stream())).toEqual(numbered(1, 2));
   expect(requests.length).toBeGreaterThanOrEqual(15);
 });

@@ -20,13 +20,13 @@ const maxOutputBytes = 64 * 1024 * 1024;
 
 /** Implements a session's operations over its connection, through either the API server or the gateway. */
 export class ConnectedSession implements Sandbox {
-  readonly #line: SessionConnection;
+  readonly #connection: SessionConnection;
   readonly #random: Random;
   readonly #drain: () => Promise<unknown>;
 
   /** @param drain asks the session's Run to end */
-  constructor(line: SessionConnection, random: Random, drain: () => Promise<unknown>) {
-    this.#line = line;
+  constructor(connection: SessionConnection, random: Random, drain: () => Promise<unknown>) {
+    this.#connection = connection;
     this.#random = random;
     this.#drain = drain;
   }
@@ -75,11 +75,11 @@ export class ConnectedSession implements Sandbox {
   }
 
   attach(id: string): SessionCommand {
-    return this.#command(this.#line.begin(id, undefined));
+    return this.#command(this.#connection.begin(id, undefined));
   }
 
   operations(): Promise<readonly OperationInfo[]> {
-    return this.#line.list();
+    return this.#connection.list();
   }
 
   async readFile(path: string): Promise<Buffer> {
@@ -94,7 +94,7 @@ export class ConnectedSession implements Sandbox {
       for await (const { data } of operation.output()) yield data;
       await operation.result;
     } finally {
-      if (!operation.isOver) this.#line.cancel(operation.id);
+      if (!operation.isOver) this.#connection.cancel(operation.id);
     }
   }
 
@@ -133,12 +133,12 @@ export class ConnectedSession implements Sandbox {
   }
 
   disconnect(): void {
-    this.#line.close();
+    this.#connection.close();
   }
 
   async close(): Promise<void> {
-    for (const { id } of this.#line.running) this.#line.cancel(id);
-    await this.#drain().finally(() => this.#line.close());
+    for (const { id } of this.#connection.running) this.#connection.cancel(id);
+    await this.#drain().finally(() => this.#connection.close());
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -146,7 +146,7 @@ export class ConnectedSession implements Sandbox {
   }
 
   #begin(content: SessionOperation, signal?: AbortSignal, id = this.#random.uuid()): RemoteOperation {
-    const operation = this.#line.begin(id, content);
+    const operation = this.#connection.begin(id, content);
     const abort = () => operation.abandon(signal?.reason);
     signal?.addEventListener("abort", abort, { once: true });
     const forget = () => signal?.removeEventListener("abort", abort);
@@ -182,8 +182,8 @@ export class ConnectedSession implements Sandbox {
       result,
       write: (data) => input.write(bytesOf(data)),
       end: () => input.end(),
-      resize: (size) => this.#line.resize(id, size),
-      cancel: () => this.#line.cancel(id),
+      resize: (size) => this.#connection.resize(id, size),
+      cancel: () => this.#connection.cancel(id),
     };
   }
 }

@@ -141,7 +141,7 @@ test("writes to a finished command do not block", async () => {
 
 test.each([
   ["a command", (input: Content) => sandbox().exec(shell({ durationMs: 10 }), { input })],
-  ["an upload that is refused", (input: Content) => sandbox().writeFile("../outside", input)],
+  ["a rejected upload", (input: Content) => sandbox().writeFile("../outside", input)],
 ])("endless input is no longer read after %s", async (_, use) => {
   let isClosed = false;
   async function* lines() {

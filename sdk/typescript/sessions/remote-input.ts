@@ -61,7 +61,7 @@ export class RemoteInput {
   /** Starts or resumes sending input, once there is a connection and the operation has started. */
   open(): void {
     this.#isOpen = true;
-    this.#say();
+    this.#sendPending();
   }
 
   /** Called when the connection is lost. */
@@ -86,14 +86,14 @@ export class RemoteInput {
       this.#isForeign = false;
       this.#offset += offset;
       if (this.#current !== undefined) this.#current = { ...this.#current, offset: this.#current.offset + offset };
-      this.#say();
+      this.#sendPending();
       return true;
     }
     const piece = this.#current;
     if (piece === undefined) return true;
     if (offset < piece.offset) return false;
     if (offset < piece.offset + piece.data.byteLength) {
-      this.#say();
+      this.#sendPending();
       return true;
     }
     this.#current = undefined;
@@ -108,12 +108,12 @@ export class RemoteInput {
           if (this.#isClosed) return taken();
           this.#current = { offset: this.#offset, data, end, taken };
           this.#offset += data.byteLength;
-          this.#say();
+          this.#sendPending();
         }),
     );
   }
 
-  #say(): void {
+  #sendPending(): void {
     if (!this.#isOpen) return;
     if (this.#isForeign) {
       this.#send({ type: "input", id: this.#id, offset: 0 }, new Uint8Array());

@@ -96,7 +96,7 @@ const cases: Record<
     want: ["build.0 (attempt 2)/test b0"],
     gone: ["build (attempt 1)"],
   },
-  "jobs come in the order of the graph, instances in that of their numbers, also those that their matrix had once": {
+  "jobs are in graph order and instances in numeric order, including former instances of a matrix": {
     jobs: {
       "build.10": job(2, "b10"),
       "build.2": job(2, "b2"),

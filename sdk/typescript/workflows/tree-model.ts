@@ -70,12 +70,12 @@ function jobNodes({ status }: WorkflowRun, branch: Branch, order?: readonly stri
   const all = status?.jobs ?? {};
   const instances = new Set(Object.entries(all).flatMap(([id, { instances: count = 0 }]) => instanceIds(id, count)));
   const jobs = Object.entries(all).filter(([id]) => !instances.has(id));
-  const place = ([id, job]: readonly [string, JobStatus]) => {
+  const sortKey = ([id, job]: readonly [string, JobStatus]) => {
     const index = order?.indexOf(id) ?? -1;
     return index >= 0 ? index : (parseTime(job.startTime) ?? Number.POSITIVE_INFINITY);
   };
   // Jobs that have not started keep the map's order, because Infinity minus Infinity is NaN.
-  jobs.sort((a, b) => place(a) - place(b) || 0);
+  jobs.sort((a, b) => sortKey(a) - sortKey(b) || 0);
   return jobs.map(([id, job]) => {
     const node = jobNode(id, job, branch);
     const below = instanceIds(id, job.instances ?? 0).flatMap((one) => {

@@ -93,7 +93,7 @@ async function tried(namespace: string): Promise<string> {
 const typeMeta = { apiVersion: apiVersionOf(workflowRuns), kind: workflowRuns.kind };
 
 /** Records every distinct observed state of a kind's objects in a namespace. */
-function storyOf<T extends KubeObject>(resource: ResourceType<T>, namespace: string, say: (object: T) => string) {
+function storyOf<T extends KubeObject>(resource: ResourceType<T>, namespace: string, summarize: (object: T) => string) {
   const ending = new AbortController();
   const lines: string[] = [];
   const listen = async () => {
@@ -101,7 +101,7 @@ function storyOf<T extends KubeObject>(resource: ResourceType<T>, namespace: str
       try {
         for await (const event of await adminClient().of(resource).watch({ namespace, signal: ending.signal })) {
           if (event.type !== "ADDED" && event.type !== "MODIFIED") continue;
-          const line = say(event.object);
+          const line = summarize(event.object);
           if (!lines.includes(line) || lines.at(-1) !== line) lines.push(line);
         }
       } catch (error) {

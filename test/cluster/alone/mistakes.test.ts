@@ -41,9 +41,11 @@ test("a controller that cannot bind agents reports it in the Runtime, and recove
     await client.of(runtimes).create(bashRuntime(namespace.name));
     const ref = { name: "bash", namespace: namespace.name };
     const degraded = ({ status }: Runtime) => findCondition(status?.conditions as Condition[] | undefined, "Degraded");
-    const told = await until(client, runtimes, ref, (one) => degraded(one)?.status === "True");
-    expect(degraded(told)).toMatchObject({ reason: "ObjectRefused" });
-    expect(degraded(told)?.message).toMatch(/RoleBinding runtime-bash.*cannot (get|create|list).*rolebindings/);
+    const degradedRuntime = await until(client, runtimes, ref, (one) => degraded(one)?.status === "True");
+    expect(degraded(degradedRuntime)).toMatchObject({ reason: "ObjectRefused" });
+    expect(degraded(degradedRuntime)?.message).toMatch(
+      /RoleBinding runtime-bash.*cannot (get|create|list).*rolebindings/,
+    );
     await putBack();
     await until(client, runtimes, ref, (one) => one.status?.readyReplicas === 1, 90_000);
   } finally {

@@ -25,8 +25,8 @@ afterAll(() => own[Symbol.asyncDispose]());
 test("200 open sessions do not use up API server capacity that other users need", async () => {
   await tokenWith(namespace, "ann", [inSessions, onRuns("create", "get", "list", "watch", "patch")]);
   await tokenWith(namespace, "ben", [onRuns("list")]);
-  const place = { client: clientAs({ user: "ann" }), namespace, clock, random };
-  const sessions = await Promise.all(Array.from({ length: 200 }, () => openSession({ runtime: "bash" }, place)));
+  const context = { client: clientAs({ user: "ann" }), namespace, clock, random };
+  const sessions = await Promise.all(Array.from({ length: 200 }, () => openSession({ runtime: "bash" }, context)));
   expect((await clientAs({ user: "ben" }).of(runs).list({ namespace })).items).toHaveLength(200);
   const exempt = `apiserver_flowcontrol_current_executing_requests{flow_schema="${release}-sessions",priority_level="exempt"}`;
   const metrics = (await kubectl(["get", "--raw", "/metrics"])).split("\n");

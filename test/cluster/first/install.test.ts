@@ -10,7 +10,7 @@ test("Helm installs the chart, and every component works", { timeout: 400_000 },
   await installPlatform();
   for (const component of ["scheduler", "controller", "webhook"]) {
     const deployment = `deployment/${release}-${component}`;
-    const said = await kubectl(["rollout", "status", deployment, "-n", platformNamespace, "--timeout=60s"]);
-    expect(said).toContain("successfully rolled out");
+    const output = await kubectl(["rollout", "status", deployment, "-n", platformNamespace, "--timeout=60s"]);
+    expect(output).toContain("successfully rolled out");
   }
 });

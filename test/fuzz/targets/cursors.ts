@@ -8,14 +8,14 @@ import { mutatedText } from "../mutate.ts";
 import { defineTarget } from "../target.ts";
 
 const run = runKey("run-uid");
-const places: readonly LogPosition[] = [
+const positions: readonly LogPosition[] = [
   start,
   { attempt: 1, seq: 9 },
   { attempt: 3, seq: 120, ends: { stdout: 5, stderr: 0 } },
   { attempt: 2, seq: 0, at: { pod: podKey("pod"), position: "12.34" }, ends: { stdout: 1, stderr: 2 } },
 ];
 const examples = [
-  ...places.map((place) => encodeCursor(run, place)),
+  ...positions.map((position) => encodeCursor(run, position)),
   encodeCursor(runKey("other"), { attempt: 1, seq: 1 }),
 ];
 
@@ -28,12 +28,12 @@ export const cursors = (decode: Decode = decodeCursor) =>
     outcomes: ["a place", "400", "410"],
     inputs: mutatedText(examples, ["-", "~", ".", "0", "1-", run, "999999999999999", "start", "\n", "é"]),
     check(text) {
-      const place = orCode(() => decode(run, text));
-      if (typeof place === "number") return String(place);
-      assert(place.attempt >= 0 && Number.isSafeInteger(place.attempt) && Number.isSafeInteger(place.seq));
-      const again = encodeCursor(run, place);
+      const position = orCode(() => decode(run, text));
+      if (typeof position === "number") return String(position);
+      assert(position.attempt >= 0 && Number.isSafeInteger(position.attempt) && Number.isSafeInteger(position.seq));
+      const again = encodeCursor(run, position);
       // Nothing was printed before the first record, whatever such a cursor claims.
-      if (again !== startCursor) assert.deepEqual(decode(run, again), place);
+      if (again !== startCursor) assert.deepEqual(decode(run, again), position);
       return "a place";
     },
   });

@@ -85,7 +85,7 @@ export const expressions = (
       ),
       isCondition: fc.boolean(),
     }),
-    patienceMs: 500,
+    timeLimitMs: 500,
     check({ source, isCondition }) {
       if (isCondition) {
         const compiled = language.compileCondition(source, scopes.condition, "if");

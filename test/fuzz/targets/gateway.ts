@@ -101,9 +101,9 @@ async function start(change: Partial<ServeGatewayOptions>) {
     return socket;
   };
   const endpoint = { protocol: "HTTP", url: "unix:agent" } as const;
-  const places = new FunctionEndpoints({ client, clock, random, logger });
-  const find = places.find.bind(places);
-  places.find = async (inNamespace, name) =>
+  const functionEndpoints = new FunctionEndpoints({ client, clock, random, logger });
+  const find = functionEndpoints.find.bind(functionEndpoints);
+  functionEndpoints.find = async (inNamespace, name) =>
     name === "handler" ? { runUid: "uid", agent: { namespace, name, uid: "pod", endpoint } } : find(inNamespace, name);
   const access = new AccessControl({
     transport: { request: async () => ({ status: { allowed: true } }) } as unknown as Transport,
@@ -123,7 +123,7 @@ async function start(change: Partial<ServeGatewayOptions>) {
     identify: (incoming) => access.user(credentialsOf(incoming)),
     routes(app) {
       app.server.on("listening", () => app.server.unref());
-      addFunctionRoutes(app, { ...deps, places, agents: new AgentPools(clock, link) });
+      addFunctionRoutes(app, { ...deps, functionEndpoints, agents: new AgentPools(clock, link) });
       addSessionRoutes(app, { ...deps, sessions: new SessionRelay(client, link), sessionsRequireCreate: true });
       addTaskRoutes(app, deps);
     },

@@ -146,8 +146,8 @@ export const printedOutput = ({ encode, decode, read }: Records = realRecords) =
     show: ({ output, cuts }) => `${JSON.stringify(cuts)} ${output.toString("base64")}`,
     check({ output, cuts }) {
       const splitter = new LineSplitter();
-      const places = [...cuts.map((cut) => cut % (output.length + 1)), 0, output.length].sort((a, b) => a - b);
-      const pieces = places.slice(1).flatMap((to, index) => splitter.push(output.subarray(places[index], to)));
+      const positions = [...cuts.map((cut) => cut % (output.length + 1)), 0, output.length].sort((a, b) => a - b);
+      const pieces = positions.slice(1).flatMap((to, index) => splitter.push(output.subarray(positions[index], to)));
       pieces.push(...splitter.end());
       let hasBytes = false;
       let end = 0;

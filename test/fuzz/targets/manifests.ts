@@ -63,7 +63,7 @@ export const manifestFiles = (parse: typeof parseManifests = parseManifests) =>
         if ("message" in manifest) problems.concat(manifest);
         else found.push(manifest);
         for (const path of paths)
-          for (const place of [undefined, { line: 2, column: 3 }]) isInside(document.at(path, place));
+          for (const position of [undefined, { line: 2, column: 3 }]) isInside(document.at(path, position));
         JSON.stringify(document.value);
       }
       for (const problem of problems) {

@@ -51,7 +51,7 @@ export const outputs = (parse: typeof parseOutputs = parseOutputs) =>
       fc.uint8Array({ maxLength: 100 }),
     ),
     show: (file) => JSON.stringify(Buffer.from(file).toString("latin1")),
-    patienceMs: 500,
+    timeLimitMs: 500,
     check(given) {
       const file = Buffer.from(given).subarray(0, outputReadBytes);
       const parsed = parse(file);

@@ -52,11 +52,11 @@ export const sessionMessages = (through: Connect = (session) => session) =>
       const stage = new SessionStage();
       const session = await stage.open();
       const client = stage.connect(through(session));
-      for (const one of messages) await client.say(one);
+      for (const one of messages) await client.sendMessage(one);
       const isClosed = client.closes.length > 0;
       if (isClosed) assert.deepEqual(client.closes, [sessionCloseCodes.malformed]);
       else {
-        await client.say({ type: "attach", id: "probe" });
+        await client.sendMessage({ type: "attach", id: "probe" });
         assert.equal(client.of("probe").length, 1, "the connection is open, but is not served");
       }
       const other = stage.connect(session);

@@ -36,7 +36,7 @@ export function webhook(): Handler {
   });
 }
 
-const ours = exampleObjects.filter(
+const owned = exampleObjects.filter(
   (object) => "apiVersion" in object && String(object.apiVersion).startsWith("kruntimes.io/"),
 );
 
@@ -53,11 +53,11 @@ const review = (operation: string, kind: string, object: unknown, oldObject?: un
     oldObject,
   },
 });
-const reviews = ours.map((object) => review("UPDATE", object.kind, object, object));
+const reviews = owned.map((object) => review("UPDATE", object.kind, object, object));
 
 /** Reviews that are valid except for their objects. */
 const ofMutated = fc
-  .constantFrom(...ours)
+  .constantFrom(...owned)
   .chain((object) => fc.tuple(fc.constant(object), mutatedJson([object]), fc.option(mutatedJson([object]))))
   .map(([{ kind }, object, old]) =>
     old === null ? review("CREATE", kind, object) : review("UPDATE", kind, object, old),

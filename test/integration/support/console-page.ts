@@ -61,7 +61,7 @@ export class ConsolePage {
 /** One page's connection. */
 export class Live {
   readonly #socket: WebSocket;
-  readonly #told: ServerMessage[] = [];
+  readonly #received: ServerMessage[] = [];
   #wake = Promise.withResolvers<void>();
   #lastId = 0;
   readonly closed: Promise<number>;
@@ -70,7 +70,7 @@ export class Live {
     this.#socket = socket;
     this.closed = new Promise((resolve) => socket.once("close", resolve));
     socket.on("message", (data) => {
-      this.#told.push(JSON.parse(String(data)) as ServerMessage);
+      this.#received.push(JSON.parse(String(data)) as ServerMessage);
       this.#wake.resolve();
       this.#wake = Promise.withResolvers();
     });
@@ -87,10 +87,10 @@ export class Live {
   }
 
   /** Waits until the messages for an id satisfy `holds`, and returns them. */
-  async until(id: number, holds: (told: readonly ServerMessage[]) => boolean): Promise<readonly ServerMessage[]> {
+  async until(id: number, holds: (received: readonly ServerMessage[]) => boolean): Promise<readonly ServerMessage[]> {
     for (;;) {
-      const told = this.#told.filter((one) => one.id === id);
-      if (holds(told)) return told;
+      const received = this.#received.filter((one) => one.id === id);
+      if (holds(received)) return received;
       await this.#wake.promise;
     }
   }
@@ -98,8 +98,8 @@ export class Live {
   /** Waits until a watched object satisfies `holds`, and returns it. */
   async object<T extends KubeObject>(id: number, holds: (object: T) => boolean): Promise<T> {
     let found: T | undefined;
-    await this.until(id, (told) => {
-      found = told.flatMap(({ set = [] }) => set as readonly T[]).findLast(holds);
+    await this.until(id, (received) => {
+      found = received.flatMap(({ set = [] }) => set as readonly T[]).findLast(holds);
       return found !== undefined;
     });
     if (found === undefined) throw new Error("nothing was found");
@@ -109,8 +109,8 @@ export class Live {
   /** The log of a Run, once it has ended. */
   async log(namespace: string, name: string): Promise<readonly LogItem[]> {
     const id = this.follow({ log: { namespace, name } });
-    const told = await this.until(id, (all) => all.some(({ end, error }) => end || error !== undefined));
-    return told.flatMap(({ log = [] }) => log);
+    const received = await this.until(id, (all) => all.some(({ end, error }) => end || error !== undefined));
+    return received.flatMap(({ log = [] }) => log);
   }
 
   close(): void {

@@ -91,7 +91,7 @@ export class KubectlCluster {
     const child = this.#spawn(args.split(" "), {});
     const lines: string[] = [];
     const waiting = new Set<() => void>();
-    const tell = () => {
+    const notify = () => {
       for (const wake of waiting) wake();
     };
     let ended = false;
@@ -99,12 +99,12 @@ export class KubectlCluster {
     if (child.stdout !== null) {
       createInterface({ input: child.stdout }).on("line", (line) => {
         lines.push(line);
-        tell();
+        notify();
       });
     }
     child.on("close", () => {
       ended = true;
-      tell();
+      notify();
     });
     return {
       lines,

@@ -61,4 +61,4 @@ export function arranged<S extends Stage, E extends Event>({ scenes, arrange }: 
 }
 
 /** The arrangement for events that the components send automatically. */
-export const byItself = (): void => {};
+export const noAction = (): void => {};

@@ -5,7 +5,7 @@ import type { JobStatus, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
 import { type JobWorkflowEvent, type JobWorkflowSnapshot, restoreJobWorkflow } from "#machines/job-workflow.ts";
-import { arranged, byItself, type Scene } from "./arranged.ts";
+import { arranged, noAction, type Scene } from "./arranged.ts";
 import { namespace } from "./pool.ts";
 import { job, step, WorkflowStage } from "./workflow-stage.ts";
 
@@ -146,8 +146,8 @@ export const jobWorkflowArrangements = arranged<CallStage, JobWorkflowEvent>({
       await stage.exists();
       await stage.fail("first", "test");
     },
-    START: byItself,
-    CHILD_SEEN: byItself, // after a while
+    START: noAction,
+    CHILD_SEEN: noAction, // after a while
     CHILD_SUCCEEDED: (stage) => stage.setInner({ phase: "Succeeded" }),
     CHILD_FAILED: (stage) => stage.setInner({ phase: "Failed", reason: "ExitNonZero", message }),
     CHILD_ENDED: (stage) => stage.setInner({ phase: "Cancelled", reason: "Cancelled", message }),
@@ -163,6 +163,6 @@ export const jobWorkflowArrangements = arranged<CallStage, JobWorkflowEvent>({
       await stage.deleteChild(workflowRuns, name);
     },
     RETRY: (stage) => stage.setInner({ phase: "Failed", reason: "ExitNonZero", message }),
-    CANCEL: byItself, // triggered by the run's time limit
+    CANCEL: noAction, // triggered by the run's time limit
   },
 });

@@ -2,7 +2,7 @@ import type { AnyMachineSnapshot } from "xstate";
 import type { JobStatus, StepStatus, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { type JobEvent, restoreJob } from "#machines/job.ts";
-import { arranged, byItself, type Scene } from "./arranged.ts";
+import { arranged, noAction, type Scene } from "./arranged.ts";
 import { artifact, job, step, WorkflowStage } from "./workflow-stage.ts";
 
 const now = 1_751_803_200_000;
@@ -188,7 +188,7 @@ function followsLoss(_: AnyMachineSnapshot, event: JobEvent): JobEvent | undefin
 }
 
 const hasLimit: WorkflowRunSpec = { jobs: { build: { ...build, timeout: "30s" } } };
-const mayRepeat: WorkflowRunSpec = { jobs: { build: { ...build, timeout: "30s", retry: { attempts: 2 } } } };
+const canRetry: WorkflowRunSpec = { jobs: { build: { ...build, timeout: "30s", retry: { attempts: 2 } } } };
 
 /** A job that is retried after its first attempt fails. */
 function followsTwice(snapshot: AnyMachineSnapshot, event: JobEvent): JobEvent | undefined {
@@ -299,7 +299,7 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
     }),
     scene({
       name: "a job that may be tried again",
-      spec: mayRepeat,
+      spec: canRetry,
       events: (snapshot) => (snapshot.value === "Running" ? [steps("Failed", "Skipped"), timeOut] : events(snapshot)),
       follows: followsTwice,
     }),
@@ -316,7 +316,7 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
   arrange: {
     async READY(stage) {
       await stage.exists();
-      if (hasFirst(stage) && stage.surroundings.spec.parallelism === undefined) {
+      if (hasFirst(stage) && stage.fixture.spec.parallelism === undefined) {
         await stage.succeed("first", "test", { artifactRefs: [artifact("dist")] });
       }
     },
@@ -330,11 +330,11 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
       await stage.fail("first", "test");
     },
     async START(stage) {
-      if (stage.surroundings.spec.parallelism !== undefined) await stage.succeed("first", "test");
+      if (stage.fixture.spec.parallelism !== undefined) await stage.succeed("first", "test");
     },
     async STEPS(stage, event) {
       if (event === resumed) return stage.ask("Resume");
-      if (stage.surroundings.spec.jobs?.build?.steps?.[0]?.suspend !== undefined) return; // by itself
+      if (stage.fixture.spec.jobs?.build?.steps?.[0]?.suspend !== undefined) return; // by itself
       switch (event.steps.map(({ phase }) => phase).join(" ")) {
         case "Succeeded Running":
         case "Succeeded Suspended Waiting":
@@ -358,10 +358,10 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
           return; // by itself
       }
     },
-    STEPS_SUCCEEDED: byItself,
-    STEP_FAILED: byItself,
-    STEPS_ENDED: byItself,
-    OUTPUTS_FAILED: byItself,
+    STEPS_SUCCEEDED: noAction,
+    STEP_FAILED: noAction,
+    STEPS_ENDED: noAction,
+    OUTPUTS_FAILED: noAction,
     async WORKSPACE_LOST(stage, event) {
       if (event === lostAtGate) await stage.loseWorkspace(subject);
     },
@@ -379,10 +379,10 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
       stage.refuses = persistentWorkspaces.kind;
       await stage.deleteChild(persistentWorkspaces, await stage.workspaceName(subject));
     },
-    TIME_OUT: byItself,
-    RETRY: byItself,
-    CANCEL: byItself,
+    TIME_OUT: noAction,
+    RETRY: noAction,
+    CANCEL: noAction,
   },
 });
 
-const hasFirst = ({ surroundings }: WorkflowStage): boolean => surroundings.spec.jobs?.first !== undefined;
+const hasFirst = ({ fixture }: WorkflowStage): boolean => fixture.spec.jobs?.first !== undefined;

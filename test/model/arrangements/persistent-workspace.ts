@@ -6,7 +6,7 @@ import type { FaultRequest } from "#apiserver/index.ts";
 import { createPersistentWorkspace } from "#controllers/persistent-workspace/index.ts";
 import { type PersistentWorkspaceEvent, restorePersistentWorkspace } from "#machines/persistent-workspace.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
-import { arranged, byItself, type Scene, type Stage } from "./arranged.ts";
+import { arranged, noAction, type Scene, type Stage } from "./arranged.ts";
 import { namespace, Pool } from "./pool.ts";
 
 const name = "ws";
@@ -27,13 +27,13 @@ interface WorkspaceFixture {
 class WorkspaceStage implements Stage {
   readonly plane = new ControlPlane();
   readonly pool = new Pool(this.plane.client);
-  readonly #surroundings: WorkspaceFixture;
+  readonly #fixture: WorkspaceFixture;
   #users: string[] = [];
   #made = 0;
 
-  constructor(surroundings: WorkspaceFixture) {
-    this.#surroundings = surroundings;
-    let { loses } = surroundings;
+  constructor(fixture: WorkspaceFixture) {
+    this.#fixture = fixture;
+    let { loses } = fixture;
     this.plane.api.faults.onRequest = (request) => {
       if (!loses?.(request)) return undefined;
       loses = undefined;
@@ -48,7 +48,7 @@ class WorkspaceStage implements Stage {
   /** Creates the subject when an arrangement first needs it. */
   async exists(): Promise<void> {
     if ((await this.plane.find(persistentWorkspaces, name)) !== undefined) return;
-    const { ttlSeconds, finalizers = [] } = this.#surroundings;
+    const { ttlSeconds, finalizers = [] } = this.#fixture;
     await this.plane.create(persistentWorkspaces, {
       metadata: { name, namespace, finalizers: [keeper, ...finalizers] },
       spec: { runtime: "bash", ...(ttlSeconds !== undefined && { ttlSecondsAfterUnused: ttlSeconds }) },
@@ -121,7 +121,7 @@ function usage(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
 
 function scene(
   sceneName: string,
-  surroundings: WorkspaceFixture,
+  fixture: WorkspaceFixture,
   events: Partial<Record<string, (snapshot: AnyMachineSnapshot) => PersistentWorkspaceEvent[]>>,
   follows?: Scene<WorkspaceStage, PersistentWorkspaceEvent>["follows"],
 ): Scene<WorkspaceStage, PersistentWorkspaceEvent> {
@@ -131,7 +131,7 @@ function scene(
     events: (snapshot) => events[String(snapshot.value)]?.(snapshot) ?? [],
     ...(follows !== undefined && { follows }),
     async build() {
-      const stage = new WorkspaceStage(surroundings);
+      const stage = new WorkspaceStage(fixture);
       await stage.start();
       return stage;
     },
@@ -216,8 +216,8 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
     async POD_NOT_READY(stage) {
       await stage.pool.setReady(podName, false);
     },
-    NOT_DELETED: byItself,
-    FINALIZER_LEFT: byItself,
+    NOT_DELETED: noAction,
+    FINALIZER_LEFT: noAction,
   },
 });
 

@@ -58,7 +58,7 @@ class OperationStage implements Stage {
     this.gates.fail("execute", new InvalidExecuteRequestError("the request is invalid"));
     this.gates.open("cancel");
     if (this.request.writeFile !== undefined)
-      await this.client.say({ type: "input", id, offset: 0, end: true }, "text");
+      await this.client.sendMessage({ type: "input", id, offset: 0, end: true }, "text");
   }
 
   until(holds: () => boolean | Promise<boolean>, ms?: number): Promise<void> {
@@ -118,12 +118,12 @@ export const sessionOperationArrangements = arranged<OperationStage, Event>({
   arrange: {
     QUEUE: (stage) => stage.send(),
     START: async (stage) =>
-      void (await (stage.isSent ? stage.client.say({ type: "cancel", id: "blocker" }) : stage.send())),
+      void (await (stage.isSent ? stage.client.sendMessage({ type: "cancel", id: "blocker" }) : stage.send())),
     TRANSFER: (stage) => stage.send(),
     RESUME: (stage) => stage.session.open(),
     STARTED: (stage) => stage.gates.open("execute"),
-    STOP: async (stage) => void (await stage.client.say({ type: "cancel", id })),
+    STOP: async (stage) => void (await stage.client.sendMessage({ type: "cancel", id })),
     END: (stage) => stage.end(),
-    FORGET: async (stage) => void (await stage.client.say({ type: "acknowledge", id, seq: 1000 })),
+    FORGET: async (stage) => void (await stage.client.sendMessage({ type: "acknowledge", id, seq: 1000 })),
   },
 });

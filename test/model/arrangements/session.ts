@@ -2,7 +2,7 @@ import type { RunEndpoint } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { newSession, type SessionEvent } from "#machines/session.ts";
 import { AgentWorld } from "#test/integration/support/agent-world.ts";
-import { arranged, byItself, type Stage } from "./arranged.ts";
+import { arranged, noAction, type Stage } from "./arranged.ts";
 import { Gates } from "./gates.ts";
 import { namespace } from "./pool.ts";
 import { beginCommand } from "./session-client.ts";
@@ -78,7 +78,7 @@ export const sessionArrangements = arranged<SessionStage, SessionEvent>({
     ANNOUNCED: (stage) => stage.endpoint.resolve({ protocol: "HTTP", url: "unix:/services" }),
     DRAIN: (stage) => stage.drain(),
     // The session receives no requests.
-    EXPIRE: byItself,
+    EXPIRE: noAction,
     FINISHED: (stage) => stage.gates.open("executor.execute"),
   },
 });

@@ -4,7 +4,7 @@ import type { ActionSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { newStep } from "#machines/step.ts";
 import { restoreStepAction, type StepActionEvent, type StepActionSnapshot } from "#machines/step-action.ts";
-import { arranged, byItself, type Scene } from "./arranged.ts";
+import { arranged, noAction, type Scene } from "./arranged.ts";
 import { step, WorkflowStage } from "./workflow-stage.ts";
 
 const now = 1_751_803_200_000;
@@ -30,7 +30,7 @@ const timeOut: StepActionEvent = { type: "TIME_OUT", message, now };
 const phasesOf = (snapshot: AnyMachineSnapshot): readonly Phase[] =>
   ((snapshot as StepActionSnapshot).context.status.steps ?? []).map(({ phase }) => phase as Phase);
 
-const ranOut = (snapshot: AnyMachineSnapshot): boolean =>
+const timedOut = (snapshot: AnyMachineSnapshot): boolean =>
   (snapshot as StepActionSnapshot).context.status.reason === "Timeout";
 
 /** Returns the event that results from the Action's steps, or from a step that ends on request. */
@@ -59,7 +59,7 @@ function events(snapshot: AnyMachineSnapshot): StepActionEvent[] {
     case "Stopping":
       if (test !== "Stopping") return [];
       // If the job could run cleanup, a non-cleanup step is skipped when its turn comes.
-      return [steps("Cancelled", ranOut(snapshot) ? "Waiting" : "Skipped")];
+      return [steps("Cancelled", timedOut(snapshot) ? "Waiting" : "Skipped")];
     default:
       return [];
   }
@@ -85,12 +85,12 @@ function scene(setting: Setting): Scene<WorkflowStage, StepActionEvent> {
     events: setting.events ?? events,
     follows: setting.follows ?? follows,
     async build() {
-      const surroundings = {
+      const fixture = {
         spec,
         actions: { build: action },
         ...(setting.hasRuntime === false && { hasRuntime: false }),
       };
-      const stage = new WorkflowStage(surroundings, ({ status }) => {
+      const stage = new WorkflowStage(fixture, ({ status }) => {
         const found = status?.jobs?.build?.steps?.find(({ name }) => name === subject);
         return found?.phase ?? "Waiting";
       });
@@ -165,13 +165,13 @@ export const stepActionArrangements = arranged<WorkflowStage, StepActionEvent>({
           return; // by itself
       }
     },
-    STEPS_SUCCEEDED: byItself,
-    STEP_FAILED: byItself,
-    OUTPUTS_FAILED: byItself,
-    WORKSPACE_LOST: byItself,
-    TIME_OUT: byItself,
-    STEPS_ENDED: byItself,
-    CANCEL: byItself,
+    STEPS_SUCCEEDED: noAction,
+    STEP_FAILED: noAction,
+    OUTPUTS_FAILED: noAction,
+    WORKSPACE_LOST: noAction,
+    TIME_OUT: noAction,
+    STEPS_ENDED: noAction,
+    CANCEL: noAction,
   },
 });
 

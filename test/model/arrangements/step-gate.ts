@@ -1,7 +1,7 @@
 import type { StepSpec } from "#api/kinds/job.ts";
 import { newStep } from "#machines/step.ts";
 import { restoreStepGate, type StepGateEvent } from "#machines/step-gate.ts";
-import { arranged, byItself, type Scene } from "./arranged.ts";
+import { arranged, noAction, type Scene } from "./arranged.ts";
 import { job, step, WorkflowStage } from "./workflow-stage.ts";
 
 const now = 1_751_803_200_000;
@@ -67,6 +67,6 @@ export const stepGateArrangements = arranged<WorkflowStage, StepGateEvent>({
     async FAIL(stage, { reason }) {
       if (reason === "GateStopped") await stage.ask("Stop", { stop: { nodeFieldSelector: "name=build/test" } });
     },
-    CANCEL: byItself,
+    CANCEL: noAction,
   },
 });

@@ -3,7 +3,7 @@ import type { StepStatus, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { runs } from "#api/resources.ts";
 import { newStep, restoreStep, type StepEvent } from "#machines/step.ts";
 import { resultOutput } from "#workflows/github/contract.ts";
-import { arranged, byItself, type Scene } from "./arranged.ts";
+import { arranged, noAction, type Scene } from "./arranged.ts";
 import { namespace } from "./pool.ts";
 import { job, step, type WorkflowFixture, WorkflowStage } from "./workflow-stage.ts";
 
@@ -164,11 +164,16 @@ export const stepArrangements = arranged<StepStage, StepEvent>({
       await stage.exists();
       await stage.fail("build", "test");
     },
-    async CHILD_SEEN(stage, { reason, message: says }) {
+    async CHILD_SEEN(stage, { reason, message: childMessage }) {
       const name = await stage.runName();
       // Either the Run is observed again, or it still exists after a while.
       if (reason === undefined) await touch(stage, name);
-      else await stage.setRun("build", stage.subjectStep, { phase: "Pending", reason, ...(says && { message: says }) });
+      else
+        await stage.setRun("build", stage.subjectStep, {
+          phase: "Pending",
+          reason,
+          ...(childMessage && { message: childMessage }),
+        });
     },
     CHILD_SUCCEEDED: (stage) => stage.succeed("build", stage.subjectStep),
     CHILD_SKIPPED: (stage) =>
@@ -187,7 +192,7 @@ export const stepArrangements = arranged<StepStage, StepEvent>({
       await stage.deleteChild(runs, name);
     },
     REPLACE: (stage) => stage.loseWorkspace("build"),
-    CANCEL: byItself, // triggered by its time limit
+    CANCEL: noAction, // triggered by its time limit
   },
 });
 

@@ -2,7 +2,7 @@ import type { AnyMachineSnapshot } from "xstate";
 import type { JobStatus, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { persistentWorkspaces, workflows } from "#api/resources.ts";
 import { restoreWorkflowRun, type WorkflowRunEvent } from "#machines/workflow-run.ts";
-import { arranged, byItself, type Scene } from "./arranged.ts";
+import { arranged, noAction, type Scene } from "./arranged.ts";
 import { namespace } from "./pool.ts";
 import { job, step, type WorkflowFixture, WorkflowStage } from "./workflow-stage.ts";
 
@@ -71,15 +71,15 @@ const phaseOf = (snapshot: AnyMachineSnapshot, id = "build"): string | undefined
 const statusOf = (snapshot: AnyMachineSnapshot) => (snapshot as ReturnType<typeof restoreWorkflowRun>).context.status;
 
 /** Returns the run's workspace condition, which is absent, shows that a job is waiting, or shows that no job waits any more. */
-const placesOf = (snapshot: AnyMachineSnapshot): string | undefined =>
+const workspaceReadyOf = (snapshot: AnyMachineSnapshot): string | undefined =>
   (snapshot as ReturnType<typeof restoreWorkflowRun>).context.status.conditions?.find(
     ({ type }) => type === "WorkspaceReady",
   )?.status;
 
 /** A workspace that was found is never given up. */
-function places(snapshot: AnyMachineSnapshot): WorkflowRunEvent[] {
-  const said = placesOf(snapshot);
-  return said === undefined ? [waits] : said === "False" ? [ready] : [];
+function workspaceEvents(snapshot: AnyMachineSnapshot): WorkflowRunEvent[] {
+  const reported = workspaceReadyOf(snapshot);
+  return reported === undefined ? [waits] : reported === "False" ? [ready] : [];
 }
 
 /** Returns the event that results from the jobs, or from the first job of a run that has just started. */
@@ -136,11 +136,19 @@ function events(first: readonly WorkflowRunEvent[], snapshot: AnyMachineSnapshot
     case "Pending":
       return [...first];
     case "Running":
-      return [at("Succeeded"), at("Failed"), timeOut, stop, terminate, ...places(snapshot), ...marks(snapshot)];
+      return [
+        at("Succeeded"),
+        at("Failed"),
+        timeOut,
+        stop,
+        terminate,
+        ...workspaceEvents(snapshot),
+        ...marks(snapshot),
+      ];
     case "Suspended":
       // Jobs that finished in the meantime would count on resuming. Here, the run is stopped instead.
       if (phaseOf(snapshot) !== "Running") return [timeOut, stop, terminate];
-      return [at("Succeeded"), timeOut, stop, terminate, ...places(snapshot), ...marks(snapshot)];
+      return [at("Succeeded"), timeOut, stop, terminate, ...workspaceEvents(snapshot), ...marks(snapshot)];
     case "Stopping":
       return [
         at("Cancelled"),
@@ -159,7 +167,7 @@ function events(first: readonly WorkflowRunEvent[], snapshot: AnyMachineSnapshot
 function scene(
   name: string,
   first: readonly WorkflowRunEvent[],
-  surroundings: WorkflowFixture,
+  fixture: WorkflowFixture,
   change: Partial<Scene<WorkflowStage, WorkflowRunEvent>> = {},
 ): Scene<WorkflowStage, WorkflowRunEvent> {
   return {
@@ -168,7 +176,7 @@ function scene(
     events: (snapshot) => events(first, snapshot),
     follows,
     async build() {
-      const stage = new WorkflowStage(surroundings, ({ status }) => status?.phase ?? "Pending");
+      const stage = new WorkflowStage(fixture, ({ status }) => status?.phase ?? "Pending");
       await stage.start();
       return stage;
     },
@@ -228,7 +236,7 @@ export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>
           if (snapshot.value === "Running") return [stop];
           if (snapshot.value !== "Stopping") return [];
           return phaseOf(snapshot) === "Running"
-            ? [at("Succeeded"), timeOut, ...escalation(snapshot), ...places(snapshot)]
+            ? [at("Succeeded"), timeOut, ...escalation(snapshot), ...workspaceEvents(snapshot)]
             : [at("Cancelled")];
         },
         follows: (snapshot, event) => {
@@ -294,7 +302,7 @@ export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>
   ],
   arrange: {
     async FREEZE(stage) {
-      const { outputs } = stage.surroundings;
+      const { outputs } = stage.fixture;
       const spec = outputs === undefined ? { jobs } : { jobs, outputs };
       await stage.plane.create(workflows, { metadata: { name: "build", namespace }, spec });
       await stage.exists();
@@ -325,10 +333,10 @@ export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>
       await stage.setSuspend(false);
     },
     RETRY: (stage) => stage.ask("Retry", { retry: { restartSuccessful: true, nodeFieldSelector: "job=build" } }),
-    RECORD_ACTIONS: byItself,
-    FORGET_ACTIONS: byItself,
+    RECORD_ACTIONS: noAction,
+    FORGET_ACTIONS: noAction,
     async JOBS(stage, event) {
-      if (stage.surroundings.comesWithAction) {
+      if (stage.fixture.comesWithAction) {
         if (event.jobs.first?.phase === "Succeeded") return stage.together("first");
         return event.jobs.build?.phase === "Succeeded" ? stage.together("build") : undefined;
       }
@@ -350,11 +358,11 @@ export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>
           return;
       }
     },
-    JOBS_SUCCEEDED: byItself,
-    OUTPUTS_FAILED: byItself,
-    JOB_FAILED: byItself,
-    JOBS_ENDED: byItself,
-    TIME_OUT: byItself,
+    JOBS_SUCCEEDED: noAction,
+    OUTPUTS_FAILED: noAction,
+    JOB_FAILED: noAction,
+    JOBS_ENDED: noAction,
+    TIME_OUT: noAction,
     WORKSPACE_WAITS: (stage) =>
       stage.setWorkspace("build", { phase: "Pending", reason: "NoReadyRuntimePods", message: "no Pod is ready" }),
     WORKSPACE_READY: (stage) => stage.setWorkspace("build", { phase: "Bound", boundPod: "p", boundPodUID: "u" }),

@@ -55,7 +55,7 @@ function stepIn({ steps }: JobStatus, path: string): StepStatus | undefined {
 export class WorkflowStage implements Stage {
   readonly plane: ControlPlane;
   readonly pool: Pool;
-  readonly surroundings: WorkflowFixture;
+  readonly fixture: WorkflowFixture;
   /** Selects the requests to drop from now on. */
   loses: (request: FaultRequest) => boolean;
   /** The kind of children to reject from now on. */
@@ -63,9 +63,9 @@ export class WorkflowStage implements Stage {
   readonly #stateOf: (run: WorkflowRun) => string | undefined;
   #asked = 0;
 
-  constructor(surroundings: WorkflowFixture, stateOf: (run: WorkflowRun) => string | undefined) {
-    const { loses = () => false, refuses } = surroundings;
-    this.surroundings = surroundings;
+  constructor(fixture: WorkflowFixture, stateOf: (run: WorkflowRun) => string | undefined) {
+    const { loses = () => false, refuses } = fixture;
+    this.fixture = fixture;
     this.loses = loses;
     this.refuses = refuses;
     this.#stateOf = stateOf;
@@ -81,12 +81,12 @@ export class WorkflowStage implements Stage {
   }
 
   async start(): Promise<void> {
-    if (this.surroundings.hasRuntime !== false) {
+    if (this.fixture.hasRuntime !== false) {
       await this.pool.createRuntime({
         artifactStore: { driver: "Filesystem", filesystem: { volumeClaimName: "store" } },
       });
     }
-    const { workflows: flows = {}, actions: steps = {} } = this.surroundings;
+    const { workflows: flows = {}, actions: steps = {} } = this.fixture;
     for (const [name, spec] of Object.entries(flows)) {
       await this.plane.create(workflows, { metadata: { name, namespace }, spec });
     }
@@ -101,7 +101,7 @@ export class WorkflowStage implements Stage {
   /** Creates the subject when an arrangement first needs it. */
   async exists(): Promise<void> {
     if ((await this.read()) !== undefined) return;
-    await this.plane.create(workflowRuns, { metadata: { name: runName, namespace }, spec: this.surroundings.spec });
+    await this.plane.create(workflowRuns, { metadata: { name: runName, namespace }, spec: this.fixture.spec });
   }
 
   read(): Promise<WorkflowRun | undefined> {

@@ -1,7 +1,7 @@
 import { always, claims, field, has, type Move, type Oracle, type Status } from "./oracle.ts";
 
 /** States in which a process of the attempt may be running. */
-const atWork = ["Starting", "Executing"];
+const active = ["Starting", "Executing"];
 
 /** The work in progress in each state. It is started only on entering the state. */
 const work: Readonly<Record<string, string>> = {
@@ -37,7 +37,7 @@ const limited = [...interruptible, "TIMEOUT", "FAILED"];
 
 export const attemptOracle: Oracle = {
   terminal: ["Done"],
-  heeds: {
+  handles: {
     Assigned: always("ADMIT", "REFUSE", "RESUME", ...interruptible),
     // All other requests wait for the response to the claim.
     Claiming: always("CLAIMED", "FENCED"),
@@ -65,7 +65,7 @@ export const attemptOracle: Oracle = {
       field(event, "artifacts") === 0 || before.phase === "Salvaging" ? "Reporting" : "Uploading",
     ],
     UPLOADED: ["Reporting"],
-    FAILED: ({ before }) => [atWork.includes(before.phase) ? "Killing" : "Reporting"],
+    FAILED: ({ before }) => [active.includes(before.phase) ? "Killing" : "Reporting"],
     TIMEOUT: ["Killing"],
     CANCEL: ({ before }) => [before.phase === "Assigned" ? "Reporting" : "Killing"],
     FENCED: fenced,
@@ -86,7 +86,7 @@ export const attemptOracle: Oracle = {
       "the program is started only from Staging": !effects.includes("start") || before.phase === "Staging",
       "it is claimed once": !effects.includes("claim") || before.phase === "Assigned",
       "only an exit or a completed kill leads from a process to a report":
-        (!reports && after.phase !== "Salvaging") || !atWork.includes(before.phase) || event.type === "EXIT",
+        (!reports && after.phase !== "Salvaging") || !active.includes(before.phase) || event.type === "EXIT",
       "what becomes of outputs changes no end":
         before.phase !== "Salvaging" ||
         !reports ||

@@ -1,11 +1,11 @@
-import { always, claims, field, type Oracle, saysSame } from "./oracle.ts";
+import { always, claims, field, isSameMessage, type Oracle } from "./oracle.ts";
 
 export const concurrencyOracle: Oracle = {
   terminal: ["Cancelling", "Cancelled"],
-  heeds: {
+  handles: {
     Pending: {
       ...always("PROCEED", "SUPERSEDE"),
-      WAIT: (before, event) => !saysSame(before.message, field(event, "message")),
+      WAIT: (before, event) => !isSameMessage(before.message, field(event, "message")),
     },
     InProgress: always("SUPERSEDE"),
   },
@@ -21,6 +21,8 @@ export const concurrencyOracle: Oracle = {
       "it stays in its group, with its age": after.group === before.group && after.joinTime === before.joinTime,
       "who is in progress waits for nobody": after.phase !== "InProgress" || after.message === undefined,
       "it says who took its place":
-        event.type !== "SUPERSEDE" || before.phase === after.phase || saysSame(after.message, field(event, "message")),
+        event.type !== "SUPERSEDE" ||
+        before.phase === after.phase ||
+        isSameMessage(after.message, field(event, "message")),
     }),
 };

@@ -18,13 +18,13 @@ export interface Move {
 }
 
 /** Whether an event affects a status, either always or when the predicate holds. */
-export type Heed = true | ((before: Status, event: { readonly type: string }) => boolean);
+export type HandlesEvent = true | ((before: Status, event: { readonly type: string }) => boolean);
 
 export interface Oracle {
   /** Terminal phases. */
   readonly terminal: readonly string[];
   /** The events that each phase handles. All other events change nothing and have no effects. */
-  readonly heeds: Readonly<Record<string, Readonly<Record<string, Heed>>>>;
+  readonly handles: Readonly<Record<string, Readonly<Record<string, HandlesEvent>>>>;
   /**
    * The phases that each event may lead to, where `stays` means the previous phase. A function if it depends on more than the
    * event.
@@ -46,9 +46,9 @@ export function wrongEnd({ leadsTo }: Oracle, move: Move): string[] {
 }
 
 /** Reports whether the event must be handled in this status, independently of the statechart. */
-export function mustTake({ heeds }: Oracle, before: Status, event: { readonly type: string }): boolean {
-  const heed = heeds[before.phase]?.[event.type];
-  return typeof heed === "function" ? heed(before, event) : heed === true;
+export function mustTake({ handles }: Oracle, before: Status, event: { readonly type: string }): boolean {
+  const handler = handles[before.phase]?.[event.type];
+  return typeof handler === "function" ? handler(before, event) : handler === true;
 }
 
 /** Declares events that are always handled. */
@@ -57,7 +57,7 @@ export function always(...events: readonly string[]): Readonly<Record<string, tr
 }
 
 /** Reports whether a stored message matches a new one, allowing for truncation. */
-export function saysSame(stored: unknown, message: unknown): boolean {
+export function isSameMessage(stored: unknown, message: unknown): boolean {
   if (stored === message) return true;
   if (typeof stored !== "string" || typeof message !== "string" || message.length <= 4096) return false;
   return stored.endsWith("…") && message.startsWith(stored.slice(0, -1));
@@ -134,7 +134,7 @@ export function finished(oracle: Pick<Oracle, "terminal">, { after }: Move, succ
 }
 
 /** Every ending reports the outputs, whatever the result. Only a new attempt, which has none, otherwise changes them. */
-export function tellsOutputs({ before, after, event }: Move): boolean {
+export function reportsOutputs({ before, after, event }: Move): boolean {
   const isEnd = before.phase !== after.phase && ["Succeeded", "Failed", "Cancelled"].includes(after.phase);
   const same = (one: unknown, other: unknown) => JSON.stringify(one ?? {}) === JSON.stringify(other ?? {});
   return isEnd

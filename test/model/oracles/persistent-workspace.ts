@@ -5,18 +5,18 @@ import {
   common,
   condition,
   field,
-  type Heed,
+  type HandlesEvent,
   has,
+  isSameMessage,
   number,
   type Oracle,
   type Status,
-  saysSame,
 } from "./oracle.ts";
 
 const terminal = ["Lost"];
 const time = (value: unknown) => (typeof value === "string" ? (parseTime(value) ?? 0) : 0);
 
-const usage: Readonly<Record<string, Heed>> = {
+const usage: Readonly<Record<string, HandlesEvent>> = {
   USE: (before, event) => before.activeRuns !== field(event, "activeRuns"),
   UNUSED: (before, event) =>
     number(before.activeRuns) > 0 || time(field(event, "lastUsedTime")) > time(before.lastUsedTime),
@@ -26,26 +26,38 @@ const usage: Readonly<Record<string, Heed>> = {
 const usageFields = ["activeRuns", "lastUsedTime", "conditions"];
 
 /** Reports whether the condition would change. */
-function isNews(before: Status, type: string, says: { status: string; reason: unknown; message?: unknown }): boolean {
+function conditionChanged(
+  before: Status,
+  type: string,
+  expected: { status: string; reason: unknown; message?: unknown },
+): boolean {
   const old = condition(before, type);
-  const isSaid = old?.status === says.status && old.reason === says.reason;
-  return !isSaid || (says.message !== undefined && !saysSame(old.message, says.message));
+  const isRecorded = old?.status === expected.status && old.reason === expected.reason;
+  return !isRecorded || (expected.message !== undefined && !isSameMessage(old.message, expected.message));
 }
 
 export const persistentWorkspaceOracle: Oracle = {
   terminal,
-  heeds: {
+  handles: {
     Pending: {
       ...always("BIND", "RELEASE"),
       WAIT: (before, event) =>
-        isNews(before, "Bound", { status: "False", reason: field(event, "reason"), message: field(event, "message") }),
+        conditionChanged(before, "Bound", {
+          status: "False",
+          reason: field(event, "reason"),
+          message: field(event, "message"),
+        }),
     },
     Bound: {
       ...always("LOSE", "RELEASE"),
       ...usage,
-      POD_READY: (before) => isNews(before, "PodReady", { status: "True", reason: "PodReady" }),
+      POD_READY: (before) => conditionChanged(before, "PodReady", { status: "True", reason: "PodReady" }),
       POD_NOT_READY: (before, event) =>
-        isNews(before, "PodReady", { status: "False", reason: "PodNotReady", message: field(event, "message") }),
+        conditionChanged(before, "PodReady", {
+          status: "False",
+          reason: "PodNotReady",
+          message: field(event, "message"),
+        }),
     },
     Released: {
       ...always("LOSE", "NOT_DELETED"),

@@ -8,11 +8,11 @@ import {
   field,
   finished,
   has,
+  isSameMessage,
   type Move,
   number,
   type Oracle,
   type Status,
-  saysSame,
 } from "./oracle.ts";
 
 const podReasons = ["PodDeleted", "PodEvicted", "NodeLost", "RuntimeDeleted"];
@@ -60,11 +60,11 @@ const dueTime = ({ nextAttemptTime }: Status) =>
 
 export const runOracle: Oracle = {
   terminal,
-  heeds: {
+  handles: {
     Pending: {
       ...always("CANCEL", "INVALID"),
       WAIT: (before, event) =>
-        before.reason !== field(event, "reason") || !saysSame(before.message, field(event, "message")),
+        before.reason !== field(event, "reason") || !isSameMessage(before.message, field(event, "message")),
       ASSIGN: (before, event) => number(field(event, "now")) >= dueTime(before),
       RUNTIME_DELETED: (before) => number(before.assignmentEpoch) > 0,
     },

@@ -22,7 +22,7 @@ function requiredEffects({ before, event, after }: Move): string[] {
 
 export const sessionOperationOracle: Oracle = {
   terminal: ["Forgotten"],
-  heeds: {
+  handles: {
     // The agent leaves this state before it reads the client's next message, so no STOP can arrive here.
     Accepted: always("QUEUE", "START", "TRANSFER", "RESUME"),
     Queued: always("START", "STOP"),

@@ -5,7 +5,7 @@ const orders: Readonly<Record<string, string>> = { Draining: "finalize", Drained
 
 export const sessionOracle: Oracle = {
   terminal: ["Drained", "Expired"],
-  heeds: {
+  handles: {
     // All other requests wait until clients can find the session.
     Opening: always("ANNOUNCED"),
     Open: always("DRAIN", "EXPIRE"),

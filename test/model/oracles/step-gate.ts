@@ -4,7 +4,7 @@ const terminal = ["Succeeded", "Failed", "Cancelled", "Skipped"];
 
 export const stepGateOracle: Oracle = {
   terminal,
-  heeds: { Waiting: always("START", "CANNOT_START", "SKIP"), Suspended: always("RESUME", "FAIL", "CANCEL") },
+  handles: { Waiting: always("START", "CANNOT_START", "SKIP"), Suspended: always("RESUME", "FAIL", "CANCEL") },
   leadsTo: {
     START: ["Suspended"],
     CANNOT_START: ["Failed"],

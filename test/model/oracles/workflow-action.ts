@@ -4,7 +4,7 @@ const terminal = ["Succeeded", "Failed"];
 
 export const workflowActionOracle: Oracle = {
   terminal,
-  heeds: { Pending: always("APPLY", "REFUSE") },
+  handles: { Pending: always("APPLY", "REFUSE") },
   leadsTo: { APPLY: ["Succeeded"], REFUSE: ["Failed"] },
   writersOf: () => ["controller"],
   check: (move) =>

@@ -8,8 +8,8 @@ import {
   type Move,
   number,
   type Oracle,
+  reportsOutputs,
   type Status,
-  tellsOutputs,
 } from "./oracle.ts";
 
 const ends = ["Succeeded", "Failed", "Cancelled", "Skipped"];
@@ -25,7 +25,7 @@ const group = (move: Move): Record<string, boolean> => {
   return {
     ...common({ terminal: ends }, move),
     "only a failure is passed over": !has(after, "continued") || after.phase === "Failed",
-    "outputs are told with the end": tellsOutputs(move),
+    "outputs are told with the end": reportsOutputs(move),
     "a skipped one never began": after.phase !== "Skipped" || !has(after, "startTime"),
     "an end without success has a reason and a message":
       !hasEnded(after) || after.phase === "Succeeded" || (has(after, "reason") && has(after, "message")),
@@ -34,7 +34,7 @@ const group = (move: Move): Record<string, boolean> => {
 
 export const jobMatrixOracle: Oracle = {
   terminal: ends,
-  heeds: {
+  handles: {
     Waiting: always("EXPAND", "CANNOT_START", "SKIP"),
     Running: always("INSTANCES_SUCCEEDED", "INSTANCE_FAILED", "INSTANCES_CANCELLED"),
   },
@@ -60,7 +60,7 @@ const hasNames = (status: Status) => number(status.collision) < 100;
 
 export const jobWorkflowOracle: Oracle = {
   terminal: ends,
-  heeds: {
+  handles: {
     Waiting: always("READY", "CANNOT_START", "SKIP"),
     Queued: always("START", "SKIP"),
     Running: {
@@ -105,7 +105,7 @@ const allEnded = (before: Status) => stepsOf(before).every(hasEnded);
 
 export const stepActionOracle: Oracle = {
   terminal: ends,
-  heeds: {
+  handles: {
     Waiting: always("START", "CANNOT_START", "SKIP"),
     Running: {
       ...always("TIME_OUT", "CANCEL"),

@@ -6,14 +6,14 @@ import {
   condition,
   field,
   finished,
-  type Heed,
+  type HandlesEvent,
   has,
+  isSameMessage,
   type Move,
   number,
   type Oracle,
+  reportsOutputs,
   type Status,
-  saysSame,
-  tellsOutputs,
 } from "./oracle.ts";
 
 const ends = ["Succeeded", "Failed", "Cancelled", "Skipped"];
@@ -33,7 +33,7 @@ const differs = (a: unknown, b: unknown) => stableJson(a) !== stableJson(b);
 
 export const stepOracle: Oracle = {
   terminal: ends,
-  heeds: {
+  handles: {
     Waiting: always("START", "CANNOT_START", "SKIP"),
     Running: {
       ...always("CHILD_SUCCEEDED", "CHILD_FAILED", "CHILD_CANCELLED", "CHILD_SKIPPED", "CHILD_MISSING"),
@@ -41,7 +41,7 @@ export const stepOracle: Oracle = {
       CHILD_SEEN: (before, event) =>
         !has(before, "startTime") ||
         before.reason !== field(event, "reason") ||
-        !saysSame(before.message, field(event, "message")) ||
+        !isSameMessage(before.message, field(event, "message")) ||
         number(field(event, "attempt") ?? before.attempt) !== number(before.attempt),
     },
     Stopping: always("CHILD_SUCCEEDED", "CHILD_FAILED", "CHILD_CANCELLED", "CHILD_SKIPPED", "CHILD_MISSING", "CANCEL"),
@@ -82,7 +82,7 @@ export const stepOracle: Oracle = {
         after.phase !== "Skipped" || has(after, "runName") === (move.event.type === "CHILD_SKIPPED"),
       "an end without success has a reason":
         !ends.includes(after.phase) || after.phase === "Succeeded" || has(after, "reason"),
-      "outputs are told with the end": tellsOutputs(move),
+      "outputs are told with the end": reportsOutputs(move),
       "only a failure is passed over": !has(after, "continued") || after.phase === "Failed",
     });
   },
@@ -103,7 +103,7 @@ const isAsked = (job: Status) =>
   ["TimedOut", "Stopped", "Terminated", "InstanceFailed", "Superseded"].includes(String(job.reason));
 
 /** Only a failed attempt may be repeated. An attempt that its parent cancelled has not failed. */
-const mayRepeat = (before: Status) => !isAsked(before) && !stepsOf(before).some(isActive);
+const canRetry = (before: Status) => !isAsked(before) && !stepsOf(before).some(isActive);
 
 const isUntouched = (step: Status): boolean =>
   step.phase === "Skipped" || (!hasEnded(step) && stepsOf(step).every(isUntouched));
@@ -120,12 +120,12 @@ const isBetweenSteps = (before: Status) =>
 
 export const jobOracle: Oracle = {
   terminal: ends,
-  heeds: {
+  handles: {
     Waiting: always("READY", "CANNOT_START", "SKIP"),
     Queued: always("START", "SKIP", "REPLACE_WORKSPACE", "WORKSPACE_MISSING", "NAME_TAKEN", "WORKSPACE_REFUSED"),
     Running: {
       ...always("WORKSPACE_REFUSED", "CANCEL", "TIME_OUT"),
-      RETRY: mayRepeat,
+      RETRY: canRetry,
       STEPS: stepsDiffer,
       STEPS_SUCCEEDED: allEndedWell,
       OUTPUTS_FAILED: allEndedWell,
@@ -136,7 +136,7 @@ export const jobOracle: Oracle = {
       NAME_TAKEN: nothingEnded,
     },
     Suspended: { ...always("CANCEL", "TIME_OUT", "WORKSPACE_LOST"), STEPS: stepsDiffer },
-    Stopping: { STEPS: stepsDiffer, STEPS_ENDED: (before) => !stepsOf(before).some(isActive), RETRY: mayRepeat },
+    Stopping: { STEPS: stepsDiffer, STEPS_ENDED: (before) => !stepsOf(before).some(isActive), RETRY: canRetry },
   },
   leadsTo: {
     READY: ["Queued"],
@@ -195,7 +195,7 @@ export const jobOracle: Oracle = {
       "a skipped job never began": after.phase !== "Skipped" || !has(after, "startTime"),
       "an end without success has a reason and a message":
         !isEnd || after.phase === "Succeeded" || (has(after, "reason") && has(after, "message")),
-      "outputs are told with the end": tellsOutputs(move),
+      "outputs are told with the end": reportsOutputs(move),
       "only a failure is passed over": !has(after, "continued") || after.phase === "Failed",
     });
   },
@@ -203,15 +203,15 @@ export const jobOracle: Oracle = {
 
 const records = (status: Status) => (status.appliedActions ?? []) as readonly { readonly uid: string }[];
 const severity = (status: Status) => ["Stop", "Terminate"].indexOf(String(status.shutdown)) + 1;
-const isKnown: Heed = (before, event) =>
+const isKnown: HandlesEvent = (before, event) =>
   records(before).some(({ uid }) => (field(event, "uids") as readonly string[]).includes(uid));
 const recording = { RECORD_ACTIONS: true, FORGET_ACTIONS: isKnown } as const;
 
-const jobsDiffer: Heed = (before, event) =>
+const jobsDiffer: HandlesEvent = (before, event) =>
   differs(before.jobs ?? {}, field(event, "jobs")) ||
   differs(before.concurrency ?? [], field(event, "concurrency") ?? []);
 const allJobsEnded = (before: Status) => jobsOf(before).every(hasEnded);
-const places = (before: Status) => condition(before, "WorkspaceReady");
+const workspaceReady = (before: Status) => condition(before, "WorkspaceReady");
 
 const isGoing = (status: Status) => status.phase === "Running" || status.phase === "Suspended";
 const isSuspended = (status: Status) => status.suspended === true;
@@ -222,14 +222,15 @@ const specMarks = {
 /** Repeating a mark that changes no behaviour has no effect. */
 const marks = { SUSPEND: (before: Status) => !isSuspended(before), RESUME: isSuspended } as const;
 
-const placesChange: Readonly<Record<string, Heed>> = {
+const workspaceChanges: Readonly<Record<string, HandlesEvent>> = {
   WORKSPACE_WAITS: (before, event) =>
-    places(before)?.status !== "False" || !saysSame(places(before)?.message, field(event, "message")),
-  WORKSPACE_READY: (before) => places(before)?.status === "False",
+    workspaceReady(before)?.status !== "False" ||
+    !isSameMessage(workspaceReady(before)?.message, field(event, "message")),
+  WORKSPACE_READY: (before) => workspaceReady(before)?.status === "False",
 };
 
 /** The events that apply while jobs are running, whether or not the run is suspended. */
-const going: Readonly<Record<string, Heed>> = { JOBS: jobsDiffer, TIME_OUT: true, ...placesChange };
+const going: Readonly<Record<string, HandlesEvent>> = { JOBS: jobsDiffer, TIME_OUT: true, ...workspaceChanges };
 
 /** The run ends immediately if no job is running. */
 const endsWithJobs = ({ before }: Move) => [
@@ -238,7 +239,7 @@ const endsWithJobs = ({ before }: Move) => [
 
 export const workflowRunOracle: Oracle = {
   terminal: runEnds,
-  heeds: {
+  handles: {
     Pending: { ...always("FREEZE", "START", "INVALID", "STOP", "TERMINATE"), ...specMarks, ...marks, ...recording },
     Running: {
       ...always("STOP", "TERMINATE", "SUSPEND"),
@@ -254,7 +255,7 @@ export const workflowRunOracle: Oracle = {
       ...specMarks,
       ...marks,
       ...recording,
-      ...placesChange,
+      ...workspaceChanges,
       JOBS: jobsDiffer,
       JOBS_ENDED: (before) => jobsOf(before).every(hasEnded),
       STOP: (before) => !has(before, "shutdown"),
@@ -304,7 +305,7 @@ export const workflowRunOracle: Oracle = {
       "no job outlives its run": !isEnd || jobs.every(hasEnded),
       "a run succeeds only by its jobs": after.phase !== "Succeeded" || (jobs.length > 0 && jobs.every(endedWell)),
       "progress counts the jobs that ended": !has(after, "jobs") || after.progress === `${ended}/${counted.length}`,
-      "outputs are told with the end": tellsOutputs(move),
+      "outputs are told with the end": reportsOutputs(move),
       "attempts count from 1": !has(after, "jobs") || number(after.attempt) >= 1,
       "a run that is stopping says why": after.phase !== "Stopping" || has(after, "reason"),
       "Suspended is the mark of a run that goes on":

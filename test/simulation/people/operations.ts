@@ -30,7 +30,7 @@ export class Operations {
 
   begin(): void {
     const { clock, faults } = this.#world;
-    clock.after(this.#person.dice.around(meanPauseMs), () => {
+    clock.after(this.#person.dice.withMean(meanPauseMs), () => {
       if (!faults.active || this.#done >= this.#limit) return;
       this.#done++;
       void work[this.#person.dice.weighted(deeds)](this.#person).then(() => this.begin());

@@ -71,7 +71,7 @@ export class Workload {
 
   #next(): void {
     const { clock, faults } = this.#world;
-    clock.after(this.#person.dice.around(meanPauseMs), () => {
+    clock.after(this.#person.dice.withMean(meanPauseMs), () => {
       if (!faults.active || this.#done >= this.#limit) return;
       this.#done++;
       void this.#do(this.#person.dice.weighted(deeds)).then(() => this.#next());

@@ -43,14 +43,15 @@ export function actionRules(world: World, report: Report): Rule {
   function checkRecord(subject: string, { metadata }: WorkflowRun, record: AppliedAction): void {
     const { uid, name } = record;
     const action = asked.get(uid);
-    const says = `${name} ${record.action} ${record.outcome} ${record.reason ?? ""}`;
-    if (records.has(uid)) report("an action is applied once", subject, says);
+    const description = `${name} ${record.action} ${record.outcome} ${record.reason ?? ""}`;
+    if (records.has(uid)) report("an action is applied once", subject, description);
     records.set(uid, record);
     const phase = action?.status?.phase ?? "Pending";
-    if (phase !== "Pending") report("what is answered is not applied any more", subject, `${says}, and it is ${phase}`);
+    if (phase !== "Pending")
+      report("what is answered is not applied any more", subject, `${description}, and it is ${phase}`);
     const { workflowRef, action: verb } = action?.spec ?? {};
     const isMeant = workflowRef?.name === metadata.name && (workflowRef.uid ?? metadata.uid) === metadata.uid;
-    if (!isMeant || verb !== record.action) report("an action is applied to its target", subject, says);
+    if (!isMeant || verb !== record.action) report("an action is applied to its target", subject, description);
   }
 
   /** Checks that the run reflects the last action. */
@@ -89,8 +90,9 @@ export function actionRules(world: World, report: Report): Rule {
     // The record is deleted along with the action's target.
     if (reason === "WorkflowNotFound" && !isTarget) return;
     if (record !== undefined) {
-      const told = phase === record.outcome && (phase === "Succeeded" || reason === record.reason);
-      if (!told) report("an action is told what its record says", subject, `${phase} ${reason}, not ${record.outcome}`);
+      const matches = phase === record.outcome && (phase === "Succeeded" || reason === record.reason);
+      if (!matches)
+        report("an action is told what its record says", subject, `${phase} ${reason}, not ${record.outcome}`);
       return;
     }
     if (phase === "Succeeded" && !repeatable.includes(spec.action))
@@ -131,9 +133,9 @@ function effects({ status, metadata }: WorkflowRun, old: WorkflowRunStatus | und
   const found: Effect[] = [];
   const isAgain = (status.attempt ?? 1) > (old?.attempt ?? 1);
   if (isAgain) return [{ what: `attempt ${status.attempt}`, by: ["Retry"] }];
-  const specSays = status.observedSpecSuspend !== old?.observedSpecSuspend;
-  if (status.suspended && !old?.suspended && !specSays) found.push({ what: "suspended", by: ["Suspend"] });
-  if (!status.suspended && old?.suspended && !specSays) found.push({ what: "resumed", by: ["Resume"] });
+  const specChanged = status.observedSpecSuspend !== old?.observedSpecSuspend;
+  if (status.suspended && !old?.suspended && !specChanged) found.push({ what: "suspended", by: ["Suspend"] });
+  if (!status.suspended && old?.suspended && !specChanged) found.push({ what: "resumed", by: ["Resume"] });
   const { shutdown } = status;
   // A child run ends with its parent, and a run in a concurrency group ends when a later run supersedes it.
   const isSuperseded =
@@ -141,10 +143,10 @@ function effects({ status, metadata }: WorkflowRun, old: WorkflowRunStatus | und
     // A run that ended in the same write has left its group, and may report a timeout.
     (hasEnded(status.phase) &&
       [status, ...Object.values(status.jobs ?? {})].some(({ message }) => /superseded by /.test(message ?? "")));
-  const mayEndByItself = metadata.ownerReferences !== undefined || isSuperseded;
+  const mayEndUnprompted = metadata.ownerReferences !== undefined || isSuperseded;
   if (
     shutdown !== undefined &&
-    !mayEndByItself &&
+    !mayEndUnprompted &&
     shutdown !== old?.shutdown &&
     status.observedSpecShutdown !== shutdown
   )

@@ -85,10 +85,10 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
         report("a Run ends after its processes", subject, `${reason}, but attempt ${attempt} runs on ${pod.name}`);
     }
     const exit = exits.get(executionKey(id));
-    const told = `${JSON.stringify(exit)}, and the Run says ${status.phase} ${reason} ${status.exitCode}`;
+    const description = `${JSON.stringify(exit)}, and the Run says ${status.phase} ${reason} ${status.exitCode}`;
     if (status.phase === "Succeeded") {
       if (exit?.cause !== "exited" || exit.exitCode !== 0)
-        report("Succeeded means that the program exited with 0", subject, told);
+        report("Succeeded means that the program exited with 0", subject, description);
       const script = scripts.get(executionKey(id));
       const names = (status.artifactRefs ?? []).map(({ name }) => name).sort();
       if (!jsonEqual(names, [...(script?.artifacts ?? [])].sort())) {
@@ -97,14 +97,15 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
     }
     checkOutputs(status, subject, executionKey(id));
     if (reason === "ExitNonZero" && (exit === undefined || exit.exitCode === 0)) {
-      report("ExitNonZero means another exit code than 0", subject, told);
+      report("ExitNonZero means another exit code than 0", subject, description);
     }
     if (status.phase === "Cancelled" && run.spec.termination === undefined) {
-      report("only what was asked to end is cancelled", subject, told);
+      report("only what was asked to end is cancelled", subject, description);
     }
-    if (reason === "Timeout" && run.spec.timeout === undefined) report("only a limit can be exceeded", subject, told);
+    if (reason === "Timeout" && run.spec.timeout === undefined)
+      report("only a limit can be exceeded", subject, description);
     if (isTerminal(status.phase) && !takenAway.has(reason ?? "") && claims.get(executionKey(id)) === undefined) {
-      report("an attempt that ended was claimed", subject, told);
+      report("an attempt that ended was claimed", subject, description);
     }
   }
 

@@ -8,7 +8,7 @@ import type { Report, Rule } from "./rule.ts";
 const holders = (world: World, group: string): string[] =>
   world.objects(workflowRuns).flatMap(({ metadata, status }) =>
     (status?.concurrency ?? [])
-      .filter((place) => place.group === group)
+      .filter((membership) => membership.group === group)
       .filter(
         ({ phase, job }) =>
           phase === "InProgress" ||
@@ -21,7 +21,8 @@ const holders = (world: World, group: string): string[] =>
 /** Reports whether another member of the group is ahead of the job, or of the run if `job` is omitted. */
 export const waitsForTurn = (world: World, { status }: WorkflowRun, job?: string): boolean =>
   status?.concurrency?.some(
-    (place) => place.job === job && place.phase === "Pending" && holders(world, place.group).length > 0,
+    (membership) =>
+      membership.job === job && membership.phase === "Pending" && holders(world, membership.group).length > 0,
   ) ?? false;
 
 /** Only one member of a group runs at a time, even during controller failovers and with late writes. */

@@ -54,18 +54,18 @@ const podsOf = (world: World, runtime: string) =>
 function runProblem(world: World, run: Run): string | undefined {
   const { phase, reason, message } = run.status ?? { phase: "Pending" };
   if (isTerminal(phase)) return undefined;
-  const says = `Run ${run.metadata.name} is ${phase} ${reason ?? "without a reason"} (${message ?? ""})`;
-  if (phase !== "Pending") return says;
+  const summary = `Run ${run.metadata.name} is ${phase} ${reason ?? "without a reason"} (${message ?? ""})`;
+  if (phase !== "Pending") return summary;
   const why = obstacles(world, run);
-  if (why.length === 0) return `${says}, but nothing is in its way`;
-  return why.some((each) => each === reason) ? undefined : `${says}, but the reason is ${why.join(" or ")}`;
+  if (why.length === 0) return `${summary}, but nothing is in its way`;
+  return why.some((each) => each === reason) ? undefined : `${summary}, but the reason is ${why.join(" or ")}`;
 }
 
 /** Returns the reasons why the Run cannot be placed even when no other Run is running. */
 function obstacles(world: World, run: Run): WaitingReason[] {
   const runtime = world.object(runtimes, run.spec.runtime);
   if (runtime === undefined) return ["RuntimeNotFound"];
-  let places = podsOf(world, run.spec.runtime).filter(isReady);
+  let candidatePods = podsOf(world, run.spec.runtime).filter(isReady);
   if (run.spec.workspace !== undefined) {
     const workspace = world.object(persistentWorkspaces, run.spec.workspace.name);
     if (workspace === undefined) return ["WorkspaceNotFound"];
@@ -73,17 +73,18 @@ function obstacles(world: World, run: Run): WaitingReason[] {
     if (phase === "Lost") return ["WorkspaceLost"];
     if (phase === "Released" || workspace.metadata.deletionTimestamp !== undefined) return ["WorkspaceReleased"];
     if (phase !== "Bound") return ["WorkspaceNotBound"];
-    places = places.filter(({ metadata }) => metadata.uid === boundPodUID);
-    if (places.length === 0) return ["WorkspacePodNotReady"];
+    candidatePods = candidatePods.filter(({ metadata }) => metadata.uid === boundPodUID);
+    if (candidatePods.length === 0) return ["WorkspacePodNotReady"];
   }
   const required = run.spec.affinity?.runAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
   // No other Run is running, so only a Run that matches its own term may start.
   const alone = required.some(({ labelSelector }) =>
     Object.entries(labelSelector.matchLabels ?? {}).some(([key, value]) => run.metadata.labels?.[key] !== value),
   );
-  const fitting = places.some((pod) => fits(requestsOf(run.spec) ?? {}, capacityOn(pod)));
-  const room: WaitingReason[] = places.length === 0 ? ["NoReadyPods"] : fitting ? [] : ["InsufficientCapacity"];
-  return alone ? [...room, "AffinityNotSatisfied"] : room;
+  const fitting = candidatePods.some((pod) => fits(requestsOf(run.spec) ?? {}, capacityOn(pod)));
+  const capacityReasons: WaitingReason[] =
+    candidatePods.length === 0 ? ["NoReadyPods"] : fitting ? [] : ["InsufficientCapacity"];
+  return alone ? [...capacityReasons, "AffinityNotSatisfied"] : capacityReasons;
 }
 
 /**
@@ -121,10 +122,10 @@ function isHeld(world: World, { metadata }: WorkflowRun): boolean {
 
 /** Returns undefined if the action has completed and has not been kept too long. */
 function actionProblem(world: World, { metadata, status }: WorkflowAction): string | undefined {
-  const says = `WorkflowAction ${metadata.name} is ${status?.phase ?? "Pending"}`;
-  if (status === undefined || status.phase === "Pending") return says;
+  const summary = `WorkflowAction ${metadata.name} is ${status?.phase ?? "Pending"}`;
+  if (status === undefined || status.phase === "Pending") return summary;
   const age = world.clock.now() - (parseTime(status.completionTime) ?? 0);
-  return age > actionTtlSeconds * 1000 + collectionMs ? `${says} since ${status.completionTime}` : undefined;
+  return age > actionTtlSeconds * 1000 + collectionMs ? `${summary} since ${status.completionTime}` : undefined;
 }
 
 /**
@@ -138,13 +139,13 @@ function waits(world: World, { metadata, status }: WorkflowRun, id: string, job:
   const active = job.steps?.find(isActive);
   const run = world.object(runs, active?.runName ?? "");
   if (run !== undefined) return run.status?.phase === "Pending";
-  const says = status?.conditions?.find(({ type }) => type === "WorkspaceReady")?.message ?? "";
+  const summary = status?.conditions?.find(({ type }) => type === "WorkspaceReady")?.message ?? "";
   const isMissing = world
     .objects(persistentWorkspaces)
     .filter((workspace) => workspace.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid) === true)
     .filter((workspace) => workspace.metadata.labels?.[labels.job] === id)
     .some((workspace) => world.object(runtimes, workspace.spec.runtime) === undefined);
-  return isMissing && says.includes(`job ${id} is waiting for a workspace`);
+  return isMissing && summary.includes(`job ${id} is waiting for a workspace`);
 }
 
 const capacityOn = (pod: Pod): Amounts =>

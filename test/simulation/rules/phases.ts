@@ -41,7 +41,7 @@ interface Status {
 }
 
 /** Removes the fields that a status holds until they are reported elsewhere, even after it is terminal. */
-const untold = ({ appliedActions: _, ...status }: Status & { appliedActions?: unknown }): Status => status;
+const withoutActions = ({ appliedActions: _, ...status }: Status & { appliedActions?: unknown }): Status => status;
 
 /** Reports whether a finished object has started over with a new attempt. */
 const isAgain = (old: Status | undefined, next: Status): boolean =>
@@ -92,7 +92,12 @@ export function phaseRules(report: Report): Rule {
 
   function checkWorkflowRun({ metadata, status }: WorkflowRun, old: WorkflowRun | undefined): void {
     if (status === undefined) return;
-    check("workflowRun", `WorkflowRun ${metadata.name}`, old?.status && untold(old.status), untold(status));
+    check(
+      "workflowRun",
+      `WorkflowRun ${metadata.name}`,
+      old?.status && withoutActions(old.status),
+      withoutActions(status),
+    );
     const before = old?.status?.jobs ?? {};
     const isRetry = isAgain(old?.status, status) && charts.workflowRun.terminal.has(old?.status?.phase ?? "");
     for (const [id, job] of Object.entries(status.jobs ?? {})) {

@@ -55,16 +55,16 @@ export function workflowRules(world: World, report: Report): Rule {
 
   function checkJob(subject: string, job: JobStatus, old: JobStatus | undefined): void {
     const steps = job.steps ?? [];
-    const says = steps.map(({ name, phase }) => `${name} ${phase}`).join(", ");
+    const description = steps.map(({ name, phase }) => `${name} ${phase}`).join(", ");
     if (hasEnded(job.phase) && steps.some(({ phase }) => !hasEnded(phase)))
-      report("a job ends after its steps", subject, says);
+      report("a job ends after its steps", subject, description);
     if (job.phase === "Succeeded" && steps.some(({ phase }) => phase !== "Succeeded")) {
-      report("a job succeeds when all its steps have", subject, says);
+      report("a job succeeds when all its steps have", subject, description);
     }
-    if (steps.filter(isActive).length > 1) report("steps of a job follow one another", subject, says);
+    if (steps.filter(isActive).length > 1) report("steps of a job follow one another", subject, description);
     const firstOpen = steps.findIndex(({ phase }) => phase !== "Succeeded");
     if (firstOpen >= 0 && steps.slice(firstOpen + 1).some((step) => isActive(step) || step.phase === "Succeeded")) {
-      report("a step starts after those before it have succeeded", subject, says);
+      report("a step starts after those before it have succeeded", subject, description);
     }
     for (const step of steps) {
       const before = old?.steps?.find(({ name }) => name === step.name);
@@ -76,14 +76,14 @@ export function workflowRules(world: World, report: Report): Rule {
   function checkStep(subject: string, step: StepStatus): void {
     if (step.name === gateName) return;
     const run = children.get(step.runName ?? "");
-    const says = `${step.phase} ${step.reason}, and Run ${step.runName} ${run?.status?.phase} ${run?.status?.reason}`;
+    const description = `${step.phase} ${step.reason}, and Run ${step.runName} ${run?.status?.phase} ${run?.status?.reason}`;
     if (step.phase === "Succeeded") {
-      if (run?.status?.phase !== "Succeeded") report("a step succeeds when its Run has", subject, says);
+      if (run?.status?.phase !== "Succeeded") report("a step succeeds when its Run has", subject, description);
     }
     // A step whose Run was deleted or never created has no exit code.
-    const told = step.exitCode === undefined ? (step.outputs ?? {}) : (run?.status?.outputs ?? {});
-    if (!jsonEqual(step.outputs ?? {}, told) || (Object.keys(told).length > 0 && run === undefined))
-      report("outputs of a step are those of its Run", subject, says);
+    const reported = step.exitCode === undefined ? (step.outputs ?? {}) : (run?.status?.outputs ?? {});
+    if (!jsonEqual(step.outputs ?? {}, reported) || (Object.keys(reported).length > 0 && run === undefined))
+      report("outputs of a step are those of its Run", subject, description);
     if (
       isBad(step) &&
       run !== undefined &&
@@ -91,7 +91,7 @@ export function workflowRules(world: World, report: Report): Rule {
       world.object(runs, run.metadata.name) !== undefined
     ) {
       if (step.reason !== "ChildRefused" && step.reason !== "WorkspaceLost" && step.reason !== "NameCollision") {
-        report("a step ends after its Run", subject, says);
+        report("a step ends after its Run", subject, description);
       }
     }
   }

@@ -4,7 +4,7 @@ import { sitesInShell } from "../../../script/shell.ts";
 import { asCommand, assignment, declares, filled, tests } from "../../../script/shell-command.ts";
 import { inQuotedDocument } from "../../../script/shell-documents.ts";
 import { programName } from "../../../script/shell-launchers.ts";
-import { places, refusals } from "../../../script/shell-places.ts";
+import { refusals, shellPlacements } from "../../../script/shell-placements.ts";
 import { checkValue, namesProgram, roleAt, type Site } from "../../../script/shell-values.ts";
 import { splitWords } from "../../../script/words.ts";
 import { type Draft, isPlainWord, type Script, type Slot } from "./draft.ts";
@@ -45,7 +45,8 @@ function write(draft: Draft, slot: Slot, site: Site): string | Problem {
   ) {
     return { message: "it would select a program in another directory" };
   }
-  if (placement !== places.unquoted) return checkValue(site, [value]) ?? placement.write(draft.variable(value));
+  if (placement !== shellPlacements.unquoted)
+    return checkValue(site, [value]) ?? placement.write(draft.variable(value));
   const split = splitWords(value);
   if (isOneWord(site)) {
     // On GitHub, the shell removes the quotes of a value such as toJSON('text').
@@ -79,7 +80,7 @@ function isOneWord(site: Site): boolean {
 /** @param expands whether wildcards in the word match file names */
 function wordOf(draft: Draft, word: string, expands: boolean): string {
   if (word.startsWith("~/")) return `~/${wordOf(draft, word.slice(2), expands)}`;
-  const place = expands && /[*?[]/.test(word) && !/\s/.test(word) ? places.double : places.unquoted;
+  const place = expands && /[*?[]/.test(word) && !/\s/.test(word) ? shellPlacements.double : shellPlacements.unquoted;
   return place.write(draft.variable(word));
 }
 

@@ -36,15 +36,15 @@ interface Level {
  *
  * @param to the open directory. Names are resolved relative to this handle instead of its path.
  */
-export async function placeCheckout(from: string, to: string, signal: AbortSignal): Promise<void> {
+export async function installCheckout(from: string, to: string, signal: AbortSignal): Promise<void> {
   const file = `${from}/${gitDirectory}/${indexName}`;
   const { size } = await stat(file);
   const index = size <= maxIndexBytes ? new GitIndex(await readFile(file)) : undefined;
   const top = { from: Buffer.from(from), to: Buffer.from(to), path: Buffer.alloc(0) };
-  await placeLevel(top, index, signal);
+  await installEntries(top, index, signal);
 }
 
-async function placeLevel(level: Level, index: GitIndex | undefined, signal: AbortSignal): Promise<void> {
+async function installEntries(level: Level, index: GitIndex | undefined, signal: AbortSignal): Promise<void> {
   const isTop = level.path.length === 0;
   const entries = await orderedEntries(level.from);
   for (let at = 0; at < entries.length; ) {
@@ -54,7 +54,7 @@ async function placeLevel(level: Level, index: GitIndex | undefined, signal: Abo
       if (entry.isDirectory) break;
       files.push(entry);
     }
-    const stats = await Promise.all(files.map((entry) => placeFile(level, entry)));
+    const stats = await Promise.all(files.map((entry) => installFile(level, entry)));
     for (const [n, { name }] of files.entries()) {
       const found = stats[n];
       if (found !== undefined) index?.note(Buffer.concat([level.path, name]), found);
@@ -65,9 +65,9 @@ async function placeLevel(level: Level, index: GitIndex | undefined, signal: Abo
     at += 1;
     // The index is written last, when the stat data of all files is known.
     if (isTop && next.name.toString("latin1") === gitDirectory) continue;
-    await placeDirectory(level, next.name, index, signal);
+    await installDirectory(level, next.name, index, signal);
   }
-  if (isTop) await placeGitDirectory(level, index, signal);
+  if (isTop) await installGitDirectory(level, index, signal);
 }
 
 interface TreeEntry {
@@ -89,7 +89,7 @@ async function orderedEntries(directory: Buffer): Promise<readonly TreeEntry[]> 
     .sort((a, b) => Buffer.compare(a.key, b.key));
 }
 
-async function placeFile({ from, to }: Level, { name, isLink }: TreeEntry): Promise<BigIntStats> {
+async function installFile({ from, to }: Level, { name, isLink }: TreeEntry): Promise<BigIntStats> {
   const source = join(from, name);
   const target = join(to, name);
   if (isLink) await symlink(await readlink(source, { encoding: "buffer" }), target);
@@ -97,25 +97,25 @@ async function placeFile({ from, to }: Level, { name, isLink }: TreeEntry): Prom
   return lstat(target, { bigint: true });
 }
 
-async function placeDirectory(
+async function installDirectory(
   { from, to, path }: Level,
   name: Buffer,
   index: GitIndex | undefined,
   signal: AbortSignal,
 ): Promise<void> {
   await within(join(to, name), (held) =>
-    placeLevel({ from: join(from, name), to: held, path: Buffer.concat([path, name, slash]) }, index, signal),
+    installEntries({ from: join(from, name), to: held, path: Buffer.concat([path, name, slash]) }, index, signal),
   );
 }
 
-async function placeGitDirectory(top: Level, index: GitIndex | undefined, signal: AbortSignal): Promise<void> {
+async function installGitDirectory(top: Level, index: GitIndex | undefined, signal: AbortSignal): Promise<void> {
   const name = Buffer.from(gitDirectory);
   const from = join(top.from, name);
   await within(join(top.to, name), async (to) => {
     const level = { from, to, path: Buffer.from(`${gitDirectory}/`) };
     for (const entry of await orderedEntries(from)) {
-      if (entry.isDirectory) await placeDirectory(level, entry.name, undefined, signal);
-      else if (index === undefined || entry.name.toString("latin1") !== indexName) await placeFile(level, entry);
+      if (entry.isDirectory) await installDirectory(level, entry.name, undefined, signal);
+      else if (index === undefined || entry.name.toString("latin1") !== indexName) await installFile(level, entry);
     }
     if (index === undefined) return;
     const content = index.finish((bytes) => createHash("sha1").update(bytes).digest());

@@ -15,20 +15,20 @@ function start(...restriction: string[]) {
   return { status, stderr };
 }
 
-const machines: Record<string, { restriction: string[]; says: string[] }> = {
+const machines: Record<string, { restriction: string[]; message: string[] }> = {
   "root that may not mount": {
     restriction: ["--bounding-set=-sys_admin", "--inh-caps=-all"],
-    says: ["A cluster of one node cannot run on this machine:", "namespaces cannot be made", "overlay file systems"],
+    message: ["A cluster of one node cannot run on this machine:", "namespaces cannot be made", "overlay file systems"],
   },
   "root that may not change the network": {
     restriction: ["--bounding-set=-net_admin", "--inh-caps=-all"],
-    says: ["bridges cannot be made", "iptables cannot add rules"],
+    message: ["bridges cannot be made", "iptables cannot add rules"],
   },
 };
 
-test.each(Object.entries(machines))("%s", (_, { restriction, says }) => {
+test.each(Object.entries(machines))("%s", (_, { restriction, message }) => {
   const { status, stderr } = start(...restriction);
   expect(status).toBe(1);
-  for (const text of says) expect(stderr).toContain(text);
+  for (const text of message) expect(stderr).toContain(text);
   expect(stderr).not.toContain("building");
 });

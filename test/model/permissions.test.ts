@@ -21,7 +21,7 @@ import { eventually } from "#kube/testing/eventually.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
 import type { Transport } from "#kube/transport.ts";
-import { chartRights, rightFor } from "#test/support/chart-rights.ts";
+import { chartPermissions, permissionFor } from "#test/support/chart-permissions.ts";
 import { liveLookups } from "#webhook/lookups.ts";
 
 const namespace = "n";
@@ -31,11 +31,11 @@ const clock = systemClock;
 function arrange() {
   const api = new TinyApi();
   const asked = new Set<string>();
-  api.before = (request) => void asked.add(rightFor(request));
+  api.before = (request) => void asked.add(permissionFor(request));
   const transport: Transport = {
     ...memoryTransport(api, clock),
     async streamBytes(request) {
-      asked.add(rightFor(request));
+      asked.add(permissionFor(request));
       return (async function* () {})();
     },
   };
@@ -58,7 +58,7 @@ async function warn(deps: Deps, asked: ReadonlySet<string>): Promise<void> {
   await recorder.close();
 }
 
-const sorted = (rights: Iterable<string>) => [...new Set(rights)].sort();
+const sorted = (permissions: Iterable<string>) => [...new Set(permissions)].sort();
 
 test("the webhook has exactly the permissions that its code needs", async () => {
   const { asked, deps } = arrange();
@@ -67,7 +67,7 @@ test("the webhook has exactly the permissions that its code needs", async () => 
   await mayStart({ username: "ann", groups: [] }, namespace).catch(() => {});
   await mayUse({ username: "ann", groups: [] }, namespace, "a").catch(() => {}); // the response is not meaningful
   await warn(deps, asked);
-  expect(sorted(asked)).toEqual(sorted(chartRights("rbac/webhook.yaml")));
+  expect(sorted(asked)).toEqual(sorted(chartPermissions("rbac/webhook.yaml")));
 });
 
 test("the run-extension-api has exactly the permissions that its code needs", async () => {
@@ -113,7 +113,7 @@ test("the run-extension-api has exactly the permissions that its code needs", as
   await expect(requireCreate(deps.client.transport)({ user: "ann", groups: [] }, session)).rejects.toThrow("check");
   await warn(deps, asked);
   expect(sorted(asked)).toEqual(
-    sorted([...chartRights("rbac/run-extension-api.yaml"), ...chartRights("_caller-keys.tpl")]),
+    sorted([...chartPermissions("rbac/run-extension-api.yaml"), ...chartPermissions("_caller-keys.tpl")]),
   );
   stopping.abort();
 });
@@ -121,15 +121,15 @@ test("the run-extension-api has exactly the permissions that its code needs", as
 test("the gateway has exactly the permissions that its code needs, and otherwise uses the caller's token", async () => {
   const { asked, deps } = arrange();
   const stopping = new AbortController();
-  const places = new FunctionEndpoints(deps);
-  await places.start(stopping.signal);
-  await expect(places.find(namespace, "a")).rejects.toThrow('function "a" not found');
+  const functionEndpoints = new FunctionEndpoints(deps);
+  await functionEndpoints.start(stopping.signal);
+  await expect(functionEndpoints.find(namespace, "a")).rejects.toThrow('function "a" not found');
   const { transport } = deps.client;
   const access = new AccessControl({ transport, clock, authenticate: tokenReviews(transport) });
   await access.user("Bearer x").catch(() => {}); // the responses are not meaningful
   await access.demand({ username: "ann", groups: [] }, "call", { namespace, name: "a" }).catch(() => {});
   await eventually("Runs are watched", () => asked.has("watch runs.kruntimes.io"));
-  expect(sorted(asked)).toEqual(sorted(chartRights("rbac/gateway.yaml")));
+  expect(sorted(asked)).toEqual(sorted(chartPermissions("rbac/gateway.yaml")));
   stopping.abort();
 });
 
@@ -139,5 +139,5 @@ test("a standby replica has the Lease permissions that its code needs", async ()
   const election = createLeaseElection({ ...deps, ...identity, retryPeriodMs: 10 });
   const lead = () => eventually("the Lease is renewed", () => asked.has("update leases.coordination.k8s.io"));
   await election.run(async () => void (await lead()), new AbortController().signal);
-  expect(sorted(asked)).toEqual(sorted(chartRights("_rbac.tpl")));
+  expect(sorted(asked)).toEqual(sorted(chartPermissions("_rbac.tpl")));
 });

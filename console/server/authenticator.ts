@@ -7,7 +7,7 @@ import { userOf } from "#sdk/cluster/user.ts";
 import { findGateway, NoGatewayError } from "#sdk/gateway/address.ts";
 import { Gateway } from "#sdk/gateway/gateway.ts";
 import { notLoggedIn, sessionMs, tokenExpiry } from "./login.ts";
-import { reviewMs } from "./rights.ts";
+import { reviewMs } from "./permissions.ts";
 
 /** Access to the cluster with the permissions of one user. */
 export interface ClusterAccess {
@@ -38,7 +38,11 @@ export interface Authenticator {
  * The authenticator of a single-user console. Anyone who has the key, which is part of the link that `krt console` prints, acts as
  * the user who started the console.
  */
-export function ownDoor(client: Client, key: string, gateway: () => Promise<Gateway> = noGateway): Authenticator {
+export function singleUserAuthenticator(
+  client: Client,
+  key: string,
+  gateway: () => Promise<Gateway> = noGateway,
+): Authenticator {
   const isKey = (text: string) => timingSafeEqual(digest(text), digest(key));
   const closed = new AbortController().signal;
   return {
@@ -59,7 +63,7 @@ export function ownDoor(client: Client, key: string, gateway: () => Promise<Gate
 
 const noGateway = () => Promise.reject(new NoGatewayError("this console was started without a gateway"));
 
-export interface TokenDoorOptions {
+export interface TokenAuthenticatorOptions {
   /** Creates a client that authenticates with this token. */
   readonly connect: (token: string) => Client;
   readonly clock: Clock;
@@ -69,7 +73,7 @@ export interface TokenDoorOptions {
  * The authenticator of a shared console. Users log in with a Kubernetes token and act with that token's identity. The token is also
  * the login's secret, so the console stores nothing about a user except open connections.
  */
-export function tokenDoor({ connect, clock }: TokenDoorOptions): Authenticator {
+export function tokenAuthenticator({ connect, clock }: TokenAuthenticatorOptions): Authenticator {
   const clients = new ClientCache(connect, clock);
   return {
     own: false,

@@ -3,7 +3,7 @@ import type { Output } from "../environment.ts";
 import type { Format } from "./format.ts";
 
 /** Wraps a stream to enforce the contract of {@link Output}: strings cannot control the terminal. */
-export function forPeople(stream: Output): Output {
+export function humanReadable(stream: Output): Output {
   return {
     write: (text) => stream.write(typeof text === "string" ? printableLines(text, stream.color) : text),
     get isTerminal() {

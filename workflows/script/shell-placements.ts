@@ -1,7 +1,7 @@
 import type { Placement, Refusal } from "./placement.ts";
 
 /** How to reference the variable in each quoting context of a shell script. */
-export const places = {
+export const shellPlacements = {
   unquoted: { write: (name) => `"\${${name}}"` },
   double: { write: (name) => `\${${name}}` },
   single: { write: (name) => `'"\${${name}}"'` },

@@ -5,4 +5,4 @@
  * such an object is deleted before a delayed watch has delivered it, the informer never emits an event for it, so the
  * pass has to poll.
  */
-export const lookAgainMs = 5000;
+export const recheckIntervalMs = 5000;

@@ -12,7 +12,7 @@ import { paint } from "#sdk/text.ts";
 import { runCommand } from "../main.ts";
 import { Capture } from "../testing/capture.ts";
 import { fakeEnvironment } from "../testing/fake-environment.ts";
-import { forPeople } from "./for-people.ts";
+import { humanReadable } from "./human-readable.ts";
 
 /**
  * Clears the screen, forges a line from kruntimes, hides the following text, and repeats the attempt with a single-byte control
@@ -90,7 +90,7 @@ test("krt's colors are kept when enabled, and colors in untrusted text never are
     [false, "\\u001b[32mok\\u001b[0m\t\\u001b[7mreversed\n"],
   ] as const) {
     const stream = new Capture({ color });
-    forPeople(stream).write(text);
+    humanReadable(stream).write(text);
     expect(stream.text).toBe(shown);
   }
 });

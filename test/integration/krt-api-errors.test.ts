@@ -70,7 +70,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
     code: 5,
     want: "krt: the cluster at URL rejected your credentials (401 Unauthorized)\n     The token or certificate in your kubeconfig has expired or belongs to another cluster. Log in again.\n",
   },
-  "a login that has expired, with several names, is told once": {
+  "a login that has expired, with several names, is reported once": {
     args: ["cancel", "a"],
     answer: unauthorized,
     code: 5,

@@ -1,5 +1,5 @@
 /** Checks that the chart's RBAC grants exactly the permissions that the components use. */
-import { chartRights } from "#test/support/chart-rights.ts";
+import { chartPermissions } from "#test/support/chart-permissions.ts";
 
 interface Component {
   readonly kind: string;
@@ -58,17 +58,17 @@ const components: Record<string, Component> = {
 };
 
 /** Lists the missing and unused permissions of the chart's components, based on all their API requests. */
-export function wrongRights(asked: ReadonlySet<string>): string[] {
+export function permissionMismatches(asked: ReadonlySet<string>): string[] {
   return Object.entries(components).flatMap(([name, { kind, file, elsewhere }]) => {
     const used = [...asked].filter((one) => one.startsWith(`${kind} `)).map((one) => one.slice(kind.length + 1));
-    const rights = chartRights(`rbac/${file}.yaml`);
-    const lacks = used.filter((right) => !rights.includes(right));
-    const unused = rights.filter((right) => !used.includes(right) && !(right in elsewhere));
-    const gone = Object.keys(elsewhere).filter((right) => !rights.includes(right));
+    const permissions = chartPermissions(`rbac/${file}.yaml`);
+    const lacks = used.filter((permission) => !permissions.includes(permission));
+    const unused = permissions.filter((permission) => !used.includes(permission) && !(permission in elsewhere));
+    const gone = Object.keys(elsewhere).filter((permission) => !permissions.includes(permission));
     return [
-      ...lacks.map((right) => `the ${name} may not ${right}, and does`),
-      ...unused.map((right) => `the ${name} may ${right}, and never does`),
-      ...gone.map((right) => `the ${name} may not ${right}, and needs it`),
+      ...lacks.map((permission) => `the ${name} may not ${permission}, and does`),
+      ...unused.map((permission) => `the ${name} may ${permission}, and never does`),
+      ...gone.map((permission) => `the ${name} may not ${permission}, and needs it`),
     ];
   });
 }

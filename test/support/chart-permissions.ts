@@ -10,7 +10,7 @@ interface Rule {
 }
 
 /** Returns all permissions that a chart template grants in any namespace, such as `patch runs.kruntimes.io/status`. */
-export function chartRights(template: string): string[] {
+export function chartPermissions(template: string): string[] {
   const text = readFileSync(`charts/kruntimes/templates/${template}`, "utf8");
   // The text between two template directives is YAML.
   const pieces = text.split(/^\s*\{\{.*$/m).filter((piece) => piece.includes("- apiGroups:"));
@@ -33,7 +33,7 @@ function inGroup(resource: string, group: string): string {
 const verbs = { POST: "create", PUT: "update", PATCH: "patch", DELETE: "delete" } as const;
 
 /** Returns the permission that a request needs. */
-export function rightFor({ method, path, query }: Pick<ApiRequest, "method" | "path" | "query">): string {
+export function permissionFor({ method, path, query }: Pick<ApiRequest, "method" | "path" | "query">): string {
   const [, root, ...parts] = path.split("/");
   const [group = ""] = root === "api" ? [] : parts;
   const [, ...rest] = root === "api" ? parts : parts.slice(1);
