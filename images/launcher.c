@@ -55,7 +55,9 @@ int main(int count, char **arguments) {
   command[next++] = joined(here, "/lib");
   command[next++] = joined(here, "/node");
   for (size_t i = 0; i < COUNT(node_arguments); i++) command[next++] = (char *)node_arguments[i];
-  command[next++] = joined(here, "/app/kruntimes.mjs");
+  // The step runner of GitHub workflows has a separate build, which starts faster.
+  int is_step = count > 1 && strcmp(arguments[1], "github-step") == 0;
+  command[next++] = joined(here, is_step ? "/app/github-step/main.cjs" : "/app/kruntimes.mjs");
   for (int i = 1; i < count; i++) command[next++] = arguments[i];
 
   set_aside();

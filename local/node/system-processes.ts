@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync, openSync } from "node:fs";
+import { closeSync, existsSync, openSync } from "node:fs";
 import { readdir, readFile, rm } from "node:fs/promises";
 import { getCompileCacheDir } from "node:module";
 import type { Clock } from "#kube/ports.ts";
@@ -45,6 +45,12 @@ async function removeTemporaryDirectories(podUid: string): Promise<void> {
   await Promise.allSettled(names.map((name) => rm(`/tmp/${name}`, { recursive: true, force: true })));
 }
 
+/** The compiled programs include a separate build of the step runner, which starts faster. */
+function stepEntry(entry: readonly string[]): readonly string[] {
+  const compiled = `${import.meta.dirname}/github-step/main.cjs`;
+  return existsSync(compiled) ? [entry[0] ?? "", compiled] : entry;
+}
+
 function startProcess(entry: readonly string[], request: StartRequest): Process {
   const [node = "", ...program] = entry;
   const isExecutor = request.args[0] === "executor";
@@ -59,7 +65,7 @@ function startProcess(entry: readonly string[], request: StartRequest): Process 
       stdio: ["ignore", "pipe", errors, "ipc"],
       env: {
         ...Object.fromEntries(inherited.flatMap((name) => (process.env[name] ? [[name, process.env[name]]] : []))),
-        ...(isExecutor && executorVariables(process.env, entry, getCompileCacheDir())),
+        ...(isExecutor && executorVariables(process.env, stepEntry(entry), getCompileCacheDir())),
         ...(isExecutor && { KRUNTIMES_TMP_PREFIX: `/tmp/${temporaryPrefix(request.podUid)}` }),
         ...request.env,
         [podMark]: request.podUid,

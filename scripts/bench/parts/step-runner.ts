@@ -56,7 +56,7 @@ export async function stepRunner(table: Table, repeats: number): Promise<void> {
     HOME: root,
     KRUNTIME_OUTPUTS: join(root, "outputs"),
     KRUNTIMES_NODE: process.execPath,
-    KRUNTIMES_PROGRAM: join(root, "app/kruntimes.mjs"),
+    KRUNTIMES_PROGRAM: join(root, "app/github-step/main.cjs"),
   };
   const time = (program: string, ...args: string[]) => {
     const start = performance.now();
