@@ -1145,7 +1145,7 @@ spec:
                                   type: string
                                   format: date-time
                             steps:
-                              description: Status of each step of the Action that this step uses.
+                              description: If this step uses an Action, the status of each step in that Action.
                               type: array
                               maxItems: 128
                               x-kubernetes-list-type: map

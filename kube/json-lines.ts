@@ -14,7 +14,7 @@ export async function* jsonLines<T>(chunks: AsyncIterable<Buffer>, maxLineBytes:
     for (let end = chunk.indexOf(NEWLINE); ; end = chunk.indexOf(NEWLINE, start)) {
       const part = chunk.subarray(start, end < 0 ? chunk.length : end);
       size += part.length;
-      if (size > maxLineBytes) throw new TransportError(`a line of the stream is longer than ${maxLineBytes} bytes`);
+      if (size > maxLineBytes) throw new TransportError(`a line of the response is longer than ${maxLineBytes} bytes`);
       if (part.length > 0) parts.push(part);
       if (end < 0) break;
       start = end + 1;
@@ -23,7 +23,7 @@ export async function* jsonLines<T>(chunks: AsyncIterable<Buffer>, maxLineBytes:
       size = 0;
     }
   }
-  if (size > 0) throw new TransportError("the stream ended in the middle of a line");
+  if (size > 0) throw new TransportError("the response stream ended in the middle of a line");
 }
 
 function parse<T>(parts: Buffer[]): T {
@@ -31,6 +31,6 @@ function parse<T>(parts: Buffer[]): T {
   try {
     return JSON.parse(line) as T;
   } catch (cause) {
-    throw new TransportError(`a line of the stream is not JSON: ${line.slice(0, 80)}`, { cause });
+    throw new TransportError(`a line of the response is not JSON: ${line.slice(0, 80)}`, { cause });
   }
 }

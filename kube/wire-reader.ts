@@ -95,7 +95,7 @@ export class WireReader {
       } else high |= bits << (shift - 32);
       if (byte < 0x80) return { low: low >>> 0, high: high >>> 0 };
     }
-    return this.#fail("a number is longer than 10 bytes");
+    return this.#fail("a varint is longer than 10 bytes");
   }
 
   #exact(value: number): number {
@@ -104,6 +104,6 @@ export class WireReader {
   }
 
   #fail(problem: string): never {
-    throw new MalformedMessageError(`${problem} (near byte ${this.#at} of ${this.#buffer.length})`);
+    throw new MalformedMessageError(`invalid Protobuf: ${problem} (near byte ${this.#at} of ${this.#buffer.length})`);
   }
 }

@@ -160,7 +160,7 @@ test("the destination may start with ./, and is the same path without it", () =>
   ]);
 });
 
-test("the destination cannot be an expression", () => {
+test("an expression is rejected as the destination", () => {
   const { errors } = check({ from: "jobs.build.artifacts.x", path: `\${{ steps.a.outputs.x }}` });
   expect(errors).toMatchObject([{ message: expect.stringMatching(/not an expression/) }]);
 });

@@ -134,7 +134,7 @@ export const StepStatus = Type.Object({
   ),
   steps: Type.Optional(
     ListMap(Type.Object(nestedStep), ["name"], {
-      description: "Status of each step of the Action that this step uses.",
+      description: "If this step uses an Action, the status of each step in that Action.",
       maxItems: 128,
     }),
   ),

@@ -27,7 +27,7 @@ export function checkMatrix(plan: Plan, filter: Readonly<Record<string, readonly
     const withKey = instances.filter((instance) => excludedByFilter(instance, { matrix: { [key]: [] } }));
     if (withKey.length === 0) {
       const keys = [...new Set(instances.flatMap(Object.keys))];
-      const available = keys.length === 0 ? "None of these jobs has a matrix." : `Available keys: ${keys.join(", ")}.`;
+      const available = keys.length === 0 ? "No selected job has a matrix." : `Available keys: ${keys.join(", ")}.`;
       throw new CliError(`--matrix: no job that would run has the matrix key "${key}"`, {
         advice: suggestion(key, keys) ?? available,
       });
@@ -46,7 +46,7 @@ export function checkMatrix(plan: Plan, filter: Readonly<Record<string, readonly
     (instance) => !excludedByFilter(instance, { matrix: filter as Record<string, string[]> }),
   );
   if (matching.length > 0) return;
-  throw new CliError("--matrix: no instance has all of these values", {
+  throw new CliError("--matrix: no instance has all of the values that you specified", {
     advice: "To see the instances, use --dry-run without --matrix.",
   });
 }

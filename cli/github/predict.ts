@@ -100,7 +100,7 @@ function predictGithub(job: JobPlan, written: JobSpec, needs: Needs, scope: Gith
     if (missing && job.if?.asksStatus !== true)
       return only("is skipped", `it needs ${missing.id}, which ${missing.outcome}`);
     const isDecided = isKnown([tree], scope) && (!asksStatus(tree) || needs.every(({ outcome }) => outcome === "runs"));
-    if (isDecided && !evaluateIf(condition, { contexts: { ...values } })) return only("is skipped", "its if is false");
+    if (isDecided && !evaluateIf(condition, { contexts: { ...values } })) return only("is skipped", "`if` is false");
     const outcome = isDecided && needs.every((need) => need.outcome !== "may run") ? "runs" : "may run";
     if (strategy === undefined) return [predictInstance(job, written, outcome, undefined, scope)];
     if (!isKnown(expressionsIn(form.strategy), scope)) return [{ job: id, outcome: "may run", matrix: "unknown" }];

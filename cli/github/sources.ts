@@ -58,7 +58,7 @@ export class Sources {
   async read(uses: string, name?: string): Promise<Source> {
     const reference = parseReference(uses);
     if (reference === undefined || reference.kind === "docker" || reference.path.split("/").includes(".."))
-      return { error: "the name is not valid" };
+      return { error: "the value of uses is not valid" };
     const root = reference.kind === "local" ? { directory: this.#directory } : await this.#download(reference);
     if ("error" in root) return root;
     const path = [reference.path.replace(/\/+$/, ""), name].filter(Boolean).join("/");

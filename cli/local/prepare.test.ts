@@ -59,7 +59,7 @@ describe("--dry-run", () => {
         "    - make coverage (skipped)",
         "  test (os: ubuntu-latest, node: 24) is left out: --matrix selects node: 22, not 24",
         "  test (os: big-runner, node: 22) is left out: this machine does not match runs-on: big-runner",
-        "  publish is skipped: its if is false",
+        "  publish is skipped: `if` is false",
         "  announce is skipped: it needs publish, which is skipped",
         "  report may run on this-machine",
       ]),
@@ -74,7 +74,7 @@ describe("--dry-run", () => {
         jobs: { deploy: job({ if: "inputs.deploy" }) },
       },
     });
-    expect(lines.slice(1, 3)).toEqual(["  call runs", "    deploy is skipped: its if is false"]);
+    expect(lines.slice(1, 3)).toEqual(["  call runs", "    deploy is skipped: `if` is false"]);
   });
 
   test("reports a required input that is missing, as the run would", async () => {

@@ -221,7 +221,7 @@ class Reader {
     const [reference, origin] = [parseReference(uses), originOf(uses)];
     const path = reference !== undefined && "path" in reference ? reference.path : uses;
     const parsed = this.parse(origin === undefined ? tree.fileName(path) : uses, source.text);
-    if (parsed === undefined) return "that workflow has errors";
+    if (parsed === undefined) return "the called workflow has errors";
     return this.#convert({ ...parsed, path, origin }, tree, { isCalled: true });
   }
 

@@ -17,7 +17,7 @@ export const downloadDirectory = (server: string): string =>
 
 export async function download(server: string, repository: string, ref: string): Promise<Download> {
   if ([...repository.split("/"), ref].some((part) => /^\.\.?$/.test(part)) || /^[-+]|[:*]/.test(ref))
-    return { error: "the name is not valid" };
+    return { error: "the repository name or the ref is not valid" };
   const directory = join(downloadDirectory(server), repository, encodeURIComponent(ref));
   const copy = await stat(directory).catch(() => undefined);
   const isCommit = /^[0-9a-f]{40}$/.test(ref);

@@ -173,7 +173,7 @@ export function statusOf(error: unknown): ApiStatus {
 function parseAsk(text: string): Ask {
   const ask = JSON.parse(text) as Partial<Record<string, unknown>> | null;
   if (typeof ask !== "object" || ask === null || !Number.isSafeInteger(ask.id))
-    throw new RangeError("the message has no valid id");
+    throw new RangeError("the WebSocket message has no valid id");
   if (ask.end === true) return ask as unknown as Ask;
   const { watch, log } = ask as { watch?: Partial<Selection>; log?: Partial<LogTopic> };
   if (watch !== undefined) {
@@ -182,7 +182,7 @@ function parseAsk(text: string): Ask {
     return ask as unknown as Ask;
   }
   if (typeof log?.name !== "string" || typeof log.namespace !== "string")
-    throw new RangeError("the message must request either a watch or a log");
+    throw new RangeError("the WebSocket message must request either a watch or a log");
   return ask as unknown as Ask;
 }
 

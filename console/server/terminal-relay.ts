@@ -49,7 +49,7 @@ export class TerminalRelay implements Conversation {
   /** The session's agent validates the message. @throws RangeError if the frame is invalid */
   onMessage(text: string): void {
     const { message, data = "" } = (JSON.parse(text) ?? {}) as Partial<TerminalFrame<ClientMessage>>;
-    if (typeof message?.type !== "string" || typeof data !== "string") throw new RangeError("the frame is invalid");
+    if (typeof message?.type !== "string" || typeof data !== "string") throw new RangeError("invalid terminal frame");
     if (this.#socket === undefined) throw new RangeError("the session is not connected yet");
     const bytes = encodeMessage(message, data === "" ? undefined : Buffer.from(data, "base64"));
     this.#unsentBytes += bytes.byteLength;

@@ -87,6 +87,6 @@ export async function startProcess(
 
 function streamOf(socket: Readable | null | undefined, pipe: Pipe | undefined): Readable {
   if (pipe !== undefined) return new Socket({ fd: pipe.readEnd, readable: true, writable: false });
-  if (!socket) throw new Error("the child has no output stream");
+  if (!socket) throw new Error("the child process has no output stream");
   return socket;
 }

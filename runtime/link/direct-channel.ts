@@ -75,7 +75,7 @@ export function directChannel(socketPath: string, otherwise: Channel, clock: Clo
           waitingBytes += body.length + overheadBytes;
           // The peer is untrusted. A buffered slice would retain the whole buffer that it was read with.
           if (waitingBytes > mostWaitingBytes)
-            fail({ code: status.RESOURCE_EXHAUSTED, details: "too much data is waiting to be read" });
+            fail({ code: status.RESOURCE_EXHAUSTED, details: "too much data from the executor is unread" });
           else waiting.push(waiting.length > 0 && 2 * body.length < body.buffer.byteLength ? copyOf(body) : body);
           wake();
         },
@@ -116,7 +116,7 @@ interface Receiver {
 }
 
 const noBytes = Buffer.alloc(0);
-const lost: Failure = { code: status.UNAVAILABLE, details: "the connection has ended" };
+const lost: Failure = { code: status.UNAVAILABLE, details: "the connection to the executor has ended" };
 
 class Connection {
   readonly #socket: Socket;

@@ -32,7 +32,7 @@ export function grpcChannel(socketPath: string): Channel {
           (error, response) => {
             signal?.removeEventListener("abort", abort);
             if (error !== null) reject(error);
-            else if (response === undefined) reject(callError({ code: status.UNAVAILABLE, details: "no message" }));
+            else if (response === undefined) reject(callError({ code: status.UNAVAILABLE, details: "no response" }));
             else done(response);
           },
         );

@@ -101,7 +101,7 @@ export class RemoteExecutor implements ExecutorClient {
         }
       }
       if (!complete && !signal?.aborted)
-        throw new ExecutorUnavailableError("the stream ended before the execution did");
+        throw new ExecutorUnavailableError("the executor's event stream ended before the execution did");
     } catch (error) {
       if (failed !== undefined) throw failed.error;
       if (complete || signal?.aborted) return;

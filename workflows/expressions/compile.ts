@@ -65,7 +65,7 @@ export function compileTemplate(
   const errors: FieldError[] = [];
   if (split.spans.length > limits.expressionsInField) {
     const message = `there are ${split.spans.length} expressions, but the limit is ${limits.expressionsInField}`;
-    errors.push(tooLong(path, message, "Assign a repeated value to a script variable, and reuse the variable."));
+    errors.push(tooLong(path, message, "Replace repeated expressions with one variable in the script."));
   }
   for (const span of split.spans.slice(0, limits.expressionsInField)) {
     const mayBeSecret = secrets === "anywhere" || (secrets === "alone" && span.end - span.start === text.length);

@@ -55,7 +55,7 @@ export class WorkerLink implements Worker {
           this.#waiting = undefined;
           resolve(frame);
         } else if (this.#frame === undefined) this.#frame = frame;
-        else throw new Error("unexpected message");
+        else throw new Error("it sent an unexpected message");
       }
     } catch (error) {
       this.close(`the worker violated the protocol: ${errorMessage(error)}`);

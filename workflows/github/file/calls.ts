@@ -78,7 +78,7 @@ export function permissionErrors(
     const scope = scopes.find((each) => levels.indexOf(levelOf(permissions, each)) > limitOf(each));
     if (scope === undefined) return [];
     const message = `the called job ${job} requests ${scope}: ${levelOf(permissions, scope)}, but this job only has ${scope}: ${levelOf(allowed, scope)}`;
-    return [error(under(path, "uses"), message, "GitHub rejects this too. Grant the permission to this job.")];
+    return [error(under(path, "uses"), message, "Grant the permission to the calling job, as GitHub requires.")];
   });
   return errors.slice(0, 1);
 }

@@ -199,7 +199,11 @@ function scheduleOf({ workflow: { on }, options, problems }: Conversion): object
   );
   if (options.schedule !== "store" || schedule.length === 0) return [];
   problems.push(
-    warning("on.schedule", "the cluster will start the Workflow at these times", "To stop that, delete the Workflow."),
+    warning(
+      "on.schedule",
+      "the cluster will start the Workflow at these times",
+      "To stop the scheduled runs, delete the Workflow.",
+    ),
   );
   return schedule.map((entry) => ({
     ...entry,

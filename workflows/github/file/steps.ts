@@ -28,7 +28,7 @@ const backgroundAdvice = "Start the program with & in an ordinary step.";
 export function sequentialSteps(job: GithubJob, path: string): { steps: PlacedStep[]; warnings: Problem[] } {
   const all = flatSteps(job, path);
   const inOrder = (at: string) =>
-    warning(at, "kruntimes runs these steps one at a time", "Make sure that they do not wait for each other.");
+    warning(at, "kruntimes runs these steps one at a time", "Make sure that no step waits for another step.");
   const warnings = (job.steps ?? []).flatMap(({ parallel }, index) =>
     parallel ? [inOrder(under(path, "steps", index, "parallel"))] : [],
   );

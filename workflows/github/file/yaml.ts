@@ -93,7 +93,7 @@ function read(text: string, repairs: number): { root: YamlNode; findings: readon
       invalid(offset, message, advice, fieldPath(...segments.slice(0, 6)));
     const node = isAlias(written) ? targets.get(written) : written;
     if (isAlias(written) && node === undefined)
-      throw fail(`there is no anchor &${written.source}`, "Define it before you use it.");
+      throw fail(`there is no anchor &${written.source}`, "Define the anchor before you use it.");
     if (segments.length > fileLimits.depth)
       throw fail(
         `lists and maps are nested more than ${fileLimits.depth} levels deep`,

@@ -52,7 +52,7 @@ function selectNames(context: BuiltInContext, names: readonly string[]): readonl
   ];
   const notFound = (what: string) =>
     new StepError(
-      `the artifact ${what} was not found. Check that an earlier step uploads it, or a job that this job needs.`,
+      `the artifact ${what} was not found. Check that an earlier step, or a job in needs, uploads the artifact.`,
     );
   if (name !== "" && ids.length > 0) throw new StepError('set either the input "name" or "artifact-ids", not both.');
   if (name !== "") {

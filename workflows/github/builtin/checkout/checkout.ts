@@ -147,7 +147,7 @@ async function fetchCommit(checkout: Checkout, target: Target): Promise<string> 
   } else {
     if (tree?.isShallow) {
       context.warning(
-        `fetch-depth is 0, but ${tree.directory} is a shallow clone, so the job has only part of the history. Run "git fetch --unshallow" there.`,
+        `fetch-depth is 0, but ${tree.directory} is a shallow clone, so the job has only part of the history. Run "git fetch --unshallow" in that clone.`,
       );
     }
     const deepen = !tree?.filter && existsSync(join(directory, ".git/shallow")) ? ["--unshallow"] : [];

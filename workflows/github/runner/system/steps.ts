@@ -218,7 +218,7 @@ class StepRun {
       this.#path.split("/").length > compositeLimits.depth
         ? `composite actions are nested more than ${compositeLimits.depth} levels deep at ${this.#step.uses}. Check whether an action uses itself.`
         : budget.steps < 0 &&
-          `the composite actions of one step expand to more than ${compositeLimits.steps} steps. Split them into several steps.`;
+          `the composite actions of one step expand to more than ${compositeLimits.steps} steps. Split the step into several steps.`;
     if (limit && stage === "pre") return "skipped";
     if (limit) {
       budget.steps = -1;

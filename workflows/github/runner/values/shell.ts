@@ -34,7 +34,7 @@ function write(draft: Draft, slot: Slot, site: Site): string | Problem {
   if ("message" in placement) return pasteIfSafe(draft, slot, site, placement);
   const isAssigned = site.kind === "command" && assignment.test(before);
   if (isAssigned && /\w\[[^\]]*(\$\(|`)/.test(value) && arithmetic.test(draft.text)) {
-    return { message: "it contains a command that bash would run if the script calculated with the variable" };
+    return { message: "it contains a command that bash would run if the script used the variable in arithmetic" };
   }
   if (
     site.kind === "command" &&
