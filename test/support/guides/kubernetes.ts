@@ -119,6 +119,16 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
 export const exemptBlocks: readonly (BlockSelector & { readonly reason: string })[] = [
   { page: "README.md", contains: "npm ci", reason: ".ci/run runs these commands" },
   { page: "CONTRIBUTING.md", contains: "npm ci", reason: ".ci/run runs these commands" },
+  {
+    page: "docs/statecharts.md",
+    contains: "statecharts:diff",
+    reason: "scripts/statecharts-diff.test.ts runs the command",
+  },
+  {
+    page: "docs/statecharts.md",
+    contains: "statecharts:view",
+    reason: "test/console/statechart-explorer.test.ts runs the command",
+  },
   { page: "docs/install.md", contains: "oc adm policy", reason: "it needs OpenShift" },
   { page: "docs/performance.md", contains: "npm run bench", reason: "the benchmarks need an idle machine" },
 ];

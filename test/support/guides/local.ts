@@ -61,6 +61,18 @@ const actions: readonly BlockTest[] = [
   },
   {
     page: "docs/actions.md",
+    contains: "--all-jobs",
+    script: (block) => {
+      const step = { name: "work", run: "true" };
+      const jobs = { build: job(step), test: { ...job(step), strategy: { matrix: { n: [0, 1, 2] } } } };
+      const wait = "krt workflow watch to-rerun\n";
+      const commands = block.replaceAll("ci-x7k2p", "to-rerun").replaceAll("\n", `\n${wait}`);
+      return `${apply(workflowRun("to-rerun", jobs))}${wait}${commands}`;
+    },
+    output: "...to-rerun Succeeded ... attempt 4 ...",
+  },
+  {
+    page: "docs/actions.md",
     contains: "--set regions=",
     script: (block) => {
       const deploy = {
