@@ -5,18 +5,21 @@ import { stored } from "./lib/persist.ts";
 import { clip } from "./lib/text.ts";
 import { write } from "./lib/write.ts";
 
-/** The workflow-run controller fires every event; a `message` names the other one. */
+/** The workflow-run controller sends every event. A `message` names the other member. */
 export type ConcurrencyEvent =
-  /** Another one of the group is in progress. */
+  /** Another member of the group is in progress. */
   | { type: "WAIT"; message: string }
-  /** It is the first of its group. */
+  /** This member is first in its group. */
   | { type: "PROCEED" }
   /** A newer member replaces this one. */
   | { type: "SUPERSEDE"; message: string };
 
 type Fields = Omit<ConcurrencyStatus, "phase">;
 
-const say = (fields: Fields, { message }: { message: string }): Fields => ({ ...fields, message: clip(message) });
+const setMessage = (fields: Fields, { message }: { message: string }): Fields => ({
+  ...fields,
+  message: clip(message),
+});
 const proceed = ({ message: _, ...fields }: Fields): Fields => fields;
 
 /** The state of a WorkflowRun or a job in its concurrency group. */
@@ -28,12 +31,12 @@ export const concurrencyMachine = setup({
     transitionMeta: {} as TransitionMeta,
   },
   guards: {
-    waitIsNews: ({ context }, { message }: { message: string }) => context.status.message !== clip(message),
+    waitMessageChanged: ({ context }, { message }: { message: string }) => context.status.message !== clip(message),
   },
 }).createMachine({
   id: "concurrency",
   description:
-    "In a concurrency group, at most one run or job is in progress and at most one is pending. Each member leaves the group when it finishes.",
+    "In a concurrency group, at most one run or job is in progress. By default, at most one is pending. Each member leaves the group when it finishes.",
   context: { status: { group: "", joinTime: "" } },
   initial: "Pending",
   states: {
@@ -41,8 +44,8 @@ export const concurrencyMachine = setup({
       description: "The run or job is ready to start and is waiting for its turn.",
       on: {
         WAIT: {
-          guard: { type: "waitIsNews", params: ({ event }) => event },
-          actions: write(say),
+          guard: { type: "waitMessageChanged", params: ({ event }) => event },
+          actions: write(setMessage),
           description: "The status message shows which other run or job in the group is in progress.",
           meta: { writer: "controller" },
         },
@@ -54,7 +57,7 @@ export const concurrencyMachine = setup({
         },
         SUPERSEDE: {
           target: "Cancelled",
-          actions: write(say),
+          actions: write(setMessage),
           description:
             "The run or job was replaced by a newer one in the group, or it would have to wait for its own parent.",
           meta: { writer: "controller" },
@@ -66,7 +69,7 @@ export const concurrencyMachine = setup({
       on: {
         SUPERSEDE: {
           target: "Cancelling",
-          actions: write(say),
+          actions: write(setMessage),
           description: "A newer run or job in the group specifies cancel-in-progress.",
           meta: { writer: "controller" },
         },

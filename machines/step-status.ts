@@ -23,6 +23,7 @@ export const skipReasons = [
   "ConditionNotMet",
   "StepFailed",
   "NeedsNotSucceeded",
+  "LeftOut",
   "WorkspaceLost",
   "Timeout",
   "TimedOut",
@@ -50,14 +51,15 @@ export interface RunEnd {
   readonly completionTime?: string;
   /** The outputs that the Run wrote, whether or not it succeeded. */
   readonly outputs?: Outputs;
+  readonly warnings?: readonly string[];
   readonly now: number;
 }
 
-/** Names that a step or job tries before it gives up (the bound of `collision` in the schema). */
+/** The number of names that a step or job tries before it gives up (the schema's limit on `collision`). */
 export const maxCollisions = 100;
 
 /** Whether the child Run was recorded as existing. */
-export function wasSeen(fields: StepFields): boolean {
+export function childWasObserved(fields: StepFields): boolean {
   return fields.startTime !== undefined;
 }
 
@@ -77,19 +79,19 @@ export function rename(fields: StepFields, { runName }: { runName: string }): St
 }
 
 /** An observation of an unfinished Run. */
-export interface Sight {
+export interface ChildObservation {
   readonly startTime: string;
   /** The attempt number, if the Run has been retried. */
   readonly attempt?: number;
-  /** With a reason when it waits for something (its own `status.reason`). */
+  /** The Run's `status.reason`, if it is waiting for something. */
   readonly reason?: string;
   readonly message?: string;
 }
 
 /** Whether {@link see} would change the status. */
-export function isNews(fields: StepFields, { attempt, reason, message }: Sight): boolean {
+export function observationChanged(fields: StepFields, { attempt, reason, message }: ChildObservation): boolean {
   return (
-    !wasSeen(fields) ||
+    !childWasObserved(fields) ||
     fields.reason !== reason ||
     fields.message !== (message === undefined ? undefined : clip(message)) ||
     (attempt !== undefined && fields.attempt !== attempt)
@@ -97,7 +99,7 @@ export function isNews(fields: StepFields, { attempt, reason, message }: Sight):
 }
 
 /** Records that the Run exists, and why it is waiting. */
-export function see(fields: StepFields, seen: Sight): StepFields {
+export function see(fields: StepFields, seen: ChildObservation): StepFields {
   return {
     ...silent(fields),
     ...(seen.attempt !== undefined && { attempt: seen.attempt }),
@@ -136,9 +138,15 @@ export function skip(fields: StepFields, why: { reason: SkipReason; message: str
   return { ...fields, reason: why.reason, message: clip(why.message), completionTime: timestamp(why.now) };
 }
 
+/** Skips a step whose Run found that there was nothing to do. */
+export function skipLate(fields: StepFields, why: { message: string; now: number }): StepFields {
+  const { startTime: _, ...rest } = fields;
+  return skip(rest, { ...why, reason: "ConditionNotMet" });
+}
+
 function ended(fields: StepFields, end: RunEnd): StepFields {
   const startTime = end.startTime ?? fields.startTime;
-  const { outputs = {} } = end;
+  const { outputs = {}, warnings = [] } = end;
   return {
     ...silent(fields),
     ...(startTime !== undefined && { startTime }),
@@ -146,10 +154,11 @@ function ended(fields: StepFields, end: RunEnd): StepFields {
     ...(end.attempt !== undefined && end.attempt > 1 && { attempt: end.attempt }),
     ...(end.exitCode !== undefined && { exitCode: end.exitCode }),
     ...(Object.keys(outputs).length > 0 && { outputs }),
+    ...(warnings.length > 0 && { warnings: [...warnings] }),
   };
 }
 
-/** Without any word about waiting. */
+/** Removes the waiting reason from the status. */
 function silent(fields: StepFields): StepFields {
   const { reason: _reason, message: _message, ...rest } = fields;
   return rest;

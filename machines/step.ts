@@ -12,22 +12,24 @@ import { neverBegins } from "./work/turn.ts";
  * SKIP and CANCEL report an observation of the Run. `now` is milliseconds since the epoch.
  */
 export type StepEvent =
-  /** It is its turn; `runName` is the name of the Run to create. */
+  /** The step is due. `runName` is the name of the Run to create. */
   | { type: "START"; runName: string; now: number }
-  /** It is its turn, and no Run can be made of it. */
+  /** The step is due, but no Run can be built from it. */
   | { type: "CANNOT_START"; reason: moves.CannotStartReason; message: string; continued?: boolean; now: number }
-  /** It will never be its turn. */
+  /** The step will never run. */
   | { type: "SKIP"; reason: moves.SkipReason; message: string; now: number }
   /** The Run exists and has not ended. */
-  | ({ type: "CHILD_SEEN" } & moves.Sight)
+  | ({ type: "CHILD_SEEN" } & moves.ChildObservation)
   | ({ type: "CHILD_SUCCEEDED" } & moves.RunEnd)
   /** `continued` is true if `continue-on-error` prevents the failure from failing the job. */
   | ({ type: "CHILD_FAILED"; reason: moves.RunFailedReason; message: string; continued?: boolean } & moves.RunEnd)
   | ({ type: "CHILD_CANCELLED"; message: string } & moves.RunEnd)
+  /** The Run succeeded, and reported that the step's condition was false. */
+  | { type: "CHILD_SKIPPED"; message: string; now: number }
   | AbsenceEvent<{ runName: string }>
   /** The Run was never claimed, and its workspace was replaced. `runName` is the name of the replacement Run. */
   | { type: "REPLACE"; runName: string; message: string; now: number }
-  /** It must end; fired again as long as the Run has not been asked to. */
+  /** The step must stop. This is sent repeatedly until the Run has been asked to terminate. */
   | { type: "CANCEL" };
 
 /** `step` is the name of the step. */
@@ -40,11 +42,11 @@ export type StepEffect =
   | { type: "deleteRun"; step: string; runName: string };
 
 export interface StepContext {
-  /** Everything of the status but the phase, which is the state. */
+  /** The status without the phase, which is the state. */
   status: moves.StepFields;
 }
 
-/** The life of a step: one child Run, created once, followed to its end. */
+/** The lifecycle of a step. It creates one child Run and follows it until it ends. */
 export const stepMachine = setup({
   types: {
     context: {} as StepContext,
@@ -72,8 +74,8 @@ export const stepMachine = setup({
   },
   guards: {
     ...childGuards,
-    /** The Run was not recorded as seen yet, waits for something else now, or is tried again. */
-    tellsSomethingNew: ({ context }, seen: moves.Sight) => moves.isNews(context.status, seen),
+    /** The Run is not recorded as seen yet, has a new waiting reason, or is being retried. */
+    childStatusChanged: ({ context }, seen: moves.ChildObservation) => moves.observationChanged(context.status, seen),
   },
 }).createMachine({
   id: "step",
@@ -97,7 +99,7 @@ export const stepMachine = setup({
       description: "The child Run has been requested. startTime is set once the controller observes it.",
       on: {
         CHILD_SEEN: {
-          guard: { type: "tellsSomethingNew", params: ({ event }) => event },
+          guard: { type: "childStatusChanged", params: ({ event }) => event },
           actions: write(moves.see),
           description: "The Run exists. If the Run is waiting, the step reports why.",
           meta: { writer: "controller" },
@@ -115,6 +117,12 @@ export const stepMachine = setup({
           actions: write(moves.fail, { reason: "Cancelled" }),
           description: "A user or another program cancelled the step's Run.",
           meta: { writer: "controller", reason: "Cancelled" },
+        },
+        CHILD_SKIPPED: {
+          target: "Skipped",
+          actions: write(moves.skipLate),
+          description: "The Run of a GitHub step evaluated the step's condition, and the condition was false.",
+          meta: { writer: "controller", reason: "ConditionNotMet" },
         },
         REPLACE: [
           {
@@ -159,6 +167,12 @@ export const stepMachine = setup({
           actions: write(moves.cancel),
           description: "The Run has terminated as requested.",
           meta: { writer: "controller", reason: "Cancelled" },
+        },
+        CHILD_SKIPPED: {
+          target: "Skipped",
+          actions: write(moves.skipLate),
+          description: "The Run of a GitHub step evaluated the step's condition, and the condition was false.",
+          meta: { writer: "controller", reason: "ConditionNotMet" },
         },
         CHILD_MISSING: {
           target: "Cancelled",

@@ -15,7 +15,7 @@ function errorsOf(yaml: string, where?: Where): [path: string, message: string][
 
 const stepsIn = (job: JobPlan | undefined) => (job === undefined ? [] : stepsOf(job));
 
-/** The example of the specification, as it stands there. */
+/** The specification's example, verbatim. */
 const demo = `
 jobs:
   build:
@@ -77,7 +77,7 @@ jobs:
       - {name: two, run: 'echo \${{ steps.one.outputs.x }}'}`,
   "a job id and a step name may be the same as another job's": `
 jobs: {a: {runs-on: b, steps: [{name: a, run: x}]}, b: {runs-on: b, steps: [{name: a, run: x}]}}`,
-  "an expression in a script for a Runtime that nobody knows yet": `
+  "an expression in a script for a Runtime that is not known yet": `
 jobs: {a: {runs-on: b, steps: [{name: s, run: x}, {name: t, run: 'eval \${{ steps.s.outputs.x }}'}]}}`,
 };
 
@@ -105,7 +105,7 @@ const invalid: Record<string, { yaml: string; where?: Where; want: [path: string
     yaml: "jobs: {a: {runs-on: b, steps: [{name: s}]}}",
     want: [["spec.jobs.a.steps[0]", /step "s" does nothing/]],
   },
-  "ids that object names cannot tell apart": {
+  "IDs that map to the same object name": {
     yaml: "jobs: {a_b: {runs-on: b, steps: [{name: s, run: x}]}, A-b: {runs-on: b, steps: [{name: s, run: x}]}}",
     want: [["spec.jobs.A-b", /conflict, because both become/]],
   },
@@ -154,7 +154,7 @@ jobs:
     where: { path: "workflow.spec" },
     want: [["workflow.spec.jobs.a.steps[0]", /does nothing/]],
   },
-  "everything at once": {
+  "all errors together": {
     yaml: `
 jobs:
   a: {runs-on: b, needs: [x], steps: [{name: s, run: '\${{ y }}'}, {name: s, run: x}]}
@@ -173,7 +173,7 @@ test.each(Object.entries(invalid))("refused: %s", (_, { yaml, where, want }) => 
   expect(errorsOf(yaml, where)).toEqual(want.map(([path, message]) => [path, expect.stringMatching(message)]));
 });
 
-test("more expressions than a workflow may have are refused", () => {
+test("rejects a workflow with too many expressions", () => {
   const steps = Array.from({ length: 40 }, (_, index) => ({ name: `s${index}`, run: `\${{ 1 }}`.repeat(256) }));
   expect(compileWorkflow({ jobs: { a: { "runs-on": "b", steps } } })).toMatchObject({
     ok: false,
@@ -195,7 +195,7 @@ test("an Action compiles its steps and outputs", () => {
   expect(result.plan.outputs.get("o")?.expressions).toHaveLength(1);
 });
 
-test("an Action knows no jobs", () => {
+test("an Action cannot refer to jobs", () => {
   const spec: ActionSpec = {
     steps: [{ name: "a", run: `echo \${{ needs.x.outputs.y }}` }],
     outputs: { o: { value: `\${{ steps.b.outputs.y }}` } },
@@ -209,7 +209,7 @@ test("an Action knows no jobs", () => {
   });
 });
 
-test("a job without steps is told so, and that its outputs name none", () => {
+test("a job without steps is reported, as are outputs that refer to its missing steps", () => {
   expect(
     compileWorkflow({ jobs: { a: { "runs-on": "bash", outputs: { o: "${{ steps.x.outputs.v }}" } } } }),
   ).toMatchObject({

@@ -7,7 +7,8 @@ import { limits } from "./expressions/limits.ts";
 import { SecretReference } from "./expressions/secrets.ts";
 import type { EnvPlan } from "./plan.ts";
 import type { Script } from "./script/compile-script.ts";
-import { encodeWords } from "./script/words.ts";
+import { checkValue } from "./script/shell-values.ts";
+import { encodeWords, splitWords } from "./script/words.ts";
 
 /** Variables by name. */
 export type Env = Readonly<Record<string, string | SecretReference>>;
@@ -35,8 +36,8 @@ export function evaluateEnv(plan: EnvPlan, values: ContextValues, outer: Env = {
   return { ok: true, env: { ...outer, ...Object.fromEntries(own) } };
 }
 
-/** The secret that an expression hands on: `secrets.NAME`, or `env.NAME` of a variable that is one. */
-function secretOf({ secret, tree, references }: Expression, values: ContextValues): SecretReference | undefined {
+/** Returns the secret that an expression passes through, as `secrets.NAME` or as `env.NAME` of a variable that is a secret. */
+export function secretOf({ secret, tree, references }: Expression, values: ContextValues): SecretReference | undefined {
   const [context, name = ""] = references.get(tree)?.path ?? [];
   const value = context === "env" ? (values.env as Env | undefined)?.[name] : secret;
   return value instanceof SecretReference ? value : undefined;
@@ -46,11 +47,15 @@ export type Variables =
   | { readonly ok: true; readonly variables: EnvVar[] }
   | { readonly ok: false; readonly message: string };
 
-/** Most variables of a Run. */
+/** The maximum number of variables in a Run. */
 const maxVariables = boundOf(RunSpec.properties.env);
 
-/** Everything that a script gets as environment: the variables of `env`, and those that stand for its expressions. */
-export function scriptVariables(script: Script, values: ContextValues, env: Env): Variables {
+/** Returns a script's environment, with the variables from `env` and the variables for its expressions. */
+export function scriptVariables(
+  script: Pick<Script, "text" | "variables">,
+  values: ContextValues,
+  env: Env,
+): Variables {
   const variables: EnvVar[] = [];
   let length = 0;
   const add = (name: string, value: Env[string], what: string): string | undefined => {
@@ -73,7 +78,7 @@ export function scriptVariables(script: Script, values: ContextValues, env: Env)
     const error = add(name, value, `variable "${name}"`);
     if (error !== undefined) return { ok: false, message: error };
   }
-  for (const { name, expression, words } of script.variables) {
+  for (const { name, expression, words, sites = [] } of script.variables) {
     const secret = secretOf(expression, values);
     if (secret !== undefined) {
       add(name, secret, name);
@@ -84,6 +89,10 @@ export function scriptVariables(script: Script, values: ContextValues, env: Env)
     const what = `\`${expression.source.trim()}\``;
     const encoded = words === undefined ? result : encodeWords(result.value, words);
     if (!encoded.ok) return { ok: false, message: `${what}: ${encoded.message}` };
+    const split = words === undefined ? undefined : splitWords(result.value);
+    const parts = typeof split === "object" ? split.words : [result.value];
+    const danger = sites.map((site) => checkValue(site, parts)).find((found) => found !== undefined);
+    if (danger !== undefined) return { ok: false, message: `${what}: ${danger.message}. ${danger.advice}` };
     const error = add(name, encoded.value, what);
     if (error !== undefined) return { ok: false, message: error };
   }

@@ -23,10 +23,10 @@ function errorsOf(yaml: string): string[] {
   return result.ok ? [] : result.errors.map(({ path, message }) => `${path}: ${message}`);
 }
 
-/** A workflow whose only job has these fields beside one step. */
+/** Builds a workflow whose only job has these fields and one step. */
 const job = (fields: string, step = "{name: s, run: x}") =>
   `{inputs: {n: {type: number, default: 1}}, jobs: {a: {runs-on: b, steps: [${step}]${fields === "" ? "" : `, ${fields}`}}}}`;
-/** A workflow of one step with these fields, behind the step `first`. */
+/** Builds a workflow with a step that has these fields and follows the step `first`. */
 const step = (fields: string) =>
   `{inputs: {n: {type: number, default: 1}}, env: {W: 1}, jobs: {a: {env: {J: x}, runs-on: b, steps: [{name: first, run: x}, {name: s, ${fields}}]}}}`;
 const two = (fields: string) =>
@@ -183,7 +183,7 @@ const refused: Record<string, { yaml: string; want: RegExp[] }> = {
   },
   "with beside a script": { yaml: step("run: x, with: {a: 1}"), want: [/\.with: a step with run cannot have with$/] },
   "an unknown shell": { yaml: step("run: x, shell: pwsh"), want: [/\.shell: unknown shell "pwsh"$/] },
-  "a shell beside a first line of its own": {
+  "a shell together with a shebang line": {
     yaml: `{jobs: {a: {runs-on: b, steps: [{name: s, shell: bash, run: "#!/bin/sh\\nx"}]}}}`,
     want: [/\.shell: the script already selects its interpreter with a #! line$/],
   },
@@ -247,7 +247,7 @@ const refused: Record<string, { yaml: string; want: RegExp[] }> = {
     yaml: `{outputs: {o: {value: '«steps.s.outputs.x»'}}, jobs: {a: {runs-on: b, steps: [{name: s, run: x}]}}}`,
     want: [/^spec\.outputs\.o\.value: 1:5: "steps" is not available in a workflow's outputs$/],
   },
-  "a whole job as a text": { yaml: two("env: {A: '«needs.a»'}"), want: [/"needs\.a" is an object/] },
+  "a whole job as a string": { yaml: two("env: {A: '«needs.a»'}"), want: [/"needs\.a" is an object/] },
 };
 
 test.each(Object.entries(refused))("refused: %s", (_, { yaml, want }) => {

@@ -2,12 +2,14 @@ import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run
 import { hasEnded } from "#api/workflow-phases.ts";
 import { whyBad } from "#machines/workflow-run-status.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
+import { type GithubValues, githubValues } from "./github/plan/run-values.ts";
+import { limitsOf } from "./github/plan/strategy.ts";
 import type { InputValue } from "./inputs.ts";
-import type { JobPlan } from "./plan.ts";
+import type { JobPlan, WorkflowPlan } from "./plan.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>> | undefined;
 
-/** How a job or a step ended, in GitHub's words. */
+/** How a job or step ended, in GitHub's terms. */
 export type Result = "success" | "failure" | "cancelled" | "skipped";
 
 /** Returns the `outcome` of a job or step, before `continue-on-error` is applied, or undefined if it has not ended. */
@@ -26,28 +28,32 @@ export function outcomeOf({ phase }: Pick<JobStatus | StepStatus, "phase">): Res
   }
 }
 
-/** What others go by: `result` of a job, `conclusion` of a step. A failure with `continue-on-error` is none. */
+/**
+ * Returns a job's `result` or a step's `conclusion`, which other jobs and steps act on. A failure with `continue-on-error` does
+ * not count as a failure.
+ */
 export function resultOf(member: Pick<JobStatus | StepStatus, "phase" | "continued">): Result | undefined {
   return member.phase === "Failed" && member.continued === true ? "success" : outcomeOf(member);
 }
 
-/** What every expression of a WorkflowRun can see. */
-export interface RunValues {
+/** The values that every expression in a WorkflowRun can use. */
+export interface RunValues extends Partial<GithubValues> {
   readonly inputs: Readonly<Record<string, InputValue>>;
   readonly run: Readonly<Record<string, unknown>>;
 }
 
 /** @param inputs from `inputValues` */
-export function runValues(run: WorkflowRun, inputs: RunValues["inputs"]): RunValues {
+export function runValues(run: WorkflowRun, inputs: RunValues["inputs"], plan?: WorkflowPlan): RunValues {
+  if (plan?.github !== undefined) return { ...githubValues(run, inputs, plan, plan.github), run: {} };
   const { name, namespace = "", uid } = run.metadata;
   const workflow = run.spec.workflowRef?.name ?? "";
   const { phase, attempt = 1, reason = "", message = "" } = run.status ?? {};
-  // Other words are about a run that is over, or about what it waits for.
+  // In other phases, the reason describes a finished run or what the run is waiting for.
   const why = phase === "Stopping" ? { reason, message } : { reason: "", message: "" };
   return { inputs, run: { name, uid, namespace, workflow, attempt, ...why } };
 }
 
-/** The context `run` with why the run ends, or will end, badly. Few ask for it, so the jobs are gone through when somebody does. */
+/** Adds the reason why the run fails, or will fail, to the `run` context. It is rarely used, so the jobs are scanned lazily. */
 function withFailure(run: RunValues["run"], jobs: Jobs): RunValues["run"] {
   if (jobs === undefined || run.reason !== "") return run;
   return {
@@ -72,15 +78,15 @@ export interface Instance {
 }
 
 /**
- * What the fields of a job itself can see: the jobs that it needs, and of an instance of a matrix its values.
+ * Returns the values for a job's own fields: the jobs that it needs and, for a matrix instance, its matrix values.
  *
  * @param jobs `status.jobs` of the WorkflowRun
  */
 export function headValues(job: JobPlan, jobs: Jobs, run: RunValues, instance?: Instance): ContextValues {
-  const needs = jobValues(job.needs, jobs);
+  const needs = jobValues(job.needs, jobs, run);
   const known = { ...run, run: withFailure(run.run, jobs), needs, jobs: needs };
-  if (instance === undefined) return known;
-  const { failFast = true, maxParallel = instance.total } = job.strategy ?? {};
+  if (instance === undefined) return job.github === undefined ? known : { ...known, strategy: withoutMatrix };
+  const { failFast, maxParallel = instance.total } = limitsOf(job, known);
   const strategy = {
     "fail-fast": failFast,
     "job-index": instance.index,
@@ -90,17 +96,27 @@ export function headValues(job: JobPlan, jobs: Jobs, run: RunValues, instance?: 
   return { ...known, matrix: instance.values, strategy };
 }
 
-/** Results and outputs of jobs that have ended. */
-export function jobValues(ids: readonly string[], jobs: Jobs): Readonly<Record<string, unknown>> {
+/** The `strategy` context of a GitHub job that has no matrix. */
+const withoutMatrix = { "fail-fast": true, "job-index": 0, "job-total": 1, "max-parallel": 1 };
+
+/** Returns the results and outputs of finished jobs. */
+export function jobValues(
+  ids: readonly string[],
+  jobs: Jobs,
+  { githubRun }: RunValues,
+): Readonly<Record<string, unknown>> {
   const members = ids.flatMap((id) => {
     const status = memberOf(jobs, id);
-    const result = status && resultOf(status);
-    return result === undefined ? [] : [[id, { outputs: status?.outputs ?? {}, result }] as const];
+    const isCancelled = githubRun !== undefined && status?.reason === "Superseded";
+    const result = isCancelled ? "cancelled" : status && resultOf(status);
+    return result === undefined
+      ? []
+      : [[githubRun?.idOf(id) ?? id, { outputs: status?.outputs ?? {}, result }] as const];
   });
   return Object.fromEntries(members);
 }
 
-/** What steps can see of the ones before them: those that have ended. */
+/** Returns the values that a step can use from the finished steps before it. */
 export function stepsValues(steps: readonly StepStatus[]): Readonly<Record<string, unknown>> {
   return Object.fromEntries(
     steps
@@ -112,7 +128,7 @@ export function stepsValues(steps: readonly StepStatus[]): Readonly<Record<strin
   );
 }
 
-/** A member of a map from the API: ids may be names like `constructor`, which every object has. */
+/** Returns an own member of a map from the API. Ids may collide with inherited names such as `constructor`. */
 export function memberOf<T>(map: Readonly<Record<string, T>> | undefined, id: string): T | undefined {
   return map !== undefined && Object.hasOwn(map, id) ? map[id] : undefined;
 }

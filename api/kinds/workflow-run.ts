@@ -16,6 +16,7 @@ import {
 } from "../schema.ts";
 import { jobPhases, stepPhases, workflowRunPhases } from "../workflow-phases.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
+import { GithubCaller } from "./github.ts";
 import { HistoryFields } from "./history.ts";
 import { Jobs } from "./job.ts";
 
@@ -32,6 +33,7 @@ export const WorkflowRunSpec = Type.Object(
     ),
     inputs: Type.Optional(Opaque({ description: "Values for the Workflow's inputs, by name.", maxProperties: 64 })),
     jobs: Type.Optional(Jobs("Jobs to run, by ID. This is an alternative to `workflowRef`.")),
+    caller: Type.Optional(GithubCaller),
     parallelism: Type.Optional(
       Type.Integer({ description: "Maximum number of jobs that run at the same time.", minimum: 1, maximum: 256 }),
     ),
@@ -65,7 +67,7 @@ export const WorkflowRunSpec = Type.Object(
         message: "inputs requires workflowRef",
         fieldPath: ".inputs",
       },
-      ...immutable("workflowRef", "inputs", "jobs", "parallelism", "timeout"),
+      ...immutable("workflowRef", "inputs", "jobs", "caller", "parallelism", "timeout"),
     ],
   },
 );
@@ -118,6 +120,12 @@ const nestedStep = {
 
 export const StepStatus = Type.Object({
   ...nestedStep,
+  warnings: Type.Optional(
+    AtomicList(Type.String({ maxLength: 512 }), {
+      description: "How the step behaved differently than it would on GitHub, for example by using another toolchain.",
+      maxItems: 8,
+    }),
+  ),
   gate: Type.Optional(
     Type.Object(
       { deadline: Type.Optional(Time("Time at which the gate resumes automatically.")) },
@@ -126,14 +134,14 @@ export const StepStatus = Type.Object({
   ),
   steps: Type.Optional(
     ListMap(Type.Object(nestedStep), ["name"], {
-      description: "Status of each step of the Action that this step uses.",
+      description: "If this step uses an Action, the status of each step in that Action.",
       maxItems: 128,
     }),
   ),
 });
 export type StepStatus = Static<typeof StepStatus>;
 
-/** Attempts of a job that are remembered. */
+/** The maximum number of attempts that are recorded for a job. */
 export const maxJobAttempts = 10;
 
 const JobAttempt = Type.Object({
@@ -144,7 +152,7 @@ const JobAttempt = Type.Object({
   completionTime: Type.Optional(Time("Time at which the attempt ended.")),
 });
 
-/** Instances of a matrix that are remembered after they left it; as many as a matrix can have. */
+/** The maximum number of instances that stay recorded after they leave a matrix. It equals the maximum size of a matrix. */
 export const maxFormerInstances = 256;
 
 const FormerInstance = Type.Object({
@@ -158,7 +166,7 @@ const FormerInstance = Type.Object({
 export type FormerInstance = Static<typeof FormerInstance>;
 export type JobAttempt = Static<typeof JobAttempt>;
 
-/** Artifacts that the steps of one job may leave, by different names. */
+/** The maximum number of distinct artifact names that the steps of one job may produce. */
 export const maxJobArtifacts = 64;
 
 export const JobStatus = Type.Object({
@@ -245,12 +253,20 @@ export const ConcurrencyStatus = Type.Object({
   cancelInProgress: Type.Optional(
     Type.Boolean({ description: "If true, the run or job that is already in progress in the group is cancelled." }),
   ),
+  queue: Type.Optional(
+    Enum(["max"], {
+      description: "If set, the run or job waits behind other pending members instead of replacing them.",
+    }),
+  ),
   joinTime: Time("Time at which the run or job joined the group."),
   message: message(),
 });
 export type ConcurrencyStatus = Static<typeof ConcurrencyStatus>;
 
-/** Actions that are recorded and whose own status is not known to be written; with so many, further ones wait. */
+/**
+ * The maximum number of recorded WorkflowActions whose own status may not have been written yet. At this limit, further
+ * WorkflowActions wait.
+ */
 export const maxAppliedActions = 32;
 
 export const WorkflowRunStatus = Type.Object(

@@ -1,6 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { runs, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import { actions, runs, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import type { Templates } from "#workflows/plan.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { rankOf } from "./kinds.ts";
@@ -60,6 +61,31 @@ export function orderedPlan(manifests: readonly Manifest[], asked: readonly stri
   const executions = given.length > 0 ? given : unused(held).map(startOf);
   if (executions.length === 0) throw nothingToRun(manifests);
   return { definitions, executions };
+}
+
+/** Limits the number of jobs that each WorkflowRun of a plan runs at the same time. @throws CliError if it has none */
+export function withParallelism(plan: Plan, parallelism: number | undefined): Plan {
+  if (parallelism === undefined) return plan;
+  if (plan.executions.every(({ kind }) => kind === "Run")) {
+    throw new CliError("--parallelism applies only to workflows, but the files contain only Runs", {
+      advice: "Remove --parallelism. To limit Runs, set the capacity of their Runtime.",
+    });
+  }
+  const executions = plan.executions.map((execution): Execution => {
+    if (execution.kind === "Run") return execution;
+    return { ...execution, object: { ...execution.object, spec: { ...execution.object.spec, parallelism } } };
+  });
+  return { ...plan, executions };
+}
+
+/** Returns the Workflows and Actions of a plan in one namespace. They have not been validated. */
+export function templatesOfPlan({ definitions }: Plan, namespace: string | undefined): Templates {
+  const find = <Spec>(kind: string, name: string) =>
+    definitions.find(
+      ({ resource, object: { metadata } }) =>
+        resource.kind === kind && metadata.name === name && metadata.namespace === namespace,
+    )?.object.spec as Spec | undefined;
+  return { workflow: (name) => find(workflows.kind, name), action: (name) => find(actions.kind, name) };
 }
 
 const isWorkflow = ({ resource }: Manifest) => resource.kind === workflows.kind;

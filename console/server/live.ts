@@ -16,7 +16,7 @@ import {
 import { type Caller, whenAccessEnds } from "./authentication.ts";
 import type { ClusterProbe } from "./cluster-probe.ts";
 import { tokenExpiry } from "./login.ts";
-import { reviewPeriodically } from "./rights.ts";
+import { reviewPeriodically } from "./permissions.ts";
 import type { SharedWatches } from "./shared-watches.ts";
 
 /** One page that is open in a browser. */
@@ -173,7 +173,7 @@ export function statusOf(error: unknown): ApiStatus {
 function parseAsk(text: string): Ask {
   const ask = JSON.parse(text) as Partial<Record<string, unknown>> | null;
   if (typeof ask !== "object" || ask === null || !Number.isSafeInteger(ask.id))
-    throw new RangeError("the message has no valid id");
+    throw new RangeError("the WebSocket message has no valid id");
   if (ask.end === true) return ask as unknown as Ask;
   const { watch, log } = ask as { watch?: Partial<Selection>; log?: Partial<LogTopic> };
   if (watch !== undefined) {
@@ -182,7 +182,7 @@ function parseAsk(text: string): Ask {
     return ask as unknown as Ask;
   }
   if (typeof log?.name !== "string" || typeof log.namespace !== "string")
-    throw new RangeError("the message must request either a watch or a log");
+    throw new RangeError("the WebSocket message must request either a watch or a log");
   return ask as unknown as Ask;
 }
 

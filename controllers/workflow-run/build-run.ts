@@ -1,10 +1,11 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { resolveArtifacts } from "#workflows/artifacts.ts";
-import { type ChildRunResult, childRun, childRunNameOf } from "#workflows/child-run.ts";
+import { type ChildRunResult, childRun, childRunNameOf, stepRun } from "#workflows/child-run.ts";
 import type { StepPlan } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { headOf, type JobContext, runtimeNameOf, workspaceNameOf } from "./job-context.ts";
 import { ownValues, type StepListContext, stepEnv } from "./steps/context.ts";
+import { runnerRunSpec } from "./steps/github.ts";
 
 /** The first step of an Action that runs gets the artifacts for all of its steps, because files stay in the workspace. */
 const isFirstToRun = ({ parent, steps }: StepListContext, step: StepPlan) =>
@@ -40,16 +41,7 @@ export function buildRun(
   const { parent } = stepList;
   const runtime = runtimeNameOf(context);
   if (!runtime.ok) return { ok: false, reason: "ExpressionFailed", message: `runs-on: ${runtime.message}` };
-  const artifacts = resolveArtifacts(job, jobs, headOf(context));
-  if (!artifacts.ok) return artifacts;
-  const [inherited, env, values] = [stepList.inherited(), stepEnv(stepList, step), ownValues(stepList, step)];
-  const failure = [inherited, env, values].find(({ ok }) => !ok);
-  if (!inherited.ok || !env.ok || !values.ok) {
-    const message = `step "${step.name}": ${failure?.ok === false ? failure.message : "it has no values"}`;
-    return { ok: false, reason: "ExpressionFailed", message };
-  }
-  const found = seen.runtimeOf(runtime.value);
-  return childRun({
+  const child = {
     owner: seen.run,
     job: job.id,
     runtime: runtime.value,
@@ -58,10 +50,29 @@ export function buildRun(
     jobAttempt: status.attempt ?? 1,
     collision,
     workspace: workspaceNameOf(context, status),
+  };
+  const artifacts = resolveArtifacts(job, jobs, headOf(context));
+  if (!artifacts.ok) return artifacts;
+  const listed = isFirstToRun(stepList, step) ? (artifacts.inputs.get((parent ?? step).name) ?? []) : [];
+  if (step.work.kind === "github" || step.work.kind === "builtIn") {
+    const built = runnerRunSpec({ context, status, stepList, step }, step.work, runtime.value);
+    if (!built.ok) return built;
+    const artifactInputs = [...listed, ...(built.spec.artifactInputs ?? [])];
+    return { ok: true, run: stepRun(child, { ...built.spec, ...(artifactInputs.length > 0 && { artifactInputs }) }) };
+  }
+  const [inherited, env, values] = [stepList.inherited(), stepEnv(stepList, step), ownValues(stepList, step)];
+  const failure = [inherited, env, values].find(({ ok }) => !ok);
+  if (!inherited.ok || !env.ok || !values.ok) {
+    const message = `step "${step.name}": ${failure?.ok === false ? failure.message : "it has no values"}`;
+    return { ok: false, reason: "ExpressionFailed", message };
+  }
+  const found = seen.runtimeOf(runtime.value);
+  return childRun({
+    ...child,
     language: found && runtimeLanguage(found.spec),
     values: values.values,
     env: { ...inherited.env, ...env.env },
     ownAbove: parent?.env.keys(),
-    artifactInputs: isFirstToRun(stepList, step) ? (artifacts.inputs.get((parent ?? step).name) ?? []) : [],
+    artifactInputs: listed,
   });
 }

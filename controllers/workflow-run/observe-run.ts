@@ -1,13 +1,14 @@
 import { parseDuration } from "#api/duration.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
-import { cleansUp, workflowRunEvent } from "#machines/derive.ts";
+import { hasCleanupJobs, workflowRunEvent } from "#machines/derive.ts";
 import type { WorkflowRunEvent } from "#machines/workflow-run.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { formatErrors } from "#workflows/field-error.ts";
 import { evaluateOutputs, knownOutputs } from "#workflows/outputs.ts";
-import { jobValues, runValues } from "#workflows/values.ts";
+import { jobValues } from "#workflows/values.ts";
 import { isNeededBy, jobIn } from "./family.ts";
+import { valuesOf } from "./job-context.ts";
 import type { Seen } from "./seen.ts";
 
 /** Returns the next event for a WorkflowRun, given the job statuses in `status`. */
@@ -19,17 +20,16 @@ export function observeRun(seen: Seen, status: WorkflowRunStatus, now: number): 
 /** Adds the run's available outputs to an event that may end the run unsuccessfully. */
 export function withOutputs(
   event: WorkflowRunEvent,
-  { run, source }: Seen,
+  seen: Seen,
   { jobs }: Pick<WorkflowRunStatus, "jobs">,
 ): WorkflowRunEvent {
   const { type } = event;
+  const { source } = seen;
   const mayEnd = type === "JOB_FAILED" || type === "JOBS_ENDED" || type === "TERMINATE" || type === "TIME_OUT";
   if (!mayEnd || jobs === undefined || source.kind !== "plan" || !source.compiled.ok) return event;
   const { outputs, order } = source.compiled.plan;
-  return {
-    ...event,
-    outputs: knownOutputs(outputs, { ...runValues(run, source.inputs), jobs: jobValues(order, jobs) }),
-  };
+  const values = valuesOf(seen);
+  return { ...event, outputs: knownOutputs(outputs, { ...values, jobs: jobValues(order, jobs, values) }) };
 }
 
 function observePhase(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
@@ -44,16 +44,16 @@ function observePhase(seen: Seen, status: WorkflowRunStatus, now: number): Workf
       return (
         observeSum(seen, status, now) ??
         observeEnding(seen, status, now) ??
-        (cleansUp(status) ? observeWorkspaces(seen, status, now) : undefined)
+        (hasCleanupJobs(status) ? observeWorkspaces(seen, status, now) : undefined)
       );
   }
 }
 
 /** Returns the event that ends a started run or its cleanup for a cause other than a WorkflowAction on that run. */
 export function observeEnding(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
-  const goesOn = status.phase === "Running" || status.phase === "Suspended";
+  const continues = status.phase === "Running" || status.phase === "Suspended";
   return (
-    (goesOn ? observeParent(seen, now) : observeTermination(seen, status, now)) ?? observeTimeout(seen, status, now)
+    (continues ? observeParent(seen, now) : observeTermination(seen, status, now)) ?? observeTimeout(seen, status, now)
   );
 }
 
@@ -61,8 +61,8 @@ function observeSum({ run, source }: Seen, status: WorkflowRunStatus, now: numbe
   const event = workflowRunEvent(status, now);
   if (event?.type !== "JOBS_SUCCEEDED" || source.kind !== "plan" || !source.compiled.ok) return event;
   const { plan } = source.compiled;
-  const values = { ...runValues(run, source.inputs), jobs: jobValues(plan.order, status.jobs) };
-  const result = evaluateOutputs(plan.outputs, values);
+  const values = valuesOf({ run, source });
+  const result = evaluateOutputs(plan.outputs, { ...values, jobs: jobValues(plan.order, status.jobs, values) });
   if (result.ok) return { ...event, outputs: result.outputs };
   return { type: "OUTPUTS_FAILED", reason: result.reason, message: result.message, now };
 }
@@ -81,7 +81,7 @@ function observeParent({ parent, run }: Seen, now: number, haste?: "at once"): W
 function observeTermination(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
   if (status.phase !== "Stopping" || status.shutdown === "Terminate") return undefined;
   const event = observeParent(seen, now);
-  return event?.type === "TERMINATE" || (event?.type === "TIME_OUT" && cleansUp(status)) ? event : undefined;
+  return event?.type === "TERMINATE" || (event?.type === "TIME_OUT" && hasCleanupJobs(status)) ? event : undefined;
 }
 
 function observePending({ run, source }: Seen, now: number): WorkflowRunEvent | undefined {
@@ -99,7 +99,7 @@ function observePending({ run, source }: Seen, now: number): WorkflowRunEvent | 
       if (!compiled.ok)
         return { type: "INVALID", reason: "InvalidWorkflow", message: formatErrors(compiled.errors), now };
       const { order: jobs, runName } = compiled.plan;
-      const name = runName && evaluateTemplate(runName, { ...runValues(run, source.inputs) });
+      const name = runName && evaluateTemplate(runName, { ...valuesOf({ run, source }) });
       if (name?.ok === false)
         return { type: "INVALID", reason: "InvalidWorkflow", message: `run-name: ${name.message}`, now };
       return {
@@ -123,7 +123,7 @@ export function timeoutDeadline({ run }: Seen, status: WorkflowRunStatus): numbe
   const timeout = parseDuration(run.spec.timeout);
   const start = parseTime(status.startTime);
   const { phase } = status;
-  const counts = phase === "Running" || phase === "Suspended" || (phase === "Stopping" && cleansUp(status));
+  const counts = phase === "Running" || phase === "Suspended" || (phase === "Stopping" && hasCleanupJobs(status));
   return !counts || timeout === undefined || start === undefined ? undefined : start + timeout;
 }
 
@@ -137,7 +137,7 @@ function observeTimeout(seen: Seen, status: WorkflowRunStatus, now: number): Wor
 function observeWorkspaces(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
   const waits: string[] = [];
   for (const found of seen.workspaces.values()) {
-    if (found.kind !== "ours") continue;
+    if (found.kind !== "owned") continue;
     const { phase = "Pending", reason, message } = found.object.status ?? {};
     const job = found.object.metadata.labels?.["workflows.kruntimes.io/job"];
     const jobPhase = status.jobs?.[job ?? ""]?.phase;
@@ -150,8 +150,8 @@ function observeWorkspaces(seen: Seen, status: WorkflowRunStatus, now: number): 
     return waited ? { type: "WORKSPACE_READY", now } : undefined;
   }
   const message = waits.sort().join("; ");
-  const said = status.conditions?.some(
+  const isRecorded = status.conditions?.some(
     (each) => each.type === "WorkspaceReady" && each.status === "False" && each.message === message,
   );
-  return said ? undefined : { type: "WORKSPACE_WAITS", message, now };
+  return isRecorded ? undefined : { type: "WORKSPACE_WAITS", message, now };
 }

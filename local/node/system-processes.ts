@@ -1,15 +1,17 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync, openSync } from "node:fs";
-import { readdir, readFile } from "node:fs/promises";
+import { closeSync, existsSync, openSync } from "node:fs";
+import { readdir, readFile, rm } from "node:fs/promises";
+import { getCompileCacheDir } from "node:module";
 import type { Clock } from "#kube/ports.ts";
 import { sleep } from "#kube/ports.ts";
 import { killExecutorProcesses } from "#runtime/executor/leftovers.ts";
 import { executorNodeArguments } from "#runtime/executor/node-arguments.ts";
+import { executorVariables } from "./inherited-variables.ts";
 import type { NodeLayout } from "./layout.ts";
 import { followLines } from "./lines.ts";
 import { type Process, type Processes, podMark, type StartRequest } from "./processes.ts";
 
-/** Variables of our own environment that the processes of Pods may see; everything else stays here. */
+/** The only variables that Pod processes inherit from this process. */
 const inherited = ["PATH", "LANG", "LC_ALL", "TZ", "HOME", "USER", "TMPDIR"];
 
 /**
@@ -20,7 +22,7 @@ export function systemProcesses(entry: readonly string[], layout: NodeLayout, cl
   return {
     start: (request) => startProcess(entry, request),
     async endPod(podUid, except = new Set()) {
-      // What is signalled may have forked meanwhile: look again until nothing is left.
+      // A process may fork before it is signalled, so repeat until none is left.
       for (;;) {
         const pids = (await markedProcesses(`${podMark}=${podUid}`)).filter((pid) => !except.has(pid));
         if (pids.length === 0) break;
@@ -29,23 +31,42 @@ export function systemProcesses(entry: readonly string[], layout: NodeLayout, cl
       }
       // Daemons that have overwritten their environment no longer carry the Pod's mark.
       await killExecutorProcesses(layout.executorSocket(podUid), clock);
+      await removeTemporaryDirectories(podUid);
     },
   };
 }
 
+/** Jobs of GitHub workflows create a directory in /tmp. In a real Pod, it is deleted with the container. */
+const temporaryPrefix = (podUid: string): string => `krt-${podUid.slice(0, 8)}-`;
+
+async function removeTemporaryDirectories(podUid: string): Promise<void> {
+  const names = (await readdir("/tmp").catch(() => [])).filter((name) => name.startsWith(temporaryPrefix(podUid)));
+  // A directory that cannot be deleted must not keep the Pod from ending.
+  await Promise.allSettled(names.map((name) => rm(`/tmp/${name}`, { recursive: true, force: true })));
+}
+
+/** The compiled programs include a separate build of the step runner, which starts faster. */
+function stepEntry(entry: readonly string[]): readonly string[] {
+  const compiled = `${import.meta.dirname}/github-step/main.cjs`;
+  return existsSync(compiled) ? [entry[0] ?? "", compiled] : entry;
+}
+
 function startProcess(entry: readonly string[], request: StartRequest): Process {
   const [node = "", ...program] = entry;
-  const nodeArguments = request.args[0] === "executor" ? executorNodeArguments : [];
+  const isExecutor = request.args[0] === "executor";
+  const nodeArguments = isExecutor ? executorNodeArguments : [];
   const errors = openSync(request.errorLog, "a", 0o600);
   let child: ChildProcess;
   try {
     child = spawn(node, [...nodeArguments, ...program, ...request.args], {
       cwd: request.workingDirectory,
       detached: true,
-      // The channel tells the process when we are gone, however we went.
+      // The IPC channel lets the child detect when this process exits, for any reason.
       stdio: ["ignore", "pipe", errors, "ipc"],
       env: {
         ...Object.fromEntries(inherited.flatMap((name) => (process.env[name] ? [[name, process.env[name]]] : []))),
+        ...(isExecutor && executorVariables(process.env, stepEntry(entry), getCompileCacheDir())),
+        ...(isExecutor && { KRUNTIMES_TMP_PREFIX: `/tmp/${temporaryPrefix(request.podUid)}` }),
         ...request.env,
         [podMark]: request.podUid,
       },
@@ -73,11 +94,11 @@ function signalProcess(pid: number, name: "SIGTERM" | "SIGKILL"): void {
   try {
     process.kill(pid, name);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error; // gone already is what we wanted
+    if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error; // the process has already exited, which is fine
   }
 }
 
-/** Process ids whose environment has the variable; zombies have none and do not count. */
+/** Returns the IDs of the processes whose environment has the variable. Zombies have no environment, so they are excluded. */
 async function markedProcesses(variable: string): Promise<number[]> {
   const wanted = Buffer.from(`\0${variable}\0`);
   const entries = (await readdir("/proc")).filter((name) => /^[0-9]+$/.test(name));

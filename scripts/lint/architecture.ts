@@ -1,6 +1,6 @@
 /**
- * The two rules that keep the architecture what the folder names say: dependencies point one way, and only adapters
- * touch the world (clock, randomness, timers, files, sockets, processes).
+ * Enforces two architecture rules. Dependencies point in one direction, and only adapters have side effects (clock, randomness,
+ * timers, files, sockets, processes).
  */
 import { posix } from "node:path";
 import manifest from "../../package.json" with { type: "json" };
@@ -47,13 +47,15 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
 /** Additional layers that some files may import, mostly where `krt` starts a server in its own process. */
 const hosts: Readonly<Record<string, readonly string[]>> = {
   "kube/testing/": ["tls"],
+  // GitHub's parser does not export its schema.
+  "workflows/github/file/github-parser.ts": ["node_modules"],
   "cli/local/": ["local"],
   "cli/system/machine.ts": ["local"],
   "cli/lint/server.ts": ["apiserver", "local"],
   "cli/commands/console.ts": ["console", "local"],
 };
 
-/** Front ends follow and wait by `sdk/typescript/`. The console's server passes watches on as they are, whatever their kind. */
+/** Front ends use `sdk/typescript/` to follow and wait. The console's server forwards watches of any kind unchanged. */
 const watching = {
   pattern: /\b(watchObject|createInformer)\(/,
   refusedIn: ["cli/", "console/"],
@@ -66,7 +68,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   machines: ["xstate"],
 };
 
-/** Files whose business is to touch the world; a trailing `/` names a folder. Everything else takes a port. */
+/** Files that may have side effects. A trailing `/` denotes a folder. All other files must use a port. */
 export const adapters: readonly string[] = [
   "kube/system-clock.ts",
   "kube/system-random.ts",
@@ -110,7 +112,7 @@ export const adapters: readonly string[] = [
   "lib/files/system-files.ts",
   "runtime/references/system-references.ts",
   "runtime/source/directory-size.ts",
-  "runtime/source/place-checkout.ts",
+  "runtime/source/install-checkout.ts",
   "runtime/source/run-git.ts",
   "runtime/source/system-git.ts",
   "runtime/agent/artifacts/artifact-server-http.ts",
@@ -120,6 +122,9 @@ export const adapters: readonly string[] = [
   "runtime/agent/listen.ts",
   "runtime/agent/services/service-port.ts",
   "workflows/testing/",
+  "workflows/github/builtin/",
+  "workflows/github/runner/system/",
+  "workflows/github/runner/testing/",
   "sdk/typescript/artifacts/download-files.ts",
   "sdk/typescript/artifacts/http-over.ts",
   "sdk/typescript/cluster/connection.ts",
@@ -200,7 +205,7 @@ export interface Finding {
   readonly message: string;
 }
 
-/** Blanks comments, keeps strings and line numbers. */
+/** Blanks out comments, and preserves strings and line numbers. */
 export function withoutComments(source: string): string {
   return source.replace(
     /("(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|`(?:[^`\\]|\\.)*`)|(\/\*[\s\S]*?\*\/|\/\/[^\n]*)/g,
@@ -220,7 +225,7 @@ export function importsOf(source: string): { name: string; line: number }[] {
 const isIn = (file: string, place: string) => (place.endsWith("/") ? file.startsWith(place) : file === place);
 const isAdapter = (file: string) => adapters.some((place) => isIn(file, place));
 
-/** Whether a file touches the world. One in {@link adapters} that does not needs no place there. */
+/** Reports whether a file has side effects. A file without any does not belong in {@link adapters}. */
 export function touchesWorld(text: string): boolean {
   const source = withoutComments(text);
   return (

@@ -1,6 +1,6 @@
 import type { Assets } from "#console/server/assets.ts";
-import { tokenDoor } from "#console/server/door.ts";
-import { reviewMs } from "#console/server/rights.ts";
+import { tokenAuthenticator } from "#console/server/authenticator.ts";
+import { reviewMs } from "#console/server/permissions.ts";
 import { type Console, serveConsole } from "#console/server/server.ts";
 import type { SingleSignOn } from "#console/server/single-sign-on.ts";
 import { createClient } from "#kube/client.ts";
@@ -9,7 +9,7 @@ import { silentLogger, systemClock, systemRandom } from "#kube/system.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { type ApiRequest, failure, StatusError, type Transport } from "#kube/transport.ts";
 
-/** Tokens that the cluster knows, each with the namespaces that it may look into. */
+/** The tokens that the cluster knows, each with the namespaces that it can access. */
 export type Tokens = Map<string, readonly string[]>;
 
 /** All replicas have this certificate. */
@@ -21,7 +21,10 @@ interface Options {
   readonly assets?: Assets;
 }
 
-/** A replica of the team console, before a cluster that knows these tokens only: the local one has a single user, who may do everything. */
+/**
+ * Creates a team console replica for a cluster that accepts only these tokens. The local cluster itself has a single user with
+ * all permissions.
+ */
 export function consoleForMany(transport: Transport, tokens: Tokens, options: Options = {}): Promise<Console> {
   const { singleSignOn, clock = systemClock, assets = new Map() } = options;
   return serveConsole({
@@ -29,7 +32,7 @@ export function consoleForMany(transport: Transport, tokens: Tokens, options: Op
     host: "127.0.0.1",
     tls: { cert: certificate.cert, key: certificate.key },
     key: new Uint8Array(32).fill(7),
-    door: tokenDoor({ connect: (token) => createClient(guarded(transport, token, tokens)), clock }),
+    authenticator: tokenAuthenticator({ connect: (token) => createClient(guarded(transport, token, tokens)), clock }),
     singleSignOn,
     assets,
     server: "https://cluster.test",
@@ -78,7 +81,7 @@ export class SkippingClock implements Clock {
 /** The tokens `ann` and `ann.2` belong to the same user. */
 const nameOf = (token: string): string => token.split(".")[0] ?? "";
 
-/** What an API server with users and RBAC says no to. */
+/** Rejects the requests that an API server with users and RBAC would deny. */
 function guarded(transport: Transport, token: string, tokens: Tokens): Transport {
   const check = ({ path }: ApiRequest) => {
     const allowed = tokens.get(token);

@@ -6,6 +6,7 @@ import { bodies } from "./targets/bodies.ts";
 import { cursors, logQueries } from "./targets/cursors.ts";
 import { expressions } from "./targets/expressions.ts";
 import { gatewayRequests } from "./targets/gateway.ts";
+import { githubFiles } from "./targets/github-files.ts";
 import { kubeconfigs } from "./targets/kubeconfigs.ts";
 import { printedOutput, recordLines } from "./targets/log-records.ts";
 import { manifestFiles } from "./targets/manifests.ts";
@@ -18,6 +19,7 @@ import { sessionMessages } from "./targets/session-messages.ts";
 import { statuses } from "./targets/statuses.ts";
 import { webhookBodies } from "./targets/webhook.ts";
 import { wire } from "./targets/wire.ts";
+import { workflowCommands } from "./targets/workflow-commands.ts";
 import { workflowSpecs } from "./targets/workflows.ts";
 
 /** All targets of `npm run fuzz`. */
@@ -33,8 +35,10 @@ export const targets: readonly Target[] = [
   fieldSelectors(),
   affinity(),
   outputs(),
+  workflowCommands(),
   expressions(),
   workflowSpecs(),
+  githubFiles(),
   scripts(),
   archiveFiles(),
   recordLines(),

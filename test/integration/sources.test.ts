@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-/** What a Run printed. */
+/** Returns a Run's output. */
 async function outputOf({ metadata }: Run): Promise<string[]> {
   return (await cluster.logOf(metadata.name)).map(({ message }) => message);
 }
@@ -28,17 +28,17 @@ function run(name: string, runtime: string, inline: string, change: Partial<Run[
   return cluster.create(runs, { metadata: { name, namespace }, spec: { runtime, source: { inline }, ...change } });
 }
 
-test("bash, python and node run scripts without a first line `#!`", async () => {
+test("bash, python and node run scripts without a `#!` line", async () => {
   expect(await outputOf(await run("b", "bash", "echo $((20 + 1))"))).toEqual(["21"]);
   expect(await outputOf(await run("p", "python", "print(20 + 2)"))).toEqual(["22"]);
   expect(await outputOf(await run("n", "node", "console.log(20 + 3)"))).toEqual(["23"]);
 });
 
-test("a first line `#!` is honoured, whatever the Runtime's interpreter is", async () => {
+test("a `#!` line takes precedence over the Runtime's interpreter", async () => {
   expect(await outputOf(await run("shebang", "bash", "#!/usr/bin/env python3\nprint('python')"))).toEqual(["python"]);
 });
 
-test("a command of the Runtime's own gets the script's path and the arguments", async () => {
+test("a Runtime's custom command gets the script's path and the arguments", async () => {
   const mode = { task: { args: ["one", "two words"] } };
   expect(await outputOf(await run("a", "argv", 'echo "$2"', { mode }))).toContain("two words");
 });
@@ -51,7 +51,7 @@ test("without a source the arguments are the command", async () => {
   expect(await outputOf(made)).toEqual(["a b-$HOME"]);
 });
 
-test("a command that does not exist is StartFailed, with what to look at", async () => {
+test("a missing command fails as StartFailed, with advice", async () => {
   await cluster.create(runs, {
     metadata: { name: "nothing", namespace },
     spec: { runtime: "bash", mode: { task: { args: ["no-such-program"] } } },
@@ -67,7 +67,7 @@ test("a script of 256 KiB runs", async () => {
   expect(await outputOf(await run("large", "bash", script))).toEqual(["begin", "end"]);
 });
 
-test("the environment: the Run's variables win over the container's, ours over both, and no token is near", async () => {
+test("Run variables override the container's, built-in variables override both, and no token is exposed", async () => {
   const script =
     'echo "$GREETING|$KRUNTIME_RUN_NAME|$KRUNTIME_ATTEMPT|$KRUNTIME_NAMESPACE"; test -w "$HOME" && test -w "$TMPDIR"; env';
   const [first, ...rest] = await outputOf(
@@ -81,65 +81,72 @@ test("the environment: the Run's variables win over the container's, ours over b
   expect((await cluster.get(runs, "env")).status?.phase).toBe("Succeeded");
 });
 
-/** The state of a process as the kernel tells it. */
+/** Returns a process's state as the kernel reports it. */
 async function stateOf(pid: number): Promise<string> {
   const stat = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => undefined);
   return stat === undefined ? "gone" : (/\) (\w) /.exec(stat)?.[1] ?? "");
 }
 
-const hostile: Record<string, { script: string; reason: string; says: string }> = {
+const hostile: Record<string, { script: string; reason: string; expectedMessage: string }> = {
   "an outputs file that is not UTF-8": {
     script: "printf 'k=\\xff\\n' >> $KRUNTIME_OUTPUTS",
     reason: "OutputsInvalid",
-    says: "UTF-8",
+    expectedMessage: "UTF-8",
   },
-  "a line without =": { script: "echo nonsense >> $KRUNTIME_OUTPUTS", reason: "OutputsInvalid", says: "line 1" },
+  "a line without =": {
+    script: "echo nonsense >> $KRUNTIME_OUTPUTS",
+    reason: "OutputsInvalid",
+    expectedMessage: "line 1",
+  },
   "too many outputs": {
     script: "for i in $(seq 65); do echo k$i=v >> $KRUNTIME_OUTPUTS; done",
     reason: "OutputsTooLarge",
-    says: "64",
+    expectedMessage: "64",
   },
   "an output that is too long": {
     script: "echo k=$(head -c 8193 /dev/zero | tr '\\0' x) >> $KRUNTIME_OUTPUTS",
     reason: "OutputsTooLarge",
-    says: "8",
+    expectedMessage: "8",
   },
   "an outputs file replaced by a link": {
     script: "ln -sf /etc/passwd $KRUNTIME_OUTPUTS",
     reason: "OutputsInvalid",
-    says: "outputs",
+    expectedMessage: "outputs",
   },
   "a link among the artifacts": {
     script: 'ln -s /etc/passwd "$KRUNTIME_ARTIFACTS_DIR/passwd"',
     reason: "ArtifactInvalid",
-    says: "passwd",
+    expectedMessage: "passwd",
   },
   "a link deep inside a directory artifact": {
     script: 'mkdir -p "$KRUNTIME_ARTIFACTS_DIR/d/e" && ln -s / "$KRUNTIME_ARTIFACTS_DIR/d/e/root"',
     reason: "ArtifactInvalid",
-    says: "root",
+    expectedMessage: "root",
   },
   "a pipe among the artifacts": {
     script: 'mkfifo "$KRUNTIME_ARTIFACTS_DIR/pipe"',
     reason: "ArtifactInvalid",
-    says: "pipe",
+    expectedMessage: "pipe",
   },
   "too many artifacts": {
     script: 'for i in $(seq 33); do touch "$KRUNTIME_ARTIFACTS_DIR/$i"; done',
     reason: "ArtifactInvalid",
-    says: "32",
+    expectedMessage: "32",
   },
 };
 
-test.each(Object.entries(hostile))("%s is a final failure with its reason", async (name, { script, reason, says }) => {
-  const id = `hostile-${name.replaceAll(/[^A-Za-z]+/g, "-").toLowerCase()}x`;
-  await cluster.create(runs, bashRun(id, script, { retryPolicy: { maxAttempts: 5 } }));
-  const { status } = await cluster.finished(id);
-  expect(status).toMatchObject({ phase: "Failed", reason, attempt: 1 });
-  expect(status?.message).toContain(says);
-});
+test.each(Object.entries(hostile))(
+  "%s is a final failure with its reason",
+  async (name, { script, reason, expectedMessage }) => {
+    const id = `hostile-${name.replaceAll(/[^A-Za-z]+/g, "-").toLowerCase()}x`;
+    await cluster.create(runs, bashRun(id, script, { retryPolicy: { maxAttempts: 5 } }));
+    const { status } = await cluster.finished(id);
+    expect(status).toMatchObject({ phase: "Failed", reason, attempt: 1 });
+    expect(status?.message).toContain(expectedMessage);
+  },
+);
 
-test("output that is no UTF-8 neither harms the Run nor gets lost", async () => {
+test("output that is not UTF-8 is preserved and does not harm the Run", async () => {
   await run("binary", "bash", "printf 'a\\xff\\xfeb\\n'");
   const records = await cluster.logOf("binary");
   expect((await cluster.get(runs, "binary")).status?.phase).toBe("Succeeded");
@@ -166,7 +173,7 @@ test("a program that leaves the process group and ignores SIGTERM is gone before
   await rm(directory, { recursive: true });
 });
 
-test("a Git source that cannot be reached is SourceFailed with the error of git", async () => {
+test("an unreachable Git source fails as SourceFailed with git's error", async () => {
   await cluster.create(runs, {
     metadata: { name: "git", namespace },
     spec: { runtime: "bash", source: { repoURL: "https://127.0.0.1:1/repo.git" }, timeout: "20s" },

@@ -12,18 +12,18 @@ import {
 } from "../simulation/defects.ts";
 import { simulate } from "../simulation/simulate.ts";
 
-/** Worlds that are tried until one shows the defect. */
+/** The number of worlds to try until one shows the defect. */
 const maxWorlds = 25;
 
 interface Planted {
   readonly defect: Defect;
   readonly rule: string;
-  /** The world that is tried first: it has shown the defect before, and may not any more when the code changes. */
+  /** The world to try first. It has shown the defect before, but a code change may alter that. */
   readonly world: number;
 }
 
 const defects: Record<string, Planted> = {
-  "a scheduler that does not look for room": { defect: noCapacityFilter, rule: "capacity is never exceeded", world: 6 },
+  "a scheduler that does not check capacity": { defect: noCapacityFilter, rule: "capacity is never exceeded", world: 6 },
   "an agent that does not ask when its executor was started": {
     defect: ageOfExecutorIgnored,
     rule: "no attempt number starts twice",
@@ -61,7 +61,7 @@ const defects: Record<string, Planted> = {
   },
 };
 
-test.each(Object.entries(defects))("%s is found out", async (_, { defect, rule, world }) => {
+test.each(Object.entries(defects))("detects %s", async (_, { defect, rule, world }) => {
   const broken = new Set<string>();
   const others = Array.from({ length: maxWorlds }, (_, index) => index + 1).filter((seed) => seed !== world);
   for (const seed of [world, ...others]) {

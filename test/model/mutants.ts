@@ -6,13 +6,13 @@ import { coveringPaths, type Paths } from "./walk.ts";
 
 type Modelled = (typeof modelled)[number];
 
-/** A chart with one fault in it. */
+/** A statechart with one mutation. */
 export interface Mutant {
   readonly name: string;
-  /** Where the fault is: nothing else of the chart behaves differently. */
+  /** The location of the mutation. The rest of the statechart is unchanged. */
   readonly state: string;
   readonly event: string;
-  /** Which of the branches of that event, from 0. */
+  /** The zero-based index of the event's branch. */
   readonly branch: number;
   readonly machine: AnyStateMachine;
 }
@@ -33,49 +33,49 @@ interface Config {
   states: Record<string, { on?: Record<string, Branch | Branch[]> }>;
 }
 
-/** Not faulty at all: what is found in these is wrong with the hunt. */
+/** Returns mutants without any mutation. A finding in these is a bug in the detection. */
 export function unchanged({ machine }: Modelled): Mutant[] {
-  return placesOf(machine).map((place) => mutant(machine, place, "is as it was", [place.branch]));
+  return sitesOf(machine).map((site) => mutant(machine, site, "is as it was", [site.branch]));
 }
 
-/** One mutant for each transition that is not there any more. */
+/** Returns one mutant for each deleted transition. */
 export function deleted({ machine }: Modelled): Mutant[] {
-  return placesOf(machine).map((place) => mutant(machine, place, "is gone", []));
+  return sitesOf(machine).map((site) => mutant(machine, site, "is gone", []));
 }
 
-/** One mutant for each way to lead one transition somewhere else. */
+/** Returns one mutant for each way to redirect a transition. */
 export function retargeted({ machine }: Modelled): Mutant[] {
   const states = Object.keys(machine.states);
-  return placesOf(machine).flatMap((place) =>
+  return sitesOf(machine).flatMap((site) =>
     states
-      .filter((target) => target !== (place.branch.target ?? place.state))
-      .map((target) => mutant(machine, place, `leads to ${target}`, [{ ...place.branch, target }])),
+      .filter((target) => target !== (site.branch.target ?? site.state))
+      .map((target) => mutant(machine, site, `leads to ${target}`, [{ ...site.branch, target }])),
   );
 }
 
-/** One mutant for each guard that says the opposite. */
+/** Returns one mutant for each negated guard. */
 export function negated({ machine }: Modelled): Mutant[] {
   type Guard = (args: unknown, params: unknown) => boolean;
   const known = machine.implementations.guards as Readonly<Record<string, Guard>>;
-  return guardedPlacesOf(machine).map((place) => {
-    const { guard } = place.branch;
+  return guardedSitesOf(machine).map((site) => {
+    const { guard } = site.branch;
     const named = typeof guard === "string" ? { type: guard } : (guard as { readonly type: string });
     const name = `not ${named.type}`;
     const opposite: Guard = (args, params) => !known[named.type]?.(args, params);
-    const by = { ...place.branch, guard: { ...named, type: name } };
-    return mutant(machine, place, "has its guard negated", [by], { [name]: opposite });
+    const by = { ...site.branch, guard: { ...named, type: name } };
+    return mutant(machine, site, "has its guard negated", [by], { [name]: opposite });
   });
 }
 
-/** One mutant for each guard that is always taken for true. */
+/** Returns one mutant for each guard that is made always true. */
 export function unguarded({ machine }: Modelled): Mutant[] {
-  return guardedPlacesOf(machine).map((place) => {
-    const { guard: _, ...branch } = place.branch;
-    return mutant(machine, place, "has no guard", [branch]);
+  return guardedSitesOf(machine).map((site) => {
+    const { guard: _, ...branch } = site.branch;
+    return mutant(machine, site, "has no guard", [branch]);
   });
 }
 
-function placesOf(machine: AnyStateMachine): TransitionRef[] {
+function sitesOf(machine: AnyStateMachine): TransitionRef[] {
   return Object.entries((machine.config as unknown as Config).states).flatMap(([state, { on = {} }]) =>
     Object.entries(on).flatMap(([event, branches]) =>
       [branches].flat().map((branch, index) => ({ state, event, index, branch })),
@@ -83,18 +83,18 @@ function placesOf(machine: AnyStateMachine): TransitionRef[] {
   );
 }
 
-const guardedPlacesOf = (machine: AnyStateMachine) =>
-  placesOf(machine).filter(({ branch }) => branch.guard !== undefined);
+const guardedSitesOf = (machine: AnyStateMachine) =>
+  sitesOf(machine).filter(({ branch }) => branch.guard !== undefined);
 
-/** The chart with other branches in one place. */
+/** Returns the statechart with the branches at one location replaced. */
 function mutant(
   machine: AnyStateMachine,
-  place: TransitionRef,
+  site: TransitionRef,
   what: string,
   by: readonly Branch[],
   guards: object = {},
 ): Mutant {
-  const { state, event, index } = place;
+  const { state, event, index } = site;
   const config = machine.config as unknown as Config;
   const old = config.states[state];
   const branches = [old?.on?.[event] ?? []].flat();
@@ -108,20 +108,20 @@ function mutant(
   return { name, state, event, branch: index, machine: made };
 }
 
-/** A path and where it passes: `STATE EVENT` of each step of its beginning, and the state in which that ends. */
+/** A path with the `STATE EVENT` of each step of its prefix, and the state in which the prefix ends. */
 interface Trace {
   readonly paths: Paths;
   readonly passes: ReadonlySet<string>;
   readonly end: string;
 }
 
-/** Looks for faults on the generated paths, which are the faultless chart's: the walk of a faulty one may never end. */
+/** Detects mutants on the paths of the original statechart, because walking a mutant may never end. */
 export class Hunt {
   readonly #of: Modelled;
   readonly #traces: readonly Trace[];
 
   constructor(of: Modelled) {
-    // Without the schema, which knows all phases alike and takes long to compile.
+    // Omit the schema, which treats all phases alike and is slow to compile.
     const { schema: _, ...rest } = of;
     this.#of = rest;
     this.#traces = coveringPaths(of.machine, of.walk, [of.initial(), ...(of.walk.starts ?? [])]).map((paths) =>
@@ -129,7 +129,7 @@ export class Hunt {
     );
   }
 
-  /** Whether the oracle finds the fault; only paths that come by its place can tell. */
+  /** Reports whether the oracle detects the mutant. Only paths through the mutated location can detect it. */
   finds(mutant: Mutant, carrier: Carrier): boolean {
     const { machine, state, event } = mutant;
     const replay = new Replay({ ...this.#of, machine });

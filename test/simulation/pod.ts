@@ -20,10 +20,10 @@ import type { World } from "./world.ts";
 /** Name of the machine that all Pods run on. */
 export const nodeMachine = "node";
 
-/** How often the executor does not answer in a world where that is common. */
+/** The probability that the executor does not respond, in a world where that fault is common. */
 const lossPerCall = 0.03;
 
-/** A Pod as it is on its node: a volume and an executor, which outlive the agent. */
+/** A Pod on its node, with a volume and an executor that outlive the agent. */
 export class SimPod implements PodFacts {
   readonly uid: string;
   readonly files: Files;
@@ -36,7 +36,7 @@ export class SimPod implements PodFacts {
   /** The executor process, while there is one. */
   #executorLife: Life | undefined;
 
-  /** @param root the directory that stands for /workspace */
+  /** @param root the directory that represents /workspace */
   constructor(uid: string, root: string, world: World) {
     this.uid = uid;
     this.#world = world;
@@ -46,7 +46,7 @@ export class SimPod implements PodFacts {
         const member: unknown = Reflect.get(target, key, target);
         if (typeof member !== "function") return member;
         return (...args: unknown[]) => {
-          if (key === "remove") world.tell((rule) => rule.remove?.(this, String(args[0])));
+          if (key === "remove") world.notifyRules((rule) => rule.remove?.(this, String(args[0])));
           return Reflect.apply(member, target, args);
         };
       },
@@ -57,7 +57,7 @@ export class SimPod implements PodFacts {
       program: (request) => this.#program(request),
       writeFile: async (path, content) => {
         await this.#volume.writeFile(path, content);
-        world.tell((rule) => rule.wrote?.(this, path, content));
+        world.notifyRules((rule) => rule.wrote?.(this, path, content));
       },
       before: (method, id) => this.#lose("request", method, id),
       after: (method, id) => this.#lose("answer", method, id),
@@ -70,7 +70,7 @@ export class SimPod implements PodFacts {
     return this.#programs.running;
   }
 
-  /** The executor of this life answers from now on. */
+  /** Makes this executor process handle requests from now on. */
   bootExecutor(life: Life): void {
     this.#executorLife = life;
     this.#programs.boot();
@@ -88,18 +88,18 @@ export class SimPod implements PodFacts {
     const run = this.#world.runOf(request.runUid);
     const script = readScript(run?.spec.source?.inline ?? "", request.env, request);
     this.#world.trace.add(`${this.name} starts ${executionKey(request)} of ${request.platformEnv?.KRUNTIME_RUN_NAME}`);
-    this.#world.tell((rule) => rule.start?.({ pod: this, request, script }));
+    this.#world.notifyRules((rule) => rule.start?.({ pod: this, request, script }));
     return script.program;
   }
 
-  /** Loses requests and answers, and is a point at which the executor may die. */
+  /** Drops requests and responses. The executor may also die at this point. */
   async #lose(what: "request" | "answer", method: ExecutorMethod, id: ExecutionId | undefined): Promise<void> {
     const { faults, clock } = this.#world;
     const life = this.#executorLife;
     if (life !== undefined) this.#world.atPoint(life, `${what} of ${method}`, what === "request" ? "before" : "after");
     if (faults.strikes("executorLoss", lossPerCall)) {
       const dice = faults.dice("executorLoss");
-      if (dice.chance(0.5)) await sleep(clock, dice.around(300));
+      if (dice.chance(0.5)) await sleep(clock, dice.withMean(300));
       if (dice.chance(0.7)) {
         this.#world.trace.add(
           `${this.name} loses the ${what} of ${method} ${id === undefined ? "" : executionKey(id)}`,
@@ -109,10 +109,10 @@ export class SimPod implements PodFacts {
     }
   }
 
-  /** Tells the rules of each end that an agent learns of. */
+  /** Notifies the rules of each exit that an agent observes. */
   #watchExits(executor: SimulatedExecutor): ExecutorClient {
-    const told = (id: ExecutionId, exit: ExecutionExit) =>
-      this.#world.tell((rule: Rule) => rule.exit?.(this, id, exit));
+    const notify = (id: ExecutionId, exit: ExecutionExit) =>
+      this.#world.notifyRules((rule: Rule) => rule.exit?.(this, id, exit));
     return {
       health: (signal) => executor.health(signal),
       execute: (request) => executor.execute(request),
@@ -121,7 +121,7 @@ export class SimPod implements PodFacts {
           id,
           fromSeq,
           (event) => {
-            if (event.kind === "exited") told(id, event.exit);
+            if (event.kind === "exited") notify(id, event.exit);
             return onEvent(event);
           },
           signal,
@@ -129,7 +129,7 @@ export class SimPod implements PodFacts {
         ),
       async list() {
         const listed = await executor.list();
-        for (const { exit, ...id } of listed) if (exit !== undefined) told(id, exit);
+        for (const { exit, ...id } of listed) if (exit !== undefined) notify(id, exit);
         return listed;
       },
       cancel: (id, graceMs, cause) => executor.cancel(id, graceMs, cause),

@@ -5,15 +5,15 @@ import type { Change } from "#apiserver/index.ts";
 
 const verbs = { ADDED: "is created", MODIFIED: "changes", DELETED: "is gone" } as const;
 
-/** A change in one line: what of the status people would look at. */
+/** Summarizes a change in one line, with the most relevant status fields. */
 export function describeChange({ type, resource, object }: Change): string {
   const { name, deletionTimestamp, finalizers = [] } = object.metadata;
   const marks = [
     ...(deletionTimestamp === undefined ? [] : ["deleting"]),
     ...(finalizers.length === 0 ? [] : ["finalizer"]),
   ];
-  const says = type === "DELETED" ? "" : ` ${statusText(resource, object.status)}`;
-  return `${resource.split(".")[0]}/${name} ${verbs[type]}${says}${marks.length === 0 ? "" : ` (${marks.join(", ")})`}`;
+  const description = type === "DELETED" ? "" : ` ${statusText(resource, object.status)}`;
+  return `${resource.split(".")[0]}/${name} ${verbs[type]}${description}${marks.length === 0 ? "" : ` (${marks.join(", ")})`}`;
 }
 
 function statusText(resource: string, status: unknown): string {

@@ -1,13 +1,14 @@
 import { Type } from "@sinclair/typebox";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { clip } from "#api/text.ts";
 import { forbidden } from "#api/validation/rule.ts";
 import { type FieldError, under } from "../field-error.ts";
-import { listed, membersOf } from "../github/model.ts";
-import { serviceStep } from "../github/services.ts";
-import { Uploads } from "../github/uploads.ts";
+import type { Json } from "../github/contract.ts";
+import { listed, membersOf, nameFrom } from "../github/model.ts";
+import { listSteps } from "../github/plan/job-steps.ts";
 import { buildGraph } from "../graph.ts";
-import { closed, hasForm, type PlainJob } from "./model.ts";
+import { closed, hasForm, type PlainJob, type PlainStep } from "./model.ts";
 import { type NormalizeContext, plainSteps, plainTimeout } from "./steps.ts";
 
 const env = Type.Optional(Type.Record(Type.String(), Type.Unknown()));
@@ -30,18 +31,18 @@ const Service = Type.Object(
   closed("a map with image and, optionally, env, ports and options"),
 );
 
-/** The jobs of a workflow in their plain form; what is wrong with another one is added to `errors`. @param path of the jobs */
+/**
+ * Normalizes a workflow's jobs to their plain form, and adds any problems to `errors`.
+ * @param path the field path of the jobs
+ */
 export function plainJobs(
   { jobs, defaults }: Pick<WorkflowSpec, "jobs" | "defaults">,
   path = "spec.jobs",
   errors: FieldError[] = [],
 ): Record<string, PlainJob> {
-  const uploads = new Uploads(jobs);
   const plain = Object.entries(jobs).map(([id, job]) => {
     const around = { path: under(path, id), errors, defaults: { ...defaults?.run, ...job.defaults?.run } };
-    const one = plainJob(job, { ...around, job: { id, uploads } });
-    const producers = uploads.producersOf(id).filter((other) => !one.needs.includes(other));
-    return [id, { ...one, needs: [...one.needs, ...producers] }];
+    return [id, plainJob(job, { ...around, isInJob: true })];
   });
   return Object.fromEntries(plain);
 }
@@ -59,10 +60,11 @@ function plainJob({ steps, needs: written = [], ...job }: JobSpec, around: Norma
     }
     return head;
   }
+  if (job.github !== undefined) return { ...head, steps: githubSteps({ ...job, steps }) };
   const container = typeof job.container === "string" ? { image: job.container } : job.container;
   const inside = container !== undefined && hasForm(Container, container, at("container")) ? container : undefined;
   const services = membersOf(job.services).flatMap(([id, service]) =>
-    hasForm(Service, service, at("services", id)) ? [{ ...serviceStep(id, service), origin: ["services", id] }] : [],
+    hasForm(Service, service, at("services", id)) ? [serviceStep(id, service as Json)] : [],
   );
   return {
     ...head,
@@ -71,6 +73,35 @@ function plainJob({ steps, needs: written = [], ...job }: JobSpec, around: Norma
   };
 }
 
-/** Ids of jobs that admission has taken, each after those that it needs. */
+/** The step starts a service, and ends when the service is ready. */
+const serviceStep = (id: string, service: Json): PlainStep => ({
+  name: nameFrom(`service-${id}`, "service"),
+  origin: ["services", id],
+  task: { phase: "setup", services: { [id]: service } },
+});
+
+/** Lists the steps of a GitHub job, including the steps that kruntimes adds. */
+function githubSteps(job: JobSpec): PlainStep[] {
+  return listSteps(job).map((step) => {
+    const { name, phase } = step;
+    if (!("index" in step))
+      return { name, github: {}, origin: [], title: phase === "setup" ? "Set up job" : "Complete job" };
+    const { uses, run } = step.form.step;
+    const written =
+      job.steps?.[step.index]?.name ??
+      clip(
+        `Run ${
+          String(uses ?? run)
+            .trim()
+            .split("\n")[0]
+        }`,
+        256,
+      );
+    const title = phase === "main" ? written : `${phase === "pre" ? "Pre" : "Post"} ${written}`;
+    return { name, github: step.form, origin: ["steps", step.index], title };
+  });
+}
+
+/** Returns the ids of admitted jobs in topological order. */
 export const jobOrder = (jobs: WorkflowSpec["jobs"]): readonly string[] =>
   buildGraph(plainJobs({ jobs }), "").graph.order;

@@ -26,7 +26,7 @@ const sources: Record<string, { text: string; language: Language; options?: Scri
   "a #! line stays the first": { text: "#!/bin/bash -u\na", language: "bash", want: "#!/bin/bash -u\nset -e; a" },
   "a #! line alone stays alone": { text: "#!/bin/sh", language: "sh", want: "#!/bin/sh" },
   "Python is left as it is": { text: "a = 1", language: "python", want: "a = 1" },
-  "a program that nobody knows gets the text without expressions as it is": { text: "a", language: "other", want: "a" },
+  "an unknown program gets a script without expressions unchanged": { text: "a", language: "other", want: "a" },
   "an expression that stands twice is one variable": {
     text: "echo @ € @",
     language: "sh",
@@ -49,31 +49,31 @@ test.each(Object.entries(sources))("%s", (_, { text, language, options, want }) 
   expect(sourceOf(text, language, options)).toBe(want);
 });
 
-test("a step fails with its first command that fails", () => {
+test("a step fails at its first failed command", () => {
   const source = sourceOf("printf a\nfalse\nprintf b", "bash");
   expect(runSource("bash", source, [""]).printed).toEqual(["aexit 1"]);
 });
 
 test.each([
-  ["bash that is not asked for by name goes on behind a pipe that failed in the middle", undefined, "ab"],
+  ["the default bash continues after a failure in the middle of a pipeline", undefined, "ab"],
   ["bash that is asked for by name does not", "bash", "aexit 1"],
 ] as const)("%s", (_, shell, want) => {
   const source = sourceOf("printf a\nfalse | true\nprintf b", "bash", { shell });
   expect(runSource("bash", source, [""]).printed).toEqual([want]);
 });
 
-test("a message of the shell has the line of the user's text", () => {
+test("shell messages have the line numbers of the user's script", () => {
   const source = sourceOf("true\n\nno-such-command @", "bash");
   expect(runSource("bash", source, [""]).stderr).toMatch(/line 3: no-such-command/);
 });
 
-test("a program that nobody knows takes no expressions", () => {
+test("a script for an unknown program cannot have expressions", () => {
   expect(refusals("other", "x\n @")).toEqual([
     expect.stringMatching(/^2:2: expressions cannot be used in this script/),
   ]);
 });
 
-test("a script that grows over the limit of a Run is refused", () => {
+test("a script that grows beyond a Run's limit is rejected", () => {
   expect(sourceOf(`${"#".repeat(262_130)}\n@`, "node")).toMatch(
     /refused: the script has \d+ characters including its variables/,
   );

@@ -2,9 +2,9 @@ import type { Span } from "../expressions/template.ts";
 import { Cursor, type Placement, placed, type Refusal, ScriptParseError } from "./placement.ts";
 
 const inCode: Placement = { write: (name) => `process.env["${name}"]` };
-const inTemplate: Placement = { write: (name) => `\${process.env["${name}"]}` };
+export const inTemplate: Placement = { write: (name) => `\${process.env["${name}"]}` };
 
-const inString: Refusal = {
+export const inString: Refusal = {
   message: "an expression cannot appear inside a quoted JavaScript string",
   advice:
     "Remove the quotes, because the value is already a string. To combine it with other text, use a template literal: `text ...`.",
@@ -33,10 +33,10 @@ export function placeInNode(text: string, spans: readonly Span[]): readonly Plac
 }
 
 class NodeReader extends Cursor {
-  /** The last word or sign of code: tells a division from a regular expression. */
+  /** The last word or symbol of code, which distinguishes a division from a regular expression. */
   #last = "";
 
-  /** Code to the end of the text, or to the brace that closes what opened at `opened`. */
+  /** Reads code to the end of the text, or to the closing brace that matches `opened`. */
   readCode(opened?: number): void {
     for (let depth = 0; ; ) {
       if (this.done) {

@@ -5,7 +5,7 @@ import type { JobStatus, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
 import { type JobWorkflowEvent, type JobWorkflowSnapshot, restoreJobWorkflow } from "#machines/job-workflow.ts";
-import { arranged, byItself, type Scene } from "./arranged.ts";
+import { arranged, noAction, type Scene } from "./arranged.ts";
 import { namespace } from "./pool.ts";
 import { job, step, WorkflowStage } from "./workflow-stage.ts";
 
@@ -54,7 +54,7 @@ interface Setting {
   readonly follows?: (snapshot: AnyMachineSnapshot, event: JobWorkflowEvent) => JobWorkflowEvent | undefined;
 }
 
-/** Knows the child WorkflowRun, whose job `inner` has one step, `test`. */
+/** A stage that tracks the child WorkflowRun, whose job `inner` has one step, `test`. */
 class CallStage extends WorkflowStage {
   async childName(): Promise<string> {
     await this.until(async () => {
@@ -64,7 +64,7 @@ class CallStage extends WorkflowStage {
     return (await this.job(subject)).workflowRunName ?? "";
   }
 
-  /** Lets the only step of the child reach an end. */
+  /** Finishes the child's only step. */
   async setInner(status: Pick<RunStatus, "phase" | "reason" | "message">): Promise<void> {
     const child = await this.childName();
     const runNameOf = async () =>
@@ -142,12 +142,12 @@ export const jobWorkflowArrangements = arranged<CallStage, JobWorkflowEvent>({
       await stage.succeed("first", "test");
     },
     async SKIP(stage, { reason }) {
-      if (reason === "TimedOut") return; // time does it
+      if (reason === "TimedOut") return; // happens as time passes
       await stage.exists();
       await stage.fail("first", "test");
     },
-    START: byItself,
-    CHILD_SEEN: byItself, // after a while
+    START: noAction,
+    CHILD_SEEN: noAction, // after a while
     CHILD_SUCCEEDED: (stage) => stage.setInner({ phase: "Succeeded" }),
     CHILD_FAILED: (stage) => stage.setInner({ phase: "Failed", reason: "ExitNonZero", message }),
     CHILD_ENDED: (stage) => stage.setInner({ phase: "Cancelled", reason: "Cancelled", message }),
@@ -163,6 +163,6 @@ export const jobWorkflowArrangements = arranged<CallStage, JobWorkflowEvent>({
       await stage.deleteChild(workflowRuns, name);
     },
     RETRY: (stage) => stage.setInner({ phase: "Failed", reason: "ExitNonZero", message }),
-    CANCEL: byItself, // by the time limit of the run
+    CANCEL: noAction, // triggered by the run's time limit
   },
 });

@@ -6,13 +6,13 @@ import type { FaultRequest } from "#apiserver/index.ts";
 import { createPersistentWorkspace } from "#controllers/persistent-workspace/index.ts";
 import { type PersistentWorkspaceEvent, restorePersistentWorkspace } from "#machines/persistent-workspace.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
-import { arranged, byItself, type Scene, type Stage } from "./arranged.ts";
+import { arranged, noAction, type Scene, type Stage } from "./arranged.ts";
 import { namespace, Pool } from "./pool.ts";
 
 const name = "ws";
 const message = "text for people";
 const podName = "runtime-bash-1-0";
-/** Somebody else's finalizer: the object stays, so that what happens after its deletion can be seen. */
+/** A third-party finalizer that keeps the object visible after its deletion. */
 const keeper = "test.example.com/keep";
 
 type Sample<T extends PersistentWorkspaceEvent["type"]> = Extract<PersistentWorkspaceEvent, { type: T }>;
@@ -27,13 +27,13 @@ interface WorkspaceFixture {
 class WorkspaceStage implements Stage {
   readonly plane = new ControlPlane();
   readonly pool = new Pool(this.plane.client);
-  readonly #surroundings: WorkspaceFixture;
+  readonly #fixture: WorkspaceFixture;
   #users: string[] = [];
   #made = 0;
 
-  constructor(surroundings: WorkspaceFixture) {
-    this.#surroundings = surroundings;
-    let { loses } = surroundings;
+  constructor(fixture: WorkspaceFixture) {
+    this.#fixture = fixture;
+    let { loses } = fixture;
     this.plane.api.faults.onRequest = (request) => {
       if (!loses?.(request)) return undefined;
       loses = undefined;
@@ -45,17 +45,17 @@ class WorkspaceStage implements Stage {
     return this.plane.start((deps, informers) => [createPersistentWorkspace(deps, informers)]);
   }
 
-  /** The subject, made by the first arrangement that needs it. */
+  /** Creates the subject when an arrangement first needs it. */
   async exists(): Promise<void> {
     if ((await this.plane.find(persistentWorkspaces, name)) !== undefined) return;
-    const { ttlSeconds, finalizers = [] } = this.#surroundings;
+    const { ttlSeconds, finalizers = [] } = this.#fixture;
     await this.plane.create(persistentWorkspaces, {
       metadata: { name, namespace, finalizers: [keeper, ...finalizers] },
       spec: { runtime: "bash", ...(ttlSeconds !== undefined && { ttlSecondsAfterUnused: ttlSeconds }) },
     });
   }
 
-  /** So many Runs that have not ended refer to the workspace. */
+  /** Sets the number of unfinished Runs that refer to the workspace. */
   async setUsers(count: number): Promise<void> {
     while (this.#users.length < count) {
       const user = `run-${this.#made++}`;
@@ -106,7 +106,7 @@ const unused: Sample<"UNUSED"> = { type: "UNUSED", lastUsedTime: timestamp(now),
 const start = restorePersistentWorkspace(undefined);
 const statusOf = (snapshot: AnyMachineSnapshot) => (snapshot as typeof start).context.status;
 
-/** Whatever it waits for is said once, and the Runtime does not go again. */
+/** The reason for waiting is reported once, and the Runtime is not deleted again. */
 function waiting(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
   const { reason } = statusOf(snapshot);
   const pods: Sample<"WAIT"> = { type: "WAIT", reason: "NoReadyRuntimePods", message, now };
@@ -121,7 +121,7 @@ function usage(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
 
 function scene(
   sceneName: string,
-  surroundings: WorkspaceFixture,
+  fixture: WorkspaceFixture,
   events: Partial<Record<string, (snapshot: AnyMachineSnapshot) => PersistentWorkspaceEvent[]>>,
   follows?: Scene<WorkspaceStage, PersistentWorkspaceEvent>["follows"],
 ): Scene<WorkspaceStage, PersistentWorkspaceEvent> {
@@ -131,7 +131,7 @@ function scene(
     events: (snapshot) => events[String(snapshot.value)]?.(snapshot) ?? [],
     ...(follows !== undefined && { follows }),
     async build() {
-      const stage = new WorkspaceStage(surroundings);
+      const stage = new WorkspaceStage(fixture);
       await stage.start();
       return stage;
     },
@@ -204,7 +204,7 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
       await stage.pool.deletePod(podName);
     },
     async RELEASE(stage, { reason }) {
-      if (reason === "TTLExpired") return; // time does it
+      if (reason === "TTLExpired") return; // happens as time passes
       await stage.exists();
       await stage.deleteSubject();
     },
@@ -216,8 +216,8 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
     async POD_NOT_READY(stage) {
       await stage.pool.setReady(podName, false);
     },
-    NOT_DELETED: byItself,
-    FINALIZER_LEFT: byItself,
+    NOT_DELETED: noAction,
+    FINALIZER_LEFT: noAction,
   },
 });
 

@@ -2,7 +2,7 @@ import type { RunEndpoint } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { newSession, type SessionEvent } from "#machines/session.ts";
 import { AgentWorld } from "#test/integration/support/agent-world.ts";
-import { arranged, byItself, type Stage } from "./arranged.ts";
+import { arranged, noAction, type Stage } from "./arranged.ts";
 import { Gates } from "./gates.ts";
 import { namespace } from "./pool.ts";
 import { beginCommand } from "./session-client.ts";
@@ -31,7 +31,7 @@ class SessionStage implements Stage {
     await this.until(async () => (await this.world.status(name)).phase === "Running");
   }
 
-  /** A command is under way, and the end in good order is asked for. */
+  /** Requests a graceful end while a command is in progress. */
   async drain(): Promise<void> {
     const { metadata } = await this.world.run(name);
     const service = beginCommand(this.world, metadata.uid);
@@ -77,8 +77,8 @@ export const sessionArrangements = arranged<SessionStage, SessionEvent>({
   arrange: {
     ANNOUNCED: (stage) => stage.endpoint.resolve({ protocol: "HTTP", url: "unix:/services" }),
     DRAIN: (stage) => stage.drain(),
-    // Nobody asks anything of it.
-    EXPIRE: byItself,
+    // The session receives no requests.
+    EXPIRE: noAction,
     FINISHED: (stage) => stage.gates.open("executor.execute"),
   },
 });

@@ -2,7 +2,8 @@ import type { AnyMachineSnapshot } from "xstate";
 import type { StepStatus, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { runs } from "#api/resources.ts";
 import { newStep, restoreStep, type StepEvent } from "#machines/step.ts";
-import { arranged, byItself, type Scene } from "./arranged.ts";
+import { resultOutput } from "#workflows/github/contract.ts";
+import { arranged, noAction, type Scene } from "./arranged.ts";
 import { namespace } from "./pool.ts";
 import { job, step, type WorkflowFixture, WorkflowStage } from "./workflow-stage.ts";
 
@@ -15,6 +16,7 @@ const start: StepEvent = { type: "START", runName, now };
 const succeeded: StepEvent = { type: "CHILD_SUCCEEDED", exitCode: 0, now };
 const failed: StepEvent = { type: "CHILD_FAILED", reason: "ExitNonZero", message, exitCode: 3, now };
 const runCancelled: StepEvent = { type: "CHILD_CANCELLED", message, now };
+const skipped: StepEvent = { type: "CHILD_SKIPPED", message, now };
 const missing: StepEvent = { type: "CHILD_MISSING", now };
 const taken: StepEvent = { type: "NAME_TAKEN", runName: "ci-build-test-5e6f7a8b", message, now };
 const refused: StepEvent = { type: "CHILD_REFUSED", message, now };
@@ -25,7 +27,7 @@ const cancel: StepEvent = { type: "CANCEL" };
 
 const statusOf = (snapshot: AnyMachineSnapshot) => (snapshot as ReturnType<typeof restoreStep>).context.status;
 
-/** Of the one step of a job by itself. What it was seen to wait for does not change any more. */
+/** Returns the events of a job's only step. Its observed reason for waiting does not change again. */
 function events(snapshot: AnyMachineSnapshot): StepEvent[] {
   switch (snapshot.value) {
     case "Waiting":
@@ -33,7 +35,7 @@ function events(snapshot: AnyMachineSnapshot): StepEvent[] {
     case "Running": {
       const { reason, startTime: known } = statusOf(snapshot);
       const progress = reason === undefined ? [seen, waits] : [];
-      // What existed was not refused.
+      // A Run that already existed cannot have been rejected.
       const refusal = known === undefined ? [refused] : [];
       return [...progress, ...refusal, succeeded, failed, runCancelled, missing, taken, replace, cancel];
     }
@@ -48,7 +50,7 @@ interface Setting extends WorkflowFixture {
   readonly name: string;
   /** Name of the subject in job `build`. */
   readonly step: string;
-  /** Where the step is when the paths begin, with no name left for its Run; by default at its beginning. */
+  /** The step's starting status when no Run names are left. Defaults to the initial status. */
   readonly usedUp?: StepStatus;
   readonly hasNeighbours?: true;
   readonly events: (snapshot: AnyMachineSnapshot) => StepEvent[];
@@ -121,6 +123,20 @@ export const stepArrangements = arranged<StepStage, StepEvent>({
         event === cancel && snapshot.value === "Stopping" ? { type: "CANCEL" } : undefined,
     }),
     scene({
+      name: "a GitHub step that its Run skips",
+      step: "set-up-job",
+      spec: { workflowRef: { name: "github" }, timeout },
+      workflows: {
+        github: {
+          github: {},
+          jobs: { build: job([{ id: "test", github: { step: { run: "true" } } }], { github: {} }) },
+        },
+      },
+      hasNeighbours: true,
+      events: ({ value }) =>
+        ({ Waiting: [start], Running: [skipped, cancel], Stopping: [skipped] })[String(value)] ?? [],
+    }),
+    scene({
       name: "a step after another one",
       step: "package",
       spec: two,
@@ -148,13 +164,20 @@ export const stepArrangements = arranged<StepStage, StepEvent>({
       await stage.exists();
       await stage.fail("build", "test");
     },
-    async CHILD_SEEN(stage, { reason, message: says }) {
+    async CHILD_SEEN(stage, { reason, message: childMessage }) {
       const name = await stage.runName();
-      // Seen again, or still there after a while.
+      // Either the Run is observed again, or it still exists after a while.
       if (reason === undefined) await touch(stage, name);
-      else await stage.setRun("build", stage.subjectStep, { phase: "Pending", reason, ...(says && { message: says }) });
+      else
+        await stage.setRun("build", stage.subjectStep, {
+          phase: "Pending",
+          reason,
+          ...(childMessage && { message: childMessage }),
+        });
     },
     CHILD_SUCCEEDED: (stage) => stage.succeed("build", stage.subjectStep),
+    CHILD_SKIPPED: (stage) =>
+      stage.succeed("build", stage.subjectStep, { outputs: { [resultOutput]: '{"skipped":true}' } }),
     CHILD_FAILED: (stage) => stage.fail("build", stage.subjectStep),
     CHILD_CANCELLED: (stage) => stage.cancelled("build", stage.subjectStep),
     async CHILD_MISSING(stage) {
@@ -169,7 +192,7 @@ export const stepArrangements = arranged<StepStage, StepEvent>({
       await stage.deleteChild(runs, name);
     },
     REPLACE: (stage) => stage.loseWorkspace("build"),
-    CANCEL: byItself, // by its time limit
+    CANCEL: noAction, // triggered by its time limit
   },
 });
 

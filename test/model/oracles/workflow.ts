@@ -6,14 +6,14 @@ import {
   condition,
   field,
   finished,
-  type Heed,
+  type HandlesEvent,
   has,
+  isSameMessage,
   type Move,
   number,
   type Oracle,
+  reportsOutputs,
   type Status,
-  saysSame,
-  tellsOutputs,
 } from "./oracle.ts";
 
 const ends = ["Succeeded", "Failed", "Cancelled", "Skipped"];
@@ -33,18 +33,18 @@ const differs = (a: unknown, b: unknown) => stableJson(a) !== stableJson(b);
 
 export const stepOracle: Oracle = {
   terminal: ends,
-  heeds: {
+  handles: {
     Waiting: always("START", "CANNOT_START", "SKIP"),
     Running: {
-      ...always("CHILD_SUCCEEDED", "CHILD_FAILED", "CHILD_CANCELLED", "CHILD_MISSING"),
+      ...always("CHILD_SUCCEEDED", "CHILD_FAILED", "CHILD_CANCELLED", "CHILD_SKIPPED", "CHILD_MISSING"),
       ...always("NAME_TAKEN", "CHILD_REFUSED", "REPLACE", "CANCEL"),
       CHILD_SEEN: (before, event) =>
         !has(before, "startTime") ||
         before.reason !== field(event, "reason") ||
-        !saysSame(before.message, field(event, "message")) ||
+        !isSameMessage(before.message, field(event, "message")) ||
         number(field(event, "attempt") ?? before.attempt) !== number(before.attempt),
     },
-    Stopping: always("CHILD_SUCCEEDED", "CHILD_FAILED", "CHILD_CANCELLED", "CHILD_MISSING", "CANCEL"),
+    Stopping: always("CHILD_SUCCEEDED", "CHILD_FAILED", "CHILD_CANCELLED", "CHILD_SKIPPED", "CHILD_MISSING", "CANCEL"),
   },
   leadsTo: {
     START: ["Running"],
@@ -53,10 +53,11 @@ export const stepOracle: Oracle = {
     CHILD_SEEN: ["stays"],
     CHILD_SUCCEEDED: ["Succeeded"],
     CHILD_FAILED: ["Failed"],
+    CHILD_SKIPPED: ["Skipped"],
     CHILD_CANCELLED: ({ before }) => [before.phase === "Stopping" ? "Cancelled" : "Failed"],
     CHILD_MISSING: ({ before }) =>
       before.phase === "Stopping" ? ["Cancelled"] : [has(before, "startTime") ? "Failed" : "Running"],
-    // What was seen to exist and has gone was deleted; before that, there are 100 more names to try.
+    // A child that was observed and is now missing was deleted. Before that, there are 100 more names to try.
     NAME_TAKEN: ({ before }) => (!has(before, "startTime") && hasNames(before) ? ["stays"] : ["Failed"]),
     CHILD_REFUSED: ["Failed"],
     REPLACE: ({ before }) => (hasNames(before) ? ["stays"] : ["Failed"]),
@@ -77,16 +78,17 @@ export const stepOracle: Oracle = {
         !(effects.includes("createRun") && has(before, "startTime")) || move.event.type === "REPLACE",
       "at most 100 names are tried": Number(after.collision ?? 0) <= 100,
       "the number of names tried never falls": Number(after.collision ?? 0) >= Number(before.collision ?? 0),
-      "a step that never ran has no Run": after.phase !== "Skipped" || !has(after, "runName"),
+      "a skipped step only has a Run if that Run skipped it":
+        after.phase !== "Skipped" || has(after, "runName") === (move.event.type === "CHILD_SKIPPED"),
       "an end without success has a reason":
         !ends.includes(after.phase) || after.phase === "Succeeded" || has(after, "reason"),
-      "outputs are told with the end": tellsOutputs(move),
+      "outputs are told with the end": reportsOutputs(move),
       "only a failure is passed over": !has(after, "continued") || after.phase === "Failed",
     });
   },
 };
 
-/** Whether steps, or artifacts, are other ones than those that stand there. */
+/** Reports whether the event's steps or artifacts differ from those in the status. */
 function stepsDiffer(before: Status, event: { readonly type: string }): boolean {
   const fresh = (field(event, "artifacts") ?? []) as readonly { readonly name: string }[];
   const known = (before.artifacts ?? {}) as Readonly<Record<string, unknown>>;
@@ -100,30 +102,30 @@ const attemptsOf = (job: Status) => (job.attempts ?? []) as readonly { readonly 
 const isAsked = (job: Status) =>
   ["TimedOut", "Stopped", "Terminated", "InstanceFailed", "Superseded"].includes(String(job.reason));
 
-/** A failed attempt; what was cancelled from above is none. */
-const mayRepeat = (before: Status) => !isAsked(before) && !stepsOf(before).some(isActive);
+/** Only a failed attempt may be repeated. An attempt that its parent cancelled has not failed. */
+const canRetry = (before: Status) => !isAsked(before) && !stepsOf(before).some(isActive);
 
 const isUntouched = (step: Status): boolean =>
   step.phase === "Skipped" || (!hasEnded(step) && stepsOf(step).every(isUntouched));
 /** No step has left a file. */
 const nothingEnded = (before: Status) => stepsOf(before).every(isUntouched);
 
-/** A new one is ordered as long as there are names; then the job ends, a step at work first. */
+/** A new workspace is requested while names remain. After that, the job ends, starting with any running step. */
 const otherWorkspace = ({ before }: Move) =>
   hasNames(before) ? ["stays"] : [stepsOf(before).some(isActive) ? "Stopping" : "Failed"];
 
-/** Steps are left, and only the lack of files keeps the next one from its turn. */
+/** Steps remain, and only the missing files keep the next step from starting. */
 const isBetweenSteps = (before: Status) =>
   stepsOf(before).every((each) => hasEnded(each) || each.phase === "Waiting") && !stepsOf(before).every(hasEnded);
 
 export const jobOracle: Oracle = {
   terminal: ends,
-  heeds: {
+  handles: {
     Waiting: always("READY", "CANNOT_START", "SKIP"),
     Queued: always("START", "SKIP", "REPLACE_WORKSPACE", "WORKSPACE_MISSING", "NAME_TAKEN", "WORKSPACE_REFUSED"),
     Running: {
       ...always("WORKSPACE_REFUSED", "CANCEL", "TIME_OUT"),
-      RETRY: mayRepeat,
+      RETRY: canRetry,
       STEPS: stepsDiffer,
       STEPS_SUCCEEDED: allEndedWell,
       OUTPUTS_FAILED: allEndedWell,
@@ -134,7 +136,7 @@ export const jobOracle: Oracle = {
       NAME_TAKEN: nothingEnded,
     },
     Suspended: { ...always("CANCEL", "TIME_OUT", "WORKSPACE_LOST"), STEPS: stepsDiffer },
-    Stopping: { STEPS: stepsDiffer, STEPS_ENDED: (before) => !stepsOf(before).some(isActive), RETRY: mayRepeat },
+    Stopping: { STEPS: stepsDiffer, STEPS_ENDED: (before) => !stepsOf(before).some(isActive), RETRY: canRetry },
   },
   leadsTo: {
     READY: ["Queued"],
@@ -193,7 +195,7 @@ export const jobOracle: Oracle = {
       "a skipped job never began": after.phase !== "Skipped" || !has(after, "startTime"),
       "an end without success has a reason and a message":
         !isEnd || after.phase === "Succeeded" || (has(after, "reason") && has(after, "message")),
-      "outputs are told with the end": tellsOutputs(move),
+      "outputs are told with the end": reportsOutputs(move),
       "only a failure is passed over": !has(after, "continued") || after.phase === "Failed",
     });
   },
@@ -201,15 +203,15 @@ export const jobOracle: Oracle = {
 
 const records = (status: Status) => (status.appliedActions ?? []) as readonly { readonly uid: string }[];
 const severity = (status: Status) => ["Stop", "Terminate"].indexOf(String(status.shutdown)) + 1;
-const isKnown: Heed = (before, event) =>
+const isKnown: HandlesEvent = (before, event) =>
   records(before).some(({ uid }) => (field(event, "uids") as readonly string[]).includes(uid));
 const recording = { RECORD_ACTIONS: true, FORGET_ACTIONS: isKnown } as const;
 
-const jobsDiffer: Heed = (before, event) =>
+const jobsDiffer: HandlesEvent = (before, event) =>
   differs(before.jobs ?? {}, field(event, "jobs")) ||
   differs(before.concurrency ?? [], field(event, "concurrency") ?? []);
 const allJobsEnded = (before: Status) => jobsOf(before).every(hasEnded);
-const places = (before: Status) => condition(before, "WorkspaceReady");
+const workspaceReady = (before: Status) => condition(before, "WorkspaceReady");
 
 const isGoing = (status: Status) => status.phase === "Running" || status.phase === "Suspended";
 const isSuspended = (status: Status) => status.suspended === true;
@@ -217,26 +219,27 @@ const specMarks = {
   SPEC_SUSPEND: (before: Status) => before.observedSpecSuspend !== true,
   SPEC_RESUME: (before: Status) => before.observedSpecSuspend === true,
 } as const;
-/** Where the mark does not change what happens, a repeat does nothing. */
+/** Repeating a mark that changes no behaviour has no effect. */
 const marks = { SUSPEND: (before: Status) => !isSuspended(before), RESUME: isSuspended } as const;
 
-const placesChange: Readonly<Record<string, Heed>> = {
+const workspaceChanges: Readonly<Record<string, HandlesEvent>> = {
   WORKSPACE_WAITS: (before, event) =>
-    places(before)?.status !== "False" || !saysSame(places(before)?.message, field(event, "message")),
-  WORKSPACE_READY: (before) => places(before)?.status === "False",
+    workspaceReady(before)?.status !== "False" ||
+    !isSameMessage(workspaceReady(before)?.message, field(event, "message")),
+  WORKSPACE_READY: (before) => workspaceReady(before)?.status === "False",
 };
 
-/** What happens while jobs are at work, suspended or not. */
-const going: Readonly<Record<string, Heed>> = { JOBS: jobsDiffer, TIME_OUT: true, ...placesChange };
+/** The events that apply while jobs are running, whether or not the run is suspended. */
+const going: Readonly<Record<string, HandlesEvent>> = { JOBS: jobsDiffer, TIME_OUT: true, ...workspaceChanges };
 
-/** At once when no job is at work. */
+/** The run ends immediately if no job is running. */
 const endsWithJobs = ({ before }: Move) => [
   before.phase === "Stopping" || jobsOf(before).some(isActive) ? "Stopping" : "Failed",
 ];
 
 export const workflowRunOracle: Oracle = {
   terminal: runEnds,
-  heeds: {
+  handles: {
     Pending: { ...always("FREEZE", "START", "INVALID", "STOP", "TERMINATE"), ...specMarks, ...marks, ...recording },
     Running: {
       ...always("STOP", "TERMINATE", "SUSPEND"),
@@ -252,12 +255,12 @@ export const workflowRunOracle: Oracle = {
       ...specMarks,
       ...marks,
       ...recording,
-      ...placesChange,
+      ...workspaceChanges,
       JOBS: jobsDiffer,
       JOBS_ENDED: (before) => jobsOf(before).every(hasEnded),
       STOP: (before) => !has(before, "shutdown"),
       TERMINATE: (before) => before.shutdown !== "Terminate",
-      // Jobs that clean up were not asked to end when the run was stopped.
+      // Cleanup jobs were not asked to end when the run was stopped.
       TIME_OUT: (before) =>
         before.reason === "Stopped" && jobsOf(before).some((job) => !hasEnded(job) && job.phase !== "Stopping"),
     },
@@ -302,7 +305,7 @@ export const workflowRunOracle: Oracle = {
       "no job outlives its run": !isEnd || jobs.every(hasEnded),
       "a run succeeds only by its jobs": after.phase !== "Succeeded" || (jobs.length > 0 && jobs.every(endedWell)),
       "progress counts the jobs that ended": !has(after, "jobs") || after.progress === `${ended}/${counted.length}`,
-      "outputs are told with the end": tellsOutputs(move),
+      "outputs are told with the end": reportsOutputs(move),
       "attempts count from 1": !has(after, "jobs") || number(after.attempt) >= 1,
       "a run that is stopping says why": after.phase !== "Stopping" || has(after, "reason"),
       "Suspended is the mark of a run that goes on":

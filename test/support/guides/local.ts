@@ -61,6 +61,18 @@ const actions: readonly BlockTest[] = [
   },
   {
     page: "docs/actions.md",
+    contains: "--all-jobs",
+    script: (block) => {
+      const step = { name: "work", run: "true" };
+      const jobs = { build: job(step), test: { ...job(step), strategy: { matrix: { n: [0, 1, 2] } } } };
+      const wait = "krt workflow watch to-rerun\n";
+      const commands = block.replaceAll("ci-x7k2p", "to-rerun").replaceAll("\n", `\n${wait}`);
+      return `${apply(workflowRun("to-rerun", jobs))}${wait}${commands}`;
+    },
+    output: "...to-rerun Succeeded ... attempt 4 ...",
+  },
+  {
+    page: "docs/actions.md",
     contains: "--set regions=",
     script: (block) => {
       const deploy = {
@@ -103,6 +115,18 @@ const workflows: readonly BlockTest[] = [
     contains: "krt local run .github",
     script: (block) => apply({ ...bashRuntime, metadata: { name: "ubuntu-latest" } }) + githubProject + block,
     output: "...tested\n...Succeeded...",
+  },
+  {
+    page: "docs/github-actions.md",
+    contains: "krt local run --list",
+    script: (block) => githubProject + block,
+    output: "FILE...\n...test runs on this-machine\n...Succeeded...",
+  },
+  {
+    page: "docs/github-actions.md",
+    contains: "--event-file tag.json",
+    script: (block) => githubProject + block,
+    output: "...Succeeded...",
   },
   {
     page: "docs/github-actions.md",

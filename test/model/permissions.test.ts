@@ -1,0 +1,143 @@
+/** Checks the permissions of the components that are not simulated against the calls that their code makes. */
+
+import { expect, test } from "vitest";
+import { tlsLink } from "#agent-link/links.ts";
+import { keptLogs } from "#extension-api/kept-logs/kept-logs.ts";
+import { clusterRuns } from "#extension-api/pod-logs/cluster-runs.ts";
+import { podLogs } from "#extension-api/pod-logs/pod-logs.ts";
+import { requireCreate } from "#extension-api/server/session-permission.ts";
+import { AccessControl } from "#gateway/access/access.ts";
+import { tokenReviews } from "#gateway/access/token-review.ts";
+import { FunctionEndpoints } from "#gateway/functions/endpoints.ts";
+import { configMaps, pods } from "#kube/builtin.ts";
+import { createClient } from "#kube/client.ts";
+import { createRecorder } from "#kube/events.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
+import { createLeaseElection } from "#kube/lease.ts";
+import { pathOf } from "#kube/resource.ts";
+import { silentLogger } from "#kube/silent-logger.ts";
+import { systemClock } from "#kube/system.ts";
+import { eventually } from "#kube/testing/eventually.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { TinyApi } from "#kube/testing/tiny-api.ts";
+import type { Transport } from "#kube/transport.ts";
+import { chartPermissions, permissionFor } from "#test/support/chart-permissions.ts";
+import { liveLookups } from "#webhook/lookups.ts";
+
+const namespace = "n";
+const clock = systemClock;
+
+/** Creates an API server that records its requests. */
+function arrange() {
+  const api = new TinyApi();
+  const asked = new Set<string>();
+  api.before = (request) => void asked.add(permissionFor(request));
+  const transport: Transport = {
+    ...memoryTransport(api, clock),
+    async streamBytes(request) {
+      asked.add(permissionFor(request));
+      return (async function* () {})();
+    },
+  };
+  return {
+    api,
+    asked,
+    deps: { client: createClient(transport), clock, random: seededRandom(1), logger: silentLogger },
+  };
+}
+
+type Deps = ReturnType<typeof arrange>["deps"];
+
+/** Emits one Event and then repeats it. */
+async function warn(deps: Deps, asked: ReadonlySet<string>): Promise<void> {
+  const recorder = createRecorder({ ...deps, component: "kruntimes.io/test", instance: "a" });
+  const about = { apiVersion: "v1", kind: "Pod", name: "a", namespace };
+  recorder.event(about, "Warning", "CertificateExpiring", "soon");
+  await eventually("the Event is there", () => asked.has("create events.events.k8s.io"));
+  recorder.event(about, "Warning", "CertificateExpiring", "soon");
+  await recorder.close();
+}
+
+const sorted = (permissions: Iterable<string>) => [...new Set(permissions)].sort();
+
+test("the webhook has exactly the permissions that its code needs", async () => {
+  const { asked, deps } = arrange();
+  const { inSlices: _, mayUse, mayStart, ...reads } = liveLookups(() => deps.client, clock);
+  for (const read of Object.values(reads)) expect(await read(namespace, "a")).toBeUndefined();
+  await mayStart({ username: "ann", groups: [] }, namespace).catch(() => {});
+  await mayUse({ username: "ann", groups: [] }, namespace, "a").catch(() => {}); // the response is not meaningful
+  await warn(deps, asked);
+  expect(sorted(asked)).toEqual(sorted(chartPermissions("rbac/webhook.yaml")));
+});
+
+test("the run-extension-api has exactly the permissions that its code needs", async () => {
+  const { api, asked, deps } = arrange();
+  const stopping = new AbortController();
+  const { signal } = stopping;
+
+  const runs = clusterRuns(deps);
+  await expect(runs.get(namespace, "a", signal)).rejects.toThrow("not found");
+  const leave = runs.observe(namespace, "a", () => {});
+  await eventually("the Run is watched", () => api.watches > 0);
+  leave();
+
+  await api.handle({ method: "POST", path: pathOf(pods, { namespace }), body: { metadata: { name: "a", namespace } } });
+  asked.delete("create pods");
+  const log = await podLogs(deps).open({ namespace, name: "a", uid: undefined }, false, signal);
+  await log.has(undefined, 0);
+  await log.close();
+
+  const labels = { "kruntimes.io/runtime": "r", "kruntimes.io/keeps-logs": "true" };
+  const status = { conditions: [{ type: "Ready", status: "True" }] };
+  await api.handle({
+    method: "POST",
+    path: pathOf(pods, { namespace }),
+    body: { metadata: { name: "b", namespace, labels }, status },
+  });
+  await api.handle({
+    method: "POST",
+    path: pathOf(configMaps, { namespace }),
+    body: { metadata: { name: "k-run-extension-api-keys", namespace } },
+  });
+  for (const made of ["pods", "configmaps"]) asked.delete(`create ${made}`);
+  const link = tlsLink({
+    ...deps,
+    installation: { namespace, name: "k" },
+    caller: "run-extension-api",
+    replica: "a",
+    signal,
+  });
+  const wanted = { namespace, runtime: "r", runUid: "u", pod: "gone", from: 1, to: 1, endedMs: 0 };
+  await expect(keptLogs({ ...deps, link }).open(wanted, signal)).rejects.toThrow("has not published its address");
+  const session = { namespace, name: "a" };
+  await expect(requireCreate(deps.client.transport)({ user: "ann", groups: [] }, session)).rejects.toThrow("check");
+  await warn(deps, asked);
+  expect(sorted(asked)).toEqual(
+    sorted([...chartPermissions("rbac/run-extension-api.yaml"), ...chartPermissions("_caller-keys.tpl")]),
+  );
+  stopping.abort();
+});
+
+test("the gateway has exactly the permissions that its code needs, and otherwise uses the caller's token", async () => {
+  const { asked, deps } = arrange();
+  const stopping = new AbortController();
+  const functionEndpoints = new FunctionEndpoints(deps);
+  await functionEndpoints.start(stopping.signal);
+  await expect(functionEndpoints.find(namespace, "a")).rejects.toThrow('function "a" not found');
+  const { transport } = deps.client;
+  const access = new AccessControl({ transport, clock, authenticate: tokenReviews(transport) });
+  await access.user("Bearer x").catch(() => {}); // the responses are not meaningful
+  await access.demand({ username: "ann", groups: [] }, "call", { namespace, name: "a" }).catch(() => {});
+  await eventually("Runs are watched", () => asked.has("watch runs.kruntimes.io"));
+  expect(sorted(asked)).toEqual(sorted(chartPermissions("rbac/gateway.yaml")));
+  stopping.abort();
+});
+
+test("a standby replica has the Lease permissions that its code needs", async () => {
+  const { asked, deps } = arrange();
+  const identity = { namespace, name: "kruntimes-scheduler", identity: "a" };
+  const election = createLeaseElection({ ...deps, ...identity, retryPeriodMs: 10 });
+  const lead = () => eventually("the Lease is renewed", () => asked.has("update leases.coordination.k8s.io"));
+  await election.run(async () => void (await lead()), new AbortController().signal);
+  expect(sorted(asked)).toEqual(sorted(chartPermissions("_rbac.tpl")));
+});

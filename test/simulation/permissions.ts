@@ -1,0 +1,74 @@
+/** Checks that the chart's RBAC grants exactly the permissions that the components use. */
+import { chartPermissions } from "#test/support/chart-permissions.ts";
+
+interface Component {
+  readonly kind: string;
+  readonly file: string;
+  /** Permissions that no simulation uses, with their purpose. */
+  readonly elsewhere: Readonly<Record<string, string>>;
+}
+
+const events = { "create events.events.k8s.io": "Events", "patch events.events.k8s.io": "Events" };
+
+const components: Record<string, Component> = {
+  scheduler: {
+    kind: "scheduler",
+    file: "scheduler",
+    elsewhere: {
+      ...events,
+      "get runtimes.kruntimes.io": "whether one has just listed what a Run refers to (late-listing.ts)",
+    },
+  },
+  controller: {
+    kind: "controllers",
+    file: "controller",
+    elsewhere: {
+      ...events,
+      ...Object.fromEntries(
+        ["serviceaccounts", "networkpolicies.networking.k8s.io", "rolebindings.rbac.authorization.k8s.io"].flatMap(
+          (one) => [
+            [`list ${one}`, "identity of Pods on a cluster (identity-keeper.ts)"],
+            [`watch ${one}`, "the same"],
+            [`create ${one}`, "the same"],
+            [`patch ${one}`, "the same"],
+            [`delete ${one}`, "the same"],
+          ],
+        ),
+      ),
+      "list clusterroles.rbac.authorization.k8s.io": "the role of agents holds their identities (identity-keeper.ts)",
+      "watch clusterroles.rbac.authorization.k8s.io": "the same",
+      "bind clusterroles.rbac.authorization.k8s.io": "to bind agents to their role",
+      "get replicasets.apps": "whose it is when its name is taken, which few worlds see (runtime-pool/effects.ts)",
+      "get namespaces": "the identity of the cluster (main.ts)",
+      "update actions.kruntimes.io/status": "nobody in the simulation makes an Action",
+      "update runtimes.kruntimes.io/finalizers": "admission: to be named as an owner that blocks",
+      "update workflowruns.kruntimes.io/finalizers": "the same",
+    },
+  },
+  agent: {
+    kind: "agent",
+    file: "agent",
+    elsewhere: {
+      "get workflowruns.kruntimes.io": "who downloads an artifact of a WorkflowRun (artifact-server.ts)",
+      "get pods": "whether the Pod is being deleted (drain.ts)",
+      "get namespaces": "whether the namespace is (drain.ts)",
+      "act-as-agent persistentworkspaces.kruntimes.io": "a mark for the admission policies",
+    },
+  },
+};
+
+/** Lists the missing and unused permissions of the chart's components, based on all their API requests. */
+export function permissionMismatches(asked: ReadonlySet<string>): string[] {
+  return Object.entries(components).flatMap(([name, { kind, file, elsewhere }]) => {
+    const used = [...asked].filter((one) => one.startsWith(`${kind} `)).map((one) => one.slice(kind.length + 1));
+    const permissions = chartPermissions(`rbac/${file}.yaml`);
+    const lacks = used.filter((permission) => !permissions.includes(permission));
+    const unused = permissions.filter((permission) => !used.includes(permission) && !(permission in elsewhere));
+    const gone = Object.keys(elsewhere).filter((permission) => !permissions.includes(permission));
+    return [
+      ...lacks.map((permission) => `the ${name} may not ${permission}, and does`),
+      ...unused.map((permission) => `the ${name} may ${permission}, and never does`),
+      ...gone.map((permission) => `the ${name} may not ${permission}, and needs it`),
+    ];
+  });
+}

@@ -1,0 +1,34 @@
+import type { EnvVar, RunArtifactInput } from "#api/kinds/run.ts";
+import { workflowSecrets } from "#api/labels.ts";
+import type { StepRunSpec } from "../../child-run.ts";
+import type { AvailableArtifact } from "../contract.ts";
+import { launch } from "../runner/launch.ts";
+import type { RunnerCall } from "./request.ts";
+
+export interface RunnerInputs {
+  /** The variables of the Run, including its secrets. */
+  readonly env: EnvVar[];
+  /** The variables that override those which earlier steps have exported. */
+  readonly ownEnv?: string[];
+  readonly artifacts?:
+    | { readonly available: readonly AvailableArtifact[]; readonly inputs: RunArtifactInput[] }
+    | undefined;
+}
+
+/**
+ * Returns the part of a Run's spec that starts the step runner.
+ *
+ * @throws Error if the request is too large
+ */
+export function runnerSpec(
+  { request, timeout }: RunnerCall,
+  { env, ownEnv = [], artifacts }: RunnerInputs,
+): StepRunSpec {
+  return {
+    ...launch({ ...request, ...(artifacts && { artifacts: artifacts.available }) }),
+    mode: { task: { shared: { maskedSecret: workflowSecrets, ...(ownEnv.length > 0 && { ownEnv }) } } },
+    ...(env.length > 0 && { env }),
+    ...(timeout !== undefined && { timeout }),
+    ...(artifacts !== undefined && artifacts.inputs.length > 0 && { artifactInputs: artifacts.inputs }),
+  };
+}
