@@ -15,6 +15,7 @@ import { Pauses } from "./pauses.ts";
 import { podKey } from "./pod-view.ts";
 import { bounceDelay } from "./policies/bounced.ts";
 import { pendingAction } from "./policies/pending.ts";
+import type { Vacancy } from "./pool-queue.ts";
 import { Queue } from "./queue.ts";
 import { Reports } from "./reports.ts";
 import { classKey, type Entry, type RunClass } from "./run-class.ts";
@@ -252,12 +253,12 @@ export class Engine implements Waker {
     const hinted = cls.hints.size > 0;
     const pods = hinted ? this.#usable(cls.hints, run) : undefined;
     if (pods?.length === 0) {
-      cls.hints.clear(); // another Run has taken it in the meantime
+      this.#queue.dropHints(entry); // another Run has taken it in the meantime
       return undefined;
     }
     const decision = this.#decide(run, pods);
     if (decision.kind === "refused") {
-      if (!decision.byLabels || !this.#separate(entry)) cls.hints.clear();
+      if (!decision.byLabels || !this.#separate(entry)) this.#queue.dropHints(entry);
       return undefined;
     }
     if (decision.kind === "wait") {
@@ -392,9 +393,13 @@ export class Engine implements Waker {
     const slot = this.#ledger.slot(key);
     const pool = slot?.view?.pool;
     if (slot === undefined || pool === undefined) return;
-    const test = (head: Workload) => canUse(slot, head);
-    this.#counters.woken += this.#queue.hint(pool, capacityTopic, key, test);
-    this.#counters.woken += this.#queue.hint(pool, podTopic(key), key, test);
+    const vacancy: Vacancy = {
+      podKey: key,
+      accepts: (run) => canUse(slot, run),
+      isReserved: () => slot.heldFor !== undefined,
+    };
+    this.#counters.woken += this.#queue.hint(pool, capacityTopic, vacancy);
+    this.#counters.woken += this.#queue.hint(pool, podTopic(key), vacancy);
   }
 
   #workloadOf(object: Run): Workload {

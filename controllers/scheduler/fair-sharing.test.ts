@@ -8,6 +8,8 @@ import { decideAll } from "./testing/crowd.ts";
 import { FakeCluster } from "./testing/fake-cluster.ts";
 import { isBefore, type Workload } from "./workload.ts";
 
+const bound = { phase: "Bound", runtime: "bash", boundPod: "p", boundPodUID: "uid-p" } as const;
+
 /** A Runtime with one Pod, on which Runs finish in the order in which they started. */
 class OnePod {
   readonly cluster: FakeCluster;
@@ -22,6 +24,7 @@ class OnePod {
   submit(prefix: string, count: number, options: RunOptions | ((i: number) => RunOptions)): void {
     for (let i = 0; i < count; i++) {
       const own = typeof options === "function" ? options(i) : options;
+      if (own.spec?.workspace) this.cluster.workspaces.set(makeWorkspace(own.spec.workspace.name, bound));
       this.cluster.runs.set(makeRun(`${prefix}${i}`, { created: this.#age++, ...own }));
     }
     this.#schedule();
@@ -68,8 +71,6 @@ test("a submitter's groups take turns, and do not increase the submitter's share
 
 test("different workspaces and labels do not increase a submitter's share or reorder their Runs", () => {
   const pod = new OnePod();
-  const bound = { phase: "Bound", runtime: "bash", boundPod: "p", boundPodUID: "uid-p" } as const;
-  for (let i = 0; i < 40; i++) pod.cluster.workspaces.set(makeWorkspace(`w${i}`, bound));
   pod.submit("a", 40, (i) => ({ ...alice, labels: { n: `${i}` }, spec: { workspace: { name: `w${i}` } } }));
   pod.finish(2 * maxOvertaken);
   pod.submit("b", 2, bob);
@@ -119,17 +120,19 @@ test.each<[string, (i: number) => RunOptions]>([
   ["two submitters", (i) => (i % 2 === 0 ? alice : bob)],
   ["a submitter for each Run", (i) => ({ submitter: `u${i}` })],
   ["a group for each Run", (i) => ({ ...alice, group: `g${i}` })],
+  ["a group and a workspace for each Run", (i) => ({ ...alice, group: `g${i}`, spec: { workspace: { name: `w${i}` } } })],
 ])("a free slot takes as many steps with 10,000 waiting Runs as with 100: %s", (_, options) => {
   onTestFinished(() => void vi.restoreAllMocks());
   const stepsWith = (backlog: number) => {
     const pod = new OnePod();
     pod.submit("r", backlog, options);
+    const before = { ...pod.cluster.counters };
     const spies = (["push", "pop", "peek"] as const).map((method) => vi.spyOn(Heap.prototype, method));
     expect(pod.finish(50)).toHaveLength(50);
     const heapOperations = spies.reduce((sum, spy) => sum + spy.mock.calls.length, 0);
     vi.restoreAllMocks();
     const { placed, waited, woken } = pod.cluster.counters;
-    return { heapOperations, placed, waited, woken };
+    return { heapOperations, decisions: placed + waited - before.placed - before.waited, woken: woken - before.woken };
   };
   expect(stepsWith(10_000)).toEqual(stepsWith(100));
 });

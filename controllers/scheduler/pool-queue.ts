@@ -1,8 +1,18 @@
+import { CapacityLines } from "./capacity-lines.ts";
 import type { Waiting } from "./explain.ts";
 import { FairOrder, isAhead } from "./fair-order.ts";
 import { classKey, type Entry, RunClass } from "./run-class.ts";
 import { capacityTopic, podTopic, type Topic } from "./topics.ts";
 import type { Workload } from "./workload.ts";
+
+/** A Pod on which capacity has been freed. */
+export interface Vacancy {
+  readonly podKey: string;
+  /** Whether the Run can use the Pod now. */
+  accepts(run: Workload): boolean;
+  /** Whether the Pod is reserved now, in which case it may accept one Run and reject another Run of the same size. */
+  isReserved(): boolean;
+}
 
 /**
  * The Pending Runs of one Runtime, grouped by class. Unblocked classes are tried in the fair order of their first Runs. A blocked
@@ -15,8 +25,13 @@ export class PoolQueue {
   /** The first Run of each unblocked class. */
   readonly #open = new FairOrder<Entry>();
   readonly #offered = new Map<RunClass, Entry>();
-  /** The unblocked classes that have Runs of several shares. */
+  readonly #lines = new CapacityLines();
+  /** The classes that have Runs of several shares. */
   readonly #mixed = new Set<RunClass>();
+  /** The classes that are unblocked only for certain Pods. */
+  readonly #hinted = new Set<RunClass>();
+  /** The vacancies that more classes may be able to use, by topic and Pod, with the classes that have had their chance. */
+  readonly #vacancies = new Map<Topic, Map<string, { readonly vacancy: Vacancy; readonly offered: Set<RunClass> }>>();
 
   constructor(key: string) {
     this.key = key;
@@ -28,11 +43,8 @@ export class PoolQueue {
 
   /** Returns the next Run to try. */
   peek(): Entry | undefined {
-    for (let top = this.#open.first(); top?.cls !== undefined; top = this.#open.first()) {
-      if (!top.cls.blocked) return top;
-      this.#offer(top.cls);
-    }
-    return undefined;
+    for (const topic of this.#vacancies.keys()) this.#hintNext(topic);
+    return this.#open.first();
   }
 
   add(entry: Entry, withLabels = false): RunClass {
@@ -57,7 +69,7 @@ export class PoolQueue {
     this.#classes.delete(cls.key);
   }
 
-  /** Updates the first Runs of the unblocked classes after a turn has advanced. */
+  /** Updates the first Runs of the classes after a turn has advanced. */
   reorder(): void {
     for (const cls of this.#mixed) this.#offer(cls);
   }
@@ -92,28 +104,36 @@ export class PoolQueue {
     return woken;
   }
 
-  /** Unblocks the classes that are waiting for the topic, but only for one Pod. They also keep waiting for their topics. */
-  hint(topic: Topic, podKey: string, test: (head: Workload) => boolean): number {
+  /**
+   * Unblocks classes that are waiting for the topic, but only for one Pod. They also keep waiting for their topics. Only the
+   * first class of each line is unblocked now, and {@link peek} unblocks more classes for as long as the Pod has capacity.
+   * @returns the number of classes that were unblocked now
+   */
+  hint(topic: Topic, vacancy: Vacancy): number {
+    const classes = this.#topics.get(topic);
+    if (classes === undefined) return 0;
+    const vacancies = this.#vacancies.get(topic) ?? new Map();
+    this.#vacancies.set(topic, vacancies.set(vacancy.podKey, { vacancy, offered: new Set() }));
     let woken = 0;
-    for (const cls of this.#topics.get(topic) ?? []) {
-      const head = cls.head();
-      if (head === undefined || cls.hints.has(podKey) || !test(head.run)) continue;
-      cls.hints.add(podKey);
-      this.#offer(cls);
-      woken++;
-    }
-    return woken;
+    for (const cls of this.#hinted) if (classes.has(cls) && this.#addHint(cls, vacancy)) woken++;
+    return woken + this.#hintNext(topic);
+  }
+
+  /** Blocks a class again after none of its hinted Pods accepted its first Run. */
+  dropHints(cls: RunClass): void {
+    cls.hints.clear();
+    this.#offer(cls);
   }
 
   /**
-   * Records that a Run was assigned to a Pod, overtaking the Runs ahead of it that are waiting for capacity on that Pod or on
-   * any Pod. A Run is retried each time it has been overtaken `limit` times, so that a Pod can be reserved for it.
+   * Records that a Run was assigned to a Pod, overtaking the first Run of each line that is ahead of it and is waiting for that
+   * Pod or for any Pod. A Run is retried each time it has been overtaken `limit` times, so that a Pod can be reserved for it.
    */
   noteOvertaking(placed: Entry, podKey: string, limit: number): void {
     for (const topic of [capacityTopic, podTopic(podKey)]) {
-      for (const cls of [...(this.#topics.get(topic) ?? [])]) {
-        const head = cls.head();
-        if (head === undefined || cls.waiting?.reason !== "InsufficientCapacity" || !isAhead(head, placed)) continue;
+      for (const head of this.#lines.firsts(topic)) {
+        const { cls } = head;
+        if (cls?.waiting?.reason !== "InsufficientCapacity" || !isAhead(head, placed)) continue;
         head.overtaken++;
         if (head.overtaken % limit !== 0) continue;
         cls.markStarved(head);
@@ -122,11 +142,55 @@ export class PoolQueue {
     }
   }
 
-  /** Makes the first Run of a class available to {@link peek}, or withdraws it if the class is blocked or empty. */
+  /** Offers the topic's vacancies to the first class of each line, and forgets the vacancies that no further class can use. */
+  #hintNext(topic: Topic): number {
+    const vacancies = this.#vacancies.get(topic);
+    if (vacancies === undefined) return 0;
+    const firsts = this.#lines.firsts(topic);
+    const chosen = new Set<RunClass>();
+    const finished: string[] = [];
+    for (const { vacancy, offered } of vacancies.values()) {
+      const fitting = firsts.flatMap(({ run, cls }) => (cls !== undefined && vacancy.accepts(run) ? [cls] : []));
+      // A first class cannot stand for its line if the Pod is reserved, or has rejected it for a reason other than its size.
+      const everyClass = vacancy.isReserved() || fitting.some((cls) => offered.has(cls));
+      for (const cls of everyClass ? (this.#topics.get(topic) ?? []) : fitting) chosen.add(cls);
+      if (everyClass || fitting.length === 0) finished.push(vacancy.podKey);
+    }
+    const woken = [...chosen].filter((cls) => this.#addHints(cls)).length;
+    for (const podKey of finished) vacancies.delete(podKey);
+    if (vacancies.size === 0) this.#vacancies.delete(topic);
+    return woken;
+  }
+
+  /** Offers a class the vacancies of all of its topics, because a class leaves all of its lines when it gets a hint. */
+  #addHints(cls: RunClass): boolean {
+    let added = false;
+    for (const topic of cls.waiting?.topics ?? []) {
+      for (const { vacancy, offered } of this.#vacancies.get(topic)?.values() ?? []) {
+        if (!this.#addHint(cls, vacancy)) continue;
+        offered.add(cls);
+        added = true;
+      }
+    }
+    return added;
+  }
+
+  #addHint(cls: RunClass, vacancy: Vacancy): boolean {
+    const head = cls.head();
+    if (head === undefined || cls.hints.has(vacancy.podKey) || !vacancy.accepts(head.run)) return false;
+    cls.hints.add(vacancy.podKey);
+    this.#offer(cls);
+    return true;
+  }
+
+  /** Updates the indexes after a class has changed. Its first Run is available to {@link peek} unless the class is blocked. */
   #offer(cls: RunClass): void {
-    const head = cls.blocked ? undefined : cls.head();
-    if (head !== undefined && cls.mixed) this.#mixed.add(cls);
+    if (cls.mixed) this.#mixed.add(cls);
     else this.#mixed.delete(cls);
+    if (cls.size > 0 && cls.hints.size > 0) this.#hinted.add(cls);
+    else this.#hinted.delete(cls);
+    this.#lines.set(cls, cls.blocked ? cls.head() : undefined);
+    const head = cls.blocked ? undefined : cls.head();
     const old = this.#offered.get(cls);
     if (old === head) return;
     if (head === undefined) this.#offered.delete(cls);

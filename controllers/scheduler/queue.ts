@@ -1,5 +1,5 @@
 import type { Waiting } from "./explain.ts";
-import { PoolQueue } from "./pool-queue.ts";
+import { PoolQueue, type Vacancy } from "./pool-queue.ts";
 import { Ring } from "./ring.ts";
 import type { Entry } from "./run-class.ts";
 import { Shares } from "./shares.ts";
@@ -90,6 +90,11 @@ export class Queue {
     if (entry.cls !== undefined) this.#pools.get(entry.run.pool)?.block(entry.cls, waiting);
   }
 
+  /** Blocks the Run's class again after none of its hinted Pods accepted the Run. */
+  dropHints(entry: Entry): void {
+    if (entry.cls !== undefined) this.#pools.get(entry.run.pool)?.dropHints(entry.cls);
+  }
+
   /** Retries a Run's class without an event. */
   reopen(entry: Entry): void {
     const pool = this.#pools.get(entry.run.pool);
@@ -119,9 +124,9 @@ export class Queue {
   }
 
   /** Like {@link wake}, but only the given Pod is tried. */
-  hint(poolKey: string, topic: Topic, podKey: string, test: (head: Workload) => boolean): number {
+  hint(poolKey: string, topic: Topic, vacancy: Vacancy): number {
     const pool = this.#pools.get(poolKey);
-    const woken = pool?.hint(topic, podKey, test) ?? 0;
+    const woken = pool?.hint(topic, vacancy) ?? 0;
     if (pool !== undefined && woken > 0) this.#giveTurn(namespaceOf(poolKey), pool);
     return woken;
   }

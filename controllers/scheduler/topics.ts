@@ -16,3 +16,6 @@ export const affinityTopic: Topic = "affinity";
 export const podTopic = (podKey: string): Topic => `pod:${podKey}`;
 /** The named workspace in the namespace changed. */
 export const workspaceTopic = (name: string): Topic => `workspace:${name}`;
+
+/** Whether freed capacity is announced on the topic. */
+export const isAboutCapacity = (topic: Topic): boolean => topic === capacityTopic || topic.startsWith(podTopic(""));
