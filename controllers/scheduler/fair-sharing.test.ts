@@ -120,7 +120,10 @@ test.each<[string, (i: number) => RunOptions]>([
   ["two submitters", (i) => (i % 2 === 0 ? alice : bob)],
   ["a submitter for each Run", (i) => ({ submitter: `u${i}` })],
   ["a group for each Run", (i) => ({ ...alice, group: `g${i}` })],
-  ["a group and a workspace for each Run", (i) => ({ ...alice, group: `g${i}`, spec: { workspace: { name: `w${i}` } } })],
+  [
+    "a group and a workspace for each Run",
+    (i) => ({ ...alice, group: `g${i}`, spec: { workspace: { name: `w${i}` } } }),
+  ],
 ])("a free slot takes as many steps with 10,000 waiting Runs as with 100: %s", (_, options) => {
   onTestFinished(() => void vi.restoreAllMocks());
   const stepsWith = (backlog: number) => {

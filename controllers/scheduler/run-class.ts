@@ -38,6 +38,8 @@ export class RunClass {
   readonly #order = new FairOrder<Entry>();
   /** Only the first Run of a class can become starved, so this set is small. */
   readonly #starved = new Set<Entry>();
+  /** Caches the first Run, because some events examine the first Run of every class. */
+  #head: Entry | undefined;
 
   constructor(key: string) {
     this.key = key;
@@ -67,6 +69,11 @@ export class RunClass {
    * reserved for it.
    */
   head(): Entry | undefined {
+    if (this.#head === undefined || this.mixed) this.#head = this.#findHead();
+    return this.#head;
+  }
+
+  #findHead(): Entry | undefined {
     const first = this.#order.first();
     let starved: Entry | undefined;
     for (const entry of this.#starved) if (starved === undefined || isBefore(entry.run, starved.run)) starved = entry;
@@ -75,6 +82,7 @@ export class RunClass {
 
   add(entry: Entry): void {
     entry.cls = this;
+    this.#head = undefined;
     this.#members.add(entry);
     this.#order.add(entry);
     if (entry.starved) this.#starved.add(entry);
@@ -83,10 +91,12 @@ export class RunClass {
   remove(entry: Entry): void {
     if (!this.#members.delete(entry)) return;
     entry.cls = undefined;
+    this.#head = undefined;
     this.#order.delete(entry);
     this.#starved.delete(entry);
   }
 
+  /** Keeps the first Run first until it leaves the class. */
   markStarved(entry: Entry): void {
     entry.starved = true;
     this.#starved.add(entry);
