@@ -79,7 +79,7 @@ const waiting = {
   NoReadyPods: ["The Runtime has no ready Pods.", "Check the Runtime's Pods and conditions."],
   InsufficientCapacity: [
     "All of the Runtime's Pods are full.",
-    "Wait for other Runs to finish, or increase the Runtime's spec.replicas or capacity.resources.",
+    "Wait for other Runs to finish, or increase the Runtime's spec.replicas, autoscaling.maxReplicas or capacity.resources.",
   ],
   WorkspaceNotFound: ["The specified workspace does not exist.", "Create the PersistentWorkspace."],
   WorkspaceNotBound: ["The workspace is not bound to a Pod yet.", "Wait until the Runtime has a ready Pod."],

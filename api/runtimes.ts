@@ -1,5 +1,5 @@
 import { parseDuration } from "./duration.ts";
-import type { RuntimeSpec } from "./kinds/runtime.ts";
+import type { Runtime, RuntimeSpec } from "./kinds/runtime.ts";
 import { type Amounts, wholeNumbers } from "./quantity.ts";
 
 /** Accessors for a Runtime's spec, with defaults applied. */
@@ -23,6 +23,29 @@ export function replicasOf(spec: Pick<RuntimeSpec, "replicas">): number {
   return spec.replicas ?? 1;
 }
 
+/** The default idle timeout: five minutes. */
+const defaultIdleMs = 300_000;
+
+export interface Autoscaling {
+  readonly minReplicas: number;
+  readonly maxReplicas: number;
+  readonly spareSlots: number;
+  readonly idleTimeoutMs: number;
+}
+
+/** Returns the autoscaling settings, or `undefined` if the pool has a fixed size. */
+export function autoscalingOf(spec: Pick<RuntimeSpec, "autoscaling" | "replicas">): Autoscaling | undefined {
+  if (spec.autoscaling === undefined) return undefined;
+  const { minReplicas = replicasOf(spec), maxReplicas, spareSlots = 0, idleTimeout } = spec.autoscaling;
+  return { minReplicas, maxReplicas, spareSlots, idleTimeoutMs: parseDuration(idleTimeout) ?? defaultIdleMs };
+}
+
+/** Returns the number of Pods that the pool should have now. */
+export const desiredReplicasOf = ({ spec, status }: Pick<Runtime, "spec" | "status">): number =>
+  spec.autoscaling === undefined
+    ? replicasOf(spec)
+    : (status?.desiredReplicas ?? spec.autoscaling.minReplicas ?? replicasOf(spec));
+
 /** Returns how long a Pod that is being replaced may keep its work, in milliseconds. */
 export function drainTimeoutOf(spec: Pick<RuntimeSpec, "drain">): number {
   return parseDuration(spec.drain?.timeout) ?? defaultDrainMs;
@@ -36,7 +59,10 @@ export const logBudgetOf = ({ artifactStore }: RuntimeSpec): number =>
   artifactStore === undefined ? 0 : (artifactStore.logBudgetBytes ?? 256 * 1024 * 1024);
 
 /** Returns the number of warm isolated Pods and the maximum number. The default maximum allows a replacement for each warm Pod. */
-export function isolatedPodsOf(spec: Pick<RuntimeSpec, "isolatedPods" | "replicas">): { warm: number; max: number } {
-  const { warm = 0, max = replicasOf(spec) + 2 * warm } = spec.isolatedPods ?? {};
+export function isolatedPodsOf(spec: Pick<RuntimeSpec, "isolatedPods" | "replicas" | "autoscaling">): {
+  warm: number;
+  max: number;
+} {
+  const { warm = 0, max = (spec.autoscaling?.maxReplicas ?? replicasOf(spec)) + 2 * warm } = spec.isolatedPods ?? {};
   return { warm, max };
 }

@@ -38,7 +38,7 @@ export interface ControllerDeps {
 /** The caches that the controllers of one process share. Index values are `namespace/name`, except for owners, which are UIDs. */
 export interface Informers {
   /** The `pod` and `workspace` indexes contain only unfinished Runs, because there can be very many finished Runs. */
-  readonly runs: Informer<Run, "pod" | "workspace" | "owner" | "awaitsPod">;
+  readonly runs: Informer<Run, "pod" | "workspace" | "owner" | "awaitsPod" | "awaitsSlot">;
   readonly runtimes: Informer<Runtime>;
   readonly workspaces: Informer<PersistentWorkspace, "pod" | "owner" | "runtime">;
   readonly workflowRuns: Informer<WorkflowRun, "owner" | "workflow" | "group">;
@@ -81,6 +81,7 @@ export function createInformers(deps: ControllerDeps): Informers {
         pod: (run) => (isTerminal(run.status?.phase) ? [] : inNamespace(run, run.status?.assignedPod)),
         workspace: (run) => (isTerminal(run.status?.phase) ? [] : inNamespace(run, run.spec.workspace?.name)),
         awaitsPod: (run) => (awaitsPod(run) ? inNamespace(run, run.spec.runtime) : []),
+        awaitsSlot: (run) => (awaitsSlot(run) ? inNamespace(run, run.spec.runtime) : []),
         owner: controllerOf,
       },
     }),
@@ -121,6 +122,10 @@ export async function startInformers(informers: Informers, signal: AbortSignal):
 /** Whether the Run needs a dedicated Pod and does not have one yet. */
 export const awaitsPod = ({ spec, status }: Run): boolean =>
   spec.isolation === "Pod" && (status?.phase ?? "Pending") === "Pending";
+
+/** Whether the Run is waiting for a slot on any shared Pod. A Run that has a workspace can use only the workspace's Pod. */
+export const awaitsSlot = ({ spec, status }: Run): boolean =>
+  spec.isolation !== "Pod" && spec.workspace === undefined && (status?.phase ?? "Pending") === "Pending";
 
 /** Script, arguments and environment are the bulk of a Run, and no controller reads them. */
 function withoutProgram(run: Run): Run {

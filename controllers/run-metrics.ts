@@ -4,7 +4,7 @@ import { capacityOf } from "#api/runtimes.ts";
 import { parseTime } from "#api/time.ts";
 import { conditionOf } from "#kube/builtin.ts";
 import type { Clock } from "#kube/ports.ts";
-import { by, type Shown } from "#process/metrics.ts";
+import { by, type Metric, type Shown } from "#process/metrics.ts";
 import { seconds } from "#process/registry.ts";
 import type { Informers } from "./informers.ts";
 
@@ -56,6 +56,17 @@ export function runMetrics({ runs, runtimes }: Pick<Informers, "runs" | "runtime
     lag.observe(Math.max(0, clock.now() - (parseTime(completionTime) ?? clock.now())) / 1000);
   });
 
+  // Prometheus sets the label `namespace` to the controller's namespace, so the Runtime's namespace needs another name.
+  const perRuntime = (name: string, help: string, field: "waitingRuns" | "usedSlots" | "desiredReplicas"): Metric => ({
+    name: `kruntimes_runtime_${name}`,
+    type: "gauge",
+    help,
+    samples: [...runtimes.values()].map(({ metadata, status }) => ({
+      labels: { runtime_namespace: metadata.namespace ?? "", runtime: metadata.name },
+      value: status?.[field] ?? 0,
+    })),
+  });
+
   return () => {
     const slots = { ready: 0, used: 0 };
     const pools = { healthy: 0, degraded: 0 };
@@ -90,6 +101,9 @@ export function runMetrics({ runs, runtimes }: Pick<Informers, "runs" | "runtime
         slots,
       ),
       by("state", "kruntimes_runtimes", "gauge", "Number of healthy and degraded Runtimes.", pools),
+      perRuntime("waiting_runs", "Number of Runs that are waiting for a slot on any shared Pod.", "waitingRuns"),
+      perRuntime("used_slots", "Number of Run slots in use on the shared Pods.", "usedSlots"),
+      perRuntime("desired_replicas", "Number of Pods that the pool should have.", "desiredReplicas"),
     ];
   };
 }

@@ -68,8 +68,9 @@ export function controllerPolicies(controller: string): readonly AdmissionPolicy
   const same = (path: string) =>
     `has(object.${path}) == has(oldObject.${path}) && (!has(object.${path}) || object.${path} == oldObject.${path})`;
   const notes = (object: string) => orEmpty(`${object}.metadata.annotations`, "{}");
+  const managed = [annotations.draining, annotations.deletionCost, annotations.safeToEvict, annotations.doNotDisrupt];
   const keeps = (left: string, right: string) =>
-    `${notes(left)}.all(k, k in [${[annotations.draining, annotations.deletionCost].map(quoted).join(", ")}] || (k in ${notes(right)} && ${notes(left)}[k] == ${notes(right)}[k]))`;
+    `${notes(left)}.all(k, k in [${managed.map(quoted).join(", ")}] || (k in ${notes(right)} && ${notes(left)}[k] == ${notes(right)}[k]))`;
   return [
     {
       name: "controller-objects",
@@ -139,7 +140,7 @@ export function controllerPolicies(controller: string): readonly AdmissionPolicy
     },
     {
       name: "controller-pods",
-      description: "The controller can only change two annotations on Pods, and only on Runtime Pods.",
+      description: "The controller can only change four annotations on Pods, and only on Runtime Pods.",
       rules: [{ apiGroups: [""], apiVersions: ["v1"], operations: ["UPDATE"], resources: ["pods"] }],
       matchConditions,
       variables: [],
@@ -155,9 +156,7 @@ export function controllerPolicies(controller: string): readonly AdmissionPolicy
             keeps("object", "oldObject"),
             keeps("oldObject", "object"),
           ].join(" && "),
-          messageExpression: quoted(
-            `the controller may change only the annotations ${annotations.draining} and ${annotations.deletionCost}`,
-          ),
+          messageExpression: quoted(`the controller may change only the annotations ${managed.join(", ")}`),
           reason: "Forbidden",
         },
       ],

@@ -19,6 +19,7 @@ interface SimOptions {
   readonly resume?: string;
   readonly without?: ReadonlySet<FaultKind>;
   readonly deeds?: number;
+  readonly autoscaling?: boolean;
   readonly trace?: boolean;
   readonly seen?: boolean;
 }
@@ -35,12 +36,13 @@ const options = new Command("npm run sim --")
   .option("--resume <file>", "record passing seeds in this file, and skip the seeds that it lists")
   .option("--without <faults>", `fault kinds to disable: ${faultKinds.join(", ")}`, namesOf(faultKinds))
   .option("--deeds <n>", "maximum number of simulated user operations", wholeNumber())
+  .option("--autoscaling", "enable autoscaling on the Runtimes")
   .option("--trace", "print a trace of each simulation")
   .option("--seen", "count the phases and reasons that occurred")
   .parse()
   .opts<SimOptions>();
 
-const { without = new Set(), deeds = Number.POSITIVE_INFINITY, seconds, workers } = options;
+const { without = new Set(), deeds = Number.POSITIVE_INFINITY, seconds, workers, autoscaling = false } = options;
 const from = options.seed ?? options.from;
 const count = options.seed === undefined ? options.seeds : 1;
 const ledger = new Ledger(options.resume);
@@ -74,7 +76,7 @@ async function take(outcome: SeedResult): Promise<void> {
   else {
     failures.push(outcome);
     const explains = !options.trace && failures.length <= maxExplained;
-    const again = { seed, without, deeds, seconds };
+    const again = { seed, without, deeds, seconds, autoscaling };
     console.log(explains ? await explainFailure(await simulate(again), again) : violationsOf(outcome));
   }
   const now = performance.now();
@@ -86,11 +88,11 @@ async function take(outcome: SeedResult): Promise<void> {
 if (options.trace) {
   // People read traces, so the worlds run sequentially.
   for (const seed of seeds) {
-    const result = await simulate({ seed, without, deeds, seconds });
+    const result = await simulate({ seed, without, deeds, seconds, autoscaling });
     console.log(result.trace.lines.join("\n"));
     await take(outcomeOf(result));
   }
-} else await runWorlds(seeds, { without, deeds, seconds }, Math.min(workers, seeds.length), take);
+} else await runWorlds(seeds, { without, deeds, seconds, autoscaling }, Math.min(workers, seeds.length), take);
 
 const list = (counts: ReadonlyMap<string, number>) =>
   [...counts]

@@ -111,8 +111,10 @@ const runtime: KindEntry = {
   columns: [
     text("Image", ".spec.template.spec.containers[0].image", "Image of the `runtime` container."),
     count("Ready", ".status.readyReplicas", "Number of Pods that are ready to accept Runs."),
-    count("Replicas", ".spec.replicas", "Desired number of Pods."),
+    count("Replicas", ".status.desiredReplicas", "Desired number of Pods."),
     count("Active", ".status.activeRuns", "Number of Runs that are currently on the Pods."),
+    count("Used", ".status.usedSlots", "Number of Run slots in use on the shared Pods."),
+    count("Waiting", ".status.waitingRuns", "Number of Runs that are waiting for a slot."),
     age,
   ],
   selectable: [],

@@ -174,6 +174,38 @@ const Template = Type.Object(
   },
 );
 
+const Autoscaling = Type.Object(
+  {
+    minReplicas: Type.Optional(
+      Type.Integer({
+        description: "Minimum number of Pods. If 0, an idle Runtime has no Pods. Defaults to `replicas`.",
+        minimum: 0,
+        maximum: 1000,
+      }),
+    ),
+    maxReplicas: Type.Integer({ description: "Maximum number of Pods.", minimum: 1, maximum: 1000 }),
+    spareSlots: Type.Optional(
+      Type.Integer({
+        description: "Number of free Run slots to keep ready for new Runs. Defaults to 0.",
+        minimum: 0,
+        maximum: 10000,
+      }),
+    ),
+    idleTimeout: Type.Optional(
+      Duration("How long a Pod must be unneeded before it is removed, from 1s to 24h. Defaults to 5m."),
+    ),
+  },
+  {
+    description: "Adds Pods when Runs are waiting, and removes idle Pods. If not set, the pool has `replicas` Pods.",
+    "x-kubernetes-validations": [
+      {
+        rule: "!has(self.minReplicas) || self.minReplicas <= self.maxReplicas",
+        message: "minReplicas must not be greater than maxReplicas",
+      },
+    ],
+  },
+);
+
 const NameList = (description: string) =>
   Type.Array(Type.String({ minLength: 1, maxLength: 253, pattern: patterns.subdomain }), {
     description,
@@ -222,13 +254,14 @@ export const RuntimeSpec = Type.Object(
     ),
     replicas: Type.Optional(
       Type.Integer({
-        description: "Number of warm Pods that Runs share.",
+        description: "Number of warm Pods that Runs share. With `autoscaling`, this is the default for `minReplicas`.",
         minimum: 0,
         maximum: 1000,
         default: 1,
         format: "int32",
       }),
     ),
+    autoscaling: Type.Optional(Autoscaling),
     isolatedPods: Type.Optional(
       Type.Object(
         {
@@ -243,7 +276,7 @@ export const RuntimeSpec = Type.Object(
           max: Type.Optional(
             Type.Integer({
               description:
-                "Maximum number of isolated Pods, both unused and busy. Defaults to `replicas` plus twice `warm`.",
+                "Maximum number of isolated Pods, both unused and busy. Defaults to twice `warm`, plus `autoscaling.maxReplicas` or `replicas`.",
               minimum: 0,
               maximum: 1000,
             }),
@@ -311,7 +344,23 @@ export const RuntimeSpec = Type.Object(
       ),
     ),
   },
-  { description: "Desired state of the pool of warm Pods." },
+  {
+    description: "Desired state of the pool of warm Pods.",
+    // These rules also apply to the scale subresource, which the webhook does not see.
+    "x-kubernetes-validations": [
+      {
+        rule: "!has(self.autoscaling) || !has(self.autoscaling.minReplicas) || !has(self.replicas) || self.replicas == 1",
+        message:
+          "replicas has no effect when autoscaling.minReplicas is set; remove replicas or set it to 1, its default",
+        fieldPath: ".replicas",
+      },
+      {
+        rule: "!has(self.autoscaling) || !has(self.replicas) || self.replicas <= self.autoscaling.maxReplicas",
+        message: "replicas must not be greater than autoscaling.maxReplicas",
+        fieldPath: ".replicas",
+      },
+    ],
+  },
 );
 export type RuntimeSpec = Static<typeof RuntimeSpec>;
 
@@ -319,8 +368,20 @@ export const RuntimeStatus = Type.Object(
   {
     observedGeneration: ObservedGeneration(),
     replicas: Type.Optional(Type.Integer({ description: "Number of Pods in the pool." })),
+    desiredReplicas: Type.Optional(
+      Type.Integer({ description: "Number of Pods that the pool should have, from `replicas` or `autoscaling`." }),
+    ),
     readyReplicas: Type.Optional(Type.Integer({ description: "Number of Pods that are ready to accept Runs." })),
     activeRuns: Type.Optional(Type.Integer({ description: "Number of Runs that are currently on the Pods." })),
+    usedSlots: Type.Optional(
+      Type.Integer({ description: "Amount of the `runs` resource that is in use on the shared Pods." }),
+    ),
+    waitingRuns: Type.Optional(
+      Type.Integer({
+        description:
+          "Number of Runs that are waiting for a slot on any shared Pod. It excludes Runs that have a workspace, need an isolated Pod, are in back-off or are too large for a Pod.",
+      }),
+    ),
     selector: Type.Optional(
       Type.String({ description: "Label selector for the Pods, used by the scale subresource.", maxLength: 1024 }),
     ),

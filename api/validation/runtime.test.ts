@@ -219,6 +219,10 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
   },
   "no time to drain": { object: runtime({ drain: { timeout: "0s" } }), refused: [] },
   "days to drain": { object: runtime({ drain: { timeout: "48h" } }), refused: ["spec.drain.timeout"] },
+  "an idle timeout below one second": {
+    object: runtime({ autoscaling: { maxReplicas: 1, idleTimeout: "10ms" } }),
+    refused: ["spec.autoscaling.idleTimeout"],
+  },
   "a name of 40 characters": { object: runtime({}, "a".repeat(40)), refused: [] },
   "a name of 41 characters": { object: runtime({}, "a".repeat(41)), refused: ["metadata.name"] },
   "a name with a dot": { object: runtime({}, "python.3"), refused: ["metadata.name"] },

@@ -48,6 +48,8 @@ runtimes:
     interpreter: bash
     # Number of warm Pods.
     replicas: 2
+    # Adds and removes Pods with demand, for example `{ minReplicas: 0, maxReplicas: 10 }`. `minReplicas` overrides `replicas`.
+    autoscaling: {}
     # Number of Runs that each Pod can execute at the same time.
     runs: 2
     # Pods that each serve a single Run with `isolation: Pod`, for example `{ warm: 2, max: 20 }`.

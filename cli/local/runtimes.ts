@@ -69,6 +69,7 @@ function runtimeOf(name: Name): New<Runtime> {
     metadata: { name, namespace },
     spec: {
       replicas: 1,
+      autoscaling: { maxReplicas: 8 },
       capacity: { resources: { runs: 4 } },
       server: { type: "Injected", interpreter: name },
       template: { spec: { containers: [{ name: "runtime", image: images[name] }] } },

@@ -7,27 +7,33 @@ import { labels } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
-import { drainTimeoutOf, isolatedPodsOf, replicasOf } from "#api/runtimes.ts";
-import { awaitsPod, type ControllerDeps, controllerOf, type Informers } from "#controllers/informers.ts";
+import { autoscalingOf, capacityOf, drainTimeoutOf, isolatedPodsOf, replicasOf } from "#api/runtimes.ts";
+import { awaitsPod, awaitsSlot, type ControllerDeps, type Informers } from "#controllers/informers.ts";
 import { isIsolated } from "#controllers/pods.ts";
 import { apiVersionOf, type Pod, type PodTemplateSpec, type ReplicaSet } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
+import { autoscale, type SeenScaled } from "./autoscale.ts";
 import { poolEffects } from "./effects.ts";
 import { eventsOf } from "./events.ts";
+import { observeEviction } from "./eviction.ts";
 import { createIdentityKeeper } from "./identity-keeper.ts";
 import { isolatedTemplate, observeIsolated, type SeenIsolated } from "./isolated.ts";
-import { observe, type PoolPod, type Seen } from "./observe.ts";
+import { observe, observeOld, type Plan, type Seen } from "./observe.ts";
 import { type PoolSettings, podTemplate } from "./pod-template.ts";
 import { problemRetryMs } from "./problem.ts";
 import { observeReader, readerHash, readerTemplate } from "./reader.ts";
 import { statusOf } from "./status.ts";
+import { type Backlog, poolUsage } from "./usage.ts";
 
-/** A status that differs only in the number of active Runs is written at most this often. */
+/** A status that differs only in its counts of Runs and slots is written at most this often. */
 const countIntervalMs = 5000;
 
 /** Runs can start and end by the hundred, so all changes within this time share one pass over the pool. */
 const usageDelayMs = 100;
+
+/** The delay while autoscaling has no Pods, because nothing can run until the next pass. */
+const firstPodDelayMs = 10;
 
 /** Creates the controller that manages each Runtime's pool: its ReplicaSets, the draining of its Pods, and its status. */
 export function createRuntimePool(deps: ControllerDeps, informers: Informers, settings: PoolSettings): Controller {
@@ -36,7 +42,11 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
   /** The keys of isolated Pods on which a running Run was observed. */
   const usedPods = new Set<string>();
   const runtimeClient = client.of(runtimes);
+  const usage = poolUsage(informers);
   const countWritten = new Map<string, number>();
+  /** The idle times of each Runtime's Pods, for autoscaling and for eviction. */
+  const unneededSince = new Map<string, Map<string, number>>();
+  const worklessSince = new Map<string, Map<string, number>>();
   /** Pods and Runs change much more often than their Runtime. */
   const templates = new WeakMap<Runtime, { readonly template: PodTemplateSpec; readonly hash: string }>();
   const controller = createController({ name: "runtime-pool", reconcile, workers: 4, ...deps });
@@ -57,7 +67,12 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
       const pod = `${next.metadata.namespace}/${next.status?.assignedPod}`;
       if (informers.pods.get(pod) !== undefined) usedPods.add(pod);
     }
-    if (holdOf(old) !== holdOf(next)) wakeLater(next ?? old);
+    if (holdOf(old) === holdOf(next)) return;
+    // A short Run can start and end between two passes, and must still restart its Pod's idle time.
+    const run = next ?? old;
+    const pool = `${run?.metadata.namespace}/${run?.spec.runtime}`;
+    for (const memory of [unneededSince, worklessSince]) memory.get(pool)?.delete(run?.status?.assignedPodUID ?? "");
+    wakeLater(run);
   });
   informers.workspaces.onChange((old, next) => wakeLater(next ?? old));
 
@@ -72,7 +87,10 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
 
   function wakeLater(user: Run | PersistentWorkspace | undefined): void {
     if (user === undefined) return;
-    controller.enqueue(`${user.metadata.namespace}/${user.spec.runtime}`, { afterMs: usageDelayMs });
+    const key = `${user.metadata.namespace}/${user.spec.runtime}`;
+    const { spec, status } = informers.runtimes.get(key) ?? {};
+    const isAtZero = spec?.autoscaling !== undefined && status?.desiredReplicas === 0;
+    controller.enqueue(key, { afterMs: isAtZero ? firstPodDelayMs : usageDelayMs });
   }
 
   function wakeByLabel(object: Pod | ReplicaSet | undefined): void {
@@ -83,7 +101,7 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const runtime = informers.runtimes.get(key);
     if (runtime === undefined || runtime.metadata.deletionTimestamp !== undefined) {
-      countWritten.delete(key);
+      for (const memory of [countWritten, unneededSince, worklessSince]) memory.delete(key);
       // Kubernetes garbage-collects ReplicaSets and Pods. Orphaned Pods keep running and still need their identity.
       const isInUse = [informers.pods, informers.replicaSets].some((kind) => kind.byIndex("runtime", key).length > 0);
       if (!isInUse) await identities?.release(key, signal);
@@ -91,17 +109,28 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     }
     const { template, hash } = templateOf(runtime);
     const seen = gather(runtime, hash);
-    const plan = observe(seen, clock.now());
+    const backlog = usage.backlogOf(runtime, clock.now());
+    const { replicas, plans } = planShared(runtime, seen, backlog);
     const isolated = gatherIsolated(runtime, hash);
     const apart = observeIsolated(isolated, clock.now());
     const reader = observeReader(runtime, setsOf(runtime).find(isReader), clock.now());
+    const eviction = planEviction(runtime);
     const problem =
       (await identities?.ensure(runtime, signal)) ??
-      (await change(runtime, template, hash, plan, signal)) ??
+      (await change(runtime, template, hash, { changes: plans.flatMap(({ changes }) => changes) }, signal)) ??
       (await change(runtime, isolatedTemplate(template), hash, apart, signal)) ??
       (await change(runtime, readerTemplate(template), readerHash, reader, signal));
-    const again = await writeStatus(key, runtime, statusOf(runtime, seen, clock.now(), problem, isolated.sets));
-    return next(plan.nextDeadlineMs, apart.nextDeadlineMs, reader.nextDeadlineMs, again, problem && problemRetryMs);
+    // Busy Pods need protection even while the pool has a problem.
+    const evictionProblem = await change(runtime, template, hash, eviction, signal);
+    const trouble = problem ?? evictionProblem;
+    const runs = [seen.current, ...seen.old].flatMap((set) => set?.pods ?? []).flatMap((one) => one.runs);
+    const again = await writeStatus(key, runtime, {
+      ...statusOf(runtime, { ...seen, replicas }, clock.now(), trouble, isolated.sets),
+      usedSlots: runs.reduce((sum, { requests }) => sum + (requests.runs ?? 0), 0),
+      waitingRuns: backlog.waiting.length,
+    });
+    const deadlines = [...plans, apart, reader, eviction, backlog].map(({ nextDeadlineMs }) => nextDeadlineMs);
+    return next(...deadlines, again, trouble && problemRetryMs);
   }
 
   function gatherIsolated(runtime: Runtime, hash: string): SeenIsolated {
@@ -118,7 +147,7 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
   }
 
   function withPods(set: ReplicaSet) {
-    return { set, pods: informers.pods.byIndex("owner", set.metadata.uid).map(poolPod) };
+    return { set, pods: informers.pods.byIndex("owner", set.metadata.uid).map(usage.poolPod) };
   }
 
   function setsOf({ metadata }: Runtime): ReplicaSet[] {
@@ -127,12 +156,10 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
 
   function next(...deadlinesMs: readonly (number | undefined)[]): Outcome {
     const waits = deadlinesMs.filter((ms) => ms !== undefined);
-    return waits.length === 0
-      ? done
-      : after(Math.min(...waits), "a drain deadline, an update of the active Run count, or a retry");
+    return waits.length === 0 ? done : after(Math.min(...waits), "a timeout, an update of the Run counts, or a retry");
   }
 
-  function gather(runtime: Runtime, hash: string): Seen {
+  function gather(runtime: Runtime, hash: string) {
     const sets = setsOf(runtime).filter((set) => !isReader(set) && !isIsolated(set));
     const isCurrent = (set: ReplicaSet) => set.metadata.labels?.[labels.templateHash] === hash;
     const current = sets.find(isCurrent);
@@ -144,34 +171,37 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     };
   }
 
-  function poolPod(pod: Pod): PoolPod {
-    const key = keyOf(pod);
-    const { uid } = pod.metadata;
-    const activeRuns = informers.runs.byIndex("pod", key).filter(({ status }) => status?.assignedPodUID === uid).length;
-    return {
-      pod,
-      activeRuns,
-      // Evaluated only for a Pod that is to be removed, because thousands of workspaces may be waiting for their TTL.
-      get holdsWorkspace() {
-        return informers.workspaces.byIndex("pod", key).some((one) => one.status?.boundPodUID === uid && isNeeded(one));
-      },
-    };
+  /** Plans the shared Pods, and returns the number of Pods that should accept work. */
+  function planShared(runtime: Runtime, seen: Seen & Pick<SeenScaled, "current">, { waiting }: Backlog) {
+    const now = clock.now();
+    const key = keyOf(runtime);
+    const policy = autoscalingOf(runtime.spec);
+    if (policy === undefined) {
+      unneededSince.delete(key);
+      return { replicas: seen.replicas, plans: [observe(seen, now)] };
+    }
+    const capacity = capacityOf(runtime.spec) ?? {};
+    const hasPendingWorkspace = usage.hasPendingWorkspace(runtime);
+    const idleSince = unneededSince.get(key) ?? new Map();
+    const plan = autoscale({ ...seen, policy, capacity, waiting, hasPendingWorkspace, idleSince }, now);
+    unneededSince.set(key, new Map(plan.idleSince));
+    return { replicas: plan.replicas, plans: [plan, observeOld({ ...seen, replicas: plan.replicas }, now)] };
   }
 
-  /** Whether a Run refers to the workspace, or a job still will. A job's workspace gets its TTL when the job ends. */
-  function isNeeded(workspace: PersistentWorkspace): boolean {
-    if (workspace.status?.phase !== "Bound") return false;
-    if (informers.runs.byIndex("workspace", keyOf(workspace)).length > 0) return true;
-    return controllerOf(workspace).length > 0 && workspace.spec.ttlSecondsAfterUnused === undefined;
+  function planEviction(runtime: Runtime): Plan {
+    const key = keyOf(runtime);
+    const pods = setsOf(runtime).flatMap((set) => (isReader(set) ? [] : withPods(set).pods));
+    const userKeys = Object.keys((runtime.spec.template.metadata as PodTemplateSpec["metadata"])?.annotations ?? {});
+    const plan = observeEviction({ pods, userKeys, idleSince: worklessSince.get(key) ?? new Map() }, clock.now());
+    worklessSince.set(key, new Map(plan.idleSince));
+    return plan;
   }
 
   /** Writes the status if it changed. Returns when to retry a count update that was deferred. */
   async function writeStatus(key: string, runtime: Runtime, status: RuntimeStatus): Promise<number | undefined> {
     if (jsonEqual(status, runtime.status ?? {})) return undefined;
-    const { activeRuns: _, ...rest } = status;
-    const { activeRuns: __, ...written } = runtime.status ?? {};
     const now = clock.monotonic();
-    if (jsonEqual(rest, written)) {
+    if (jsonEqual(withoutCounts(status), withoutCounts(runtime.status ?? {}))) {
       const due = (countWritten.get(key) ?? Number.NEGATIVE_INFINITY) + countIntervalMs - now;
       if (due > 0) return due;
     }
@@ -197,12 +227,16 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
   };
 }
 
+const withoutCounts = ({ activeRuns: _active, usedSlots: _used, waitingRuns: _waiting, ...rest }: RuntimeStatus) =>
+  rest;
+
 const isReader = (set: ReplicaSet) => set.metadata.labels?.[labels.templateHash] === readerHash;
 
 /** Returns the part of a pool that a Run holds, which is its Pod or the workspace that it is waiting for. */
 function holdOf(run: Run | undefined): string | undefined {
   if (run === undefined || isTerminal(run.status?.phase)) return undefined;
   if (awaitsPod(run)) return "a dedicated Pod";
+  if (awaitsSlot(run)) return "any slot";
   return run.status?.assignedPod ?? run.spec.workspace?.name;
 }
 

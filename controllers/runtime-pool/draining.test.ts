@@ -4,8 +4,12 @@ import { labels } from "#api/labels.ts";
 import type { Condition } from "#api/meta.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
+import { createInformers } from "#controllers/informers.ts";
 import { controllerReference, type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
+import { silentLogger } from "#kube/silent-logger.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { poolEffects } from "./effects.ts";
 import { createRuntimePool } from "./index.ts";
 
 const namespace = "default";
@@ -108,4 +112,23 @@ test("the number of Runs is updated periodically, not for every Run", async () =
   expect(plane.api.counters.writes("runtimes.kruntimes.io")).toBe(1);
   await plane.elapse(5000);
   expect((await plane.find(runtimes, "bash"))?.status?.activeRuns).toBe(20);
+});
+
+test("autoscaling does not remove a Pod whose Run the cache has not seen yet", async () => {
+  const busy = await pod("busy");
+  await plane.create(
+    runs,
+    { metadata: { name: "late", namespace }, spec: { runtime: "bash", source: { inline: "true" } } },
+    { phase: "Scheduled", assignedPod: "busy", assignedPodUID: busy.metadata.uid, assignmentEpoch: 1 },
+  );
+  await plane.settle();
+  const deps = { client: plane.client, clock: plane.clock, random: seededRandom(1), logger: silentLogger };
+  const changeWithEmptyCache = poolEffects(deps, createInformers(deps));
+  const runtime = await plane.client.of(runtimes).get({ name: "bash", namespace });
+  const set = await onlySet();
+  const changes = [{ kind: "shrink", set, replicas: 1, pods: [busy], onlyIfIdle: true } as const];
+  await expect(
+    changeWithEmptyCache(runtime, set.spec.template, "hash", { changes }, new AbortController().signal),
+  ).rejects.toThrow("Pod busy received a Run");
+  expect((await onlySet()).spec.replicas).toBe(2);
 });

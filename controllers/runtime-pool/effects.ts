@@ -3,7 +3,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { replicaSetName } from "#api/names.ts";
-import { runtimes } from "#api/resources.ts";
+import { runs, runtimes } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
 import { type ControllerDeps, controllerOf, type Informers } from "#controllers/informers.ts";
 import {
@@ -19,6 +19,8 @@ import { orNothing } from "#kube/or-nothing.ts";
 import { isAlreadyExists, isConflict, isNotFound } from "#kube/transport.ts";
 import { leavingCost, type Plan, type PoolChange } from "./observe.ts";
 import { type Problem, refusal } from "./problem.ts";
+
+const unfinished = ["Succeeded", "Failed", "Timeout", "Cancelled"].map((phase) => `status.phase!=${phase}`);
 
 /** Performs the writes for pools, which change ReplicaSets and the annotations on their Pods. */
 export function poolEffects({ client, clock, random }: ControllerDeps, informers: Informers) {
@@ -56,7 +58,15 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
         return annotate(change.pod, { [annotations.draining]: timestamp(clock.now()) });
       case "undrain":
         return annotate(change.pod, { [annotations.draining]: null, [annotations.deletionCost]: null });
+      case "retire":
+        return annotate(change.pod, {
+          [annotations.draining]: timestamp(clock.now()),
+          [annotations.deletionCost]: leavingCost,
+        });
+      case "annotate":
+        return annotate(change.pod, change.annotations);
       case "shrink":
+        if (change.onlyIfIdle) await confirmIdle(runtime, change.pods);
         for (const pod of change.pods) await annotate(pod, { [annotations.deletionCost]: leavingCost });
         return scale(change.set, change.replicas);
       case "grow":
@@ -113,6 +123,15 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
       informers.pods.noteWrite(await podClient.patch(pod.metadata, patch));
     } catch (error) {
       if (!isNotFound(error) && !isConflict(error)) throw error; // deleted or replaced, and that event triggers another pass
+    }
+  }
+
+  /** Asks the API server, because the cache may not show a recent assignment yet. */
+  async function confirmIdle({ metadata }: Runtime, leaving: readonly Pod[]): Promise<void> {
+    for (const pod of leaving) {
+      const fieldSelector = [`status.assignedPod=${pod.metadata.name}`, ...unfinished].join(",");
+      const { items } = await client.of(runs).list({ namespace: metadata.namespace ?? "", fieldSelector });
+      if (items.length > 0) throw new Error(`Pod ${pod.metadata.name} received a Run, so it is not removed yet`);
     }
   }
 

@@ -60,6 +60,8 @@ function words(given: Seen): string[] {
     switch (change.kind) {
       case "create":
         return `create ${change.replicas}`;
+      case "retire":
+      case "annotate":
       case "drain":
       case "undrain":
         return `${change.kind} ${change.pod.metadata.name}`;

@@ -30,8 +30,19 @@ export type PoolChange =
   /** Marks a Pod as draining, so that it gets no new work, or removes the mark. */
   | { readonly kind: "drain"; readonly pod: Pod }
   | { readonly kind: "undrain"; readonly pod: Pod }
+  /** Marks an idle Pod as draining, and as the Pod that its ReplicaSet deletes first. */
+  | { readonly kind: "retire"; readonly pod: Pod }
+  /** A null value removes an annotation. */
+  | { readonly kind: "annotate"; readonly pod: Pod; readonly annotations: Readonly<Record<string, string | null>> }
   /** Scales the ReplicaSet down by exactly these Pods. */
-  | { readonly kind: "shrink"; readonly set: ReplicaSet; readonly replicas: number; readonly pods: readonly Pod[] }
+  | {
+      readonly kind: "shrink";
+      readonly set: ReplicaSet;
+      readonly replicas: number;
+      readonly pods: readonly Pod[];
+      /** Skips the change if the API server has an unfinished Run on one of the Pods. */
+      readonly onlyIfIdle?: true;
+    }
   | { readonly kind: "grow"; readonly set: ReplicaSet; readonly replicas: number }
   | { readonly kind: "remove"; readonly set: ReplicaSet };
 
@@ -41,10 +52,11 @@ export interface Plan {
   readonly nextDeadlineMs: number | undefined;
 }
 
-const isGone = ({ pod }: PoolPod) => isDeleting(pod) || hasEnded(pod);
+export const isGone = ({ pod }: PoolPod) => isDeleting(pod) || hasEnded(pod);
 const isReady = ({ pod }: PoolPod) => isPodReady(pod);
-const isLeaving = ({ pod }: PoolPod) => pod.metadata.annotations?.[annotations.deletionCost] === leavingCost;
-const drainingSince = ({ pod }: PoolPod) => parseTime(pod.metadata.annotations?.[annotations.draining]);
+export const isLeaving = ({ pod }: PoolPod) => pod.metadata.annotations?.[annotations.deletionCost] === leavingCost;
+export const drainingSince = ({ pod }: PoolPod) => parseTime(pod.metadata.annotations?.[annotations.draining]);
+export const takesWork = (one: PoolPod) => isReady(one) && drainingSince(one) === undefined;
 const isIdle = (one: PoolPod) => one.activeRuns === 0 && !one.holdsWorkspace;
 
 /**
@@ -63,12 +75,24 @@ export function observe(seen: Seen, now: number): Plan {
   if (seen.current === undefined) {
     return { changes: [{ kind: "create", replicas: seen.replicas }], nextDeadlineMs: undefined };
   }
-  const changes: PoolChange[] = [];
   const deadlines: number[] = [];
-  const current = shapeCurrent(seen.current, seen, now, deadlines);
-  changes.push(...current);
+  const changes = [...shapeCurrent(seen.current, seen, now, deadlines), ...shapeOld(seen, now, deadlines)];
+  return planOf(changes, deadlines);
+}
 
-  const takesWork = (one: PoolPod) => isReady(one) && drainingSince(one) === undefined;
+/** Like {@link observe}, but plans only the ReplicaSets of earlier templates. */
+export function observeOld(seen: Seen, now: number): Plan {
+  const deadlines: number[] = [];
+  return planOf(shapeOld(seen, now, deadlines), deadlines);
+}
+
+function planOf(changes: readonly PoolChange[], deadlines: readonly number[]): Plan {
+  return { changes, nextDeadlineMs: deadlines.length === 0 ? undefined : Math.max(0, Math.min(...deadlines)) };
+}
+
+function shapeOld(seen: Seen, now: number, deadlines: number[]): PoolChange[] {
+  if (seen.current === undefined) return [];
+  const changes: PoolChange[] = [];
   const newReady = livingOf(seen.current.set, seen.current.pods).filter(takesWork).length;
   let missing = Math.max(0, seen.replicas - newReady);
   for (const { set, pods } of seen.old) {
@@ -86,7 +110,7 @@ export function observe(seen: Seen, now: number): Plan {
       ...letGo({ set, living, leaving, replicas: living.length }, seen, now, deadlines),
     );
   }
-  return { changes, nextDeadlineMs: deadlines.length === 0 ? undefined : Math.max(0, Math.min(...deadlines)) };
+  return changes;
 }
 
 function shapeCurrent(

@@ -2,7 +2,6 @@ import { setCondition } from "#api/conditions.ts";
 import type { Runtime, RuntimeStatus } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import type { Condition } from "#api/meta.ts";
-import { replicasOf } from "#api/runtimes.ts";
 import { hasEnded, isDeleting, isReady } from "#controllers/pods.ts";
 import { conditionOf, type Pod } from "#kube/builtin.ts";
 import type { PoolPod, Seen } from "./observe.ts";
@@ -28,7 +27,7 @@ export function statusOf(
   const all = [...(seen.current?.pods ?? []), ...seen.old.flatMap(({ pods }) => pods)];
   const living = all.filter(({ pod }) => isLiving(pod));
   const ready = living.filter(({ pod }) => isReady(pod));
-  const wanted = replicasOf(runtime.spec);
+  const wanted = seen.replicas;
   const rolling = seen.old.some(({ pods }) => pods.some(({ pod }) => isLiving(pod))) || current.length !== wanted;
 
   let conditions = (old.conditions ?? []) as readonly Condition[];
@@ -48,6 +47,7 @@ export function statusOf(
     ...old,
     observedGeneration: runtime.metadata.generation ?? 0,
     replicas: living.length,
+    desiredReplicas: wanted,
     readyReplicas: ready.length,
     activeRuns: working.reduce((sum, { activeRuns }) => sum + activeRuns, 0),
     selector: `${labels.runtime}=${runtime.metadata.name}`,

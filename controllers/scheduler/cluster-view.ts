@@ -124,6 +124,7 @@ function viewRuntime(runtime: Runtime): RuntimeView {
     deleting: runtime.metadata.deletionTimestamp !== undefined,
     capacity: capacityOf(runtime.spec) ?? {},
     references: listedKeys(runtime.spec),
+    ...(runtime.spec.autoscaling !== undefined && { packs: true }),
   };
 }
 

@@ -5,7 +5,7 @@ import { podsOfCohort, type Snapshot, takeSnapshot, type World } from "./snapsho
 import type { Workload } from "./workload.ts";
 
 /**
- * The search stops after this many Pods have passed all filters. It goes from the emptiest Pod to the fullest, so further Pods
+ * The search stops after this many Pods have passed all filters. It starts with the Pods whose load scores best, so further Pods
  * are unlikely to be better. Kubernetes similarly limits its search in a large cluster, to at least 100 nodes.
  */
 export const maxCompared = 64;
@@ -63,7 +63,7 @@ function firstVerdict(plugins: Plugins, run: Workload, pod: Slot, snapshot: Snap
 }
 
 /** Yields the eligible Pods in the order in which they are tried. Most Runs can use any Pod, but some are limited to a few. */
-function* candidates({ pool, workspace, affinity }: Snapshot): Generator<Slot, void, void> {
+function* candidates({ pool, workspace, affinity, runtime }: Snapshot): Generator<Slot, void, void> {
   if (workspace?.kind === "bound") {
     yield workspace.slot;
     return;
@@ -76,7 +76,7 @@ function* candidates({ pool, workspace, affinity }: Snapshot): Generator<Slot, v
   // Preferred Pods come first, because the search stops before it has seen every Pod.
   const wished = new Set(affinity.preferred.flatMap(({ pods }) => [...pods.keys()]));
   yield* known(wished);
-  for (const slot of pool.byLoad()) if (!wished.has(slot.key)) yield slot;
+  for (const slot of runtime?.packs ? pool.fullestFirst() : pool.byLoad()) if (!wished.has(slot.key)) yield slot;
 
   function* known(keys: Iterable<string>): Generator<Slot, void, void> {
     for (const key of keys) {

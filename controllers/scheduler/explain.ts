@@ -63,7 +63,10 @@ export function explain(run: Workload, snapshot: Snapshot, refusals: Refusals): 
     return waiting(workspace.reason, workspace.message, [workspaceTopic(workspace.name), ...pod]);
   }
 
-  const { reason, lasting, tally } = summarize(pool.size, refusals, workspace !== undefined);
+  const { reason: found, lasting, tally } = summarize(pool.size, refusals, workspace !== undefined);
+  // Autoscaling starts no Pod for a Run that is too large, so the missing Pod is not the cause.
+  const isTooLarge = found === "NoReadyPods" && runtime.packs && exceeds(run.requests, runtime.capacity);
+  const reason = isTooLarge ? "InsufficientCapacity" : found;
   const byLabels = refusedByLabels(refusals.counts.keys());
   const topics =
     workspace === undefined ? poolTopics(snapshot) : [workspaceTopic(workspace.name), podTopic(workspace.slot.key)];

@@ -6,6 +6,7 @@ import { runAffinity } from "./filters/run-affinity.ts";
 import { workspacePod } from "./filters/workspace.ts";
 import type { Plugins } from "./framework.ts";
 import { leastLoaded } from "./scores/least-loaded.ts";
+import { mostLoaded } from "./scores/most-loaded.ts";
 import { preferredAffinity } from "./scores/preferred-affinity.ts";
 import { responsive } from "./scores/responsive.ts";
 
@@ -15,5 +16,5 @@ import { responsive } from "./scores/responsive.ts";
  */
 export const defaultPlugins: Plugins = {
   filters: [podAvailable, isolation, workspacePod, references, runAffinity, capacity],
-  scores: [responsive, preferredAffinity, leastLoaded],
+  scores: [responsive, preferredAffinity, leastLoaded, mostLoaded],
 };

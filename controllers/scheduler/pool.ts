@@ -41,6 +41,13 @@ export class Pool {
     for (const bucket of this.#buckets) yield* bucket;
   }
 
+  /** Yields the Pods that have free capacity from fullest to emptiest, and then all other Pods. */
+  *fullestFirst(): Generator<Slot, void, void> {
+    // The most recently used Pods come first. Otherwise the Pods of a large pool would take turns, and none would stay idle.
+    for (const bucket of this.#buckets.slice(0, steps).reverse()) yield* [...bucket].reverse();
+    for (const bucket of this.#buckets.slice(steps)) yield* bucket;
+  }
+
   /** Moves a Pod to the end of its current bucket, so that equally loaded Pods take turns. */
   place(slot: Slot): void {
     this.#slots.set(slot.key, slot);

@@ -14,6 +14,8 @@ export interface RuntimeView {
   readonly capacity: Amounts;
   /** Keys of the Secrets and ConfigMaps that its Runs may refer to. */
   readonly references: readonly string[];
+  /** Set if the Runtime has autoscaling. Its Runs go to the fullest Pods, so that other Pods can become idle. */
+  readonly packs?: true;
 }
 
 /** A required term and the Pods that satisfy it. With `seed`, every Pod satisfies it, because the Run may start the cohort. */

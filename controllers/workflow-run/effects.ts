@@ -4,6 +4,7 @@ import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts"
 import type { New } from "#api/meta.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
+import { autoscalingOf } from "#api/runtimes.ts";
 import { boundOf } from "#api/schema.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
@@ -196,9 +197,15 @@ export function createEffects(
     }
   }
 
+  /** A finished job's files must not keep a Pod that autoscaling would otherwise remove. */
+  function ttlSecondsOf({ metadata, spec }: PersistentWorkspace): number {
+    const runtime = informers.runtimes.get(`${metadata.namespace}/${spec.runtime}`);
+    const idleMs = (runtime && autoscalingOf(runtime.spec)?.idleTimeoutMs) ?? Number.POSITIVE_INFINITY;
+    return Math.min(wiring.workspaceTtlSeconds, Math.floor(idleMs / 1000));
+  }
+
   async function follow(seen: Seen, status: WorkflowRunStatus): Promise<void> {
     const { abandoned, unneeded } = followUps(seen, status);
-    const spec = { ttlSecondsAfterUnused: wiring.workspaceTtlSeconds };
     const known = wiring.waitingActions(seen.run);
     // An action should not wait until hundreds of workspaces have their TTL. The pass that handles the action continues with
     // them.
@@ -209,6 +216,7 @@ export function createEffects(
         name: workspace.metadata.name,
         do: async () => {
           if (isAsked()) return;
+          const spec = { ttlSecondsAfterUnused: ttlSecondsOf(workspace) };
           const patch = { metadata: { uid: workspace.metadata.uid }, spec };
           await patchChild(workspaceClient, informers.workspaces, workspace, patch);
         },

@@ -2,6 +2,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { Command } from "commander";
 import { namesOf, wholeNumber } from "../options.ts";
+import { bursts, coldStart } from "./parts/autoscaling.ts";
 import { actions, demo, logs } from "./parts/others.ts";
 import { backlog, idle, taskRuns, workflows } from "./parts/runs.ts";
 import { scheduler } from "./parts/scheduler.ts";
@@ -17,12 +18,14 @@ const onCluster = {
   sessions,
   actions,
   logs,
+  "cold-start": coldStart,
   idle: (site: Site, table: Table) => idle(site, table, options.idlePods),
 };
 const inProcess = {
   scheduler,
   demo,
   runner: stepRunner,
+  bursts,
   stores: async (table: Table, repeats: number) =>
     (await import("./parts/stores.ts")).stores(table, repeats, options.mebibytes),
 };

@@ -117,6 +117,27 @@ test.each(Object.entries(mistakes))(
   },
 );
 
+test("a Runtime scales from zero for a Run, protects the busy Pod from eviction, and scales back to zero", async () => {
+  const client = adminClient();
+  await using namespace = await testNamespace("zero");
+  const ref = { name: "bash", namespace: namespace.name };
+  const autoscaling = { minReplicas: 0, maxReplicas: 2, idleTimeout: "1s" };
+  await client.of(runtimes).create(bashRuntime(namespace.name, { autoscaling }));
+  await until(client, runtimes, ref, ({ status }) => status?.desiredReplicas === 0);
+  await expect(kubectl(["scale", "runtime", "bash", "-n", namespace.name, "--replicas=2"])).rejects.toThrow(
+    /has no effect when autoscaling.minReplicas is set/,
+  );
+
+  const run = { name: "first", namespace: namespace.name };
+  await client.of(runs).create(bashRun(namespace.name, run.name, "sleep 600"));
+  const { status } = await until(client, runs, run, (one) => one.status?.phase === "Running");
+  const pod = { name: status?.assignedPod ?? "", namespace: namespace.name };
+  await until(client, pods, pod, ({ metadata }) => metadata.annotations?.[annotations.doNotDisrupt] === "true");
+
+  await client.of(runs).delete(run);
+  await until(client, runtimes, ref, ({ status }) => status?.replicas === 0 && status.desiredReplicas === 0);
+});
+
 test("a deleted role binding is restored automatically", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("right");

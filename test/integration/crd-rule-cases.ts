@@ -206,6 +206,20 @@ const runtimeCases: Record<string, RuleCase> = {
   ),
   "no Pods": runtime({ replicas: 0 }),
   "fewer than no Pods": runtime({ replicas: -1 }, by("spec.replicas", /greater than or equal to 0/)),
+  "autoscaling from zero": runtime({ autoscaling: { minReplicas: 0, maxReplicas: 1 } }),
+  "autoscaling with replicas as the minimum": runtime({ replicas: 2, autoscaling: { maxReplicas: 2 } }),
+  "a minimum above the maximum": runtime(
+    { autoscaling: { minReplicas: 3, maxReplicas: 2 } },
+    by("spec.autoscaling", /minReplicas must not be greater than maxReplicas/),
+  ),
+  "replicas above the maximum": runtime(
+    { replicas: 3, autoscaling: { maxReplicas: 2 } },
+    by("spec.replicas", /must not be greater than autoscaling.maxReplicas/),
+  ),
+  "replicas together with minReplicas": runtime(
+    { replicas: 2, autoscaling: { minReplicas: 0, maxReplicas: 2 } },
+    by("spec.replicas", /has no effect when autoscaling.minReplicas is set/),
+  ),
   "one Secret twice": runtime({ secrets: ["a", "a"] }, by("spec.secrets[1]", /Duplicate value/)),
   "a name that Pods have no room for": runtime({}, by("metadata.name", /Too long/), "a".repeat(41)),
 };

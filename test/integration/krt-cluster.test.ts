@@ -554,6 +554,8 @@ test("runtimes and versions", async () => {
     "READY",
     "REPLICAS",
     "ACTIVE",
+    "USED",
+    "WAITING",
     "AGE",
   ]);
   expect((await krt("runtime", "get", "bash", "-o", "jsonpath={.status.readyReplicas}")).out).toBe("1");

@@ -90,6 +90,11 @@ test("down stops everything, and the next up restores the state", async () => {
   expect((await here("list", "--phase", "Succeeded", "-o", "name")).out.trim().split("\n")).toHaveLength(2);
 });
 
+test("a fifth session gets a second Pod instead of waiting for a slot", async () => {
+  for (let n = 0; n < 5; n++) expect((await here("session", "start", "--runtime", "bash")).code).toBe(0);
+  expect((await local("status")).out).toMatch(/^Pods: +2 ready of 2$/m);
+});
+
 test("reset asks for confirmation, deletes all state, and leaves unrelated directories alone", async () => {
   expect((await local("reset")).err).toBe("krt: nothing was removed\n     Answer y, or pass --yes.\n");
   expect(await local("reset", "--yes")).toEqual({ code: 0, out: `Removed ${directory}\n`, err: "" });

@@ -39,13 +39,16 @@ export class SimNode {
   readonly pods = new Map<string, SimPod>();
   readonly #world: World;
   readonly #defect: Defect;
+  readonly #podStartMs: number | undefined;
   readonly #processes = new Map<string, Map<number, Running>>();
   readonly #claims = new Map<string, MemoryFiles>();
   /** Claims cannot be used until then, on the monotonic clock. */
   #storeDownUntil = 0;
   #pids = 0;
 
-  constructor(world: World, defect: Defect) {
+  /** @param podStartMs the time that each agent needs to start. By default, it is short and random. */
+  constructor(world: World, defect: Defect, podStartMs?: number) {
+    this.#podStartMs = podStartMs;
     this.#world = world;
     this.#defect = defect;
   }
@@ -97,7 +100,8 @@ export class SimNode {
     const process: Running = { pid, life, ended, signal: (name) => (name === "SIGKILL" ? life.end() : drain()) };
     processes.set(pid, process);
     const [low, high] = startup[kind];
-    life.clock.after(this.#world.faults.dice("startup").int(low, high), () => {
+    const fixedMs = kind === "agent" ? this.#podStartMs : undefined;
+    life.clock.after(fixedMs ?? this.#world.faults.dice("startup").int(low, high), () => {
       if (kind === "executor") pod.bootExecutor(life);
       else drain = this.#startAgent(life, pod, request);
     });

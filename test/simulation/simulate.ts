@@ -8,6 +8,7 @@ import { Workload } from "./people/workload.ts";
 import { actionRules } from "./rules/actions.ts";
 import { artifactRules } from "./rules/artifacts.ts";
 import { attemptRules } from "./rules/attempts.ts";
+import { autoscalingRules } from "./rules/autoscaling.ts";
 import { capacityRules } from "./rules/capacity.ts";
 import { concurrencyRules } from "./rules/concurrency.ts";
 import { unsettled } from "./rules/convergence.ts";
@@ -31,6 +32,8 @@ export interface SimulationOptions {
   readonly seconds?: number;
   /** A deliberate bug to inject. */
   readonly defect?: Defect;
+  /** Whether the Runtimes start with autoscaling. */
+  readonly autoscaling?: boolean;
 }
 
 export interface SimulationResult {
@@ -67,6 +70,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     phaseRules(world.report),
     historyRules(world, world.report),
     attemptRules(world, world.report, () => node.pods.values()),
+    autoscalingRules(world, world.report),
     capacityRules(world, world.report),
     workspaceRules(world, world.report),
     artifactRules(world, world.report),
@@ -85,7 +89,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
 
   components.startAll();
   disturbances.start();
-  await workload.begin();
+  await workload.begin(options.autoscaling ?? false);
   operations.begin();
   await runUntil(world, (options.seconds ?? defaultSeconds) * 1000);
   if (world.violations.length === 0) {
@@ -113,7 +117,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
 }
 
 /** Advances time to `until` (milliseconds since the start), or to the first violation. */
-async function runUntil(world: World, until: number): Promise<void> {
+export async function runUntil(world: World, until: number): Promise<void> {
   const { clock } = world;
   let moment = -1;
   let timers = 0;

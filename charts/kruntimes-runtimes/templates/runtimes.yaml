@@ -13,7 +13,13 @@ metadata:
     app.kubernetes.io/managed-by: {{ $.Release.Service }}
     helm.sh/chart: {{ printf "%s-%s" $.Chart.Name $.Chart.Version | replace "+" "_" }}
 spec:
+  {{- if not (hasKey ($runtime.autoscaling | default dict) "minReplicas") }}
   replicas: {{ ternary 1 $runtime.replicas (kindIs "invalid" $runtime.replicas) }}
+  {{- end }}
+  {{- with $runtime.autoscaling }}
+  autoscaling:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
   {{- with $runtime.isolatedPods }}
   isolatedPods:
     {{- toYaml . | nindent 4 }}

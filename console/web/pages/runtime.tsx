@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
-import { capacityOf, replicasOf } from "#api/runtimes.ts";
+import { autoscalingOf, capacityOf, desiredReplicasOf, replicasOf } from "#api/runtimes.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { useObjects } from "../live/objects.ts";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
@@ -10,7 +10,7 @@ import { ObjectPage } from "../parts/object-page.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { Ago } from "../parts/time.tsx";
 import { runColumns } from "./runs.tsx";
-import { Meter, slotsOf } from "./runtimes.tsx";
+import { Meter, slotsOf, usedSlotsOf } from "./runtimes.tsx";
 
 interface RuntimePageProps {
   readonly namespace: string;
@@ -29,9 +29,11 @@ export function RuntimePage({ namespace, name }: RuntimePageProps) {
           <h1>{name}</h1>
           <p class="facts">
             <span>
-              {runtime.status?.readyReplicas ?? 0} of {replicasOf(runtime.spec)} Pods ready
+              {runtime.status?.readyReplicas ?? 0} of {desiredReplicasOf(runtime)} Pods ready
             </span>
-            <Meter value={runtime.status?.activeRuns ?? 0} of={slotsOf(runtime)} />
+            <ScalingRange runtime={runtime} />
+            <Meter value={usedSlotsOf(runtime)} of={slotsOf(runtime)} />
+            <span>{runtime.status?.waitingRuns ?? 0} waiting for a slot</span>
             <span>
               created <Ago time={runtime.metadata.creationTimestamp} />
             </span>
@@ -53,12 +55,23 @@ export function RuntimePage({ namespace, name }: RuntimePageProps) {
             commands={[
               `krt runtime get ${name} -n ${namespace}`,
               `krt list --runtime ${name} -n ${namespace}`,
-              `kubectl scale runtime ${name} -n ${namespace} --replicas=${replicasOf(runtime.spec) + 1}`,
+              runtime.spec.autoscaling === undefined
+                ? `kubectl scale runtime ${name} -n ${namespace} --replicas=${replicasOf(runtime.spec) + 1}`
+                : `kubectl edit runtime ${name} -n ${namespace}`,
             ]}
           />
         </>
       )}
     </ObjectPage>
+  );
+}
+
+function ScalingRange({ runtime }: { readonly runtime: Runtime }) {
+  const policy = autoscalingOf(runtime.spec);
+  return policy === undefined ? null : (
+    <span>
+      scales from {policy.minReplicas} to {policy.maxReplicas} Pods
+    </span>
   );
 }
 

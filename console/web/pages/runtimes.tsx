@@ -1,5 +1,5 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { capacityOf, replicasOf } from "#api/runtimes.ts";
+import { capacityOf, desiredReplicasOf } from "#api/runtimes.ts";
 import { objectPath } from "../model/paths.ts";
 import { ObjectList } from "../parts/object-list.tsx";
 import type { Column } from "../parts/table.tsx";
@@ -8,17 +8,21 @@ import { Ago } from "../parts/time.tsx";
 /** Returns the number of Runs that all ready Pods can execute at a time. */
 export const slotsOf = ({ spec, status }: Runtime) => (capacityOf(spec)?.runs ?? 0) * (status?.readyReplicas ?? 0);
 
+/** Older controllers report only the number of Runs. */
+export const usedSlotsOf = ({ status }: Runtime) => status?.usedSlots ?? status?.activeRuns ?? 0;
+
 const columns: readonly Column<Runtime>[] = [
   {
     title: "Name",
     main: true,
     cell: ({ metadata: { namespace, name } }) => <a href={objectPath("runtimes", namespace, name)}>{name}</a>,
   },
-  { title: "Pods ready", cell: ({ spec, status }) => `${status?.readyReplicas ?? 0} of ${replicasOf(spec)}` },
+  { title: "Pods ready", cell: (runtime) => `${runtime.status?.readyReplicas ?? 0} of ${desiredReplicasOf(runtime)}` },
   {
     title: "Slots in use",
-    cell: (runtime) => <Meter value={runtime.status?.activeRuns ?? 0} of={slotsOf(runtime)} />,
+    cell: (runtime) => <Meter value={usedSlotsOf(runtime)} of={slotsOf(runtime)} />,
   },
+  { title: "Waiting Runs", cell: ({ status }) => status?.waitingRuns ?? 0 },
   { title: "Created", wide: true, cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
 ];
 

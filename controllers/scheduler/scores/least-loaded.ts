@@ -8,5 +8,5 @@ import { load } from "../slot.ts";
 export const leastLoaded: Score = {
   name: "least-loaded",
   weight: 1,
-  score: (run, pod) => Math.max(0, 1 - load(pod, run)),
+  score: (run, pod, { runtime }) => (runtime?.packs ? 0 : Math.max(0, 1 - load(pod, run))),
 };

@@ -30,8 +30,15 @@ export async function createClaim(person: Person): Promise<void> {
   await person.create(persistentVolumeClaims, { metadata: { name: claimName }, spec });
 }
 
-export async function createPool(person: Person, name: PoolName): Promise<void> {
-  await person.create(runtimes, { metadata: { name }, spec: specOf(name, person.dice.int(5, 40)) });
+export async function createPool(person: Person, name: PoolName, autoscaling = false): Promise<void> {
+  const { dice } = person;
+  const spec = specOf(name, dice.int(5, 40));
+  // Without `minReplicas`, changes to `replicas` move the minimum.
+  const scaled = autoscaling && {
+    replicas: 0,
+    autoscaling: { maxReplicas: dice.int(3, 5), spareSlots: dice.pick([0, 0, 1]), idleTimeout: `${dice.int(1, 8)}s` },
+  };
+  await person.create(runtimes, { metadata: { name }, spec: { ...spec, ...scaled } });
 }
 
 /** Changes the number of Pods, possibly to zero. */

@@ -56,9 +56,9 @@ export class Workload {
   }
 
   /** Creates the pools and some initial work. */
-  async begin(): Promise<void> {
+  async begin(autoscaling: boolean): Promise<void> {
     await createClaim(this.#person);
-    for (const name of poolNames) await createPool(this.#person, name);
+    for (const name of poolNames) await createPool(this.#person, name, autoscaling);
     await createWorkspace(this.#person, poolNames);
     await createWorkflow(this.#person, poolNames);
     this.#next();

@@ -8,7 +8,7 @@ import type { Amounts } from "#api/quantity.ts";
 import type { WaitingReason } from "#api/reasons.ts";
 import { persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { isTerminal, requestsOf } from "#api/runs.ts";
-import { capacityOf, replicasOf } from "#api/runtimes.ts";
+import { autoscalingOf, capacityOf, replicasOf } from "#api/runtimes.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { conditionOf, controllerRevisions, type Pod, pods, replicaSets } from "#kube/builtin.ts";
@@ -17,6 +17,7 @@ import { isActive } from "#machines/derive.ts";
 import { executionKey } from "#runtime/executor-client.ts";
 import { actionTtlSeconds } from "../components.ts";
 import type { World } from "../world.ts";
+import { workOn } from "./autoscaling.ts";
 import { waitsForTurn } from "./concurrency.ts";
 import type { PodFacts } from "./rule.ts";
 
@@ -81,6 +82,10 @@ function obstacles(world: World, run: Run): WaitingReason[] {
   const alone = required.some(({ labelSelector }) =>
     Object.entries(labelSelector.matchLabels ?? {}).some(([key, value]) => run.metadata.labels?.[key] !== value),
   );
+  if (runtime.spec.autoscaling !== undefined && candidatePods.length === 0) {
+    if (!fits(requestsOf(run.spec) ?? {}, capacityOf(runtime.spec) ?? {})) return ["InsufficientCapacity"];
+    return alone ? ["NoReadyPods", "AffinityNotSatisfied"] : [];
+  }
   const fitting = candidatePods.some((pod) => fits(requestsOf(run.spec) ?? {}, capacityOn(pod)));
   const capacityReasons: WaitingReason[] =
     candidatePods.length === 0 ? ["NoReadyPods"] : fitting ? [] : ["InsufficientCapacity"];
@@ -154,10 +159,18 @@ const capacityOn = (pod: Pod): Amounts =>
 const fits = (requests: Amounts, capacity: Amounts) =>
   Object.entries(requests).every(([name, amount]) => amount <= (capacity[name] ?? 0));
 
+/** Returns the size that a pool must have when no Run is active. */
+function settledSize(world: World, { metadata, spec }: Runtime): number {
+  const policy = autoscalingOf(spec);
+  if (policy === undefined) return replicasOf(spec);
+  const holders = podsOf(world, metadata.name).filter((pod) => workOn(world, pod).length > 0).length;
+  return Math.max(policy.minReplicas, holders, Math.ceil(policy.spareSlots / (capacityOf(spec)?.runs ?? 1)));
+}
+
 /** Checks that the pool has the requested size, is up to date, and reports that. */
 function poolProblems(world: World, runtime: Runtime): string[] {
   const { name, uid, generation } = runtime.metadata;
-  const wanted = replicasOf(runtime.spec);
+  const wanted = settledSize(world, runtime);
   const all = podsOf(world, name);
   const ready = all.filter(isReady);
   const sets = world

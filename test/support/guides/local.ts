@@ -231,8 +231,11 @@ const sessions: readonly BlockTest[] = [
     contains: "--open-timeout",
     replace: { "$ ": "", "10s": "2s" },
     script: (block) => `
+      limit() { kubectl patch runtime bash --type=merge -p '{"spec":{"autoscaling":{"maxReplicas":'$1'}}}'; }
+      limit 1
       for n in 1 2 3 4 5 6 7 8; do ${block.split("\n")[0]} --runtime bash || break; done
-      kubectl get runs -o name | grep /session- | xargs kubectl delete`,
+      kubectl get runs -o name | grep /session- | xargs kubectl delete
+      limit 8`,
     output: "krt: session session-... is waiting (InsufficientCapacity): ...",
   },
   { page: "docs/session-files.md", contains: "greet.sh", script: program, output: "hello again" },

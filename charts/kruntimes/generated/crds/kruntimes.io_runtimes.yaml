@@ -35,12 +35,20 @@ spec:
           description: Number of Pods that are ready to accept Runs.
         - name: Replicas
           type: integer
-          jsonPath: .spec.replicas
+          jsonPath: .status.desiredReplicas
           description: Desired number of Pods.
         - name: Active
           type: integer
           jsonPath: .status.activeRuns
           description: Number of Runs that are currently on the Pods.
+        - name: Used
+          type: integer
+          jsonPath: .status.usedSlots
+          description: Number of Run slots in use on the shared Pods.
+        - name: Waiting
+          type: integer
+          jsonPath: .status.waitingRuns
+          description: Number of Runs that are waiting for a slot.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -74,6 +82,13 @@ spec:
             spec:
               description: Desired state of the pool of warm Pods.
               type: object
+              x-kubernetes-validations:
+                - rule: "!has(self.autoscaling) || !has(self.autoscaling.minReplicas) || !has(self.replicas) || self.replicas == 1"
+                  message: replicas has no effect when autoscaling.minReplicas is set; remove replicas or set it to 1, its default
+                  fieldPath: .replicas
+                - rule: "!has(self.autoscaling) || !has(self.replicas) || self.replicas <= self.autoscaling.maxReplicas"
+                  message: replicas must not be greater than autoscaling.maxReplicas
+                  fieldPath: .replicas
               required:
                 - template
               properties:
@@ -150,12 +165,41 @@ spec:
                         minLength: 1
                         maxLength: 4096
                 replicas:
-                  description: Number of warm Pods that Runs share.
+                  description: Number of warm Pods that Runs share. With `autoscaling`, this is the default for `minReplicas`.
                   type: integer
                   format: int32
                   minimum: 0
                   maximum: 1000
                   default: 1
+                autoscaling:
+                  description: Adds Pods when Runs are waiting, and removes idle Pods. If not set, the pool has `replicas` Pods.
+                  type: object
+                  x-kubernetes-validations:
+                    - rule: "!has(self.minReplicas) || self.minReplicas <= self.maxReplicas"
+                      message: minReplicas must not be greater than maxReplicas
+                  required:
+                    - maxReplicas
+                  properties:
+                    minReplicas:
+                      description: Minimum number of Pods. If 0, an idle Runtime has no Pods. Defaults to `replicas`.
+                      type: integer
+                      minimum: 0
+                      maximum: 1000
+                    maxReplicas:
+                      description: Maximum number of Pods.
+                      type: integer
+                      minimum: 1
+                      maximum: 1000
+                    spareSlots:
+                      description: Number of free Run slots to keep ready for new Runs. Defaults to 0.
+                      type: integer
+                      minimum: 0
+                      maximum: 10000
+                    idleTimeout:
+                      description: How long a Pod must be unneeded before it is removed, from 1s to 24h. Defaults to 5m.
+                      type: string
+                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      maxLength: 32
                 isolatedPods:
                   description: "Single-use Pods for Runs that set `isolation: Pod`. These Pods do not count toward `replicas`."
                   type: object
@@ -169,7 +213,7 @@ spec:
                       minimum: 0
                       maximum: 1000
                     max:
-                      description: Maximum number of isolated Pods, both unused and busy. Defaults to `replicas` plus twice `warm`.
+                      description: Maximum number of isolated Pods, both unused and busy. Defaults to twice `warm`, plus `autoscaling.maxReplicas` or `replicas`.
                       type: integer
                       minimum: 0
                       maximum: 1000
@@ -443,11 +487,20 @@ spec:
                 replicas:
                   description: Number of Pods in the pool.
                   type: integer
+                desiredReplicas:
+                  description: Number of Pods that the pool should have, from `replicas` or `autoscaling`.
+                  type: integer
                 readyReplicas:
                   description: Number of Pods that are ready to accept Runs.
                   type: integer
                 activeRuns:
                   description: Number of Runs that are currently on the Pods.
+                  type: integer
+                usedSlots:
+                  description: Amount of the `runs` resource that is in use on the shared Pods.
+                  type: integer
+                waitingRuns:
+                  description: Number of Runs that are waiting for a slot on any shared Pod. It excludes Runs that have a workspace, need an isolated Pod, are in back-off or are too large for a Pod.
                   type: integer
                 selector:
                   description: Label selector for the Pods, used by the scale subresource.

@@ -1,0 +1,164 @@
+/** Sizes the current ReplicaSet of a Runtime that has `spec.autoscaling`. */
+import type { Amounts } from "#api/quantity.ts";
+import type { Autoscaling } from "#api/runtimes.ts";
+import { isReady } from "#controllers/pods.ts";
+import type { ReplicaSet } from "#kube/builtin.ts";
+import { pack, plainRequest, type Request } from "./demand.ts";
+import {
+  drainingSince,
+  isGone,
+  isLeaving,
+  type Plan,
+  type PoolChange,
+  type PoolPod,
+  type Seen,
+  takesWork,
+} from "./observe.ts";
+
+/**
+ * How long a Pod stays marked before it is removed. In this time, the scheduler stops using the Pod, its assignments in flight
+ * arrive, and the ReplicaSet controller learns which Pods to delete.
+ */
+export const settleMs = 2000;
+
+export interface ScaledPod extends PoolPod {
+  /** The unfinished Runs that are assigned to the Pod. */
+  readonly runs: readonly Request[];
+  /** Whether the Pod holds a workspace that is in use or may be used again. Only a finished job's workspace is never used again. */
+  readonly hasLiveWorkspace: boolean;
+  /** Whether the Pod holds any workspace, including one that is about to be deleted. */
+  readonly hasAnyWorkspace: boolean;
+}
+
+/** When each Pod was last needed, by UID, in milliseconds since the epoch. It has entries only for Pods that are not needed now. */
+export type IdleSince = ReadonlyMap<string, number>;
+
+/** The key in {@link IdleSince} for replicas that have no Pod, for example because of a quota. */
+const unborn = "unborn";
+
+export interface SeenScaled {
+  readonly policy: Autoscaling;
+  readonly capacity: Amounts;
+  /** The waiting Runs that any shared Pod could take. */
+  readonly waiting: readonly Request[];
+  /** Whether a workspace is waiting to be bound to a Pod. */
+  readonly hasPendingWorkspace: boolean;
+  readonly current: { readonly set: ReplicaSet; readonly pods: readonly ScaledPod[] } | undefined;
+  readonly old: Seen["old"];
+  /** The result of the previous pass. If it is lost, the idle timeouts start again. */
+  readonly idleSince: IdleSince;
+}
+
+export interface ScalePlan extends Plan {
+  /** The number of Pods that should accept work. */
+  readonly replicas: number;
+  readonly idleSince: IdleSince;
+}
+
+const isBusy = (one: ScaledPod) => one.runs.length > 0 || one.hasLiveWorkspace;
+const isDraining = (one: ScaledPod) => drainingSince(one) !== undefined;
+
+/** The order in which the scheduler fills Pods. Draining Pods come last, so they are reused only instead of a new Pod. */
+const fullestFirst = (a: ScaledPod, b: ScaledPod) =>
+  Number(isDraining(a)) - Number(isDraining(b)) ||
+  b.runs.length - a.runs.length ||
+  Number(isBusy(b)) - Number(isBusy(a)) ||
+  Number(isReady(b.pod)) - Number(isReady(a.pod)) ||
+  (a.pod.metadata.name < b.pod.metadata.name ? -1 : 1);
+
+/**
+ * Determines the changes that the current ReplicaSet needs.
+ *
+ * - A1: Add all Pods that the waiting Runs, the spare slots and the minimum need, in one step.
+ * - A2: Mark a Pod for removal when it has not been needed for the idle timeout and holds no workspace.
+ * - A3: If a marked Pod is needed again or received work, remove the mark.
+ * - A4: Remove the marked Pods when the marks have settled.
+ * - A5: If there are more Pods than the maximum, drain the emptiest Pods. They keep their work for as long as it takes.
+ */
+export function autoscale(seen: SeenScaled, now: number): ScalePlan {
+  const { policy, current } = seen;
+  const living = (current?.pods ?? []).filter((one) => !isGone(one)).sort(fullestFirst);
+  const kept = living.slice(0, policy.maxReplicas);
+  const { needed, missing } = demandOf(seen, kept);
+  if (current === undefined) {
+    const changes = [{ kind: "create", replicas: missing } as const];
+    return { changes, replicas: missing, idleSince: new Map(), nextDeadlineMs: undefined };
+  }
+  const { set } = current;
+  const asked = set.spec.replicas ?? 1;
+  if (living.length > asked) {
+    // The ReplicaSet is deleting Pods, so it is too late to reuse them. Their deletion triggers another pass.
+    return { changes: [], replicas: asked, idleSince: seen.idleSince, nextDeadlineMs: undefined };
+  }
+
+  const changes: PoolChange[] = [];
+  const deadlines: number[] = [];
+  const idleSince = new Map<string, number>();
+  const hasPassed = (time: number) => {
+    if (now < time) deadlines.push(time - now);
+    return now >= time;
+  };
+  const hasTimedOut = (key: string) => {
+    const since = seen.idleSince.get(key) ?? now;
+    idleSince.set(key, since);
+    return hasPassed(since + policy.idleTimeoutMs);
+  };
+
+  const leaving: ScaledPod[] = [];
+  for (const [index, one] of living.entries()) {
+    const { pod } = one;
+    const isExcess = index >= kept.length;
+    const isUnwanted = isExcess || (!needed.has(one) && (isLeaving(one) || hasTimedOut(pod.metadata.uid)));
+    if (isUnwanted && one.runs.length === 0 && !one.hasAnyWorkspace) {
+      leaving.push(one);
+      if (!isLeaving(one) || !isDraining(one)) changes.push({ kind: "retire", pod });
+    } else if (isLeaving(one) || (isDraining(one) && !isExcess)) changes.push({ kind: "undrain", pod });
+    else if (isExcess && !isDraining(one)) changes.push({ kind: "drain", pod });
+  }
+
+  const wanted = living.length + missing;
+  const hasSurplus = wanted < asked && (asked > policy.maxReplicas || hasTimedOut(unborn));
+  if (wanted > asked) changes.push({ kind: "grow", set, replicas: wanted });
+  else if (changes.length === 0 && (leaving.length > 0 || hasSurplus) && canShrink(seen, living)) {
+    // The ReplicaSet cannot tell marked Pods apart, so they are all removed together.
+    if (leaving.every((one) => hasPassed((drainingSince(one) ?? now) + settleMs))) {
+      const pods = leaving.map(({ pod }) => pod);
+      changes.push({ kind: "shrink", set, replicas: wanted - pods.length, pods, onlyIfIdle: true });
+    }
+  }
+  return {
+    changes,
+    replicas: kept.filter((one) => !leaving.includes(one)).length + missing,
+    idleSince,
+    nextDeadlineMs: deadlines.length === 0 ? undefined : Math.min(...deadlines),
+  };
+}
+
+/** Returns the existing Pods that are needed, and the number of additional Pods. */
+function demandOf(seen: SeenScaled, pods: readonly ScaledPod[]): { needed: Set<ScaledPod>; missing: number } {
+  const { minReplicas, maxReplicas, spareSlots } = seen.policy;
+  const spare = Array<Request>(spareSlots).fill(plainRequest({ runs: 1 }));
+  const counts = pack(
+    pods.map(({ runs }) => runs),
+    [...seen.waiting, ...spare],
+    seen.capacity,
+    maxReplicas,
+  );
+  const needed = new Set(pods.filter((one, index) => isBusy(one) || (counts[index] ?? 0) > 0));
+  const added = counts.length - pods.length;
+  // A rollout replaces each working Pod. One Pod is enough for any number of workspaces, because they bind to the first ready Pod.
+  const replaced = seen.old.flatMap((old) => old.pods).filter((one) => !isGone(one) && takesWork(one)).length;
+  const floor = Math.min(maxReplicas, Math.max(minReplicas, replaced, Number(seen.hasPendingWorkspace)));
+  for (const one of pods) if (needed.size + added < floor) needed.add(one);
+  return { needed, missing: Math.max(added, floor - needed.size) };
+}
+
+/** Whether lowering the replica count would delete only Pods that have no work. */
+function canShrink({ current, hasPendingWorkspace }: SeenScaled, living: readonly ScaledPod[]): boolean {
+  // A binding that is in flight may have chosen a Pod just before it was marked.
+  if (hasPendingWorkspace && living.some(({ pod }) => isReady(pod))) return false;
+  // The ReplicaSet has Pods that the cache does not show yet.
+  if ((current?.set.status?.replicas ?? 0) > living.length) return false;
+  // A ReplicaSet deletes Pods that are not ready first, whatever their deletion cost.
+  return living.every((one) => isReady(one.pod) || (one.runs.length === 0 && !one.hasAnyWorkspace));
+}

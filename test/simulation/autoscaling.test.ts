@@ -1,0 +1,115 @@
+import { expect, test } from "vitest";
+import { annotations } from "#api/labels.ts";
+import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
+import { type ReplicaSet, replicaSets } from "#kube/builtin.ts";
+import { calmWorld } from "./calm-world.ts";
+import { explainFailure } from "./failure.ts";
+import { simulate } from "./simulate.ts";
+import { namespace, resourceOf } from "./world.ts";
+
+const podStartMs = 3000;
+const fromZero = { autoscaling: { minReplicas: 0, maxReplicas: 10, idleTimeout: "10s" } };
+
+test("a pool grows from zero to its backlog, keeps its busy Pod, and returns to zero", async () => {
+  using calm = await calmWorld(fromZero, podStartMs);
+  const { world } = calm;
+  const sizes = new Set<number | undefined>();
+  world.addRules({
+    change({ resource, object }) {
+      if (resource === resourceOf(replicaSets)) sizes.add((object as unknown as ReplicaSet).spec.replicas);
+    },
+  });
+  await calm.elapse(10_000);
+  for (const ms of [600_000, 5000, 5000, 5000, 5000, 5000, 5000]) await calm.submit(ms);
+  await calm.elapse(1000);
+  // The first Pod is requested as soon as the first Run is seen, and one more step covers the rest of the backlog.
+  expect([...sizes]).toEqual([0, 1, 4]);
+  expect(world.object(runtimes, "bash")?.status).toMatchObject({ desiredReplicas: 4, waitingRuns: 7, usedSlots: 0 });
+
+  await calm.elapse(400_000);
+  expect(calm.pods().map(({ metadata }) => metadata.name)).toEqual([world.object(runs, "run-1")?.status?.assignedPod]);
+  expect(world.object(runtimes, "bash")?.status).toMatchObject({ desiredReplicas: 1, waitingRuns: 0, usedSlots: 1 });
+
+  await calm.elapse(300_000);
+  expect(calm.pods()).toEqual([]);
+  expect(world.objects(runs).map(({ status }) => status?.phase)).toEqual(Array(7).fill("Succeeded"));
+  expect(world.object(runtimes, "bash")?.metadata.generation).toBe(1);
+});
+
+test("a steady trickle of short Runs is packed onto one Pod, which is never replaced", async () => {
+  using calm = await calmWorld(fromZero, podStartMs);
+  for (let n = 0; n < 8; n++) await calm.submit(2000);
+  await calm.elapse(6000);
+  const first = calm.pods().map(({ metadata }) => metadata.name);
+  for (let n = 0; n < 30; n++) {
+    await calm.submit(n < 15 ? 1500 : 10);
+    await calm.elapse(1000);
+  }
+  expect(first).toHaveLength(4);
+  expect(calm.pods().map(({ metadata }) => first.includes(metadata.name))).toEqual([true]);
+});
+
+test("a workspace starts a Pod and keeps it, and Runs that wait for that Pod add no Pods", async () => {
+  using calm = await calmWorld(fromZero, podStartMs);
+  const { user } = calm.world;
+  await user.of(persistentWorkspaces).create({ metadata: { name: "files", namespace }, spec: { runtime: "bash" } });
+  for (let n = 0; n < 6; n++) {
+    const spec = { runtime: "bash", workspace: { name: "files" }, source: { inline: "sim lasts 4000" } };
+    await user.of(runs).create({ metadata: { name: `shared-${n}`, namespace }, spec });
+  }
+  await calm.elapse(6000);
+  expect(calm.pods()).toHaveLength(1);
+  await calm.elapse(600_000);
+  expect(calm.world.object(persistentWorkspaces, "files")?.status?.phase).toBe("Bound");
+  await user.of(persistentWorkspaces).delete({ name: "files", namespace });
+  await calm.elapse(20_000);
+  expect(calm.pods()).toEqual([]);
+});
+
+test("a workflow starts a Pod, and the workspace of its finished job does not delay the Pod's removal", async () => {
+  using calm = await calmWorld(fromZero, podStartMs);
+  const jobs = { build: { "runs-on": "bash", steps: [{ name: "one", run: "sim lasts 1000" }] } };
+  await calm.world.user.of(workflowRuns).create({ metadata: { name: "ci", namespace }, spec: { jobs } });
+  await calm.elapse(8000);
+  expect(calm.world.object(workflowRuns, "ci")?.status?.phase).toBe("Succeeded");
+  await calm.elapse(12_000);
+  expect([calm.pods(), calm.world.objects(persistentWorkspaces)]).toEqual([[], []]);
+});
+
+test("a Run that is too large adds no Pod, and reports that it can never fit", async () => {
+  using calm = await calmWorld(fromZero, podStartMs);
+  const spec = { runtime: "bash", source: { inline: "sim lasts 1" }, resources: { requests: { gpu: 1 } } };
+  await calm.world.user.of(runs).create({ metadata: { name: "large", namespace }, spec });
+  await calm.elapse(10_000);
+  expect(calm.pods()).toEqual([]);
+  expect(calm.world.object(runs, "large")?.status?.message).toContain("can never fit");
+});
+
+test("a Pod of a fixed pool blocks eviction only while it has work", async () => {
+  using calm = await calmWorld({ replicas: 1 }, podStartMs);
+  const marks = () =>
+    [annotations.safeToEvict, annotations.doNotDisrupt].map((key) => calm.pods()[0]?.metadata.annotations?.[key]);
+  await calm.elapse(40_000);
+  expect(marks()).toEqual(["true", undefined]);
+  await calm.submit(60_000);
+  await calm.elapse(500);
+  expect(marks()).toEqual(["false", "true"]);
+  await calm.elapse(70_000);
+  expect(marks()).toEqual(["false", "true"]);
+  await calm.elapse(30_000);
+  expect(marks()).toEqual(["true", undefined]);
+});
+
+test("eviction annotations in the Runtime's template are left alone", async () => {
+  const metadata = { annotations: { [annotations.safeToEvict]: "false", [annotations.doNotDisrupt]: "true" } };
+  const template = { metadata, spec: { containers: [{ name: "runtime", image: "bash:5" }] } };
+  using calm = await calmWorld({ template }, podStartMs);
+  await calm.elapse(60_000);
+  expect(calm.pods()[0]?.metadata.annotations).toMatchObject(metadata.annotations);
+});
+
+test.each([1, 2])("world %i keeps all rules with autoscaling and faults", async (seed) => {
+  const options = { seed, autoscaling: true, seconds: 80 };
+  const result = await simulate(options);
+  if (result.violations.length > 0) expect.fail(await explainFailure(result, options));
+});

@@ -1,0 +1,41 @@
+import type { RuntimeSpec } from "#api/kinds/runtime.ts";
+import { runs, runtimes } from "#api/resources.ts";
+import { namespaces, type Pod, pods } from "#kube/builtin.ts";
+import { Components } from "./components.ts";
+import { faultKinds } from "./faults.ts";
+import { autoscalingRules } from "./rules/autoscaling.ts";
+import { SimNode } from "./sim-node.ts";
+import { runUntil } from "./simulate.ts";
+import { namespace, World } from "./world.ts";
+
+/** All components in virtual time, without faults or random users, and with one Runtime named `bash`. */
+export async function calmWorld(spec: Partial<RuntimeSpec>, podStartMs: number) {
+  const world = new World(1, new Set(faultKinds));
+  world.addRules(autoscalingRules(world, world.report));
+  await world.user.of(namespaces).create({ metadata: { name: namespace } });
+  new Components(world, new SimNode(world, {}, podStartMs), "cluster", {}).startAll();
+  await world.user.of(runtimes).create({
+    metadata: { name: "bash", namespace },
+    spec: { template: { spec: { containers: [{ name: "runtime", image: "bash:5" }] } }, ...spec },
+  });
+  let count = 0;
+  return {
+    world,
+    /** @throws Error if a rule is violated */
+    async elapse(ms: number): Promise<void> {
+      await runUntil(world, world.clock.monotonic() + ms);
+      if (world.violations.length > 0) throw new Error(JSON.stringify(world.violations));
+    },
+    /** Creates a Run whose program takes the given time. */
+    submit: (ms: number) =>
+      world.user.of(runs).create({
+        metadata: { name: `run-${++count}`, namespace },
+        spec: { runtime: "bash", source: { inline: `sim lasts ${ms}` } },
+      }),
+    pods: (): Pod[] => world.objects(pods),
+    [Symbol.dispose](): void {
+      for (const life of [...world.lives]) life.end();
+      world.api.close();
+    },
+  };
+}
