@@ -117,7 +117,7 @@ export const jobWorkflowMachine = setup({
           target: "Running",
           actions: [write(order), "createWorkflowRun"],
           description:
-            "spec.parallelism allows another job. The controller records the name of the child WorkflowRun and then creates it.",
+            "The job has a free slot under spec.parallelism. The controller records the name of the child WorkflowRun and then creates it.",
           meta: { writer: "controller" },
         },
         SKIP: {

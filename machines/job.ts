@@ -38,7 +38,7 @@ export const jobMachine = charts.createMachine({
         START: {
           target: "Running",
           actions: write(moves.start),
-          description: "spec.parallelism allows another job, so the first step can start.",
+          description: "The job has a free slot under spec.parallelism, so its first step can start.",
           meta: { writer: "controller" },
         },
         SKIP: {

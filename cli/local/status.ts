@@ -46,7 +46,7 @@ export const addStatus: AddCommand = (parent, env, end) => {
       end(exitCodes.succeeded);
     });
   withExamples(withStateOption(command), env, "local status", [
-    ["Show the cluster in the default state directory", "local status"],
+    ["Show the status of the default local cluster", "local status"],
   ]);
 };
 
