@@ -261,6 +261,30 @@ test("admits that a refactoring has no example, even if another change alters it
   );
 });
 
+test("the times in an example never go backwards, and an event that only one revision ignores is marked", () => {
+  const text = reportOn(
+    ['target: "On"', 'target: "Warming"'],
+    [
+      "    Broken: {",
+      '    Warming: { description: "Dim.", on: { DROP: { target: "Off", description: "It cools.", meta } } },\n    Broken: {',
+    ],
+    ["volts: 230", "volts: 230, now: 5000"],
+    ['{ type: "DROP" }', '{ type: "DROP", now: 1000 }'],
+  );
+  expect(text).toMatch(/1\. `PRESS` at 00:00:05.*\n2\. `DROP` at 00:00:05/);
+  expect(text).not.toMatch(/at 00:00:05.*\n.*at 00:00:01/);
+
+  const detour = reportOn(
+    ['target: "On"', 'target: "Warming"'],
+    [
+      "    Broken: {",
+      '    Warming: { description: "Dim.", on: { WARM: { target: "On", description: "It is warm.", meta } } },\n    Broken: {',
+    ],
+    ["DROP: [{", 'WARM: [{ type: "WARM" }], DROP: [{'],
+  );
+  expect(detour).toMatch(/2\. `PRESS` .* \(the new statechart ignores this event\)\n3\. `WARM`\n/);
+});
+
 test("does not descend into a machine that an action refers to", () => {
   const text = reportOn(["volts > volts", "volts > volts && machine.states && [machine]"]);
   expect(headings(text)).toEqual(["Changed function `isAbove`"]);

@@ -17,6 +17,8 @@ export interface Outcome {
 export interface Difference {
   readonly start: AnyMachineSnapshot;
   readonly events: readonly AnyEventObject[];
+  /** For each event, the revision that ignored it while the other revision handled it. */
+  readonly ignoredBy: readonly ("old" | "new" | undefined)[];
   /** Whether the revisions already differed before the last event. */
   readonly hadDiverged: boolean;
   readonly before: Outcome;
@@ -102,7 +104,14 @@ export function* differences(before: Statechart, after: Statechart): Generator<D
   for (const [index, start] of after.starts.entries()) {
     const old = index === 0 ? before.starts[0] : translate(start, before);
     if (old === undefined) continue;
-    const position = { start, events: [], hadDiverged: false, before: outcomeOf(old), after: outcomeOf(start) };
+    const position = {
+      start,
+      events: [],
+      ignoredBy: [],
+      hadDiverged: false,
+      before: outcomeOf(old),
+      after: outcomeOf(start),
+    };
     const keys = differingKeys(position.before, position.after);
     if (keys.length > 0 && index === 0) yield { ...position, keys };
     enqueue({ ...position, hadDiverged: keys.length > 0 });
@@ -110,7 +119,10 @@ export function* differences(before: Statechart, after: Statechart): Generator<D
   let tried = 0;
   for (const queue of queues) {
     for (const from of queue) {
-      for (const event of events) {
+      const latest = from.events.findLast(({ now }) => typeof now === "number")?.now;
+      for (const sample of events) {
+        // Each sample has a fixed time, but time must not go backwards within a sequence.
+        const event = sample.now < latest ? { ...sample, now: latest } : sample;
         if (tried === maxSequences) return tried;
         tried++;
         const outcomes = {
@@ -118,9 +130,11 @@ export function* differences(before: Statechart, after: Statechart): Generator<D
           after: apply(after, from.after.snapshot, event),
         };
         if (outcomes.before === undefined && outcomes.after === undefined) continue;
-        const position = {
+        const ignoredBy = outcomes.before === undefined ? "old" : outcomes.after === undefined ? "new" : undefined;
+        const position: Position = {
           ...from,
           events: [...from.events, event],
+          ignoredBy: [...from.ignoredBy, ignoredBy],
           before: outcomes.before ?? outcomeOf(from.before.snapshot),
           after: outcomes.after ?? outcomeOf(from.after.snapshot),
         };

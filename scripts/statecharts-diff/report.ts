@@ -140,9 +140,12 @@ function exampleSection(change: Change, { byChange, tried }: Examples, statechar
 }
 
 function describeExample(example: Example, { starts }: Statechart): string[] {
-  const { start, events, before, after, keys } = example;
+  const { start, events, ignoredBy, before, after, keys } = example;
   const origin = start === starts[0] ? "" : ` with ${inlineCode(JSON.stringify(start.context))}`;
-  const sequence = events.map((event, index) => `${index + 1}. ${describeEvent(event)}`).join("\n");
+  // The table shows whether the last event was ignored.
+  const noteOn = (index: number) =>
+    index < events.length - 1 && ignoredBy[index] ? ` (the ${ignoredBy[index]} statechart ignores this event)` : "";
+  const sequence = events.map((event, index) => `${index + 1}. ${describeEvent(event)}${noteOn(index)}`).join("\n");
   const failed = keys.includes("error");
   const isRedundant = (key: string) =>
     (key === "tags" && keys.includes("state")) || keys.some((other) => other.startsWith(`${key}.`));
