@@ -19,12 +19,16 @@ export function codeBlock(language: string, text: string): string {
 
 /** Shows the changed lines and the lines around them. */
 export function lineDiff(before: readonly string[], after: readonly string[]): string {
+  return codeBlock("diff", diffLines(before, after).join("\n"));
+}
+
+/** Returns the changed lines and the lines around them, each after `+`, `-` or a space. */
+export function diffLines(before: readonly string[], after: readonly string[]): string[] {
   const entries = diff([...before], [...after]);
   const isNearChange = (index: number) =>
     entries.slice(Math.max(0, index - contextLines), index + contextLines + 1).some(([operation]) => operation !== 0);
-  const lines = entries.flatMap(([operation, line], index) => {
+  return entries.flatMap(([operation, line], index) => {
     if (isNearChange(index)) return [`${["+", " ", "-"][operation + 1]} ${line}`];
     return index === 0 || isNearChange(index - 1) ? ["  …"] : [];
   });
-  return codeBlock("diff", lines.join("\n"));
 }

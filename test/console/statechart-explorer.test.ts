@@ -35,6 +35,7 @@ beforeAll(async () => {
       .replace('target: "Succeeded"', 'target: "Approved"')
       .replace("Succeeded: {", 'Approved: { description: "Text such as </script><!-- stays text." },\nSucceeded: {'),
   );
+  edit("machines/run.ts", (text) => text.replace("assignmentEpoch ?? 0) > 0", "assignmentEpoch ?? 0) > 1"));
   // A reworded description is not marked as a change.
   edit("machines/session.ts", (text) => text.replace('description: "', 'description: "Reworded. '));
   url = pathToFileURL(await writeExplorer(root, join(root, "out"), "HEAD")).href;
@@ -131,8 +132,20 @@ test("a transition leads to its source line and to its tests", async () => {
   await page.keyboard.press("Escape");
 });
 
+test("a changed guard shows the difference in its code, and leads to its source line", async () => {
+  await open("run");
+  await page
+    .getByLabel("Transition", { exact: true })
+    .selectOption({ label: "(changed) Pending: RUNTIME_DELETED [wasPlaced] → Failed" });
+  await textsOf(".code-diff .removed").toEqual([expect.stringContaining("> 0")]);
+  await textsOf(".code-diff .added").toEqual([expect.stringContaining("> 1")]);
+  await page.getByRole("figure", { name: "Code of wasPlaced" }).getByRole("button").click();
+  await textsOf("dialog mark").toEqual([expect.stringContaining("wasPlaced: (")]);
+  await button("Close").click();
+});
+
 test("switching the revision replays the same events on the other machine", async () => {
-  await textsOf("nav a:has(.changed)").toEqual(["step-gate changed"]);
+  await textsOf("nav a:has(.changed)").toEqual(["run changed", "step-gate changed"]);
   await open("step-gate");
   await label("START").click();
   await label("RESUME").click();

@@ -7,6 +7,7 @@ import type { Diagram } from "#machines/lib/diagram.ts";
 import { type NestedChart, nest } from "#machines/lib/hierarchy.ts";
 import { testsOf } from "../../statecharts.ts";
 import type { Change, ChartDiff } from "../../statecharts-diff/compare.ts";
+import { diffLines } from "../../statecharts-diff/markdown.ts";
 import { loadLifecycles, type Revision } from "../../statecharts-diff/revision.ts";
 import { graphOf } from "../graph.ts";
 import { layOut } from "../layout.ts";
@@ -38,7 +39,11 @@ export async function collect(source: Source, side: Side, diffs: readonly ChartD
       statechart.transitions.map(({ id, actionCalls }): [string, TransitionData] => {
         const location = statechart.sources[id];
         const actions = actionCalls.map(({ name }) => name);
-        const change = changeOf(changes.filter((each) => each.transitions.some((pair) => pair[side]?.id === id)));
+        const change = changeOf(
+          changes.filter((each) => each.transitions.some((pair) => pair[side]?.id === id)),
+          side,
+          embed,
+        );
         return [id, { source: location !== undefined && embed(location.file) ? location : undefined, actions, change }];
       }),
     );
@@ -82,17 +87,24 @@ function readSource({ root, ref }: Source, file: string): string | undefined {
   }
 }
 
-function changeOf(changes: readonly Change[]): TransitionData["change"] {
+/** @param embed adds a file to the page, and returns whether the revision has the file */
+function changeOf(changes: readonly Change[], side: Side, embed: (file: string) => boolean): TransitionData["change"] {
   const [first] = changes;
   if (first === undefined) return undefined;
-  if (first.type !== "changed") return { type: first.type, details: [] };
+  if (first.type !== "changed") return { type: first.type, details: [], code: [] };
   const list = (values: readonly string[]) => values.join(", ") || "none";
   const details = changes.flatMap(({ kind, name, fields }) =>
     kind === "code"
       ? [`code of ${name}`]
       : fields.map(({ field, before, after }) => `${field}: ${list(before)} → ${list(after)}`),
   );
-  return { type: "changed", details };
+  const code = changes.flatMap(({ code }) => {
+    if (code === undefined) return [];
+    const location = code[side].source ?? (side === "after" ? code.usedIn?.source : undefined);
+    const source = location && embed(location.file) ? { file: location.file, line: location.line } : undefined;
+    return [{ name: code.name, source, diff: diffLines(code.before.lines, code.after.lines) }];
+  });
+  return { type: "changed", details, code };
 }
 
 /** Lays out every combination of collapsed parents in advance, so that the page needs no layout library. */

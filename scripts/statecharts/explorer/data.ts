@@ -11,11 +11,21 @@ export interface Location {
 
 export type ChangeType = "added" | "removed" | "changed";
 
+/** A function or value that a transition uses, and that differs between the revisions. */
+export interface ChangedCode {
+  readonly name: string;
+  /** Where this revision defines the function, or reads the value. */
+  readonly source: Location | undefined;
+  readonly diff: readonly string[];
+}
+
 export interface TransitionData {
   readonly source: Location | undefined;
   readonly actions: readonly string[];
   /** How the transition differs from the other revision. */
-  readonly change: { readonly type: ChangeType; readonly details: readonly string[] } | undefined;
+  readonly change:
+    | { readonly type: ChangeType; readonly details: readonly string[]; readonly code: readonly ChangedCode[] }
+    | undefined;
 }
 
 export interface ChartData {

@@ -1,5 +1,5 @@
 import type { NestedTransition } from "#machines/lib/hierarchy.ts";
-import type { ChartData, Location, RevisionData } from "../data.ts";
+import type { ChangedCode, ChartData, Location, RevisionData } from "../data.ts";
 
 interface Props {
   readonly data: ChartData;
@@ -49,6 +49,9 @@ export function TransitionDetails(props: Props) {
                 This transition was {change.type}. {change.details.join("; ")}
               </p>
             )}
+            {change?.code.map((code, index) => (
+              <CodeDiff key={index} code={code} onOpen={props.onOpen} />
+            ))}
             <p>{description}</p>
             {facts.map(
               ([name, values]) =>
@@ -72,6 +75,26 @@ export function TransitionDetails(props: Props) {
         );
       })}
     </section>
+  );
+}
+
+function CodeDiff({ code: { name, source, diff }, onOpen }: Pick<Props, "onOpen"> & { readonly code: ChangedCode }) {
+  return (
+    <figure class="code-diff" aria-label={`Code of ${name}`}>
+      <figcaption>
+        <b>{name}</b>{" "}
+        {source !== undefined && (
+          <button type="button" class="link" onClick={() => onOpen(source)}>
+            {source.file}:{source.line}
+          </button>
+        )}
+      </figcaption>
+      {diff.map((line, index) => (
+        <code key={index} class={{ "+": "added", "-": "removed" }[line.charAt(0)]}>
+          {line}
+        </code>
+      ))}
+    </figure>
   );
 }
 
