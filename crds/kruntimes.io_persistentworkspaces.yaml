@@ -191,6 +191,10 @@ spec:
                         description: Statechart event that caused the transition. Absent if it is not known.
                         type: string
                         maxLength: 32
+                      reason:
+                        description: Reason why the object or its attempt failed, if it did.
+                        type: string
+                        maxLength: 63
                       time:
                         description: Time of the transition, according to the clock of its writer.
                         type: string

@@ -9,6 +9,7 @@ import type { Run, RunStatus } from "../kinds/run.ts";
 import type { WorkflowAction } from "../kinds/workflow-action.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "../kinds/workflow-run.ts";
 import { isTerminal, modeOf } from "../runs.ts";
+import { maxReasonLength } from "./limit.ts";
 
 /** The kinds that have a history. */
 export interface ObjectsWithHistory {
@@ -41,6 +42,9 @@ export function impliedTransitions<Kind extends KindWithHistory>(
 const at = (time: string | undefined, transition: Untimed): Transition[] =>
   time === undefined ? [] : [{ ...transition, time }];
 
+const because = (reason: string | undefined): Pick<Transition, "reason"> =>
+  reason === undefined ? {} : { reason: reason.slice(0, maxReasonLength) };
+
 const claim = { from: "Scheduled", to: "Running", event: "CLAIM", writer: "agent" };
 const serve = { from: "Running", to: "Ready", event: "SERVE", writer: "agent" };
 const finalize = { from: "Ready", to: "Finalizing", event: "FINALIZE", writer: "agent" };
@@ -50,14 +54,22 @@ function ofRun({ spec, status }: Run): Transition[] {
   if (status === undefined) return [];
   const { phase, attempts = [], startTime, completionTime, conditions } = status;
   const ready = findCondition(conditions, "Ready");
+  const failure = phase === "Failed" || phase === "Timeout" ? status.reason : undefined;
   return [
     ...attempts.flatMap((attempt) => [
       ...at(attempt.startTime, claim),
-      ...at(attempt.endTime, { from: "Running", to: "Pending", ...causeOfFailure(attempt.reason) }),
+      ...at(attempt.endTime, {
+        from: "Running",
+        to: "Pending",
+        ...causeOfFailure(attempt.reason),
+        ...because(attempt.reason),
+      }),
     ]),
     ...at(startTime, claim),
     ...at(ready?.lastTransitionTime, ready?.status === "True" ? serve : finalize),
-    ...(isTerminal(phase) ? at(completionTime, endOfRun(status, modeOf(spec) === "task")) : []),
+    ...(isTerminal(phase)
+      ? at(completionTime, { ...endOfRun(status, modeOf(spec) === "task"), ...because(failure) })
+      : []),
   ];
 }
 
@@ -92,7 +104,7 @@ function ofWorkflowRun({ status }: WorkflowRun): Transition[] {
     ...(attempt > 1 ? at(startTime, { to: "Running", event: "RETRY", writer: "controller" }) : []),
     ...(attempt === 1 && !wasSuspended ? at(startTime, byController("Pending", "START", "Running")) : []),
     ...(phase === "Succeeded" ? at(completionTime, byController("Running", "JOBS_SUCCEEDED", phase)) : []),
-    ...(phase === "Failed" ? at(completionTime, failureOfWorkflowRun(status)) : []),
+    ...(phase === "Failed" ? at(completionTime, { ...failureOfWorkflowRun(status), ...because(status.reason) }) : []),
   ];
 }
 

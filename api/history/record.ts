@@ -43,7 +43,13 @@ export function addTransitions<Kind extends KindWithHistory, Status extends Stor
   transitions: readonly Transition[],
 ): Status {
   if (transitions.length === 0) return status;
-  const all = [...knownTransitions(kind, object), ...transitions];
+  // The new status shows the reason for a failure, but a retry will remove it from there.
+  const implied = impliedTransitions(kind, { ...object, status });
+  const added = transitions.map((transition) => {
+    const { reason } = implied.find(({ to, time }) => to === transition.to && time === transition.time) ?? {};
+    return reason === undefined ? transition : { ...transition, reason };
+  });
+  const all = [...knownTransitions(kind, object), ...added];
   if (jsonEqual(knownTransitions(kind, { ...object, status }), all)) return status;
   const dropped = (status.droppedTransitions ?? 0) + Math.max(0, all.length - maxHistory);
   return { ...status, history: all.slice(-maxHistory), ...(dropped > 0 && { droppedTransitions: dropped }) };

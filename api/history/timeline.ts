@@ -9,6 +9,8 @@ export interface TimelineEntry {
   readonly to: string;
   /** The statechart event, such as `STOP`. */
   readonly event?: string;
+  /** Why the object or its attempt failed, such as `ExitNonZero`. */
+  readonly reason?: string;
   /** RFC 3339, according to the clock of the writer. */
   readonly time?: string;
   readonly writer?: string;

@@ -1,5 +1,5 @@
 import { type Static, Type } from "@sinclair/typebox";
-import { maxHistory } from "../history/limit.ts";
+import { maxHistory, maxReasonLength } from "../history/limit.ts";
 import { AtomicList, Time } from "../schema.ts";
 
 // The names are not enums, so that an older CRD accepts the phases and events of a newer component.
@@ -9,6 +9,9 @@ export const Transition = Type.Object({
   from: Type.Optional(Name("Phase that the object left. Absent if it is not known.")),
   to: Name("Phase that the object entered."),
   event: Type.Optional(Name("Statechart event that caused the transition. Absent if it is not known.")),
+  reason: Type.Optional(
+    Type.String({ description: "Reason why the object or its attempt failed, if it did.", maxLength: maxReasonLength }),
+  ),
   time: Time("Time of the transition, according to the clock of its writer."),
   writer: Type.Optional(Name("Component that made the transition: `scheduler`, `agent` or `controller`.")),
 });

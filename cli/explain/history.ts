@@ -23,7 +23,14 @@ export function historyLines({ entries, dropped }: Timeline): string[] {
     const duration = next === undefined ? "" : index === 0 && dropped > 0 ? unknown : durationOf(entry, next);
     return [timeOf(entry), to, ...(index === 0 ? ["(created)", ""] : [event, writer]), duration];
   });
-  const lines = tableLines(["TIME (UTC)", "PHASE", "EVENT", "WRITER", "DURATION"], rows);
+  const [header = "", ...body] = tableLines(["TIME (UTC)", "PHASE", "EVENT", "WRITER", "DURATION"], rows);
+  // A reason has a separate line, because another column would not fit in 80 characters.
+  const indent = " ".repeat(header.indexOf("PHASE"));
+  const withReason = (line: string, index: number) => {
+    const reason = entries[index]?.reason;
+    return reason === undefined ? [line] : [line, `${indent}reason: ${reason}`];
+  };
+  const lines = [header, ...body.flatMap(withReason)];
   if (dropped > 0)
     lines.splice(2, 0, `(${dropped} older ${dropped === 1 ? "transition is" : "transitions are"} no longer stored)`);
   if (rows.some((row) => row.includes(unknown))) lines.push(`${unknown} marks a value that was not recorded.`);

@@ -17,7 +17,7 @@ import { workflowActionSamples } from "./samples/workflow-action.ts";
 import { workflowRunSamples } from "./samples/workflow-run.ts";
 
 type Kind = keyof ObjectsWithHistory;
-type Event = { readonly type: string };
+type Event = { readonly type: string; readonly reason?: string };
 
 /** An object, with an independent record of the transitions that it has really made. */
 class Subject {
@@ -41,10 +41,14 @@ class Subject {
     const now = at(this.#seconds) + skewMs;
     const before = chart.persistence.restore(object.status);
     const { snapshot, taken } = step<AnyStateMachine>(chart.machine, before, { ...event, now });
-    if (snapshot.value !== before.value) {
-      this.happened.push({ from: before.value, to: snapshot.value, event: event.type, time: timestamp(now) });
-    }
     const status = chart.persistence.toStatus(snapshot);
+    if (snapshot.value !== before.value) {
+      const { reason: stored } = status as { readonly reason?: string };
+      const hasFailed = kind !== "WorkflowAction" && ["Failed", "Timeout"].includes(snapshot.value);
+      const reason = hasFailed ? stored : stored === "BackingOff" ? event.reason : undefined;
+      const transition = { from: before.value, to: snapshot.value, event: event.type, time: timestamp(now) };
+      this.happened.push({ ...transition, ...(reason !== undefined && { reason }) });
+    }
     const recorded = isOld || kind === "WorkflowAction" ? status : withHistory(kind, object as Run, status, taken, now);
     this.object = { ...object, status: recorded };
     return this;
@@ -133,7 +137,14 @@ test("a run that an earlier release stopped was in Stopping at an unknown time",
   expect(subject.entries).toEqual([
     { from: "Pending", to: "Running", event: "START", time: timestamp(at(100)), writer: "controller" },
     { to: "Stopping" },
-    { from: "Stopping", to: "Failed", event: "JOBS_ENDED", time: timestamp(at(300)), writer: "controller" },
+    {
+      from: "Stopping",
+      to: "Failed",
+      event: "JOBS_ENDED",
+      reason: "Stopped",
+      time: timestamp(at(300)),
+      writer: "controller",
+    },
   ]);
 });
 

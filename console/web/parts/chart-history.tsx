@@ -37,9 +37,9 @@ function durationOf({ index, durationMs }: HistoryStep): string {
   return index === 0 && durationMs < 1000 ? "for <1s" : `for ${span(durationMs)}`;
 }
 
-function causeOf({ index, from, event, writer }: HistoryStep): string {
+function causeOf({ index, from, event, reason, writer }: HistoryStep): string {
   if (index === 0) return "created";
-  const cause = [event, writer && `by the ${writer}`].filter(Boolean).join(" ");
+  const cause = [event, reason && `(${reason})`, writer && `by the ${writer}`].filter(Boolean).join(" ");
   if (cause === "") return "transition not recorded";
   return from === undefined ? `${cause}, previous state unknown` : cause;
 }
