@@ -100,7 +100,10 @@ const verbs: readonly Verb[] = [
     examples: [
       ["Retry the failed jobs", "workflow retry ci-x7k2p"],
       ["Retry with a different input value", "workflow retry ci-x7k2p --set region=south"],
-      ["Rerun one job and the jobs that depend on it, even if it succeeded", "workflow retry ci-x7k2p --job build"],
+      [
+        "Rerun one job even if it succeeded, with its dependents and the cleanup jobs",
+        "workflow retry ci-x7k2p --job build",
+      ],
       ["Rerun all jobs with the same inputs", "workflow retry ci-x7k2p --all-jobs"],
     ],
   },
@@ -142,7 +145,7 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
     if (verb.options.includes("retry")) {
       command.option(
         "--job <id>",
-        "rerun this job or matrix instance and the jobs that depend on it, e.g. test.2",
+        "rerun this job or matrix instance (e.g. test.2), the jobs that depend on it, and the cleanup jobs",
         oneJob,
       );
       command.option("--all-jobs", "rerun all jobs, including those that succeeded");

@@ -3,13 +3,13 @@ import { gzipSync } from "node:zlib";
 import type { Locator, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
-import { actions, workflowRuns, workflows } from "#api/resources.ts";
+import { actions, runs, workflowRuns, workflows } from "#api/resources.ts";
 import { ownConsole } from "#console/server/own-console.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
-import { namespace, workflowRun } from "#test/integration/support/cluster.ts";
+import { bashRun, namespace, workflowRun } from "#test/integration/support/cluster.ts";
 import { krtHere } from "#test/integration/support/krt-in-process.ts";
 import { proxyTo } from "./proxy.ts";
 import { ci, deploy, expression, job } from "./sample-workflows.ts";
@@ -64,6 +64,29 @@ async function confirm(scope: Page | Locator, label: string): Promise<void> {
   await scope.getByRole("button", { name: label, exact: true }).click();
   await scope.getByRole("dialog").getByRole("button", { name: label, exact: true }).click();
 }
+
+test("a long list of jobs starts with its failures, and a graph with four columns fits on a laptop", async () => {
+  const quick = (...needs: string[]) => ({ "runs-on": "bash", needs, steps: [{ suspend: { duration: "1ms" } }] });
+  const builds = Object.fromEntries(Array.from({ length: 14 }, (_, index) => [`build-${index}`, quick("setup")]));
+  const unit = { ...quick("setup"), steps: [{ run: "exit 1" }] };
+  await finished("long", { setup: quick(), ...builds, unit, publish: quick("unit"), notify: quick("publish") });
+  const page = await open("long");
+  await eventually(() => navigation(page, "Jobs").locator(".name").first().textContent()).toBe("unit");
+  const graph = navigation(page, "Job graph");
+  for (const name of ["setup", "unit", "notify"]) await expectOnScreen(graph.getByText(name, { exact: true }));
+  await eventually(() => graph.evaluate((element) => element.scrollWidth - element.clientWidth)).toBe(0);
+});
+
+test("the log of a retried Run marks where each attempt starts", async () => {
+  await world.cluster.create(
+    runs,
+    bashRun("twice", "echo hi; exit 1", { retryPolicy: { maxAttempts: 2, backoff: "1ms" } }),
+  );
+  await world.cluster.finished("twice");
+  const page = await world.open("/ns/default/runs/twice", { viewport: laptop });
+  onTestFinished(() => page.context().close());
+  await eventually(() => page.locator(".attempt-start").allTextContents()).toEqual(["Attempt 1", "Attempt 2"]);
+});
 
 describe("a run with 35 jobs, a matrix, a called Workflow and two failures", () => {
   test.each(Object.entries({ laptop, phone }))(
@@ -151,6 +174,15 @@ describe("a run with 35 jobs, a matrix, a called Workflow and two failures", () 
     expect(await row("lint › Lint").count()).toBe(0);
     await page.getByLabel("Show all steps").check();
     await row("lint › Lint").waitFor();
+  });
+
+  test("the graph and the timeline show the same duration", async () => {
+    const page = await open("ci-1");
+    const box = navigation(page, "Job graph")
+      .getByRole("link")
+      .filter({ has: page.getByText("staging", { exact: true }) });
+    const row = region(page, "Timeline").locator('a[title^="staging: waited"]');
+    expect(await row.locator(".time").textContent()).toBe(await box.locator(".time").textContent());
   });
 
   test("the job list and the log are one Tab stop each, and navigation keeps the focus and the scroll position", async () => {
@@ -277,7 +309,12 @@ test("one job or all jobs can be re-run, and each attempt keeps its log", async 
   const page = await open("again/a");
   await lineNumber(page, 1).click();
   const link = page.url();
-  await confirm(page, "Re-run job");
+  await page.getByRole("button", { name: "Re-run job", exact: true }).click();
+  await page
+    .getByRole("dialog")
+    .getByText(/Cleanup jobs.*also run again/)
+    .waitFor();
+  await page.getByRole("dialog").getByRole("button", { name: "Re-run job", exact: true }).click();
   expect(await attemptsAfter(2)).toEqual([2, 1]);
   await logLine(page, "attempt 2").waitFor();
   await confirm(page, "Re-run all jobs");

@@ -55,3 +55,17 @@ test("a job with 256 instances is large enough for all of them", () => {
   expect(check?.instances).toHaveLength(256);
   expect(check?.height).toBeGreaterThan(16 * 13);
 });
+
+test("a tall graph starts with its first job at the top, followed by the failed jobs and then the planned order", () => {
+  const builds = Array.from({ length: 14 }, (_, index) => `build-${index}`);
+  const plan = [
+    { id: "setup", needs: [], steps: [] },
+    ...builds.map((id) => ({ id, needs: ["setup"], steps: [] })),
+    { id: "unit", needs: ["setup"], steps: [] },
+    { id: "publish", needs: ["unit"], steps: [] },
+  ];
+  const [setup, ...others] = layOutJobs(jobsOf(plan, { unit: { phase: "Failed" } }), plan).jobs;
+  const column = others.filter(({ id }) => id !== "publish").toSorted((a, b) => a.y - b.y);
+  expect(column.map(({ id }) => id)).toEqual(["unit", ...builds]);
+  expect(setup?.y).toBe(column[0]?.y);
+});

@@ -27,10 +27,10 @@ export interface PlacedGraph {
   readonly edges: readonly { readonly from: string; readonly to: string; readonly path: string }[];
 }
 
-const width = 216;
+const width = 208;
 const height = 56;
 /** The number of matrix instance squares per row, and the height of a row. */
-export const instancesInRow = 16;
+export const instancesInRow = 15;
 const rowHeight = 13;
 
 /**
@@ -54,16 +54,35 @@ export function jobsOf(planned: readonly PlannedJob[], statuses: Readonly<Record
   });
 }
 
-/** Computes the position of each job. Dependencies appear to the left of the jobs that need them. */
+/** A longer list of jobs does not fit on a laptop's screen. */
+const maxJobsInView = 12;
+
+/** Moves the failed jobs to the start of a long list, so that they are visible without scrolling. */
+export function failuresFirst<Job>(
+  jobs: readonly Job[],
+  statusOf: (job: Job) => JobStatus | undefined,
+): readonly Job[] {
+  const rank = (job: Job) => (statusOf(job)?.phase === "Failed" ? 0 : 1);
+  return jobs.length > maxJobsInView ? jobs.toSorted((a, b) => rank(a) - rank(b)) : jobs;
+}
+
+/**
+ * Computes the position of each job. Dependencies appear to the left of the jobs that need them. The graph starts at the top left,
+ * and jobs with the same dependencies are in the same order as in the sidebar.
+ */
 export function layOutJobs(jobs: readonly GraphJob[], planned: readonly PlannedJob[]): PlacedGraph {
-  const graph = new Graph().setGraph({ rankdir: "LR", nodesep: 16, ranksep: 56, marginx: 8, marginy: 8 });
+  const graph = new Graph().setGraph({ rankdir: "LR", align: "UL", nodesep: 16, ranksep: 40, marginx: 8, marginy: 8 });
   graph.setDefaultEdgeLabel(() => ({}));
-  for (const { id, instances } of jobs) {
+  const ordered = failuresFirst(jobs, ({ status }) => status);
+  for (const { id, instances } of ordered) {
     const rows = Math.ceil(instances.length / instancesInRow);
     graph.setNode(id, { width, height: height + rows * rowHeight + (rows > 0 ? 6 : 0) });
   }
-  for (const { id, needs } of planned) for (const need of needs) if (graph.hasNode(need)) graph.setEdge(need, id);
-  layout(graph);
+  const needsOf = new Map(planned.map(({ id, needs }) => [id, needs]));
+  for (const { id } of ordered)
+    for (const need of needsOf.get(id) ?? []) if (graph.hasNode(need)) graph.setEdge(need, id);
+  // The heuristic that reduces crossings would shuffle the jobs.
+  layout(graph, { disableOptimalOrderHeuristic: true });
   const boxes = jobs.map((job) => {
     const box = graph.node(job.id) as Box;
     return { ...job, ...box, x: box.x - box.width / 2, y: box.y - box.height / 2 };

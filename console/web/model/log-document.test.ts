@@ -35,3 +35,11 @@ test("an error without a newline counts when the log ends", () => {
   log.finish();
   expect(log.firstError).toBe(2);
 });
+
+test("each attempt of a retried Run has a marker, and does not continue the previous attempt's group", () => {
+  const log = documentOf("::group::a", "x");
+  expect(layOut(log).attemptStarts).toEqual(new Set());
+  log.read({ attempt: 2, time: "", stream: "stdout", message: "y" });
+  expect(log.lines[2]?.group).toBeUndefined();
+  expect(layOut(log)).toMatchObject({ attemptStarts: new Set([1, 3]), rows: [0, 2, 4] });
+});

@@ -32,6 +32,7 @@ export class LogDocument {
 
   read(record: LogPiece): void {
     const line = this.#reader.read(record);
+    if (line.attempt > (this.lines.at(-1)?.attempt ?? line.attempt)) this.#openGroup = undefined;
     const isOutput = line.stream !== "system";
     const command = isOutput && !line.partial ? this.#commands.read(line.text) : undefined;
     const name = command?.name;
@@ -64,6 +65,8 @@ export interface LogLayout {
   readonly lines: readonly ShownLine[];
   /** The first row of each line, followed by the total number of rows. A wrapped line has several rows. */
   readonly rows: readonly number[];
+  /** The numbers of the lines that have a row with their attempt above them. Empty if the log has only one attempt. */
+  readonly attemptStarts: ReadonlySet<number>;
 }
 
 /** @param columns the number of characters after which a line wraps; infinite if lines do not wrap */
@@ -71,12 +74,19 @@ export function layOutLog(all: readonly ShownLine[], isOpen: (group: number) => 
   const lines = all.filter(({ command, group }) => command !== "endgroup" && (group === undefined || isOpen(group)));
   const rows = [0];
   let total = 0;
-  for (const { display, command } of lines) {
+  const attemptStarts = new Set<number>();
+  let currentAttempt = all[0]?.attempt === all.at(-1)?.attempt ? all[0]?.attempt : undefined;
+  for (const { display, command, attempt, number } of lines) {
+    if (attempt !== currentAttempt) {
+      currentAttempt = attempt;
+      attemptStarts.add(number);
+      total++;
+    }
     if (command === undefined) total += rowCount(display, columns);
     else for (const part of display.split("\n")) total += rowCount(part, columns);
     rows.push(total);
   }
-  return { lines, rows };
+  return { lines, rows, attemptStarts };
 }
 
 const wide = /[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Emoji_Presentation}]/gu;

@@ -73,7 +73,7 @@ export function rerunVerb(run: WorkflowRun, { path, id }: JobNode): Verb | undef
     label: top === path ? "Re-run job" : `Re-run ${top}`,
     action: "Retry",
     parameters: { retry: rerunParameters(top) },
-    meaning: `${subject} runs again with the same inputs, as do the jobs that depend on it.`,
+    meaning: `${subject} runs again with the same inputs, as do the jobs that depend on it. Cleanup jobs, such as those with "if: always()", also run again.`,
   };
 }
 

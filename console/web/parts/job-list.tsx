@@ -1,5 +1,6 @@
 import { useEffect } from "preact/hooks";
 import { useRovingFocus } from "../browser/roving-focus.ts";
+import { failuresFirst } from "../model/job-graph.ts";
 import { flatten, type JobNode } from "../model/job-tree.ts";
 import type { RunLinks } from "../model/run-links.ts";
 import type { ShownStep } from "../model/steps.ts";
@@ -32,7 +33,7 @@ export function JobList(props: Props) {
         Overview
       </a>
       <ul>
-        {props.jobs.map((job) => (
+        {failuresFirst(props.jobs, ({ latest }) => latest).map((job) => (
           <JobItem key={job.path} {...props} job={job} />
         ))}
       </ul>

@@ -1,3 +1,4 @@
+import { Fragment } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { LogTopic } from "#console/protocol.ts";
 import { rulerLength, useLogBox } from "../browser/log-box.ts";
@@ -49,7 +50,10 @@ export function LogView({ topic, line, onLine, failed = false }: Props) {
   const numberColumns = String(content.lines.length).length + 4;
   const gutter = numberColumns + (showsTimestamps.value ? timestampColumns : 0) + 1;
   const wrapAt = wrapsLines.value ? Math.max(1, columns - gutter) : Number.POSITIVE_INFINITY;
-  const { lines, rows } = useMemo(() => layOutLog(content.lines, isOpen, wrapAt), [version, toggled, wrapAt]);
+  const { lines, rows, attemptStarts } = useMemo(
+    () => layOutLog(content.lines, isOpen, wrapAt),
+    [version, toggled, wrapAt],
+  );
   const indexOfLine = (number: number) => lastIndexWhere(lines, (one) => one.number <= number);
   const indexAt = (pixels: number) => lastIndexWhere(rows, (row) => row * rowHeight <= pixels);
   const topOf = (index: number) => (rows[index] ?? 0) * rowHeight;
@@ -146,17 +150,19 @@ export function LogView({ topic, line, onLine, failed = false }: Props) {
         <span class="ruler" style={{ width: `${rulerLength}ch` }} />
         <div style={{ paddingTop: `${topOf(first)}px`, paddingBottom: `${topOf(lines.length) - topOf(end)}px` }}>
           {lines.slice(first, end).map((one) => (
-            <LogRow
-              key={one.number}
-              line={one}
-              numberColumns={numberColumns}
-              showsTime={showsTimestamps.value}
-              isHit={hitSet.has(one.number)}
-              isCurrent={one.number === cursor?.number}
-              isOpen={one.command === "group" && isOpen(one.number)}
-              onLink={() => onLine(one.number)}
-              onToggle={() => toggle(one.number)}
-            />
+            <Fragment key={one.number}>
+              {attemptStarts.has(one.number) && <div class="attempt-start">Attempt {one.attempt}</div>}
+              <LogRow
+                line={one}
+                numberColumns={numberColumns}
+                showsTime={showsTimestamps.value}
+                isHit={hitSet.has(one.number)}
+                isCurrent={one.number === cursor?.number}
+                isOpen={one.command === "group" && isOpen(one.number)}
+                onLink={() => onLine(one.number)}
+                onToggle={() => toggle(one.number)}
+              />
+            </Fragment>
           ))}
         </div>
         {count === 0 && log.error === undefined && (

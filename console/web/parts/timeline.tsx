@@ -7,7 +7,7 @@ import { lookOf } from "../model/phases.ts";
 import type { RunLinks } from "../model/run-links.ts";
 import { type TimelineRow, timelineOf, totalOf } from "../model/timeline.ts";
 import { span as roughly } from "../model/times.ts";
-import { lastKnownTime } from "./time.tsx";
+import { Duration, lastKnownTime } from "./time.tsx";
 
 interface Props {
   readonly run: WorkflowRun;
@@ -89,7 +89,7 @@ export function Timeline({ run: { status }, jobs, links }: Props) {
                   />
                 ))}
               </span>
-              <span class="time">{span(totalOf(spans, "waiting") + totalOf(spans, "running"))}</span>
+              <Duration of={step ?? job.status} />
             </a>
           );
         })}
