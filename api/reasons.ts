@@ -139,10 +139,10 @@ const workspace = {
 } as const;
 
 const workflow = {
-  JobFailed: ["A job failed.", "Find the failed job in status.jobs, and read the logs of its Runs."],
-  StepFailed: ["A step of the job failed.", "Find the failed step, and read the logs of its Run."],
-  Stopped: ["The run was stopped.", "Start it again if this was not intended."],
-  Terminated: ["The run was terminated.", "Start it again if this was not intended."],
+  JobFailed: ["A job failed.", "To see the errors, run krt workflow get NAME."],
+  StepFailed: ["A step of the job failed.", "To see the errors, run krt workflow get NAME."],
+  Stopped: ["The run was stopped.", "If this was not intended, run krt workflow retry NAME."],
+  Terminated: ["The run was terminated.", "If this was not intended, run krt workflow retry NAME."],
   Suspended: [
     "The run is suspended. Running steps continue, but nothing new starts.",
     "Resume the run with krt workflow resume NAME, or with a WorkflowAction.",

@@ -5,7 +5,6 @@ import { workflowRuns, workflows } from "#api/resources.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import { fromStart, type LogItem } from "#sdk/logs/logs.ts";
 import { stopWorkflowRun } from "#sdk/workflows/action-request.ts";
-import { failuresOf } from "#sdk/workflows/failures.ts";
 import { readFamily } from "#sdk/workflows/family.ts";
 import { followSteps } from "#sdk/workflows/follow-steps.ts";
 import { type StepRun, stepRuns } from "#sdk/workflows/step-runs.ts";
@@ -17,14 +16,14 @@ import type { Display } from "../progress/display.ts";
 import { LiveDisplay } from "../progress/live.ts";
 import { recordText } from "../progress/log-line.ts";
 import { PlainDisplay } from "../progress/plain.ts";
-import { Tails } from "../progress/tails.ts";
 import { lacksOf } from "../progress/waits.ts";
 import { differenceLines } from "../summary/differences.ts";
-import { workflowFailureLines } from "../summary/failures.ts";
 import type { ClusterContext } from "./context.ts";
 import { clusterError } from "./errors.ts";
 import { type Ending, onInterrupt } from "./interrupt.ts";
 import { isMissing, readLog } from "./run-logs.ts";
+import { readFailureLines } from "./workflow-failures.ts";
+import { gateAnnouncer } from "./workflow-gates.ts";
 
 /**
  * Shows the progress of a WorkflowRun until it finishes: as a live tree on a terminal, and as plain lines otherwise.
@@ -44,11 +43,14 @@ export async function followWorkflowRun(
   const run = await client.of(workflowRuns).get({ name, namespace });
   const order = await orderOf(run, cluster);
   const display = out.isTerminal ? new LiveDisplay(out, clock, () => order) : new PlainDisplay(out, clock);
-  // The tree already shows what the run is waiting for.
-  const onChange = ({ run, used }: WholeRun) =>
-    display.update({ workflowRuns: [run], used, runs: [], waits: out.isTerminal ? [] : lacksOf(run) });
   const leaving = new AbortController();
   const { signal } = leaving;
+  const announceGates = gateAnnouncer((text) => signal.aborted || display.note(text), cluster);
+  const onChange = ({ run, used }: WholeRun) => {
+    // The tree already shows what the run is waiting for.
+    display.update({ workflowRuns: [run], used, runs: [], waits: out.isTerminal ? [] : lacksOf(run) });
+    announceGates({ run, used });
+  };
   const forget = mayStop
     ? onInterrupt(stopping(name, display, cluster), cluster, leaving)
     : leaveAt(env.interrupted, leaving);
@@ -82,25 +84,9 @@ export async function followWorkflowRun(
   lines.push(...differenceLines([ended], used, out.color));
   out.write(`${out.isTerminal ? "" : "\n"}${lines.map((line) => `${line}\n`).join("")}`);
   if (ended.status?.phase === "Succeeded") return exitCodes.succeeded;
-  if (!env.interrupted.aborted) out.write((await failedOutput(whole, cluster)).map((line) => `${line}\n`).join(""));
+  const failures = env.interrupted.aborted ? [] : await readFailureLines(whole, cluster);
+  if (failures.length > 0) out.write(`\n${failures.join("\n")}\n`);
   return env.interrupted.aborted ? exitCodes.interrupted : exitCodes.failed;
-}
-
-/** The maximum number of failed steps whose logs are read. The other failures show the message in their status. */
-const maxLogsRead = 20;
-
-/** Explains each failure. A log that cannot be read is skipped, because the status still has a message. */
-async function failedOutput({ run, used }: WholeRun, cluster: ClusterContext): Promise<string[]> {
-  const failures = failuresOf(run, used);
-  const tails = new Tails();
-  const reading = failures.slice(0, maxLogsRead).map(async ({ log }) => {
-    if (log === undefined) return;
-    const options = { follow: true, cursor: fromStart, attempt: log.attempt };
-    for await (const items of await readLog(log.runName, options, cluster, cluster.env.interrupted))
-      for (const item of items) tails.take({ ...item, run: log.runName, seq: item.seq ?? 1 });
-  });
-  await Promise.allSettled(reading);
-  return failures.length === 0 ? [] : ["", ...failures.flatMap((failure) => workflowFailureLines(failure, tails))];
 }
 
 const stopping = (name: string, display: Display, cluster: ClusterContext): Ending => ({

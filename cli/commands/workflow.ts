@@ -8,6 +8,8 @@ import { followWorkflowRun, orderOf } from "../cluster/follow-workflow.ts";
 import { forEachName } from "../cluster/for-each-name.ts";
 import { bareName } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
+import { readFailureLines } from "../cluster/workflow-failures.ts";
+import { readGateLines } from "../cluster/workflow-gates.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { formatHelp, parseFormat } from "../output/format.ts";
 import { type AddCommand, rejectUnknownCommands, withExamples } from "./command.ts";
@@ -107,7 +109,9 @@ const addWorkflowGet: AddCommand = (parent, env, end) => {
   const command = parent
     .command("get")
     .summary("show WorkflowRuns as trees")
-    .description("Shows the jobs, steps, outputs and artifacts of WorkflowRuns, as a tree or in another output format.")
+    .description(
+      "Shows the jobs, steps, outputs and artifacts of WorkflowRuns, as a tree or in another output format. The waiting gates and the errors of the failed steps follow the tree.",
+    )
     .argument("<NAME...>", "names of WorkflowRuns")
     .option("-o, --output <format>", formatHelp.replace("a table", "a tree"))
     .option("--expand", "show every successful instance of a matrix, instead of only their number")
@@ -123,6 +127,10 @@ const addWorkflowGet: AddCommand = (parent, env, end) => {
             const options = { now: env.clock.now(), color: env.out.color, used, ...(order && { order }) };
             const lines = renderTree(run, { ...options, foldMatrices: flags.expand !== true });
             env.out.write(lines.map((line) => `${line}\n`).join(""));
+            for (const read of [readGateLines, readFailureLines]) {
+              const paragraph = await read({ run, used }, cluster);
+              if (paragraph.length > 0) env.out.write(`\n${paragraph.join("\n")}\n`);
+            }
             return undefined;
           });
         }),

@@ -6,9 +6,14 @@ import type { ResourceType } from "#kube/resource.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { renderTree } from "#sdk/workflows/tree.ts";
+import { readUsedRuns } from "#sdk/workflows/used-runs-watch.ts";
+import type { ClusterContext } from "../cluster/context.ts";
 import { kindCalled } from "../cluster/object-name.ts";
+import { readFailureLines } from "../cluster/workflow-failures.ts";
+import { readGateLines } from "../cluster/workflow-gates.ts";
 import { CliError } from "../errors.ts";
 import { type Explained, statechartLines, statusLines } from "./state.ts";
+import { wrapLine } from "./wrap.ts";
 
 const kinds = [
   runs,
@@ -34,20 +39,38 @@ export function explainedKind(word: string): ResourceType<Explained> {
 export async function objectLines(
   resource: ResourceType<Explained>,
   name: string,
-  context: ClientContext,
+  context: ClusterContext,
 ): Promise<string[]> {
-  const { client, namespace, clock } = context;
+  const { client, namespace, clock, env } = context;
+  // Output for a file or a pipe is not wrapped, so that it can be searched. Commands are not wrapped, so that they can be copied.
+  const width = env.out.isTerminal ? env.out.columns() : Number.POSITIVE_INFINITY;
+  const wrapped = (text: string) =>
+    text
+      .split("\n")
+      .flatMap((line) => (line.startsWith(`    ${env.invokedAs} `) ? [line] : wrapLine(line, width)))
+      .join("\n");
   const object = await client.of(resource).get({ namespace, name });
-  const tree =
-    resource.kind === workflowRuns.kind ? renderTree(object as WorkflowRun, { now: clock.now() }).slice(1) : [];
+  const [tree = [], ...details] =
+    resource.kind === workflowRuns.kind ? await workflowParagraphs(object as WorkflowRun, context) : [];
   // Several Runs may be waiting for the same Runtime.
   const blockers = new Set(await causes(resource.kind, object, context));
   const parts = [
-    [...statusLines(resource.kind, object, clock.now()), ...tree].join("\n"),
-    ...blockers,
-    statechartLines(resource.kind, object).join("\n"),
+    [wrapped(statusLines(resource.kind, object, clock.now(), env.invokedAs).join("\n")), ...tree].join("\n"),
+    ...details.map((lines) => lines.join("\n")),
+    ...[...blockers].map(wrapped),
+    wrapped(statechartLines(resource.kind, object).join("\n")),
   ];
   return parts.filter(Boolean).join("\n\n").split("\n");
+}
+
+/** Returns the tree of a run's jobs, its waiting gates and its failures. */
+async function workflowParagraphs(run: WorkflowRun, cluster: ClusterContext): Promise<string[][]> {
+  const used = await readUsedRuns(run, cluster);
+  const [, ...tree] = renderTree(run, { now: cluster.clock.now(), used, foldMatrices: true });
+  // The status lines already show the run's own reason, which precedes the first job in the tree.
+  const firstJob = tree.findIndex((line) => /^[├└]/.test(line));
+  const jobs = run.status?.reason === undefined ? tree : firstJob < 0 ? [] : tree.slice(firstJob);
+  return [jobs, await readGateLines({ run, used }, cluster), await readFailureLines({ run, used }, cluster)];
 }
 
 /** Returns a paragraph for each object that this one is waiting for. Skips objects that are missing or cannot be read. */

@@ -28,8 +28,28 @@ const neutral = /^(InUse|Finished|Completed?|Succeeded)$/;
 const adviceOn = (reason: string | undefined) =>
   reason !== undefined && Object.hasOwn(reasons, reason) ? [`  What to do: ${reasons[reason as Reason].advice}`] : [];
 
-/** Describes an object's state, with times, reasons and advice. @param now milliseconds since the epoch */
-export function statusLines(kind: string, { metadata, status = {} }: Explained, now: number): string[] {
+/** Returns the command that the user most likely needs for a WorkflowRun that has ended, if there is one. */
+function commandFor({ metadata, status }: Explained, krt: string): string[] | undefined {
+  const { name, namespace, ownerReferences } = metadata;
+  if (status?.reason === "JobFailed") {
+    const command = `${krt} logs workflowrun/${name} -n ${namespace} --failed`;
+    return ["  What to do: To read the logs of the failed steps, run:", `    ${command}`];
+  }
+  if (status?.phase !== "Failed" || (status.reason !== "Stopped" && status.reason !== "Terminated")) return undefined;
+  // The run of a called Workflow can only be retried through its caller.
+  const caller = ownerReferences?.find(({ kind }) => kind === "WorkflowRun")?.name;
+  const command = `${krt} workflow retry ${caller ?? name} -n ${namespace}`;
+  return ["  What to do: If this was not intended, run:", `    ${command}`];
+}
+
+/**
+ * Describes an object's state, with times, reasons and advice.
+ *
+ * @param now milliseconds since the epoch
+ * @param krt the name of this program in suggested commands
+ */
+export function statusLines(kind: string, object: Explained, now: number, krt = "krt"): string[] {
+  const { metadata, status = {} } = object;
   const ago = (time: string | undefined) =>
     `${formatDuration(1000 * Math.max(0, Math.round((now - (parseTime(time) ?? now)) / 1000)))} ago`;
   const { reason, message, conditions = [] } = status;
@@ -51,11 +71,12 @@ export function statusLines(kind: string, { metadata, status = {} }: Explained, 
         ? "available"
         : "not healthy");
   const since = conditions.find((one) => one.reason === reason)?.lastTransitionTime;
+  const advice = (kind === "WorkflowRun" ? commandFor(object, krt) : undefined) ?? adviceOn(reason);
   return [
     `${kind} ${metadata.name} is ${state} (${times.flatMap(([what, time]) => (time ? [`${what} ${ago(time)}`] : [])).join(", ")})`,
     ...(reason === undefined
       ? []
-      : [`  ${reason}${since ? `, first seen ${ago(since)}` : ""}: ${message ?? ""}`, ...adviceOn(reason)]),
+      : [`  ${reason}${since ? `, first seen ${ago(since)}` : ""}: ${message ?? ""}`, ...advice]),
     ...abnormalConditions.flatMap((one) => [
       `  ${one.reason}, first seen ${ago(one.lastTransitionTime)}: ${one.message}`,
       ...adviceOn(one.reason),

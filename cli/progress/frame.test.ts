@@ -68,3 +68,13 @@ test("waits are colored when colors are enabled", () => {
     "\u001b[33mbuild/a is waiting: WorkspaceNotBound: no Pod\u001b[0m",
   );
 });
+
+test("a waiting gate shows its message once", () => {
+  const gate = { phase: "Suspended", reason: "WaitsForResume", message: "Ship it?" } as const;
+  const run = aWorkflowRun("ci-1", { prod: { ...gate, steps: [{ name: "approve", ...gate }] } });
+  expect(frame({ workflowRuns: [run], runs: [], waits: [] }, options).slice(1)).toEqual([
+    "└─ ‖ prod  Suspended",
+    "   └─ ‖ approve  Suspended",
+    "         WaitsForResume: Ship it?",
+  ]);
+});

@@ -62,7 +62,8 @@ function withoutWaits(run: WorkflowRun): WorkflowRun {
 }
 
 function quiet<T extends JobStatus | StepStatus>(part: T): T {
-  if (hasEnded(part.phase)) return part;
+  // The message of a gate is its question.
+  if (hasEnded(part.phase) || (part.phase === "Suspended" && "name" in part)) return part;
   const { reason: _reason, message: _message, ...rest } = part;
   return rest as T;
 }

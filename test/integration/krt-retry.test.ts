@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { runtimes, workflowRuns } from "#api/resources.ts";
+import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { fakeEnvironment } from "#cli/testing/fake-environment.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";
@@ -18,11 +19,22 @@ const statusOf = async (name: string) => (await cluster.client.of(workflowRuns).
 const untilPhase = (name: string, phase: string) => expect.poll(async () => (await statusOf(name))?.phase).toBe(phase);
 
 test("explain shows every phase of a run that was stopped and retried, with its time", async () => {
-  const jobs = { a: { "runs-on": "bash", steps: [{ run: "sleep 600" }] } };
+  const jobs = {
+    a: { "runs-on": "bash", steps: [{ run: "sleep 600" }] },
+    b: { "runs-on": "bash", needs: ["a"], steps: [{ run: "true" }] },
+  };
   await cluster.create(workflowRuns, workflowRun("long", jobs));
   await untilPhase("long", "Running");
-  await krt("workflow", "stop", "long");
+  await expect.poll(async () => (await statusOf("long"))?.jobs?.a?.steps?.[0]?.phase).toBe("Running");
+  await krt("workflow", "stop", "long", "--message", "wrong branch");
   await untilPhase("long", "Failed");
+  const { env, out: terminal } = fakeEnvironment();
+  await krtHere(cluster.cluster.kubeconfig, ["explain", "wfr", "long"], {
+    out: { ...env.out, write: (data) => env.out.write(data), isTerminal: true, columns: () => 80 },
+  });
+  expect(terminal.text).toContain(`\n    krt workflow retry long -n ${namespace}\n`);
+  expect(terminal.text.match(/wrong\s+branch/g)).toHaveLength(1);
+  expect(terminal.text.split("\n").filter((line) => line.length > 80)).toEqual([]);
   await krt("workflow", "retry", "long");
   const { out } = await krt("explain", "wfr", "long");
   expect(out).toContain("Statechart workflow-run: Pending -> Running -> Stopping -> Failed -> [Running]");
@@ -34,7 +46,44 @@ test("explain shows every phase of a run that was stopped and retried, with its 
     "Failed JOBS_ENDED",
     "Running RETRY",
   ]);
+  expect(out).toMatch(/JOBS_ENDED.*\n +reason: Stopped\n/);
   await krt("workflow", "terminate", "long");
+});
+
+test("get and explain show the error of a failed step, or its exit code if the log cannot be read", async () => {
+  const steps = [{ name: "work", run: "echo '::error::wrong total'; seq 150; exit 1" }];
+  await cluster.create(workflowRuns, workflowRun("red", { unit: { "runs-on": "bash", steps } }));
+  await untilPhase("red", "Failed");
+  expect((await krt("workflow", "get", "red")).out).toMatch(/\n\nunit\/work failed: wrong total\n$/);
+  const { out } = await krt("explain", "wfr", "red");
+  expect(out).toContain("\nunit/work failed: wrong total\n");
+  expect(out).toContain(`\n    krt logs workflowrun/red -n ${namespace} --failed\n`);
+
+  const name = (await statusOf("red"))?.jobs?.unit?.steps?.[0]?.runName ?? "";
+  await cluster.client.of(runs).delete({ namespace, name });
+  await expect
+    .poll(() => krt("workflow", "get", "red"))
+    .toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/\n\nunit\/work failed: exit code 1\n$/),
+      err: expect.stringContaining("the log of a failed step could not be read"),
+    });
+});
+
+test("watch, get and explain show a command that approves a gate in a called Workflow", async () => {
+  const suspend = { message: "Ship it?", outputs: { answer: { options: ["yes", "no"] } } };
+  const spec = { jobs: { prod: { "runs-on": "bash", steps: [{ name: "approve", suspend }] } } };
+  await cluster.create(workflows, { metadata: { name: "deploy", namespace }, spec });
+  await cluster.create(workflowRuns, workflowRun("gated", { deploy: { uses: "deploy" } }));
+  const gate = /deploy\/prod\/approve is waiting for approval: Ship it\?\n.*one of: yes, no\n.*\n +krt (.*)\n/;
+  await expect.poll(async () => (await krt("workflow", "get", "gated")).out).toMatch(gate);
+  const [, command = ""] = gate.exec((await krt("explain", "wfr", "gated")).out) ?? [];
+  const { env, out: watched } = fakeEnvironment();
+  const watching = krtHere(cluster.cluster.kubeconfig, ["workflow", "watch", "gated"], { out: env.out });
+  await expect.poll(() => watched.text).toContain(`krt ${command}\n`);
+  expect(await krt(...command.replace("VALUE", "yes").split(" "))).toMatchObject({ code: 0 });
+  expect(await watching).toMatchObject({ code: 0 });
+  expect(watched.text.match(/is waiting for approval/g)).toHaveLength(1);
 });
 
 test("retry reruns a job, a matrix instance or all jobs of a run that succeeded", async () => {

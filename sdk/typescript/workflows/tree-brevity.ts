@@ -3,14 +3,26 @@ import type { TreeNode } from "./tree-model.ts";
 /** The number of characters that identify a quoted message, whose end may be truncated. */
 const quotedLength = 60;
 
-/** Removes messages that only repeat why a child failed, because the child already shows that. */
-export function withoutRepeatedMessages(node: TreeNode): TreeNode {
+/** Removes messages that only repeat why a child failed, or why the whole run was stopped. */
+export function withoutRepeatedMessages(root: TreeNode): TreeNode {
+  // Stopping a run copies its message to every job and step that had not finished.
+  const [, stopMessage] = /^(?:Stopped|Terminated|TimedOut)(: .+)/s.exec(root.message ?? "") ?? [];
+  if (stopMessage === undefined) return withoutQuotedMessages(root);
+  const shortened = (node: TreeNode): TreeNode => ({
+    ...node,
+    message: node.message?.endsWith(stopMessage) ? undefined : node.message?.replace(`${stopMessage}; `, ": "),
+    children: node.children.map(shortened),
+  });
+  return withoutQuotedMessages({ ...root, children: root.children.map(shortened) });
+}
+
+function withoutQuotedMessages(node: TreeNode): TreeNode {
   const isQuoted = ({ phase, message }: TreeNode) => {
     const [beginning] = message?.slice(0, quotedLength).split("\n") ?? [];
     return phase === "Failed" && beginning !== undefined && node.message?.includes(`(${beginning.trimEnd()}`);
   };
   const repeats = node.children.some(isQuoted);
-  return { ...node, children: node.children.map(withoutRepeatedMessages), ...(repeats && { message: undefined }) };
+  return { ...node, children: node.children.map(withoutQuotedMessages), ...(repeats && { message: undefined }) };
 }
 
 const bare = { durationMs: undefined, remarks: [], message: undefined, outputs: [], artifacts: [], children: [] };

@@ -1,0 +1,38 @@
+import { errorMessage } from "#api/error-message.ts";
+import { fromStart } from "#sdk/logs/logs.ts";
+import { printable } from "#sdk/text.ts";
+import { failuresOf } from "#sdk/workflows/failures.ts";
+import type { WholeRun } from "#sdk/workflows/watch-run.ts";
+import { Tails } from "../progress/tails.ts";
+import { workflowFailureLines } from "../summary/failures.ts";
+import type { ClusterContext } from "./context.ts";
+import { readLog } from "./run-logs.ts";
+
+/** The maximum number of failed steps whose logs are read. The other failures show the message in their status. */
+const maxLogsRead = 20;
+
+/** How long to wait for the logs. Without a limit, an unavailable log service would block the command. */
+const timeoutMs = 10_000;
+
+/** Explains each failure of a run. If a log cannot be read, this function warns and uses the message in the status. */
+export async function readFailureLines({ run, used }: WholeRun, cluster: ClusterContext): Promise<string[]> {
+  const { clock, err, interrupted } = cluster.env;
+  const failures = failuresOf(run, used);
+  const tails = new Tails();
+  const timeout = new AbortController();
+  const cancel = clock.after(timeoutMs, () => timeout.abort(new Error("the request timed out")));
+  const signal = AbortSignal.any([interrupted, timeout.signal]);
+  const reading = failures.slice(0, maxLogsRead).map(async ({ log }) => {
+    if (log === undefined) return;
+    const options = { follow: true, cursor: fromStart, attempt: log.attempt };
+    for await (const items of await readLog(log.runName, options, cluster, signal))
+      for (const item of items) tails.take({ ...item, run: log.runName, seq: item.seq ?? 1 });
+  });
+  const rejected = (await Promise.allSettled(reading)).find((result) => result.status === "rejected");
+  cancel();
+  if (rejected !== undefined && !interrupted.aborted) {
+    const cause = printable(errorMessage(rejected.reason));
+    err.write(`Warning: some errors may be missing, because the log of a failed step could not be read: ${cause}\n`);
+  }
+  return failures.flatMap((failure) => workflowFailureLines(failure, tails));
+}

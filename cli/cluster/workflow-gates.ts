@@ -1,0 +1,86 @@
+/** Shows the gates that a WorkflowRun is waiting for, and the commands that approve them. */
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { workflows } from "#api/resources.ts";
+import { printable } from "#sdk/text.ts";
+import type { Gate } from "#sdk/workflows/gates.ts";
+import { type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
+import type { WholeRun } from "#sdk/workflows/watch-run.ts";
+import type { ClusterContext } from "./context.ts";
+
+interface WaitingGate extends Gate {
+  /** The calling jobs, the job and the step, such as `deploy/prod/approve`. */
+  readonly label: string;
+  /** Differs for each attempt. */
+  readonly key: string;
+}
+
+function waitingGates(run: WorkflowRun, used: UsedRuns, callers: readonly string[] = []): WaitingGate[] {
+  return Object.entries(run.status?.jobs ?? {}).flatMap(([job, status]) => {
+    const path = [...callers, job];
+    const child = usedBy(status, used, path.length);
+    if (child !== undefined) return waitingGates(child, used, path);
+    return (status.steps ?? [])
+      .filter(({ phase }) => phase === "Suspended")
+      .map(({ name: step, message = "" }) => {
+        const key = `${run.metadata.uid}/${job}/${status.attempt}/${step}`;
+        return { run, job, step, message, key, label: [...path, step].join("/") };
+      });
+  });
+}
+
+/** Returns the outputs that have no default, with their options. Returns none if the Workflow cannot be read. */
+async function requiredOutputs(
+  { run: { spec }, job, step }: Gate,
+  { client, namespace }: ClusterContext,
+): Promise<{ readonly name: string; readonly options: readonly string[] }[]> {
+  try {
+    const { plainJobs } = await import("#workflows/plain/jobs.ts");
+    const workflow = { namespace, name: spec.workflowRef?.name ?? "" };
+    const jobs = plainJobs({ jobs: spec.jobs ?? (await client.of(workflows).get(workflow)).spec.jobs });
+    const { outputs = {} } = jobs[job.split(".")[0] ?? ""]?.steps?.find(({ name }) => name === step)?.suspend ?? {};
+    return Object.entries(outputs).flatMap(([name, output]) =>
+      output.default === undefined ? [{ name, options: output.options ?? [] }] : [],
+    );
+  } catch {
+    // The command is still useful, because a Resume without a required output reports which output is missing.
+    return [];
+  }
+}
+
+const shellWord = (text: string) => (/^[\w./=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
+
+async function describeGate(gate: WaitingGate, cluster: ClusterContext): Promise<string[]> {
+  const { run, job, step, label, message } = gate;
+  const outputs = await requiredOutputs(gate, cluster);
+  // A gate in a called Workflow belongs to the child run, so resuming the parent would not open it.
+  const words = [
+    ...["workflow", "resume", run.metadata.name, "-n", cluster.namespace],
+    ...["--node-field-selector", `name=${job}/${step}`],
+    ...outputs.flatMap(({ name }) => ["--set-output", `${name}=VALUE`]),
+  ];
+  return [
+    `${label} is waiting for approval${message && `: ${message}`}`,
+    ...outputs.flatMap(({ name, options }) =>
+      options.length === 0 ? [] : [`  The output ${name} must be one of: ${options.join(", ")}`],
+    ),
+    "  To approve it, run:",
+    `    ${cluster.env.invokedAs} ${words.map(shellWord).join(" ")}`,
+  ].map((line) => printable(line));
+}
+
+/** Describes every waiting gate of a run and of the Workflows that it calls. */
+export async function readGateLines({ run, used }: WholeRun, cluster: ClusterContext): Promise<string[]> {
+  return (await Promise.all(waitingGates(run, used).map((gate) => describeGate(gate, cluster)))).flat();
+}
+
+/** Returns a function that takes each new version of a run, and describes each gate once when the gate starts waiting. */
+export function gateAnnouncer(note: (text: string) => void, cluster: ClusterContext): (whole: WholeRun) => void {
+  const announced = new Set<string>();
+  return ({ run, used }) => {
+    for (const gate of waitingGates(run, used)) {
+      if (announced.has(gate.key)) continue;
+      announced.add(gate.key);
+      void describeGate(gate, cluster).then((lines) => note(lines.join("\n")));
+    }
+  };
+}
