@@ -26,7 +26,11 @@ const conflict = () => new StatusError(failure(409, "Conflict", "the object has 
 const outcomes: Record<string, { outcome: () => Outcome; passes: number[]; counted: string }> = {
   "done waits for an event": { outcome: () => done, passes: [1, 1, 1], counted: "done" },
   "after looks again in time": { outcome: () => after(1000, "a deadline"), passes: [1, 2, 2], counted: "after" },
-  "a delay of zero requeues immediately": { outcome: () => after(0, "more to do"), passes: [2, 2, 2], counted: "after" },
+  "a delay of zero requeues immediately": {
+    outcome: () => after(0, "more to do"),
+    passes: [2, 2, 2],
+    counted: "after",
+  },
   "retry looks again after a back-off": { outcome: () => retry(new Error("no")), passes: [1, 2, 2], counted: "retry" },
   "a wait that is not a number is a bug, and no hot loop": {
     outcome: () => after(Number.NaN, "broken time"),

@@ -18,9 +18,17 @@ const command = new Command("npm run test:mutation --")
   .description("Runs mutation tests: changes the program, and checks that the tests detect each change.")
   .addArgument(new Argument("[chart]", "only mutate this statechart").choices(chartNames))
   .option("--in <areas>", `only mutate the code in these areas: ${areaNames.join(", ")}`, namesOf(areaNames))
-  .option("--faults <n>", "number of mutants to sample from all code; mutants in constants are skipped", wholeNumber(), 350)
+  .option(
+    "--faults <n>",
+    "number of mutants to sample from all code; mutants in constants are skipped",
+    wholeNumber(),
+    350,
+  )
   .option("--seed <n>", "seed that selects the sample", wholeNumber(), 1)
-  .option("--resume <directory>", "store the results in this file, and only retest mutants whose code or tests have changed")
+  .option(
+    "--resume <directory>",
+    "store the results in this file, and only retest mutants whose code or tests have changed",
+  )
   .option(
     "--diff",
     "instead of running tests, check that statecharts:diff reports each mutant; --faults limits the number of source mutants",

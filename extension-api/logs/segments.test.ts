@@ -82,7 +82,11 @@ const ends: Record<string, { status: RunStatus; only?: number; want: boolean }> 
     only: 1,
     want: true,
   },
-  "an attempt followed by a running attempt is finished": { status: { phase: "Running", attempt: 20 }, only: 3, want: true },
+  "an attempt followed by a running attempt is finished": {
+    status: { phase: "Running", attempt: 20 },
+    only: 3,
+    want: true,
+  },
   "a running attempt continues": { status: { phase: "Running", attempt: 2, attempts: [one] }, only: 2, want: false },
   "a future attempt continues": { status: { phase: "Running", attempt: 2 }, only: 3, want: false },
 };

@@ -51,7 +51,11 @@ const cases: Record<string, { file: string; text: string; want: string[] }> = {
   },
   "comments and tests are free": { file: "controllers/a.ts", text: "// Date.now()\n/* Math.random */", want: [] },
   "a test may import anything": { file: "api/a.test.ts", text: 'import "#local/x.ts"; Date.now()', want: [] },
-  "an import that follows the layer order passes": { file: "kube/drive.ts", text: 'import { settle } from "#machines/settle.ts";', want: [] },
+  "an import that follows the layer order passes": {
+    file: "kube/drive.ts",
+    text: 'import { settle } from "#machines/settle.ts";',
+    want: [],
+  },
 };
 
 test.each(Object.entries(cases))("%s", (_, { file, text, want }) => {

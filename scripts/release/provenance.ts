@@ -48,7 +48,8 @@ export function provenance(build: Build): object {
 
 function imageResource(reference: string): Resource {
   const [, name, digest] = /^(.+)@sha256:([0-9a-f]{64})$/.exec(reference) ?? [];
-  if (name === undefined || digest === undefined) throw new Error(`the base image ${reference} is not pinned by digest`);
+  if (name === undefined || digest === undefined)
+    throw new Error(`the base image ${reference} is not pinned by digest`);
   return { uri: `docker://${name}`, digest: { sha256: digest } };
 }
 

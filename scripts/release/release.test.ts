@@ -78,7 +78,7 @@ test("the platform's SBOM lists its Debian files and the bundled packages", asyn
 });
 
 test("rejects an image whose contents cannot be determined", async () => {
-  await expect(sbomOfImage([{ "etc/os-release": "" }])).rejects.toThrow("does not say which packages");
+  await expect(sbomOfImage([{ "etc/os-release": "" }])).rejects.toThrow("does not list its Debian packages");
 });
 
 test("base images are pinned by digest and listed in the provenance", async () => {

@@ -23,7 +23,11 @@ interface Planted {
 }
 
 const defects: Record<string, Planted> = {
-  "a scheduler that does not check capacity": { defect: noCapacityFilter, rule: "capacity is never exceeded", world: 6 },
+  "a scheduler that does not check capacity": {
+    defect: noCapacityFilter,
+    rule: "capacity is never exceeded",
+    world: 6,
+  },
   "an agent that does not ask when its executor was started": {
     defect: ageOfExecutorIgnored,
     rule: "no attempt number starts twice",

@@ -101,7 +101,10 @@ const ofRuntimes: Record<string, { write: Write; refused: boolean }> = {
     refused: false,
   },
   "the removal of a ServiceAccount without an owner": { write: removal("serviceaccounts", held([])), refused: true },
-  "the removal of a NetworkPolicy without an owner": { write: removal("networkpolicies", owned(undefined)), refused: true },
+  "the removal of a NetworkPolicy without an owner": {
+    write: removal("networkpolicies", owned(undefined)),
+    refused: true,
+  },
   "the removal of another ServiceAccount of a role": {
     write: removal("serviceaccounts", held([role], "ci")),
     refused: true,
