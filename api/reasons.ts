@@ -307,7 +307,7 @@ export const finalRunFailures: ReadonlySet<RunFailureReason> = new Set([
   "RuntimeDeleted",
 ]);
 
-/** Failures that another attempt can cure; `retryPolicy.retryableReasons` takes these. */
+/** Failures that may not recur on another attempt. These are the valid values of `retryPolicy.retryableReasons`. */
 export const retryableRunFailures = runFailureReasons.filter((reason) => !finalRunFailures.has(reason));
 
 /** The reasons grouped by subject, in the order of the reference. */

@@ -10,26 +10,26 @@ import { hasMoreValues } from "./json-values.ts";
 import { isOwnKind, type Review } from "./review.ts";
 import type { Verdict } from "./verdict.ts";
 
-/** An API server passes on so many characters of one warning, and of all. */
+/** The API server's length limits for one warning and for all warnings. */
 const longestWarning = 256;
 const longestWarnings = 4096;
 
-/** An object of the largest size that etcd stores has fewer, with the one before. */
+/** The largest object that etcd stores has fewer values, even together with its old version. */
 const maxValues = 500_000;
 
-/** With more it is asked first whether the object has the form that an API server holds it to. */
+/** Above this count, the object is first checked against the schema that an API server enforces. */
 const usualValues = 20_000;
 
-/** Kinds of others can have long names. */
+/** Third-party kinds can have long names. */
 const longestTitle = 128;
 
-/** When clients are to ask again whether they may do something, in seconds. */
+/** How long clients should wait before retrying a permission check, in seconds. */
 const askAgainSeconds = 1;
 
-/** The version of the contract between API server and webhook that is spoken here. */
+/** The admission API version that this webhook supports. */
 const apiVersion = "admission.k8s.io/v1";
 
-/** Operation and kind of a review, `other` for what the webhook is not asked about. */
+/** The operation and kind of a review, or `other` for those that the webhook does not handle. */
 export interface Subject {
   readonly operation: string;
   readonly kind: string;
@@ -42,9 +42,9 @@ const operations = ["CREATE", "UPDATE", "DELETE", "CONNECT"];
 /** A parsed admission request. `review` is absent if no kruntimes rule applies to the request. */
 export interface Question {
   readonly uid: string;
-  /** `CREATE Run`: for logs; at most a line of what the caller says. */
+  /** A label for logs, such as `CREATE Run`. It contains at most one line of caller input. */
   readonly title: string;
-  /** For metrics: never a word of the caller, of which there are without end. */
+  /** Labels for metrics. They never contain caller input, whose cardinality is unbounded. */
   readonly about: Subject;
   readonly review: Review | undefined;
 }
@@ -66,9 +66,9 @@ export class MalformedReviewError extends Error {
 }
 
 /**
- * Reads the body of a call.
+ * Parses a request body.
  *
- * @throws MalformedReviewError also for a change without what was before: what may not change could not be judged
+ * @throws MalformedReviewError if it is malformed, or is an update without the old object, which immutability checks need
  */
 export function readReview(body: string): Question {
   const request = requestIn(body);
@@ -93,7 +93,7 @@ export function readReview(body: string): Question {
     ...(oldObject ? { oldObject } : {}),
     ...(requester === undefined ? {} : { requester }),
   };
-  // Rules take the lengths of lists for granted, and have much to say about each item.
+  // Rules assume bounded list lengths, and may report many errors per item.
   const problem = hasMoreValues(body, usualValues) ? schemaError(review) : undefined;
   if (problem !== undefined) throw new MalformedReviewError(problem);
   return { ...question, review };
@@ -124,7 +124,7 @@ function requestIn(body: string): AdmissionRequest {
   return request as AdmissionRequest;
 }
 
-/** A foreign value for people. */
+/** Formats an untrusted value for a message. */
 const shown = (value: unknown): string =>
   typeof value === "string" ? clip(value, longestWarning) : Array.isArray(value) ? "list" : typeof value;
 
@@ -137,7 +137,7 @@ export function answerTo({ uid, review }: Question, verdict: Verdict): string {
   return JSON.stringify({ apiVersion, kind: "AdmissionReview", response });
 }
 
-/** The answer that admits, with these operations of a JSON Patch. */
+/** Builds a response that admits the object with a JSON Patch. */
 export function patchingAnswer({ uid }: Question, patch: readonly object[], warnings: readonly string[]): string {
   const change = patch.length > 0 && {
     patchType: "JSONPatch",
@@ -154,7 +154,7 @@ function warningsOf(verdict: Verdict): { warnings?: readonly string[] } {
   };
 }
 
-/** As the API server itself says it, so that clients show it as they are used to. */
+/** Formats a rejection as the API server does, so that clients display it as usual. */
 function refusal(review: Review, verdict: Exclude<Verdict, { kind: "admitted" }>): ApiStatus {
   switch (verdict.kind) {
     case "invalid":
@@ -163,7 +163,7 @@ function refusal(review: Review, verdict: Exclude<Verdict, { kind: "admitted" }>
       const status = denied(review, 403, "Forbidden", `is forbidden: ${verdict.message}`);
       return { ...status, details: { ...status.details, ...(verdict.causes && { causes: verdict.causes }) } };
     }
-    // The API server makes a Retry-After of the seconds: without one clients give up.
+    // The API server turns the seconds into a Retry-After header. Without it, clients give up.
     case "undecided": {
       const status = denied(review, 503, "ServiceUnavailable", `cannot be admitted now: ${verdict.message}`);
       return { ...status, details: { ...status.details, retryAfterSeconds: askAgainSeconds } };
@@ -179,7 +179,7 @@ function denied({ kind, object }: Review, code: number, reason: string, text: st
   return failure(code, reason, `${plural}.${group} "${name}" ${text}`, { name, group, kind: plural });
 }
 
-/** Field by field. */
+/** Reports the errors field by field. */
 function invalid({ kind, object }: Review, errors: readonly FieldError[]): ApiStatus {
   const lines = errors.map(formatFieldError);
   const name = nameOf(object);

@@ -15,16 +15,16 @@ import { createHandler } from "./handler.ts";
 import { liveLookups } from "./lookups.ts";
 import { mutatingRoutes } from "./mutate.ts";
 
-/** An API server sends at most 3 MiB of object, and for an update the one before as well. */
+/** An API server sends an object of at most 3 MiB and, for an update, the old object as well. */
 const maxBodyBytes = 8 * 1024 * 1024;
 
 /**
- * Parsed, a body takes up to 20 times its size: this much stays below the memory limit of the chart. It is room for two of the largest
- * requests, or thousands of usual ones.
+ * A parsed body takes up to 20 times its size, so this budget stays below the chart's memory limit. It fits two of the largest
+ * requests, or thousands of typical ones.
  */
 const bodyBudgetBytes = 16 * 1024 * 1024;
 
-/** Three API servers with 200 writes under way each, which is their default, and as many again. */
+/** Twice what three API servers need with their default of 200 concurrent writes each. */
 const connections = 1200;
 
 const certificateUse: CertificateUse = { of: "the admission webhook", without: "nothing can be created" };

@@ -16,7 +16,7 @@ function ask(metadata: unknown, { kind = "Run", operation = "CREATE" } = {}) {
   return JSON.parse(body).response;
 }
 
-test("a new Run loses the record of who wrote its fields, and nothing else", () => {
+test("a new Run loses its managedFields and nothing else", () => {
   const { patch, ...rest } = ask({ managedFields: [written] });
   expect(rest).toEqual({ uid: "u", allowed: true, patchType: "JSONPatch" });
   expect(JSON.parse(atob(patch))).toEqual([{ op: "remove", path: "/metadata/managedFields" }]);
@@ -29,10 +29,10 @@ test.each([
   ["a Run with something else in its place", { managedFields: [null] }, {}],
   ["a change of a Run", { managedFields: [written] }, { operation: "UPDATE" }],
   ["another kind", { managedFields: [written] }, { kind: "Runtime" }],
-])("%s is admitted as it is", (_, metadata, asked) => {
+])("%s is admitted unchanged", (_, metadata, asked) => {
   expect(ask(metadata, asked)).toEqual({ uid: "u", allowed: true });
 });
 
-test("what is no review is told so", () => {
+test("a body that is not a review gets an error", () => {
   expect(trim({ body: "{" })).toEqual({ status: 400, body: "the body is not valid JSON\n" });
 });

@@ -1,7 +1,7 @@
 /**
- * Takes `metadata.managedFields` from new Runs. An API server keeps no such record for an object that has none, until somebody
- * applies to it (SkipNonAppliedManager of k8s.io/apimachinery). For a short Run the record is half of the object, and a quarter of
- * what the server spends on its status writes.
+ * Removes `metadata.managedFields` from new Runs. An API server does not track fields for an object without managedFields until
+ * it is applied (SkipNonAppliedManager in k8s.io/apimachinery). For a short Run, managedFields are half of the object and a
+ * quarter of the cost of its status writes.
  */
 import type { Review } from "./review.ts";
 
@@ -10,10 +10,10 @@ export function trimManagedFields(review: Review): readonly object[] {
   return isUnapplied(review) ? [{ op: "remove", path: "/metadata/managedFields" }] : [];
 }
 
-/** Who creates by server-side apply needs the record: by it the next apply removes what the file no longer has. */
+/** Server-side apply needs managedFields, so that the next apply can remove fields that the file no longer has. */
 function isUnapplied(review: Review): boolean {
   if (review.operation !== "CREATE" || review.kind !== "Run") return false;
-  // This comes before the schema is checked.
+  // This runs before schema validation.
   const { managedFields }: { readonly managedFields?: unknown } = Object(review.object.metadata);
   return Array.isArray(managedFields) && managedFields.every((entry) => Object(entry).operation === "Update");
 }

@@ -5,15 +5,15 @@ import { labelValue } from "#api/names.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { controllerReference } from "#kube/builtin.ts";
 
-/** What a child of a WorkflowRun belongs to. */
+/** The owners of a WorkflowRun's child. */
 export interface Belonging {
   readonly owner: WorkflowRun;
   readonly job: string;
-  /** Attempt of the job, from 1. */
+  /** The job's attempt, starting at 1. */
   readonly jobAttempt: number;
-  /** Absent for a WorkflowRun, whose jobs have Runtimes of their own. */
+  /** Absent for a WorkflowRun, whose jobs specify their own Runtimes. */
   readonly runtime?: string;
-  /** Absent for what belongs to the whole job. */
+  /** Absent for children that belong to the whole job. */
   readonly step?: string;
 }
 
@@ -60,8 +60,8 @@ export function shareAnnotations({ metadata }: WorkflowRun): Record<string, stri
 }
 
 /**
- * Whether an object under the name of a child is that child: its controller is this very WorkflowRun. Anything else is a collision; it
- * is never adopted.
+ * Reports whether an object with a child's name is controlled by this WorkflowRun. Any other object is a name collision and is
+ * never adopted.
  */
 export function isChildOf(object: { readonly metadata: NewMeta }, owner: WorkflowRun): boolean {
   const controller = object.metadata.ownerReferences?.find((reference) => reference.controller === true);

@@ -130,7 +130,7 @@ test("a child Run belongs to its WorkflowRun, has its labels, its workspace and 
   expect(isChildOf(run, owner)).toBe(true);
 });
 
-test("values are handed over in variables, so the script is the same whatever they are", () => {
+test("values are passed in variables, so the script does not depend on them", () => {
   const text = `echo "\${{ steps.first.outputs.x }}" \${{ needs.build.outputs.tag }} '\${{ jobs.build.outputs.tag }}'`;
   const run = built(inputOf(text, { x: `"; rm -rf / #` }));
   expect(run.spec.source?.inline).toBe(built(inputOf(text, { x: "harmless" })).spec.source?.inline);
@@ -142,7 +142,7 @@ test("values are handed over in variables, so the script is the same whatever th
   expect(validateCreate("Run", withUid(run))).toEqual([]);
 });
 
-test("an inline WorkflowRun has no Workflow to be labelled with", () => {
+test("an inline WorkflowRun's children have no Workflow label", () => {
   const run = built(inputOf("x", {}, { owner: { ...owner, spec: { jobs: {} } } }));
   expect(run.metadata.labels).not.toHaveProperty("workflows.kruntimes.io/workflow");
 });
@@ -190,7 +190,7 @@ const failures: Record<
   },
 };
 
-test.each(Object.entries(failures))("no Run is made of %s", (_, { run, outputs, more, reason, want }) => {
+test.each(Object.entries(failures))("no Run is created from %s", (_, { run, outputs, more, reason, want }) => {
   expect(childRun(inputOf(run, outputs, more))).toEqual({ ok: false, reason, message: expect.stringMatching(want) });
 });
 
@@ -200,7 +200,7 @@ test("a script that names its program needs no Runtime to be built", () => {
   );
 });
 
-test("each attempt and each collision has a name of its own, the same in every pass", () => {
+test("each attempt and collision has a distinct name that is stable across passes", () => {
   const input = inputOf("x");
   const names = [
     childRunNameOf(input),
@@ -236,7 +236,7 @@ test("the workspace of a job belongs to the WorkflowRun and has no TTL", () => {
   expect(validateCreate("PersistentWorkspace", withUid(workspace))).toEqual([]);
 });
 
-test("a workspace and a Run have the labels by which admission knows that they belong together", () => {
+test("a workspace and a Run have the labels that admission uses to match them", () => {
   const job = planOf("x");
   const run = built(inputOf("x")).metadata.labels ?? {};
   const workspace =
@@ -250,7 +250,7 @@ test("a workspace and a Run have the labels by which admission knows that they b
   }
 });
 
-test("what somebody else owns under our name is not ours", () => {
+test("an object with the same name and another owner is not a child", () => {
   const run = built(inputOf("x"));
   const [reference] = run.metadata.ownerReferences ?? [];
   if (reference === undefined) throw new Error("no owner");
@@ -267,13 +267,13 @@ function stepWith(more: Partial<StepPlan>, input: ChildRunInput): ChildRunInput 
   return { ...input, step: { ...input.step, ...more } };
 }
 
-test("a step's timeout and retry are those of its Run", () => {
+test("a step's timeout and retry are passed to its Run", () => {
   const run = built(stepWith({ timeout: "1m30s", retry: { attempts: 3, backoffMs: 500 } }, inputOf("x")));
   expect(run.spec).toMatchObject({ timeout: "1m30s", retryPolicy: { maxAttempts: 3, backoff: "500ms" } });
   expect(validateCreate("Run", withUid(run))).toEqual([]);
 });
 
-test("a shell that is not the Runtime's is named in the first line", () => {
+test("a shell that differs from the Runtime's is named in the first line", () => {
   const work = { kind: "run", run: { text: "print(1)", expressions: [] }, shell: "python" } as const;
   const source = (language: ChildRunInput["language"]) =>
     built({ ...stepWith({ work }, inputOf("x")), language }).spec.source?.inline;
@@ -282,7 +282,7 @@ test("a shell that is not the Runtime's is named in the first line", () => {
   expect(source(undefined)).toBe("#!/usr/bin/env python3\nprint(1)");
 });
 
-test("variables stand beside those of expressions, which take other names", () => {
+test("step variables coexist with expression variables, which use other names", () => {
   const env = { KRT_EXPR_1: "mine", GREETING: "hi" };
   const run = built(inputOf("echo ${{ needs.build.outputs.tag }}", {}, { env }));
   expect(run.spec.env?.map(({ name }) => name)).toEqual([

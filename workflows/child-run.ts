@@ -16,37 +16,37 @@ import { type Language, languageOf } from "./script/language.ts";
 
 export interface ChildRunInput {
   readonly owner: WorkflowRun;
-  /** Id of the job, or of the instance of its matrix. */
+  /** Id of the job or matrix instance. */
   readonly job: string;
   readonly runtime: string;
   readonly step: StepPlan;
-  /** Name of the step that uses the Action whose step it is. */
+  /** For a step of an Action, the name of the step that uses the Action. */
   readonly parent?: string | undefined;
-  /** Attempt of the job, from 1. */
+  /** The job's attempt, starting at 1. */
   readonly jobAttempt: number;
-  /** Names tried before that belonged to somebody else. */
+  /** The number of names already tried that belonged to other objects. */
   readonly collision?: number;
   /** Name of the job-local workspace of this attempt of the job. */
   readonly workspace: string;
-  /** Language of the Runtime's scripts; `undefined` while there is no such Runtime. */
+  /** Language of the Runtime's scripts, or `undefined` if the Runtime does not exist yet. */
   readonly language: Language | undefined;
-  /** What its expressions can see. */
+  /** The values available to the step's expressions. */
   readonly values: ContextValues;
   readonly env: Env;
-  /** Of a step of an Action: names of the variables that the step which uses it sets. */
+  /** For a step of an Action, the names of the variables that the calling step sets. */
   readonly ownAbove?: Iterable<string> | undefined;
   readonly artifactInputs?: readonly RunArtifactInput[];
 }
 
 export type ChildRunResult =
   | { readonly ok: true; readonly run: New<Run> }
-  /** RuntimeNotFound means: not yet, try again when the Runtime is there. Everything else fails the step. */
+  /** RuntimeNotFound means that the caller should retry once the Runtime exists. Every other reason fails the step. */
   | { readonly ok: false; readonly reason: "RuntimeNotFound" | CannotStartReason; readonly message: string };
 
 /**
- * The child Run of one attempt of a step. It has a controller owner and no TTL: it, and the bytes of its artifacts, live as long as
- * the WorkflowRun. The script takes the values of expressions as environment variables. A step with `retry` is one Run with as many
- * attempts: they are in its status, and the files of the job are where they were.
+ * Builds the child Run for one attempt of a step. It has a controller owner and no TTL, so the Run and its artifacts live as
+ * long as the WorkflowRun. The script receives expression values as environment variables. A step with `retry` is a single Run
+ * with several attempts, which are recorded in its status and keep the job's files.
  */
 export function childRun(input: ChildRunInput): ChildRunResult {
   const { runtime, step, values, env } = input;
@@ -109,12 +109,12 @@ const programs: Readonly<Record<Shell, string>> = {
   node: "#!/usr/bin/env node",
 };
 
-/** The script, with a first line that names its program where the Runtime would take another one. */
+/** Adds a `#!` line to the script if the Runtime would otherwise use a different program. */
 function withProgram(source: string, shell: Shell | undefined, runtime: Language | undefined): string {
   return shell === undefined || shell === runtime ? source : `${programs[shell]}\n${source}`;
 }
 
-/** The name of that child Run; the same input gives the same name in every reconcile, so creating it twice is harmless. */
+/** Returns the child Run's name. It is the same in every reconcile, so creating the Run twice is harmless. */
 export function childRunNameOf(
   input: Pick<ChildRunInput, "owner" | "job" | "step" | "parent" | "jobAttempt" | "collision">,
 ): string {

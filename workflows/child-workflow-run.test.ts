@@ -6,12 +6,12 @@ const owner: WorkflowRun = { metadata: { name: "ci", namespace: "default", uid: 
 const made = (inputs: Record<string, string>, more = {}) =>
   childWorkflowRun({ owner, job: "call", jobAttempt: 1, workflow: "inner", inputs, ...more });
 
-test("the run of a job that uses a Workflow has the values that are handed over, and no inputs without any", () => {
+test("a child WorkflowRun has the values that its job passes, and no inputs if there are none", () => {
   expect(made({ a: "1" }).spec).toEqual({ workflowRef: { name: "inner" }, inputs: { a: "1" } });
   expect(made({}).spec).toEqual({ workflowRef: { name: "inner" } });
 });
 
-test("it has the same name each time, and another one where that is taken", () => {
+test("the name is deterministic, and changes if it is taken", () => {
   const { name } = made({}).metadata;
   expect(made({ a: "1" }).metadata.name).toBe(name);
   expect(made({}, { collision: 1 }).metadata.name).not.toBe(name);

@@ -9,20 +9,22 @@ import type { InputValue } from "./inputs.ts";
 
 export interface ChildWorkflowRunInput {
   readonly owner: WorkflowRun;
-  /** Id of the job, or of the instance of its matrix. */
+  /** Id of the job or matrix instance. */
   readonly job: string;
-  /** Attempt of the job, from 1. */
+  /** The job's attempt, starting at 1. */
   readonly jobAttempt: number;
-  /** Names tried before that belonged to somebody else. */
+  /** The number of names already tried that belonged to other objects. */
   readonly collision?: number;
   /** Name of the Workflow. */
   readonly workflow: string;
-  /** Values that the job hands over, by name. */
+  /** The values that the job passes, by name. */
   readonly inputs: Readonly<Record<string, InputValue>>;
   readonly caller?: GithubCaller | undefined;
 }
 
-/** The WorkflowRun of a job that uses a Workflow. Its template comes from the frozen copy of its owner, and it ends with its job. */
+/**
+ * Builds the WorkflowRun for a job that uses a Workflow. Its template comes from its owner's snapshot, and it ends with its job.
+ */
 export function childWorkflowRun(input: ChildWorkflowRunInput): New<WorkflowRun> {
   const { owner, job, jobAttempt, workflow, inputs, caller } = input;
   return {
@@ -40,7 +42,7 @@ export function childWorkflowRun(input: ChildWorkflowRunInput): New<WorkflowRun>
   };
 }
 
-/** Its name, the same in every reconcile. */
+/** Returns the child WorkflowRun's name, which is the same in every reconcile. */
 export function childWorkflowRunNameOf({
   owner,
   job,

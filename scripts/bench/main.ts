@@ -1,4 +1,7 @@
-/** `npm run bench`: the budgets of docs/performance.md as one table, each beside its floor from the same minutes. */
+/**
+ * `npm run bench` prints the budgets of docs/performance.md as one table, each next to a baseline measured at about the same
+ * time.
+ */
 import { readFile, writeFile } from "node:fs/promises";
 import { Command } from "commander";
 import { namesOf, wholeNumber } from "../options.ts";
@@ -65,7 +68,7 @@ function isChosen(name: string): boolean {
 
 const earlier = options.compare && JSON.parse(await readFile(options.compare, "utf8"));
 const table = new Table();
-// What was measured is still told, and the cluster is tidied up.
+// On interruption, still report the results so far and clean up the cluster.
 const interrupted = new Promise((_, reject) => {
   for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => reject(new Error(`ended by ${signal}`)));
 });
