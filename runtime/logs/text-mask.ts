@@ -1,17 +1,9 @@
 import type { Logger } from "#kube/ports.ts";
+import { spellingsOf } from "./encodings.ts";
 import { Masker, minSecretBytes, secretPatterns } from "./masker.ts";
 
 /** Masks the secret values in a string. */
 export type TextMask = (text: string) => string;
-
-/** The ways in which error messages quote a value: as it is, as JSON, as Python and Node.js print strings, and in a URL. */
-function spellingsOf(line: string): string[] {
-  const json = JSON.stringify(line).slice(1, -1);
-  const printed = json.replaceAll('\\"', '"');
-  const inUrl = encodeURIComponent(line.toWellFormed());
-  const inStrictUrl = inUrl.replace(/[!'()*]/g, (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`);
-  return [line, json, printed, printed.replaceAll("'", "\\'"), inUrl, inStrictUrl];
-}
 
 /** Masks the values of Secrets as logs do, and also in their escaped forms. */
 export function textMask(secrets: readonly string[]): TextMask {

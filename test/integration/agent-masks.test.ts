@@ -52,3 +52,26 @@ test("a status message that quotes the outputs file hides what the log hides", a
   expect((await world.untilOver("step")).message).toContain('"*** ***" is neither KEY=VALUE');
   world.crash();
 });
+
+test("the encodings of a secret are masked, as on GitHub", async () => {
+  const value = 'p@ss"w/rd <12345>';
+  const long = "0123456789".repeat(8);
+  world.references.put("Secret", "of-job", { value, long });
+  const base64 = (text: string) => Buffer.from(text).toString("base64");
+  const printed = [
+    base64(value),
+    base64(`user:${value}`),
+    base64(`bot:${value}\n`),
+    base64(long).slice(0, 76),
+    JSON.stringify(value),
+    encodeURIComponent(value),
+    "p@ss&quot;w/rd &lt;12345&gt;",
+    base64("registered"),
+    base64("not a secret"),
+  ];
+  const log = await logOf("one", "::add-mask::registered", ...printed);
+  expect(log.slice(-printed.length)).toEqual([
+    ...["***", "dXNlcjp***", "Ym90On***Cg==", "***", '"***"', "***", "***", "***"],
+    base64("not a secret"),
+  ]);
+});

@@ -1,5 +1,6 @@
 import { workspaceLayout } from "#files/layout.ts";
 import type { AgentDeps } from "#runtime/agent/deps.ts";
+import { withEncodings } from "#runtime/logs/encodings.ts";
 import { secretPatterns } from "#runtime/logs/masker.ts";
 import type { RunLogOptions } from "#runtime/logs/run-log.ts";
 
@@ -24,7 +25,7 @@ export async function sharedMasks(
     files.readFile(path, maxBytes).catch(() => undefined),
   ]);
   const named = new Set(new TextDecoder().decode(stored).split("\n", maxLines));
-  let patterns = secretPatterns([...own, ...(secrets?.values() ?? []), ...named]);
+  let patterns = secretPatterns(withEncodings([...own, ...(secrets?.values() ?? []), ...named]));
   return {
     secrets: patterns,
     async onMasks(values) {
@@ -36,7 +37,7 @@ export async function sharedMasks(
       await files
         .writeFile(path, text)
         .catch((error) => logger.warn("could not save the masked values for later Runs", { workspace, error }));
-      patterns = secretPatterns([...patterns, ...fresh]);
+      patterns = secretPatterns([...patterns, ...withEncodings(fresh)]);
       return patterns;
     },
   };
