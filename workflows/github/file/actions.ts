@@ -1,5 +1,7 @@
 import { builtinInfo } from "../builtin/catalog.ts";
 import type { GithubStep } from "../contract.ts";
+import { actionDefinitionOf } from "../runner/action-definition.ts";
+import { StepError } from "../runner/step-error.ts";
 import type { ActionDefinition } from "./model.ts";
 import { type Origin, originOf, resolveAction } from "./references.ts";
 
@@ -66,10 +68,24 @@ export function stepInspector({ action, hasProgram }: ActionSources): (step: Git
       pre: !uses.startsWith("./") && definition.hasPre,
       post: definition.hasPost || inner.some(({ post }) => post),
       downloads: inner.some(({ downloads }) => downloads),
-      obstacle: depth > maxDepth ? tooDeep.obstacle : inner.find(({ obstacle }) => obstacle)?.obstacle,
+      obstacle:
+        depth > maxDepth
+          ? tooDeep.obstacle
+          : (definitionError(definition, uses) ?? inner.find(({ obstacle }) => obstacle)?.obstacle),
       depth,
     };
   }
 
   return ofStep;
+}
+
+/** Validates an `action.yml` with the same code as the step runner. */
+function definitionError({ document }: ActionDefinition, uses: string): StepFacts["obstacle"] {
+  try {
+    actionDefinitionOf(document, uses);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof StepError)) throw error;
+    return { message: error.message, advice: "Correct the action.yml." };
+  }
 }

@@ -102,6 +102,15 @@ test.each([
   [job("", "{run: 'x ${{ toJSON(secrets) }}'}"), /^jobs.a.steps\[0\]: .* only receives the secrets that it names/],
   [job("env: {A: '${{ secrets.s }}'}"), /^jobs.a: secrets.S has no value/],
   [job("if: 'always() && ${{ false }}'"), /^jobs.a.if: .* always true/],
+  [job().replace("latest", "lastest"), /^jobs.a.runs-on: ubuntu-lastest is not a standard label/],
+  [job("", "{uses: ./no-shell}"), /^jobs.a.steps\[0\].uses: .* runs.steps\[0\] has run, so it must also have shell/],
+  [job("", "{run: '${{ vars.CMD }}'}"), /^jobs.a.steps\[0\].run: .* vars.CMD .* would run as a command/],
+  [job("", "{run: 'sudo ${{ github.event.repository.name }} -v'}"), /^jobs.a.steps\[0\].run: .* as a command/],
+  [job("", `{run: 'eval "\${{ vars.CMD }}"'}`), /^jobs.a.steps\[0\].run: this step fails for most values/],
+  [
+    `on: {workflow_dispatch: {inputs: {c: {type: string}}}}\n${job("", "{run: '${{ inputs.c }}'}")}`,
+    /^jobs.a.steps\[0\].run: .* inputs.c /,
+  ],
   [job("environment: prod"), /^jobs.a.environment/],
   [job("container: node"), /^jobs.a.runs-on: .* not in the image node/],
   [job("services: {db: {image: x, volumes: [a]}}"), /^jobs.a.services.db.volumes/],
@@ -111,11 +120,30 @@ test.each([
   const files = {
     "./outer": composite("{uses: $/image}"),
     "./image": "runs: {using: docker}",
+    "./no-shell": composite("{run: x}"),
     "./loop": composite("{uses: ./loop}"),
   };
   const { findings } = importGithub(text, files, local);
   expect(findings.map((each) => each.replace(/^warning /, ""))).toEqual([expect.stringMatching(finding)]);
 });
+
+test.each([
+  "echo ${{ vars.A }}",
+  "${{ matrix.command }} ${{ vars.A }}",
+  "${{ vars.A && 'make' || 'ninja' }}",
+  "${{ vars.HOME }}/bin/tool",
+  "echo $(( ${{ vars.A }} + 1 ))",
+  "[[ ${{ vars.A }} -gt 1 ]]",
+  "if ${{ github.event.forced }}; then x; fi",
+  "${{ github.event.forced }} && x",
+])("the script %s gets no warning", (run) => {
+  expect(importGithub(job("", JSON.stringify({ run })), {}, local).findings).toEqual([]);
+});
+
+test.each(["ubuntu-22.04", "ubuntu-slim", "ubuntu-latest-16-cores", "[self-hosted, ubuntu-big]"])(
+  "runs-on: %s gets no warning",
+  (label) => expect(importGithub(job().replace("ubuntu-latest", label), {}, local).findings).toEqual([]),
+);
 
 test("composite actions that branch at every level are inspected once each", () => {
   const level = (n: number) =>

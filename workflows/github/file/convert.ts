@@ -29,6 +29,7 @@ import { jobIds, stepIds } from "./names.ts";
 import { located, type ParsedWorkflow } from "./parse.ts";
 import { knownPlacements } from "./placements.ts";
 import { type Origin, resolveWorkflow, storedName } from "./references.ts";
+import { scriptWarnings } from "./script-warnings.ts";
 import { sequentialSteps } from "./steps.ts";
 import { expressionWarnings, jobWarnings, stepWarnings } from "./warnings.ts";
 
@@ -255,8 +256,13 @@ function convertSteps(job: GithubJob, path: string, isSelected: boolean, convers
   const { shell } = { ...workflow.defaults?.run, ...job.defaults?.run };
   const ids = stepIds(steps.map(({ step }) => step));
   const specs = steps.map(({ step, path: at }, index) => {
-    const facts = inspect({ ...(shell !== undefined && { shell }), ...step }, options.origin);
-    warnings.push(...stepWarnings(step, at, facts), ...missingSecrets(step, at, conversion));
+    const withShell = { ...(shell !== undefined && { shell }), ...step };
+    const facts = inspect(withShell, options.origin);
+    warnings.push(
+      ...stepWarnings(step, at, facts),
+      ...scriptWarnings(withShell, at, workflow.on),
+      ...missingSecrets(step, at, conversion),
+    );
     const flags = present({
       pre: facts.pre || undefined,
       post: facts.post || undefined,

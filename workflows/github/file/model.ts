@@ -87,11 +87,13 @@ export interface GithubWorkflow {
   readonly jobs: Readonly<Record<string, GithubJob>>;
 }
 
-/** What the linter needs to know about an `action.yml`. The step runner validates the file when it runs the action. */
+/** What the linter needs to know about an `action.yml`. */
 export interface ActionDefinition {
   readonly using: string;
   readonly hasPre: boolean;
   readonly hasPost: boolean;
   /** The steps of a composite action. */
   readonly steps: readonly GithubStep[];
+  /** The parsed YAML. An action that consists of a Dockerfile has none. */
+  readonly document?: unknown;
 }

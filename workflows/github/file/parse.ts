@@ -81,5 +81,11 @@ export function parseAction(text: string): ActionDefinition | undefined {
     ...(typeof shell === "string" && { shell }),
     ...(typeof condition === "string" && { if: condition }),
   }));
-  return { using: runs.using.toLowerCase(), hasPre: Boolean(runs.pre), hasPost: Boolean(runs.post), steps };
+  return {
+    using: runs.using.toLowerCase(),
+    hasPre: Boolean(runs.pre),
+    hasPost: Boolean(runs.post),
+    steps,
+    document: action,
+  };
 }

@@ -42,7 +42,10 @@ export function knownPlacements(job: GithubJob, path: string, settings: GithubSe
             `To run it here anyway, add --platform ${labels[0]}=this-machine.`,
           ),
         ]
-      : differences.map((message) => warning(at, message, "Check that the job works on this machine.")),
+      : [
+          ...differences.map((message) => warning(at, message, "Check that the job works on this machine.")),
+          ...(isMap(job["runs-on"]) ? [] : labelWarnings(labels, at, settings)),
+        ],
   );
   return {
     runtimes: isKnown || settings.machine === undefined ? runtimes : [settings.machine.runtime],
@@ -50,6 +53,23 @@ export function knownPlacements(job: GithubJob, path: string, settings: GithubSe
     fixed: trees.length === 0 ? runtimes[0] : undefined,
     warnings: [...new Map(warnings.map((each) => [each.message, each])).values()],
   };
+}
+
+/** A suffix is allowed because larger runners usually have names such as `ubuntu-latest-16-cores`. */
+const hostedLabel = /^(ubuntu-(latest|slim|\d\d\.04)|(macos|windows)-(latest|\d+))(-|$)/i;
+
+/** This machine accepts any label that starts with the name of its operating system, but on GitHub a typo leaves the job queued. */
+function labelWarnings(
+  labels: readonly string[],
+  path: string,
+  { machine, platforms = {} }: GithubSettings,
+): Problem[] {
+  const [label = ""] = labels;
+  const isMapped = Object.keys(platforms).some((name) => name.toLowerCase() === label.toLowerCase());
+  const looksHosted = labels.length === 1 && /^(ubuntu|macos|windows)/i.test(label);
+  if (machine === undefined || isMapped || !looksHosted || hostedLabel.test(label)) return [];
+  const advice = `Check the spelling. If this is a custom runner, add --platform ${label}=${machine.runtime}.`;
+  return [warning(path, `${label} is not a standard label of GitHub's runners`, advice)];
 }
 
 const readsOnly = (trees: ReturnType<typeof expressionsIn>, contexts: readonly string[]): boolean =>
