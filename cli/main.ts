@@ -60,7 +60,10 @@ function report(error: unknown, env: Environment): ExitCode {
   if (error instanceof ManifestError) {
     const lines = formatProblems(error.problems);
     const count = lines.length === 1 ? "1 problem" : `${lines.length} problems`;
-    env.err.write([...lines, `krt: ${count} in the manifests; nothing was run`].map((line) => `${line}\n`).join(""));
+    const advice = error.advice === undefined ? [] : [`     ${error.advice}`];
+    env.err.write(
+      [...lines, `krt: ${count} in the manifests; nothing was run`, ...advice].map((line) => `${line}\n`).join(""),
+    );
     return exitCodes.usage;
   }
   if (error instanceof CliError) {

@@ -53,6 +53,7 @@ function certain(jobs: readonly [string, unknown][]): [string, unknown][] {
 /**
  * @param known Runtimes that do not need to be checked
  * @param of the owner of the jobs, if the message needs it: ` of Workflow ci`
+ * @param alternative advice to add to the usual advice for a missing Runtime
  * @throws CliError that names the missing Runtimes and the jobs that require them
  */
 export async function requireRuntimes(
@@ -60,6 +61,7 @@ export async function requireRuntimes(
   known: ReadonlySet<string>,
   cluster: ClusterContext,
   of = "",
+  alternative?: string,
 ): Promise<void> {
   const names = [...new Set(needs.map(({ runtime }) => runtime))].filter((name) => !known.has(name));
   const checks = names.map(async (name) => {
@@ -75,11 +77,12 @@ export async function requireRuntimes(
   });
   const [first, ...more] = (await Promise.all(checks)).flat();
   if (first === undefined) return;
-  const { advice, exitCode } = first.error;
+  const { exitCode } = first.error;
+  const advice = [first.error.advice, alternative].filter(Boolean).join(" ");
   throw new CliError(first.text, {
     details: more.map(({ text }) => text),
     exitCode,
     cause: first.error,
-    ...(advice !== undefined && { advice }),
+    ...(advice !== "" && { advice }),
   });
 }

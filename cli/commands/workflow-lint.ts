@@ -41,7 +41,7 @@ async function run(paths: readonly string[], flags: Flags, env: Environment): Pr
     import("../lint/report.ts"),
     import("../github/options.ts"),
   ]);
-  const { findings, objects, line } = await lintFiles(paths, namespace, env, await readGithubOptions(flags, env));
+  const { findings, fileCount, line } = await lintFiles(paths, namespace, env, await readGithubOptions(flags, env));
   const errors = findings.filter(({ severity }) => severity === "error").length;
   const warnings = findings.length - errors;
   if (output === "json") writeAs(output, env.out, `${JSON.stringify({ errors, warnings, findings }, null, 2)}\n`);
@@ -49,7 +49,7 @@ async function run(paths: readonly string[], flags: Flags, env: Environment): Pr
     for (const finding of findings) env.out.write(`${findingLines(finding, line).join("\n")}\n`);
     const counts = [count(errors, "error"), count(warnings, "warning")].filter((text) => text !== "");
     const sum = counts.join(", ") || "no problems found";
-    env.err.write(`${count(objects, "object") || "no objects"}: ${sum}\n`);
+    env.err.write(`${count(fileCount, "file")}: ${sum}\n`);
   }
   return errors > 0 ? exitCodes.usage : exitCodes.succeeded;
 }

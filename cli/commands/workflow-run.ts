@@ -138,7 +138,8 @@ async function startFiles(paths: readonly string[], flags: Flags, cluster: Clust
   for (const { object, manifest } of plan.executions) {
     await requireRuntimesOf(object, ` of ${nameOf(manifest)}`, manifests, cluster);
   }
-  const created = await submit(plan, client, (text) => env.err.write(`${text}\n`));
+  const { rethrowWithInputAdvice } = await import("../inputs/set-inputs.ts");
+  const created = await submit(plan, client, (text) => env.err.write(`${text}\n`)).catch(rethrowWithInputAdvice);
   return created.workflowRuns.map(({ metadata }) => metadata.name);
 }
 
@@ -163,7 +164,9 @@ async function requireRuntimesOf(
   const selected = member(workflow?.object, "spec", "github", "onlyJobs");
   const jobs = Array.isArray(selected) ? Object.fromEntries(entries(all).filter(([id]) => selected.includes(id))) : all;
   const known = new Set(inFiles(runtimes).map((manifest) => manifest.object.metadata.name));
-  await requireRuntimes(await neededRuntimes(jobs, find), known, inNamespace, of);
+  const isGithub = member(workflow?.object, "spec", "github") !== undefined;
+  const alternative = isGithub ? "To run a GitHub job on another Runtime, add --platform LABEL=RUNTIME." : undefined;
+  await requireRuntimes(await neededRuntimes(jobs, find), known, inNamespace, of, alternative);
 }
 
 /** Follows the runs one at a time. A run that has already finished is shown immediately. */

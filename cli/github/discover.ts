@@ -3,7 +3,7 @@ import { relative } from "node:path";
 import { parseWorkflow } from "#workflows/github/file/parse.ts";
 import type { InputFiles } from "../environment.ts";
 import { CliError } from "../errors.ts";
-import { readText } from "../manifests/read-text.ts";
+import { readPath } from "../manifests/read-text.ts";
 import { githubContext } from "./context.ts";
 import { whyFiltered } from "./filters.ts";
 import type { GithubOptions } from "./options.ts";
@@ -36,15 +36,17 @@ export async function discoverWorkflows(options: GithubOptions, all: boolean, fi
   const { event = "push", jobs } = options;
   const payload = options.payload ?? defaultPayload(event, repository, { types: [] });
   const changed = await files.changedFiles(repository.directory, event === "push" ? "upstream" : "default-branch");
-  const [triggered, withJob, notes]: [string[], string[], string[]] = [[], [], []];
+  const [triggered, withJob, invalid, filtered]: [string[], string[], string[], string[]] = [[], [], [], []];
   for (const name of names.toSorted()) {
     const path = relative(".", `${directory}/${name}`);
-    const text = await readText(path, files);
-    const { workflow } = parseWorkflow(text);
+    const text = (await readPath(path, files))[0]?.[1];
+    const workflow = text === undefined ? undefined : parseWorkflow(text).workflow;
     if (workflow === undefined) {
-      // If the event might trigger an invalid file, the reader reports its errors.
-      if (isGithubFile(name, text) && text.includes(event)) triggered.push(path);
-      else notes.push(`Skipping ${path}: it is not a valid workflow`);
+      // If the run might include an invalid file, the reader reports its errors. A file that cannot be decoded might contain anything.
+      const mentions = (word: string) => text?.includes(word) ?? true;
+      const isWanted = jobs?.some(mentions) ?? (!all && mentions(event));
+      if (isWanted && (text === undefined || isGithubFile(name, text))) triggered.push(path);
+      else invalid.push(`Skipping ${path}: it is not a valid workflow. To see why, use krt workflow lint.`);
       continue;
     }
     if (jobs !== undefined && !jobs.some((id) => Object.hasOwn(workflow.jobs, id))) continue;
@@ -53,11 +55,13 @@ export async function discoverWorkflows(options: GithubOptions, all: boolean, fi
     const github = githubContext(workflow.on, `${folder}/${name}`, repository, { event, payload });
     const reason = all ? undefined : whyFiltered(workflow.on[event], github, changed);
     if (reason === undefined) triggered.push(path);
-    else notes.push(`Skipping ${path}: ${reason}`);
+    else filtered.push(`Skipping ${path}: ${reason}`);
   }
+  const notes = [...invalid, ...filtered];
   if (triggered.length > 0) return { paths: triggered, notes };
   // A job that the user names runs even if a push would not start its workflow.
-  if (jobs !== undefined && options.event === undefined && withJob.length > 0) return { paths: withJob, notes: [] };
+  if (jobs !== undefined && options.event === undefined && withJob.length > 0)
+    return { paths: withJob, notes: invalid };
   const problem =
     jobs !== undefined && withJob.length === 0
       ? `has the job ${jobs.join(" or ")}`

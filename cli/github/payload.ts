@@ -9,14 +9,14 @@ export const actor = "krt";
 export interface Hosting {
   readonly server: string;
   readonly api: string;
-  /** `OWNER/NAME`, or the name of the directory if the repository has no remote. */
+  /** `OWNER/NAME`, or `local/DIRECTORY` if the repository has no remote. */
   readonly fullName: string;
   readonly owner: string;
 }
 
 export function hostingOf({ origin = "", directory }: Repository): Hosting {
   const url = origin.replace(/^(?:ssh:\/\/git@([^:/]+)(?::\d+)?\/|git@([^:]+):)/, "https://$1$2/");
-  const [, server = "https://github.com", fullName = directory.replace(/^.*\//, "")] =
+  const [, server = "https://github.com", fullName = `local/${directory.replace(/^.*\//, "")}`] =
     /^(https?:\/\/[^/]+)\/(.+?)(?:\.git)?\/?$/.exec(url) ?? [];
   const api = server === "https://github.com" ? "https://api.github.com" : `${server}/api/v3`;
   return { server, api, fullName, owner: fullName.replace(/\/.*/, "") };

@@ -7,6 +7,7 @@ import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { member } from "../manifests/members.ts";
 import type { Execution, Plan } from "../manifests/plan.ts";
+import { ManifestError } from "../manifests/problem.ts";
 
 /** The `NAME=VALUE` pairs from the command line. */
 export type Given = Readonly<Record<string, string>>;
@@ -28,7 +29,11 @@ export function typedInputs(
   const result = inputValues(inputs, wanted, used, "inputs");
   if (!result.ok) {
     const unknown = Object.keys(given).find((name) => !inputs.has(name));
-    const advice = unknown === undefined ? undefined : suggestion(unknown, inputs.keys());
+    const [missing] =
+      [...inputs].find(
+        ([name, input]) => input.required && input.default === undefined && !Object.hasOwn(wanted, name),
+      ) ?? [];
+    const advice = (unknown && suggestion(unknown, inputs.keys())) ?? (missing && `Add --set ${missing}=VALUE.`);
     throw new CliError(`invalid inputs for ${used}`, {
       details: result.errors.map((error) => formatFieldError(error).replace(/^inputs[.[]?/, "")),
       ...(advice === undefined ? {} : { advice }),
@@ -59,6 +64,13 @@ export function withInputs(plan: Plan, given: Given): Plan {
   throw new CliError("--set applies only to Workflows, but the files do not run a Workflow", {
     advice: "Include the file that defines the Workflow, or set the values in the manifest.",
   });
+}
+
+/** Rethrows an error. If the API server rejected a WorkflowRun because an input is missing, adds the flag that sets the input. */
+export function rethrowWithInputAdvice(error: unknown): never {
+  if (!(error instanceof ManifestError)) throw error;
+  const [, name] = /: WorkflowRun \S+ spec\.inputs\S* .* requires input "([^"]+)"/.exec(error.message) ?? [];
+  throw name === undefined ? error : new ManifestError(error.problems, `Add --set ${name}=VALUE.`);
 }
 
 function workflowOf(plan: Plan, { object }: Execution & { kind: "WorkflowRun" }): Workflow | undefined {

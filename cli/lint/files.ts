@@ -9,8 +9,8 @@ import { validationServer } from "./server.ts";
 export interface Linted {
   /** Sorted by file and position. */
   readonly findings: readonly Finding[];
-  /** The number of objects that could be read. */
-  readonly objects: number;
+  /** The number of files that were checked. */
+  readonly fileCount: number;
   /** Returns a line of a file, counting from 1, or an empty string if it is not available. */
   line(file: string, number: number): string;
 }
@@ -26,13 +26,19 @@ export async function lintFiles(
   github: GithubOptions = {},
 ): Promise<Linted> {
   const options = { target: { kind: "lint" }, github } as const;
-  const { manifests, problems, warnings, line } = await parseFiles(paths, namespace, env.files, "default", options);
+  const { manifests, problems, warnings, fileCount, line } = await parseFiles(
+    paths,
+    namespace,
+    env.files,
+    "default",
+    options,
+  );
   const findings = ordered([
     ...problems.map((problem): Finding => ({ ...problem, severity: "error" })),
     ...warnings.map((problem): Finding => ({ ...problem, severity: "warning" })),
     ...(await lintManifests(manifests, env)),
   ]);
-  return { findings, objects: manifests.length, line };
+  return { findings, fileCount, line };
 }
 
 /** Validates objects with a temporary API server, which starts nothing. */

@@ -16,7 +16,7 @@ test("a valid file has no findings", async () => {
   expect(await lint({ "ci.yaml": joined(runtime, workflow) })).toEqual({
     code: 0,
     out: "",
-    err: "2 objects: no problems found\n",
+    err: "1 file: no problems found\n",
   });
 });
 
@@ -119,7 +119,7 @@ test("undefined names are warnings, because they may exist in the cluster", asyn
           runs-on: bash
           ^
 `);
-  expect({ code, err }).toEqual({ code: 0, err: "1 object: 1 warning\n" });
+  expect({ code, err }).toEqual({ code: 0, err: "1 file: 1 warning\n" });
 });
 
 test("an unquoted value is reported, unless it cannot contain spaces or is meant to be split", async () => {

@@ -2,6 +2,7 @@ import { errorMessage } from "#api/error-message.ts";
 import type { Environment, LogFile } from "../environment.ts";
 import { CliError, errorLines } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import { rethrowWithInputAdvice } from "../inputs/set-inputs.ts";
 import { ManifestError } from "../manifests/problem.ts";
 import type { View } from "../progress/view.ts";
 import { clusterLog, keptLines } from "./kept.ts";
@@ -24,7 +25,7 @@ export async function execute(
   const plan = await prepare(paths, options, env);
   if (options.list || options.dryRun) {
     const { dryRunLines, listLines } = await import("./preview.ts");
-    env.out.write(lines(options.list ? listLines(plan) : await dryRunLines(plan, env)));
+    env.out.write(lines(options.list ? listLines(plan) : await dryRunLines(plan, env).catch(rethrowWithInputAdvice)));
     return exitCodes.succeeded;
   }
   const directory = await env.stateDirectories.make();
@@ -32,7 +33,7 @@ export async function execute(
   const log = await env.openLogFile(clusterLog(directory), options.verbose);
   let view: View | undefined;
   try {
-    const result = await runPlan(plan, directory, options, env, log.logger);
+    const result = await runPlan(plan, directory, options, env, log.logger).catch(rethrowWithInputAdvice);
     view = result.view;
     if (result.problem !== undefined) env.err.write(lines(errorLines(result.problem)));
     return result.code;

@@ -1,4 +1,5 @@
-import { describe, expect, test } from "vitest";
+import { basename } from "node:path";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { stringify } from "yaml";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { runCommand } from "../main.ts";
@@ -80,7 +81,7 @@ describe("--dry-run", () => {
   test("reports a required input that is missing, as the run would", async () => {
     const on = { workflow_dispatch: { inputs: { version: { required: true } } } };
     const { code, err } = await krt(".github/workflows/ci.yml --dry-run", { "ci.yml": { on, jobs: { a: job() } } });
-    expect([code, err]).toEqual([2, expect.stringContaining("version")]);
+    expect([code, err]).toEqual([2, expect.stringContaining("--set version=VALUE")]);
   });
 
   test.each([
@@ -129,10 +130,18 @@ describe("with no file", () => {
 
   test("each workflow that a filter excludes is reported", async () => {
     expect((await krt("--dry-run", repository)).err.trim().split("\n")).toEqual([
-      "Skipping .github/workflows/disabled.yml: it is not a valid workflow",
+      "Skipping .github/workflows/disabled.yml: it is not a valid workflow. To see why, use krt workflow lint.",
       "Skipping .github/workflows/docs.yml: its filters exclude all changed files",
       "Skipping .github/workflows/main.yml: its filters exclude the branch topic",
     ]);
+  });
+
+  test("an invalid file stops only the commands that might run it", async () => {
+    const files = { "ci.yml": ci, "bad.yml": "on: push\njobs: {a: {}}" };
+    const skipped = { code: 0, err: expect.stringContaining("Skipping .github/workflows/bad.yml") };
+    expect(await krt("--list", files)).toMatchObject(skipped);
+    expect(await krt("--job build --dry-run", files)).toMatchObject(skipped);
+    expect(await krt("--dry-run", files)).toMatchObject({ code: 2, err: expect.stringContaining("specify its file") });
   });
 
   test("--list shows the jobs for all events", async () => {
@@ -190,4 +199,33 @@ test.each([
 test("a flag for GitHub workflows is rejected for manifests", async () => {
   const { code, err } = await krt("run.yaml --env A=b", { "run.yaml": joined(runtime, run) });
   expect([code, err]).toEqual([2, expect.stringContaining("--env applies only to GitHub workflow files")]);
+});
+
+test.each([
+  ["pull_request", /use --event pull_request/],
+  ["-n -j build", /use --dry-run/],
+  ["-n", /^krt: .*\n.*use --dry-run/],
+  ["-s TOKEN", /pass --secret NAME/],
+  ["-W ci.yml", /as an argument/],
+  ["--input=a=b", /use --set NAME=VALUE/],
+])("act's %s gets advice", async (args, message) => {
+  expect(await krt(args)).toMatchObject({ code: 2, err: expect.stringMatching(message) });
+});
+
+test("a file that act would read automatically gets a hint, unless a flag selects a file", async () => {
+  const { err } = await krt("--dry-run --var-file .vars", { "ci.yml": ci, ".secrets": "A=b", ".vars": "A=b" });
+  expect(err.split("\n").filter((line) => line.startsWith("Note:"))).toEqual([
+    "Note: krt does not read .secrets automatically. To use it, add --secret-file .secrets.",
+  ]);
+});
+
+test("a local run uses XDG_CACHE_HOME, and gives a repository without a remote an owner", async () => {
+  vi.stubEnv("XDG_CACHE_HOME", "/caches");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const options = { namespace: undefined, set: {}, workflows: [] };
+  const [execution] = (await prepare([], options, environment({ "ci.yml": ci }).env)).executions;
+  expect((execution?.manifest.object.spec as WorkflowSpec | undefined)?.github?.settings).toMatchObject({
+    runner: { RUNNER_CACHE: "/caches/kruntimes/actions", RUNNER_TOOL_CACHE: "/caches/kruntimes/tools" },
+    context: { repository: `local/${basename(process.cwd())}`, repository_owner: "local" },
+  });
 });

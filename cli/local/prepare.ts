@@ -6,9 +6,12 @@ import type { GithubFlags } from "../github/flags.ts";
 import { type GithubOptions, readGithubOptions } from "../github/options.ts";
 import { type Given, withInputs } from "../inputs/set-inputs.ts";
 import type { Manifest } from "../manifests/manifest.ts";
+import { member } from "../manifests/members.ts";
 import { type Plan, planOf, withParallelism } from "../manifests/plan.ts";
+import { ManifestError } from "../manifests/problem.ts";
 import { readManifests } from "../manifests/read.ts";
 import { onThisMachine, runtimeNames, thisMachine } from "../manifests/this-machine.ts";
+import { checkActArguments, unreadFileHints } from "./act-hints.ts";
 import { readSecrets, type SecretFlags, withSecrets } from "./secrets.ts";
 
 export interface PrepareOptions extends SecretFlags, GithubFlags {
@@ -24,6 +27,7 @@ export interface PrepareOptions extends SecretFlags, GithubFlags {
 
 /** @throws ManifestError or CliError */
 export async function prepare(given: readonly string[], options: PrepareOptions, env: Environment): Promise<Plan> {
+  await checkActArguments(given, options.namespace, env.files);
   const secrets = await readSecrets(options, env);
   const github = await readGithubOptions(options, env);
   const warn = (line: string) => {
@@ -34,7 +38,13 @@ export async function prepare(given: readonly string[], options: PrepareOptions,
     target: options.list ? { kind: "list" } : { kind: "local", secrets: [...secrets.keys()] },
     github,
     warn,
+  }).catch((error: unknown) => {
+    if (given.length > 0 || !(error instanceof ManifestError)) throw error;
+    const advice = `To run another workflow, specify its file: ${env.invokedAs} local run .github/workflows/FILE`;
+    throw paths.length > 1 ? new ManifestError(error.problems, advice) : error;
   });
+  if (manifests.some(({ object }) => member(object, "spec", "github") !== undefined))
+    for (const hint of await unreadFileHints(options, env.files)) warn(hint);
   checkPlatforms(options, manifests);
   // An event also triggers a workflow that another workflow calls.
   const triggered = given.length > 0 ? [] : paths.flatMap((path) => manifests.filter((one) => isWorkflowOf(path, one)));

@@ -3,6 +3,7 @@ import { collected, duration, pairs } from "../commands/command.ts";
 import type { Environment } from "../environment.ts";
 import type { ExitCode } from "../exit-codes.ts";
 import { type GithubFlags, parallelismOption, withGithubOptions } from "../github/flags.ts";
+import { withActAdvice } from "./act-hints.ts";
 import type { SecretFlags } from "./secrets.ts";
 
 const examples = `
@@ -83,5 +84,7 @@ export function addRun(local: Command, env: Environment, end: (code: ExitCode) =
         ),
       );
     });
+  const { outputError } = command.configureOutput();
+  command.configureOutput({ outputError: (text, write) => outputError?.(withActAdvice(text), write) });
   withGithubOptions(command);
 }

@@ -199,3 +199,14 @@ test("an action that cannot be downloaded gets a warning with the reason", async
   expect(await runCommand(["workflow", "lint", "ci.yml"], env)).toBe(0);
   expect(out.text).toMatch(/warning: .*acme\/tool@v1: no network/);
 });
+
+test("lint reports an unsupported encoding, and still checks the other files", async () => {
+  const withoutOn = "jobs: {a: {runs-on: ubuntu-latest, steps: [{run: x}]}}";
+  const { env, out, err } = fakeEnvironment(
+    fakeFiles({ "a.yml": Uint8Array.of(0x23, 0xe9, 0x0a), "b.yml": withoutOn }),
+  );
+  expect(await runCommand(["workflow", "lint", "a.yml", "b.yml"], env)).toBe(2);
+  expect(out.text).toContain("a.yml:1:1: unsupported text encoding. Save it as UTF-8.");
+  expect(out.text).toContain("b.yml:1:1: warning: on: the workflow has no triggers");
+  expect(err.text).toBe("2 files: 1 error, 1 warning\n");
+});

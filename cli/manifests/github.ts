@@ -134,7 +134,10 @@ class Reader {
       return isAbsolute(file) ? absolute : relative(".", absolute);
     };
     const { event } = this.#reading.options;
-    if (event !== undefined && !Object.hasOwn(workflow.on, event)) {
+    if (Object.keys(workflow.on).length === 0) {
+      const message = "on: the workflow has no triggers, so GitHub rejects it";
+      this.#found.warnings.push({ file, ...locate("on"), message, advice: "Add a trigger, such as on: push." });
+    } else if (event !== undefined && !Object.hasOwn(workflow.on, event)) {
       const message = `on: GitHub does not run this workflow for the event ${event}`;
       const advice = `The workflow's events are: ${Object.keys(workflow.on).join(", ")}.`;
       this.#found.warnings.push({ file, ...locate("on"), message, advice });

@@ -31,9 +31,12 @@ export function formatProblems(problems: readonly Problem[]): string[] {
 export class ManifestError extends Error {
   override readonly name = "ManifestError";
   readonly problems: readonly Problem[];
+  /** What to do next, in addition to the advice of each problem. */
+  readonly advice: string | undefined;
 
-  constructor(problems: readonly Problem[]) {
+  constructor(problems: readonly Problem[], advice?: string) {
     super(formatProblems(problems).join("\n"));
     this.problems = problems;
+    this.advice = advice;
   }
 }

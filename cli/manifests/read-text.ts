@@ -26,12 +26,12 @@ export async function readText(path: string, files: InputFiles): Promise<string>
   }
 }
 
-/** Reads a file, the manifests in a directory, or standard input (`-`). */
-export async function readPath(path: string, files: InputFiles): Promise<[file: string, text: string][]> {
-  if (path === "-") return [["stdin", decode("standard input", await files.readInput())]];
+/** Reads a file, the manifests in a directory, or standard input (`-`). The text is undefined if its encoding is not supported. */
+export async function readPath(path: string, files: InputFiles): Promise<[file: string, text: string | undefined][]> {
+  if (path === "-") return [["stdin", decodeText(await files.readInput())]];
   try {
     const names = await files.list(path);
-    if (names === undefined) return [[path, decode(path, await files.read(path))]];
+    if (names === undefined) return [[path, decodeText(await files.read(path))]];
     const found = names.filter((name) => manifestName.test(name)).sort();
     if (found.length === 0) {
       throw new CliError(`no manifests found in directory ${path}`, {
@@ -40,9 +40,9 @@ export async function readPath(path: string, files: InputFiles): Promise<[file: 
     }
     const directory = path.replace(/\/+$/, "");
     return await Promise.all(
-      found.map(async (name): Promise<[string, string]> => {
+      found.map(async (name): Promise<[string, string | undefined]> => {
         const file = `${directory}/${name}`;
-        return [file, decode(file, await files.read(file))];
+        return [file, decodeText(await files.read(file))];
       }),
     );
   } catch (error) {
@@ -50,12 +50,12 @@ export async function readPath(path: string, files: InputFiles): Promise<[file: 
   }
 }
 
+export const encodingAdvice = "Save it as UTF-8. UTF-16 is supported only with a byte order mark.";
+
 function decode(name: string, bytes: Uint8Array): string {
   const text = decodeText(bytes);
   if (text !== undefined) return text;
-  throw new CliError(`${name} has an unsupported text encoding`, {
-    advice: "Save it as UTF-8. UTF-16 is supported only with a byte order mark.",
-  });
+  throw new CliError(`${name} has an unsupported text encoding`, { advice: encodingAdvice });
 }
 
 function unreadable(path: string, error: unknown): CliError {

@@ -14,7 +14,6 @@ const files = fakeFiles(
     "dir/c.json": '{"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "s"}}',
     "dir/README.md": "# not a manifest",
     "none/README.md": "",
-    "latin1.yaml": new Uint8Array([0x61, 0x3a, 0x20, 0xe9]),
     "bad.yaml": "a: [\n",
     "worse.yaml": "kind: Run\n---\nkind: Run\n",
   },
@@ -60,13 +59,6 @@ const unreadable: Record<string, { path: string; want: string[] }> = {
     want: [
       "krt: no manifests found in directory none",
       "     Manifest file names must end in .yaml, .yml or .json. Subdirectories are not searched.",
-    ],
-  },
-  "a file in another encoding": {
-    path: "latin1.yaml",
-    want: [
-      "krt: latin1.yaml has an unsupported text encoding",
-      "     Save it as UTF-8. UTF-16 is supported only with a byte order mark.",
     ],
   },
 };

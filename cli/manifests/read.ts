@@ -7,7 +7,7 @@ import { objectsOf } from "./list.ts";
 import { duplicates, type Manifest, toManifest } from "./manifest.ts";
 import { parseManifests } from "./parse.ts";
 import { formatProblems, ManifestError, type Problem } from "./problem.ts";
-import { readPath } from "./read-text.ts";
+import { encodingAdvice, readPath } from "./read-text.ts";
 
 export interface ReadOptions {
   /** What GitHub workflows are read for. The default is a local run without secrets. */
@@ -22,6 +22,8 @@ export interface ParsedFiles {
   readonly problems: readonly Problem[];
   /** Differences from GitHub that do not prevent a workflow from running. */
   readonly warnings: readonly Problem[];
+  /** The number of files that the paths refer to. */
+  readonly fileCount: number;
   /** Returns a line of a file, counting from 1, or an empty string if it is not available. */
   line(file: string, number: number): string;
 }
@@ -58,14 +60,20 @@ export async function parseFiles(
   { target = { kind: "local", secrets: [] }, github = {} }: ReadOptions = {},
 ): Promise<ParsedFiles> {
   const texts: [file: string, text: string][] = [];
-  for (const path of new Set(paths)) texts.push(...(await readPath(path, files)));
+  const problems: Problem[] = [];
+  for (const path of new Set(paths)) {
+    for (const [file, text] of await readPath(path, files)) {
+      if (text !== undefined) texts.push([file, text]);
+      else problems.push({ file, line: 1, column: 1, message: "unsupported text encoding", advice: encodingAdvice });
+    }
+  }
+  const fileCount = texts.length + problems.length;
   const githubFiles = texts.filter(([file, text]) => isGithubFile(file, text));
-  if (githubFiles.length === 0 && github.flag !== undefined) {
+  if (githubFiles.length === 0 && problems.length === 0 && github.flag !== undefined) {
     throw new CliError(`${github.flag} applies only to GitHub workflow files, but none was specified`, {
       advice: `Remove ${github.flag}. To set an input of a Workflow, use --set.`,
     });
   }
-  const problems: Problem[] = [];
   const manifests: Manifest[] = [];
   for (const [file, text] of texts.filter((entry) => !githubFiles.includes(entry))) {
     const parsed = parseManifests(file, text);
@@ -92,5 +100,5 @@ export async function parseFiles(
     githubTexts.get(file)?.split(/\r?\n/, number)[number - 1] ??
     manifests.find((one) => one.file === file)?.line(number) ??
     "";
-  return { manifests, problems, warnings, line };
+  return { manifests, problems, warnings, fileCount, line };
 }

@@ -9,6 +9,7 @@ import { builtinInfo } from "#workflows/github/builtin/catalog.ts";
 import { isMap, type Map_ } from "#workflows/github/model.ts";
 import { writtenRuntime } from "#workflows/runtime-name.ts";
 import type { InputFiles } from "../environment.ts";
+import { cacheDirectory } from "../system/cache-directory.ts";
 import type { Manifest } from "./manifest.ts";
 import { entries, member } from "./members.ts";
 
@@ -30,8 +31,8 @@ export function runnerHere(directory: string): Record<string, string> {
     RUNNER_SOURCE: directory,
     ...(home !== undefined && {
       RUNNER_USER_HOME: home,
-      RUNNER_CACHE: `${home}/.cache/kruntimes/actions`,
-      RUNNER_TOOL_CACHE: `${home}/.cache/kruntimes/tools`,
+      RUNNER_CACHE: `${cacheDirectory()}/actions`,
+      RUNNER_TOOL_CACHE: `${cacheDirectory()}/tools`,
     }),
   };
 }

@@ -12,17 +12,25 @@ type Output = Pick<Tails, "of" | "report">;
 /**
  * Explains each failed Run with the errors in its log. If the log has none, shows the advice for the Run's reason, and any last
  * lines of output that its message does not quote.
+ *
+ * @param continued the names of the Runs whose failures `continue-on-error` tolerates
  */
-export function failureLines(runs: readonly Run[], tails: Output, many: boolean, used?: UsedRuns): string[] {
+export function failureLines(
+  runs: readonly Run[],
+  tails: Output,
+  many: boolean,
+  used: UsedRuns | undefined,
+  continued: ReadonlySet<string>,
+): string[] {
   return runs.flatMap((run) => {
     const { phase, reason = "", message = "" } = run.status ?? {};
     if (phase !== "Failed" && phase !== "Timeout") return [];
-    const label = labelOf(run, many, used);
+    const label = `${labelOf(run, many, used)} failed${continued.has(run.metadata.name) ? " (ignored by continue-on-error)" : ""}`;
     const report = tails.report(run.metadata.uid);
     if (hasErrors(report)) return causeLines(label, causesOf({ reason, message }, report));
     const known = Object.hasOwn(reasons, reason) ? reasons[reason as Reason] : undefined;
     return [
-      `${label} failed: ${known === undefined ? reason : `${reason}: ${known.meaning} ${known.advice}`}`,
+      `${label}: ${known === undefined ? reason : `${reason}: ${known.meaning} ${known.advice}`}`,
       ...unquoted(tails.of(run.metadata.uid), message),
     ];
   });
@@ -40,15 +48,15 @@ export function workflowFailureLines(failure: Failure, tails: Output): string[] 
   const report = tails.report(runName);
   const causes = causesOf(failure, report);
   const tail = hasErrors(report) ? [] : unquoted(tails.of(runName), `${message}\n${causes[0].text}`);
-  return [...causeLines(label, causes), ...tail];
+  return [...causeLines(`${label} failed`, causes), ...tail];
 }
 
 const hasErrors = (report: LogReport | undefined) => report !== undefined && errorsIn(report).length > 0;
 
-function causeLines(label: string, causes: readonly Cause[]): string[] {
+function causeLines(heading: string, causes: readonly Cause[]): string[] {
   return causes.flatMap(({ text }, index) => {
     const [first, ...more] = text.trimEnd().split("\n");
-    const lines = [index === 0 ? `${label} failed: ${first}` : `  ${first}`, ...more.map((line) => `    ${line}`)];
+    const lines = [index === 0 ? `${heading}: ${first}` : `  ${first}`, ...more.map((line) => `    ${line}`)];
     return lines.map((line) => terminalText(line, false));
   });
 }

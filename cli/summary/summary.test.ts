@@ -81,3 +81,16 @@ test("on a terminal, 200 successful jobs are collapsed into a count", () => {
     "└─ ✔ 200 others  Succeeded",
   ]);
 });
+
+test.each([
+  ["step", { continued: true }, {}],
+  ["job", {}, { continued: true }],
+])("a failure that continue-on-error on the %s tolerates is marked", (_, onStep, onJob) => {
+  const run = aStepRun("ci-1", "build", "test", { phase: "Failed", reason: "x" });
+  const steps = [{ name: "test", phase: "Failed" as const, runName: run.metadata.name, ...onStep }];
+  const jobs = { build: { phase: "Failed" as const, steps, ...onJob } };
+  const view = { workflowRuns: [aWorkflowRun("ci-1", jobs, "Succeeded")], runs: [], waits: [] };
+  expect(summaryLines(view, [run], tails({}), options).at(-1)).toBe(
+    "build/test failed (ignored by continue-on-error): x",
+  );
+});

@@ -4,6 +4,7 @@ import { renderRun, renderTree } from "#sdk/workflows/tree.ts";
 import type { OrderOf } from "../progress/frame.ts";
 import type { Tails } from "../progress/tails.ts";
 import { isMany, type View } from "../progress/view.ts";
+import { continuedRuns } from "./continued.ts";
 import { failureLines } from "./failures.ts";
 
 export interface SummaryOptions {
@@ -24,7 +25,7 @@ export function summaryLines(
 ): string[] {
   const { orderOf, ...shown } = options;
   const { now, color } = shown;
-  const failures = failureLines(runs, tails, isMany(view), view.used);
+  const failures = failureLines(runs, tails, isMany(view), view.used, continuedRuns(view));
   return [
     ...view.workflowRuns.flatMap((run) => {
       const order = orderOf(run.metadata.name);

@@ -1,11 +1,11 @@
 /** Keeps copies of the repositories that contain actions and called workflows. The step runner reads the same directories. */
 import { execFile } from "node:child_process";
 import { mkdir, mkdtemp, rename, rm, stat } from "node:fs/promises";
-import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { errorMessage } from "#api/error-message.ts";
 import type { Download } from "../environment.ts";
+import { cacheDirectory } from "./cache-directory.ts";
 
 /** A branch or a tag can move, so its copy is downloaded again after this time. */
 const maxAgeMs = 24 * 60 * 60_000;
@@ -13,7 +13,7 @@ const timeoutMs = 60_000;
 
 /** Repositories with the same name on different servers are unrelated, so each server has a separate directory. */
 export const downloadDirectory = (server: string): string =>
-  join(homedir(), ".cache", "kruntimes", "actions-source", `@${encodeURIComponent(server.replace(/^https:\/\//, ""))}`);
+  join(cacheDirectory(), "actions-source", `@${encodeURIComponent(server.replace(/^https:\/\//, ""))}`);
 
 export async function download(server: string, repository: string, ref: string): Promise<Download> {
   if ([...repository.split("/"), ref].some((part) => /^\.\.?$/.test(part)) || /^[-+]|[:*]/.test(ref))
