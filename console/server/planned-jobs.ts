@@ -10,6 +10,7 @@ import type { PlainStep } from "#workflows/plain/model.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { readSnapshot } from "#workflows/snapshot.ts";
 import type { PlannedJob, PlannedStep } from "../protocol.ts";
+import { withGithubValues } from "./github-titles.ts";
 
 /**
  * Returns the jobs of a WorkflowRun as they were defined when it started: its inline jobs, or the jobs in the snapshot
@@ -18,16 +19,19 @@ import type { PlannedJob, PlannedStep } from "../protocol.ts";
  */
 export async function plannedJobs(client: Client, namespace: string, name: string): Promise<PlannedJob[]> {
   const run = await client.of(workflowRuns).get({ namespace, name });
-  const written = run.spec.jobs ?? (await workflowOf(client, run))?.jobs ?? {};
+  const workflow = run.spec.jobs === undefined ? await workflowOf(client, run) : undefined;
+  const written = run.spec.jobs ?? workflow?.jobs ?? {};
   const jobs = plainJobs({ jobs: written });
   const { order, needs } = buildGraph(jobs, "spec.jobs").graph;
   return order.map((id) => {
     const { name: title, steps = [] } = jobs[id] ?? {};
     return {
       id,
-      ...(title !== undefined && { title }),
+      ...(title !== undefined && { title: withGithubValues(title, workflow, run) }),
       needs: needs.get(id) ?? [],
-      steps: steps.map(plannedStep),
+      steps: steps.map((step) =>
+        plannedStep(step.title ? { ...step, title: withGithubValues(step.title, workflow, run) } : step),
+      ),
     };
   });
 }

@@ -38,7 +38,12 @@ const definitions: Record<string, WorkflowSpec> = {
     inputs: { branch: { default: "main" }, shards: { type: "number", default: 2 } },
     jobs: { build: job("true"), lint: job("true"), test: { ...job("true"), needs: ["build"] } },
   },
-  "ci-docs": { inputs: { branch: { default: "main" } }, jobs: { docs: job("true") } },
+  "ci-docs": {
+    name: "Documentation",
+    "run-name": "Check links",
+    inputs: { branch: { default: "main" } },
+    jobs: { docs: job("true") },
+  },
   approve: { jobs: { approve: gate(question) } },
 };
 const handler = `
@@ -139,6 +144,11 @@ describe("lists", () => {
     expect(new URL(page.url()).search).toBe(`?q=ci-1&input=branch%3Dmain&from=${day(0)}&to=${day(0)}`);
     await page.reload();
     await eventually(() => names(page)).toEqual(["ci-1"]);
+  });
+
+  test("a run with a run-name is found by the name in its Workflow's spec", async () => {
+    const page = await open("workflowruns?q=documentation");
+    await eventually(() => names(page)).toEqual(["Check links"]);
   });
 
   test("a stopped run reads Stopped, and does not count as failed", async () => {

@@ -30,7 +30,7 @@ export interface JobNode {
   readonly path: string;
   readonly owner: WorkflowRun;
   readonly kind: "steps" | "matrix" | "workflow";
-  /** The name in a list. For a matrix instance, this consists of its values. */
+  /** The name in a list. For a matrix instance, this consists of its values, unless the job's name uses them. */
   readonly title: string;
   /** The name that identifies the job in the whole run. */
   readonly label: string;
@@ -123,6 +123,8 @@ function namesOf(
   const name = written === undefined || (usesMatrix && instances !== undefined) ? jobId : fill(written);
   const values = matrixValues(matrix);
   if (values === "") return { title: id === jobId ? name : id, name: id === jobId ? name : id };
+  // A name that uses the matrix already identifies the instance, unless a part of the name is not known.
+  if (usesMatrix && !name.includes("…")) return { title: name, name };
   return {
     title: Object.values(matrix ?? {})
       .map(valueText)

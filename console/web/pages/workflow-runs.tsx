@@ -1,5 +1,6 @@
 import { useMemo } from "preact/hooks";
 import { useLocation } from "preact-iso";
+import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRunPhases } from "#api/workflow-phases.ts";
 import type { Permissions } from "#console/protocol.ts";
@@ -55,10 +56,17 @@ function Name({ run, gates }: { readonly run: WorkflowRun; readonly gates: reado
 const outcomes = [...workflowRunPhases, "Stopped", "Terminated"];
 
 export function WorkflowRuns({ namespace }: { readonly namespace?: string }) {
-  const { workflow = "", input = "", waiting } = useLocation().query;
+  const { q = "", workflow = "", input = "", waiting } = useLocation().query;
   const setFilter = useSetFilter();
   const list = useObjects<WorkflowRun>({ resource: "workflowruns", ...(namespace && { namespace }) });
   const gates = useMemo(() => waitingGates([...list.objects.values()]), [list.objects]);
+  // A run with a `run-name` does not record the `name` of its Workflow, so a search also needs the Workflows.
+  const workflows = useObjects<Workflow>(
+    q === "" ? undefined : { resource: "workflows", ...(namespace && { namespace }) },
+  );
+  const titles = new Map(
+    workflows.objects.values().map(({ metadata, spec }) => [`${metadata.namespace}/${metadata.name}`, spec.name]),
+  );
 
   const isForMe = waiting === "me";
   // A called run is left out, because its caller shows the same gates.
@@ -80,6 +88,7 @@ export function WorkflowRuns({ namespace }: { readonly namespace?: string }) {
       wordsOf={({ metadata, spec, status }) => [
         status?.displayName,
         spec.workflowRef?.name,
+        titles.get(`${metadata.namespace}/${spec.workflowRef?.name}`),
         ...(gates.get(metadata.uid) ?? []).map(({ message }) => message),
       ]}
       hasDates

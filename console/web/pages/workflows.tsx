@@ -25,7 +25,7 @@ export function Workflows({ namespace }: { readonly namespace?: string }) {
       resource="workflows"
       namespace={namespace}
       columns={columns}
-      wordsOf={() => []}
+      wordsOf={({ spec }) => [spec.name]}
       empty={
         <>
           No Workflows found. Create one with <code>kubectl apply -f FILE</code>.

@@ -1,0 +1,15 @@
+import { expect, test } from "vitest";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { jobTree } from "./job-tree.ts";
+
+test.each([
+  ["Test ${{ matrix.n }} on main", "Test 22 on main"],
+  ["Test", "22"],
+  ["Test ${{ matrix.n || 'latest' }}", "22"],
+])("an instance of the job %s is listed as %s", (title, expected) => {
+  const jobs = { a: { phase: "Running", instances: 1 }, "a.0": { phase: "Running", matrix: { n: 22 } } };
+  const run = { metadata: { name: "r" }, spec: {}, status: { phase: "Running", jobs } } as unknown as WorkflowRun;
+  const plans = new Map([["", [{ id: "a", title, needs: [], steps: [] }]]]);
+  const [matrix] = jobTree(run, { called: new Map(), stepRuns: [], plans, inputs: {} });
+  expect(matrix?.children.map((instance) => instance.title)).toEqual([expected]);
+});
