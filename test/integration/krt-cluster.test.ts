@@ -495,6 +495,8 @@ test("workflow run rejects jobs whose Runtime is missing, and lists those jobs a
       "     Did you mean bash?\n",
   });
   expect((await krt("workflow", "list", "-o", "name")).out).not.toContain("waits");
+  const github = await run("on: push\njobs: {a: {runs-on: ubuntu-latest, steps: [{run: x}]}}");
+  expect(github).toMatchObject({ code: 5, err: expect.stringContaining("add --platform LABEL=RUNTIME") });
   // A Runtime from the files counts as existing, and jobs that a condition may skip are not checked.
   const brought = stringify({ ...bashRuntime({ replicas: 0 }, "brought"), ...typeOf(runtimes) });
   const fine = { a: { "runs-on": "brought", if: "${{ 1 == 2 }}", steps }, b: { "runs-on": "brought", steps } };
