@@ -130,7 +130,7 @@ test.each([[all], [more], [last]])("workflows of GitHub run as they are: %s", as
   const tools = join(directory, "tools");
   const { code, out } = await krt(["local", "run", "--follow", "--timeout", "6m", ...paths], {
     cwd: join(directory, "project"),
-    env: { PATH: `${tools}:${process.env.PATH}`, HOME: directory, ...offline() },
+    env: { PATH: `${tools}:${process.env.PATH}`, HOME: directory, XDG_CACHE_HOME: "", ...offline() },
   });
   const ended = [...out.matchAll(/^[✔✖] ([\w-]+)-\w{5} {2}(\w+)/gm)].map(([, name, phase]) => `${name} ${phase}`);
   expect(ended.toSorted(), out.split("\n").slice(-80).join("\n")).toEqual(
@@ -146,7 +146,7 @@ async function runOwn(job: string, args: readonly string[], env: Record<string, 
   await writeFile(join(cwd, ".github/workflows/own.yml"), `${on}\njobs:\n  a:\n    runs-on: ubuntu-latest${job}`);
   return krt(["local", "run", "--follow", ".github/workflows/own.yml", ...args], {
     cwd,
-    env: { HOME: directory, ...env },
+    env: { HOME: directory, XDG_CACHE_HOME: "", ...env },
   });
 }
 
@@ -191,7 +191,7 @@ test("a value that looks like a place for a variable of the runner stays text", 
 test("a container action is a warning, and fails when it is reached", async () => {
   const { code, out, err } = await krt(["local", "run", "--follow", ".github/workflows/docker-publish.yml"], {
     cwd: join(directory, "project"),
-    env: { HOME: directory },
+    env: { HOME: directory, XDG_CACHE_HOME: "" },
   });
   expect(err).toMatch(/:\d+:\d+: .*hadolint.* is a container action/);
   expect(out).toMatch(/checkout Succeeded.*hadolint\S* Failed/s);
@@ -235,6 +235,9 @@ spec:
 `;
   const cwd = join(directory, "project");
   await writeFile(join(cwd, "own.yaml"), text);
-  const { out, err } = await krt(["local", "run", "--follow", "own.yaml"], { cwd, env: { HOME: directory } });
+  const { out, err } = await krt(["local", "run", "--follow", "own.yaml"], {
+    cwd,
+    env: { HOME: directory, XDG_CACHE_HOME: "" },
+  });
   expect(out, err).toContain(" | a.sh README.md\n");
 });
