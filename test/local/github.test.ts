@@ -16,6 +16,7 @@ const programs = [
   "npm",
   "go",
   "cargo",
+  "rustc",
   "cmake",
   "ctest",
   "mvn",
@@ -76,7 +77,13 @@ const registry = createServer((_, response) => response.writeHead(404).end());
 
 function offline(): Record<string, string> {
   const url = `http://127.0.0.1:${(registry.address() as AddressInfo).port}/`;
-  return { npm_config_registry: url, NPM_CONFIG_REGISTRY: url, PIP_INDEX_URL: url, UV_DEFAULT_INDEX: url };
+  return {
+    npm_config_registry: url,
+    NPM_CONFIG_REGISTRY: url,
+    PIP_INDEX_URL: url,
+    UV_DEFAULT_INDEX: url,
+    RUSTUP_DIST_SERVER: url.slice(0, -1),
+  };
 }
 
 beforeAll(async () => {
