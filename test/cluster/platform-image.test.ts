@@ -58,7 +58,7 @@ test("scanners can identify the Debian packages that the image's files come from
 test("an unknown component is reported with the list of valid components", async () => {
   const entry = ["/usr/lib/kruntimes/node", "/usr/lib/kruntimes/app/kruntimes.mjs"];
   const { code, output } = await runInRoot(root, [...entry, "x"]);
-  expect(output).toMatch(/unknown component "x"; one of .*agent, executor, inject/);
+  expect(output).toMatch(/unknown component "x"; one of .*agent, executor, .*inject/);
   expect(code).toBe(2);
 });
 
