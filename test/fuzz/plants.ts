@@ -23,6 +23,7 @@ import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import { compileCondition, compileTemplate } from "#workflows/expressions/compile.ts";
 import { evaluateCondition, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { compileScript } from "#workflows/script/compile-script.ts";
+import { importGithub } from "#workflows/testing/github.ts";
 import type { Target } from "./target.ts";
 import { affinity } from "./targets/affinity.ts";
 import { amounts } from "./targets/amounts.ts";
@@ -31,6 +32,7 @@ import { bodies } from "./targets/bodies.ts";
 import { cursors, logQueries } from "./targets/cursors.ts";
 import { expressions } from "./targets/expressions.ts";
 import { gatewayRequests } from "./targets/gateway.ts";
+import { githubFiles } from "./targets/github-files.ts";
 import { kubeconfigs } from "./targets/kubeconfigs.ts";
 import { printedOutput, realRecords, recordLines } from "./targets/log-records.ts";
 import { manifestFiles } from "./targets/manifests.ts";
@@ -43,6 +45,7 @@ import { sessionMessages } from "./targets/session-messages.ts";
 import { statuses } from "./targets/statuses.ts";
 import { webhook, webhookBodies } from "./targets/webhook.ts";
 import { wire } from "./targets/wire.ts";
+import { workflowCommands } from "./targets/workflow-commands.ts";
 import { workflowSpecs } from "./targets/workflows.ts";
 
 const codec = createCodec<Record<string, unknown>>(schema);
@@ -63,6 +66,8 @@ export const plants: Readonly<Record<string, Target>> = {
       }
     },
   }),
+  "printed text is not escaped, so it can be a workflow command": workflowCommands((text) => text),
+  "a GitHub file with errors is accepted": githubFiles((text) => ({ ...importGithub(text), findings: [] })),
   "a list of nothing is a failure of the webhook": webhookBodies({
     ...handler,
     handle: async (request) =>

@@ -30,7 +30,7 @@ const tokens = [
 /** The YAML library takes about a second for a file of the maximum size. */
 const maxLength = 30_000;
 
-export const githubFiles = () =>
+export const githubFiles = (read = importGithub) =>
   defineTarget({
     name: "github-files",
     holds: "any text is quickly rejected with errors, or becomes a Workflow that admission accepts",
@@ -41,7 +41,7 @@ export const githubFiles = () =>
     show: (text) => text,
     sliceRuns: 200,
     check(text) {
-      const { specs, findings } = importGithub(text);
+      const { specs, findings } = read(text);
       for (const finding of findings)
         assert.doesNotMatch(finding, /is not a function|Cannot read|call stack|\[object/i, finding);
       if (findings.some((finding) => finding.startsWith("error"))) return "errors";

@@ -50,7 +50,7 @@ function checkAsFile(text: string): void {
   }
 }
 
-export const workflowCommands = () =>
+export const workflowCommands = (neutralize = plainLines) =>
   defineTarget({
     name: "workflow-commands",
     holds:
@@ -71,7 +71,7 @@ export const workflowCommands = () =>
       if (!output.includes("::") && !output.includes("##["))
         assert.deepEqual(whole.log.subarray(0, output.length), output);
       const text = output.toString();
-      assert.deepEqual(processed(Buffer.from(plainLines(text)), size).effects, []);
+      assert.deepEqual(processed(Buffer.from(neutralize(text)), size).effects, []);
       assert.equal(parseCommand(formatCommand("error", text).slice(0, -1))?.data, text);
       checkAsFile(text);
       return whole.effects.length > 0 ? "with effects" : "without effects";
