@@ -19,6 +19,7 @@ test("a Run is placed by one status write that names the Pod, its UID and the fi
   await world.run("a");
   await world.settle();
   expect(await world.status("a")).toEqual({
+    history: [expect.objectContaining({ from: "Pending", to: "Scheduled", event: "ASSIGN", writer: "scheduler" })],
     phase: "Scheduled",
     observedGeneration: 1,
     assignedPod: "p1",
@@ -70,6 +71,7 @@ test("a Run without a Runtime reports that at once, and is placed when the Runti
   await world.pool(1);
   await world.settle();
   expect(await world.status("a")).toEqual({
+    history: [expect.objectContaining({ from: "Pending", to: "Scheduled", event: "ASSIGN", writer: "scheduler" })],
     phase: "Scheduled",
     observedGeneration: 1,
     assignedPod: "p1",
@@ -422,6 +424,7 @@ test("a Run in back-off is placed when it is due, not before", async () => {
   expect(await world.status("a")).toMatchObject({ phase: "Pending", reason: "BackingOff" });
   await world.elapse(200);
   expect(await world.status("a")).toEqual({
+    history: [expect.objectContaining({ from: "Pending", to: "Scheduled", event: "ASSIGN", writer: "scheduler" })],
     phase: "Scheduled",
     observedGeneration: 1,
     assignedPod: "p1",

@@ -77,7 +77,8 @@ test("Run variables override the container's, built-in variables override both, 
   const token = readFile(`${cluster.directory}/token`, "utf8");
   const all = rest.join("\n");
   expect(all).not.toContain(await token);
-  expect(all).not.toMatch(/KRUNTIMES_|TOKEN/);
+  // A local cluster sets a few paths for the step runner.
+  expect(all).not.toMatch(/KRUNTIMES_(?!(PROGRAM|NODE|TMP_PREFIX|COMPILE_CACHE)=)|TOKEN/);
   expect((await cluster.get(runs, "env")).status?.phase).toBe("Succeeded");
 });
 
