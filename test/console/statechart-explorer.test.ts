@@ -136,11 +136,11 @@ test("a changed guard shows the difference in its code, and leads to its source 
   await open("run");
   await page
     .getByLabel("Transition", { exact: true })
-    .selectOption({ label: "(changed) Pending: RUNTIME_DELETED [wasPlaced] → Failed" });
+    .selectOption({ label: "(changed) Pending: RUNTIME_DELETED [wasScheduled] → Failed" });
   await textsOf(".code-diff .removed").toEqual([expect.stringContaining("> 0")]);
   await textsOf(".code-diff .added").toEqual([expect.stringContaining("> 1")]);
-  await page.getByRole("figure", { name: "Code of wasPlaced" }).getByRole("button").click();
-  await textsOf("dialog mark").toEqual([expect.stringContaining("wasPlaced: (")]);
+  await page.getByRole("figure", { name: "Code of wasScheduled" }).getByRole("button").click();
+  await textsOf("dialog mark").toEqual([expect.stringContaining("wasScheduled: (")]);
   await button("Close").click();
 });
 

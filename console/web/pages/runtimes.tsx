@@ -22,7 +22,7 @@ const columns: readonly Column<Runtime>[] = [
     title: "Slots in use",
     cell: (runtime) => <Meter value={usedSlotsOf(runtime)} of={slotsOf(runtime)} />,
   },
-  { title: "Waiting Runs", cell: ({ status }) => status?.waitingRuns ?? 0 },
+  { title: "Waiting Runs", wide: true, cell: ({ status }) => status?.waitingRuns ?? 0 },
   { title: "Created", wide: true, cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
 ];
 
