@@ -41,6 +41,7 @@ export async function followSteps(
     const ended = await watchWorkflowRun(run, { onChange: see, signal }, context);
     await caughtUp;
     if (ended !== undefined) {
+      await streams.ended();
       // An attempt may have started and finished between two observations.
       const { steps } = stepRuns(ended.run, await readFamily(ended.run, context));
       await streams.earlier(steps.filter((step) => attempt === undefined || step.attempt === attempt));

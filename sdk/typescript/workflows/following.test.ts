@@ -50,6 +50,21 @@ test("shows jobs concurrently, including those of called Workflows, and each job
   expect(shown).toEqual(["own/two"]);
 });
 
+test("attempts that were never observed are shown before the current attempt", async () => {
+  await world.run("flaky", { a: job(["one"], { retry: { attempts: 3, backoff: "0s" } }) });
+  for (let attempt = 1; attempt < 3; attempt++) {
+    await world.plane.elapse(5000);
+    await world.finish("flaky", "a", "one", "Failed");
+  }
+  await world.plane.elapse(5000);
+  const shown: number[] = [];
+  const streams = new StepStreams(async ({ attempt }) => void shown.push(attempt), context);
+  streams.current(await world.target("flaky"), new Map());
+  await world.plane.elapse(1000);
+  await streams.ended();
+  expect(shown).toEqual([1, 2, 3]);
+});
+
 test.each([
   [{}, false],
   [{ attempt: 2 }, true],

@@ -44,6 +44,11 @@ const cases: Record<
     jobs: { build: job(1, "r1") },
     want: ["build/test r1"],
   },
+  "an attempt that is newer than the status is not mistaken for an earlier one": {
+    jobs: { build: job(2, "r2") },
+    family: { runs: [earlier("r1", "build", 1, "test"), earlier("r3", "build", 3, "test")] },
+    want: ["build (attempt 1)/test r1 *", "build (attempt 2)/test r2"],
+  },
   "attempts come in their order, the steps of each in the order in which they started": {
     jobs: { build: job(3, "r3") },
     family: {

@@ -2,7 +2,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { isUnconfirmed } from "#api/workflow-phases.ts";
+import { hasEnded, isUnconfirmed } from "#api/workflow-phases.ts";
 import { isChildOf } from "#workflows/child-meta.ts";
 import { maxLevels } from "#workflows/uses.ts";
 
@@ -73,6 +73,10 @@ function collect(run: WorkflowRun, walk: Walk, order: readonly string[] = []): v
     const status = jobs[id];
     const current = status === undefined ? undefined : (status.attempt ?? 1);
     for (const attempt of attemptsOf(id, before, current)) {
+      // The children were read after the status, so they can include an attempt that has started since. Matrix instances are
+      // exempt, because a Retry can move an instance to an ID that has had more attempts.
+      if (current !== undefined && attempt > current && id === groupOf(id) && !hasEnded(run.status?.phase ?? "Pending"))
+        continue;
       const earlier = walk.earlier || attempt !== current;
       const name = attempt > 1 || attempt !== current ? attemptName(id, attempt) : id;
       const top = walk.top ?? { job: id, attempt };

@@ -1,7 +1,8 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs } from "#api/resources.ts";
 import type { ClientContext } from "#sdk/context.ts";
-import { type StepRun, stepRuns } from "./step-runs.ts";
+import { readFamily } from "./family.ts";
+import { type Family, type StepRun, stepRuns } from "./step-runs.ts";
 import type { UsedRuns } from "./used-runs.ts";
 
 /** A key that sequential steps share: the steps of a job, or of one job in the Workflow that it uses. */
@@ -20,6 +21,8 @@ export class StepStreams {
   /** For each chain, the Run that has yet to be created and the most recently opened log. */
   readonly #awaited = new Map<string, { readonly step: StepRun; readonly watching: AbortController }>();
   readonly #last = new Map<string, Promise<void>>();
+  /** For each job, the highest attempt whose output has been shown or queued. */
+  readonly #attempts = new Map<string, number>();
   readonly #context: ClientContext;
 
   constructor(show: (step: StepRun) => Promise<void>, context: ClientContext) {
@@ -33,6 +36,7 @@ export class StepStreams {
       if (!step.earlier || this.#shown.has(step.runName)) continue;
       const next = this.#after(step);
       this.#before.set(step.job, next);
+      this.#noteAttempt(step.job, step.attempt);
       this.#shown.set(step.runName, next);
     }
     await Promise.all(this.#before.values());
@@ -40,12 +44,16 @@ export class StepStreams {
 
   /** Opens the logs of the steps that have begun since the last call. */
   current(run: WorkflowRun, used: UsedRuns, attempt?: number): void {
+    let family: Promise<Family> | undefined;
+    const sharedFamily = () => (family ??= readFamily(run, this.#context));
     for (const step of stepRuns(run, { runs: [], workflowRuns: [...used.values()] }).steps) {
       if (step.earlier || this.#shown.has(step.runName)) continue;
       if (attempt !== undefined && step.attempt !== attempt) continue;
       const awaited = this.#awaited.get(chainOf(step))?.step;
       // The Run started and finished before its watch reported it.
       if (awaited !== undefined && awaited.runName !== step.runName) this.#open(awaited);
+      const isAfterGap = step.attempt > (this.#attempts.get(step.job) ?? 0) + 1;
+      if (isAfterGap && attempt === undefined) this.#showMissedAttempts(run, step, sharedFamily);
       if (!step.unconfirmed) this.#open(step);
       // If the watch fails or is forbidden, the status reports the Run a second later.
       else if (awaited?.runName !== step.runName) this.#openWhenCreated(step).catch(() => {});
@@ -60,6 +68,28 @@ export class StepStreams {
   /** Resolves when everything that was printed has been shown. */
   async ended(): Promise<void> {
     await Promise.all(this.#shown.values());
+  }
+
+  /** Queues the attempts of a job that started and finished between two observations, ahead of its current attempt. */
+  #showMissedAttempts(run: WorkflowRun, { job, attempt }: StepRun, family: () => Promise<Family>): void {
+    this.#noteAttempt(job, attempt - 1);
+    const next = Promise.all([this.#before.get(job), this.#last.get(job)]).then(async () => {
+      for (const step of stepRuns(run, await family()).steps) {
+        if (step.job !== job || !step.earlier || this.#shown.has(step.runName)) continue;
+        const shown = this.#show(step);
+        this.#shown.set(step.runName, shown);
+        await shown;
+      }
+    });
+    // A failed log is reported by `ended`, and a failed list is repeated when the run ends.
+    this.#before.set(
+      job,
+      next.catch(() => {}),
+    );
+  }
+
+  #noteAttempt(job: string, attempt: number): void {
+    this.#attempts.set(job, Math.max(attempt, this.#attempts.get(job) ?? 0));
   }
 
   async #openWhenCreated(step: StepRun): Promise<void> {
@@ -80,7 +110,13 @@ export class StepStreams {
     const chain = chainOf(step);
     this.#awaited.get(chain)?.watching.abort();
     this.#awaited.delete(chain);
-    const next = this.#last.get(chain)?.then(() => this.#after(step)) ?? this.#after(step);
+    this.#noteAttempt(step.job, step.attempt);
+    const before = this.#before.get(step.job);
+    const next =
+      this.#last
+        .get(chain)
+        ?.then(() => before)
+        .then(() => this.#show(step)) ?? this.#after(step);
     this.#last.set(chain, next);
     this.#shown.set(step.runName, next);
   }
