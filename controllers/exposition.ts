@@ -4,7 +4,7 @@ import type { Tally } from "./tally.ts";
 
 const prefix = "kruntimes_controller_";
 
-/** Returns the controllers' metrics: those of each named controller, and their shared counters. */
+/** Returns the metrics of each named controller, and the counters that all controllers share. */
 export function controllerExposition(controllers: readonly Controller[], tally: Tally): Metric[] {
   const seen = controllers.map((controller) => ({ controller: controller.name, ...controller.metrics() }));
   const each = (value: (one: (typeof seen)[number]) => number): Sample[] =>

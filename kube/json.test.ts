@@ -44,7 +44,7 @@ test("the difference of two values, merged into the first, gives the second", ()
   );
 });
 
-test("the difference of equal values is empty, and that of similar values is small", () => {
+test("equal values have an empty difference, and similar values have a small one", () => {
   fc.assert(
     fc.property(value, (json) => {
       expect(diffMergePatch(json, copyJson(json))).toBeUndefined();

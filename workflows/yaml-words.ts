@@ -4,9 +4,6 @@ export const truthWords: ReadonlyMap<string, readonly string[]> = new Map([
   ["false", ["n", "no", "off"]],
 ]);
 
-/** Reports whether YAML 1.1 reads an unquoted word as a boolean. */
-export const isTruthWord = (word: string): boolean => [...truthWords.values()].flat().includes(word.toLowerCase());
-
 /**
  * Explains why a declared name is not found if YAML read its unquoted key as a boolean.
  *

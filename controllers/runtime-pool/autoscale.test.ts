@@ -58,7 +58,7 @@ const plan = (change: Partial<SeenScaled>) =>
     now,
   );
 
-const timedOut = new Map(["a", "b", "unborn"].map((key) => [key, now - policy.idleTimeoutMs]));
+const timedOut = new Map(["a", "b", "withoutPod"].map((key) => [key, now - policy.idleTimeoutMs]));
 const settled = pod("a", { markedFor: settleMs });
 
 const cases: Record<string, [Partial<SeenScaled>, ...string[]]> = {

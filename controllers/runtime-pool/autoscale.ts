@@ -34,7 +34,7 @@ export interface ScaledPod extends PoolPod {
 export type IdleSince = ReadonlyMap<string, number>;
 
 /** The key in {@link IdleSince} for replicas that have no Pod, for example because of a quota. */
-const unborn = "unborn";
+const withoutPod = "withoutPod";
 
 export interface SeenScaled {
   readonly policy: Autoscaling;
@@ -117,7 +117,7 @@ export function autoscale(seen: SeenScaled, now: number): ScalePlan {
   }
 
   const wanted = living.length + missing;
-  const hasSurplus = wanted < asked && (asked > policy.maxReplicas || hasTimedOut(unborn));
+  const hasSurplus = wanted < asked && (asked > policy.maxReplicas || hasTimedOut(withoutPod));
   if (wanted > asked) changes.push({ kind: "grow", set, replicas: wanted });
   else if (changes.length === 0 && (leaving.length > 0 || hasSurplus) && canShrink(seen, living)) {
     // The ReplicaSet cannot tell marked Pods apart, so they are all removed together.

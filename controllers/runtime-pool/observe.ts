@@ -132,8 +132,8 @@ function shapeCurrent(
     ];
   }
   // Replicas that have no Pod yet are free to remove. The rest follows in the next pass.
-  const unborn = Math.min(surplus, Math.max(0, asked - living.length));
-  if (unborn > 0) return [{ kind: "shrink", set, replicas: asked - unborn, pods: [] }];
+  const withoutPod = Math.min(surplus, Math.max(0, asked - living.length));
+  if (withoutPod > 0) return [{ kind: "shrink", set, replicas: asked - withoutPod, pods: [] }];
   const staying = living.filter((one) => drainingSince(one) === undefined);
   const leaving = surplus === 0 ? draining : [...draining, ...staying.sort(emptiestFirst).slice(0, surplus)];
   return [...markDraining(leaving), ...letGo({ set, living, leaving, replicas: asked }, seen, now, deadlines)];

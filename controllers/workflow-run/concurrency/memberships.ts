@@ -69,7 +69,7 @@ export class GroupMemberships {
     );
   }
 
-  /** Returns the memberships, except those of finished jobs. */
+  /** Returns the memberships. Finished jobs are omitted. */
   left(jobs: Readonly<Record<string, JobStatus>>): ConcurrencyStatus[] {
     return [...this.#all.values()].filter(({ job }) => job === undefined || !hasEnded(jobs[job]?.phase));
   }

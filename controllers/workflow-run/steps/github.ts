@@ -18,7 +18,7 @@ import { ownValues, resultSoFar, type StepListContext, stepEnv } from "./context
 
 type Built = { readonly ok: true; readonly spec: StepRunSpec } | Extract<ChildRunResult, { ok: false }>;
 
-/** A step, and where it stands in this pass. */
+/** A step, with the context and status of its job in the current pass. */
 export interface RunnerStep {
   readonly context: JobContext;
   readonly status: JobStatus;

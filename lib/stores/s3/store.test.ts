@@ -204,7 +204,7 @@ describe("sweeping", () => {
     expect(await Array.fromAsync(open().list())).toHaveLength(1);
   });
 
-  test("removes abandoned uploads when they are old or with their Run, but not those of other owners", async () => {
+  test("removes abandoned uploads when they expire or their Run is deleted, and keeps other owners' uploads", async () => {
     await put(open());
     s3.objects.set("runs/u2/owner.json", Buffer.from(encodeOwner({ ...owner, namespace: "other" })));
     s3.uploads.set("ours", { key, parts: [] }).set("theirs", { key: "runs/u2/artifacts/a", parts: [] });
