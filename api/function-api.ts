@@ -1,0 +1,34 @@
+/** The aggregated API at `functions.kruntimes.io/v1alpha1`, which calls functions through the Kubernetes API server. */
+
+export const functionsGroup = "functions.kruntimes.io";
+export const functionsVersion = "v1alpha1";
+export const functionsRoot = `/apis/${functionsGroup}`;
+
+const runPath = (namespace: string, name: string): string =>
+  `${functionsRoot}/${functionsVersion}/namespaces/${encodeURIComponent(namespace)}/runs/${encodeURIComponent(name)}`;
+
+/**
+ * The path that calls a Function or a function Run. The subresource is named `proxy`, because the API server ends requests to
+ * most other subresources after 60 seconds, and counts them against its concurrency limits.
+ */
+export const aggregatedCallPath = (namespace: string, name: string): string => `${runPath(namespace, name)}/proxy/call`;
+
+/** The path that returns the {@link FunctionMetrics} of a Function or a function Run. */
+export const functionMetricsPath = (namespace: string, name: string): string => `${runPath(namespace, name)}/metrics`;
+
+/** Replaces `Location` in responses through the API server, so that a function cannot redirect a client that has credentials. */
+export const locationHeader = "kruntimes-location";
+
+/** The reason of the 503 response to a call that waited for a replica in vain. The call did not start. */
+export const noReplicaReady = "NoReplicaReady";
+
+/** The recent calls of a function, through all replicas of the gateway and the extension API. */
+export interface FunctionMetrics {
+  /** The period that the numbers cover. */
+  readonly windowSeconds: number;
+  readonly calls: number;
+  /** Calls that ended with a 5xx status, were rejected by kruntimes because the function was busy, or were interrupted. */
+  readonly errors: number;
+  /** Estimated percentiles of the time until the response ended. Absent if there were no calls. */
+  readonly latencyMs?: { readonly p50: number; readonly p95: number; readonly p99: number };
+}
