@@ -13,7 +13,7 @@ const failures = {
   Timeout: ["The attempt exceeded its timeout.", "Increase the timeout, or make the program faster."],
   SourceFailed: [
     "The Run's source could not be fetched or written to disk.",
-    "Check repoURL and commitSHA, and that the repository is reachable. The message contains the error.",
+    "The message contains the error. For Git, check repoURL and commitSHA, and that the repository is reachable. For a folder, deploy it again.",
   ],
   ArtifactInputFailed: [
     "An artifact input could not be downloaded into the working directory.",
@@ -22,6 +22,10 @@ const failures = {
   StartFailed: [
     "The program could not be started.",
     "Check that the interpreter or command exists in the Runtime's image.",
+  ],
+  InstallFailed: [
+    "The function's dependencies could not be installed.",
+    "The message ends with the installer's output, and the Run's log has all of it. Check the names and versions of the packages, that the Runtime's image has pip or npm, and that the Pod can reach the package index.",
   ],
   ExitNonZero: ["The program exited with a non-zero exit code.", "Read the Run's logs."],
   OutOfMemory: [

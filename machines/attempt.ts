@@ -197,7 +197,10 @@ const chart = base.createStateConfig({
                   actions: [remember(moves.fail), "kill"],
                   description:
                     "The program did not start, or the executor lost track of it. The agent first stops any remaining processes.",
-                  meta: { writer: "agent", reason: ["StartFailed", "AttemptLost", "OutOfMemory", "PodOutOfMemory"] },
+                  meta: {
+                    writer: "agent",
+                    reason: ["StartFailed", "InstallFailed", "AttemptLost", "OutOfMemory", "PodOutOfMemory"],
+                  },
                 },
               },
             },

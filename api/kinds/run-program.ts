@@ -1,6 +1,8 @@
 /** The schemas for a Run's source and execution mode. */
 import { Type } from "@sinclair/typebox";
 import { AtomicList, Duration, ObjectName, Quantity, WorkingPath } from "../schema.ts";
+import { maxInlineArchiveBytes } from "../source.ts";
+import { UploadRef } from "../upload-api.ts";
 
 export const Source = Type.Object(
   {
@@ -12,6 +14,21 @@ export const Source = Type.Object(
       }),
     ),
     inlinePath: Type.Optional(WorkingPath("File name under which the inline source of a function is saved.")),
+    archive: Type.Optional(
+      Type.String({
+        description:
+          "A small folder as a tar.gz archive in base64. The archive can contain only files and directories. Use `upload` for a larger folder.",
+        minLength: 1,
+        maxLength: (maxInlineArchiveBytes / 3) * 4,
+        pattern: "^[A-Za-z0-9+/]+={0,2}$",
+      }),
+    ),
+    upload: Type.Optional(
+      Type.Object(UploadRef.properties, {
+        description:
+          "A folder as a tar.gz archive that was uploaded to the Runtime's artifact store from this namespace.",
+      }),
+    ),
     repoURL: Type.Optional(
       Type.String({ description: "HTTPS or SSH URL of a Git repository to clone.", minLength: 1, maxLength: 2048 }),
     ),
@@ -28,6 +45,10 @@ export const Source = Type.Object(
     description: "Source of the program. If not set, `mode.task.args` is run as a command.",
     "x-kubernetes-validations": [
       { rule: "!(has(self.inline) && has(self.repoURL))", message: "inline and repoURL are mutually exclusive" },
+      {
+        rule: "has(self.archive) ? !has(self.upload) && !has(self.inline) && !has(self.repoURL) : !has(self.upload) || (!has(self.inline) && !has(self.repoURL))",
+        message: "only one of inline, archive, upload and repoURL can be set",
+      },
       { rule: "!has(self.commitSHA) || has(self.repoURL)", message: "commitSHA requires repoURL" },
       {
         rule: "!has(self.credentialsSecretName) || has(self.repoURL)",
@@ -44,7 +65,7 @@ export const Mode = Type.Object(
       Type.Object(
         {
           entrypoint: Type.Optional(
-            WorkingPath("Path of the script to run in the Git repository. Defaults to `script`."),
+            WorkingPath("Path of the script to run in the Git repository or folder. Defaults to `script`."),
           ),
           shared: Type.Optional(
             Type.Object(
@@ -96,6 +117,15 @@ export const Mode = Type.Object(
             minLength: 1,
             maxLength: 512,
           }),
+          installDependencies: Type.Optional(
+            Type.Boolean({
+              description:
+                "Whether to install the dependencies in the source's `requirements.txt`, `pyproject.toml` or `package.json` before the handler is loaded. Defaults to false in a Run, and to true in a Function.",
+            }),
+          ),
+          installTimeout: Type.Optional(
+            Duration("Maximum duration of the installation of dependencies. Defaults to 10m."),
+          ),
           idleTimeoutSeconds: Type.Optional(
             Type.Integer({ description: "Number of seconds without a call after which the Run ends.", minimum: 1 }),
           ),

@@ -302,18 +302,21 @@ export const RunSpec = Type.Object(
         fieldPath: ".source.inlinePath",
       },
       {
-        rule: "!has(self.mode) || !has(self.mode.__function__) || (has(self.source) && (has(self.source.inlinePath) || has(self.source.repoURL)))",
-        message: "a function requires either source.inline with source.inlinePath, or source.repoURL",
+        rule: "!has(self.mode) || !has(self.mode.__function__) || (has(self.source) && (has(self.source.inlinePath) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))",
+        message:
+          "a function requires either source.inline with source.inlinePath, or one of source.repoURL, source.archive and source.upload",
         fieldPath: ".source",
       },
       {
-        rule: "!has(self.mode) || !has(self.mode.task) || !has(self.mode.task.entrypoint) || (has(self.source) && has(self.source.repoURL))",
-        message: "entrypoint requires source.repoURL; omit it for an inline script or a command",
+        rule: "!has(self.mode) || !has(self.mode.task) || !has(self.mode.task.entrypoint) || (has(self.source) && (has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))",
+        message:
+          "entrypoint requires source.repoURL, source.archive or source.upload; omit it for an inline script or a command",
         fieldPath: ".mode.task.entrypoint",
       },
       {
-        rule: "!has(self.mode) || !has(self.mode.task) || has(self.mode.task.args) || (has(self.source) && (has(self.source.inline) || has(self.source.repoURL)))",
-        message: "a task requires a program: source.inline, source.repoURL, or a command in mode.task.args",
+        rule: "!has(self.mode) || !has(self.mode.task) || has(self.mode.task.args) || (has(self.source) && (has(self.source.inline) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))",
+        message:
+          "a task requires a program: source.inline, source.repoURL, source.archive, source.upload, or a command in mode.task.args",
         fieldPath: ".source",
       },
       {

@@ -5,6 +5,7 @@ import { invalid, type Rule } from "./rule.ts";
 
 /** Longer work belongs in a task, which survives a lost connection. */
 const maxCallMs = 3_600_000;
+const maxInstallMs = 3_600_000;
 
 /** Matches a module and a function, optionally preceded by directories. It must not look like a command-line option. */
 const handlerForm = /^(?!-)[^\s.][^\s]*\.[\p{L}_$][\p{L}\p{N}_$]*$/u;
@@ -13,7 +14,7 @@ export const runFunction: Rule<Run> = ({ spec }) => {
   const mode = spec.mode?.function;
   if (mode === undefined) return [];
   const path = "spec.mode.function";
-  const { handler, callTimeout, workerMemory } = mode;
+  const { handler, callTimeout, installTimeout, workerMemory } = mode;
   return [
     ...(handlerForm.test(handler)
       ? []
@@ -25,6 +26,7 @@ export const runFunction: Rule<Run> = ({ spec }) => {
           ),
         ]),
     ...checkDuration(`${path}.callTimeout`, callTimeout, { maxMs: maxCallMs }),
+    ...checkDuration(`${path}.installTimeout`, installTimeout, { maxMs: maxInstallMs }),
     ...(workerMemory === undefined || (wholeNumber(workerMemory) ?? 0) > 0
       ? []
       : [

@@ -142,14 +142,14 @@ spec:
                 - rule: "!has(self.source) || !has(self.source.inlinePath) || (has(self.mode) && has(self.mode.__function__))"
                   message: inlinePath is only valid for functions
                   fieldPath: .source.inlinePath
-                - rule: "!has(self.mode) || !has(self.mode.__function__) || (has(self.source) && (has(self.source.inlinePath) || has(self.source.repoURL)))"
-                  message: a function requires either source.inline with source.inlinePath, or source.repoURL
+                - rule: "!has(self.mode) || !has(self.mode.__function__) || (has(self.source) && (has(self.source.inlinePath) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))"
+                  message: a function requires either source.inline with source.inlinePath, or one of source.repoURL, source.archive and source.upload
                   fieldPath: .source
-                - rule: "!has(self.mode) || !has(self.mode.task) || !has(self.mode.task.entrypoint) || (has(self.source) && has(self.source.repoURL))"
-                  message: entrypoint requires source.repoURL; omit it for an inline script or a command
+                - rule: "!has(self.mode) || !has(self.mode.task) || !has(self.mode.task.entrypoint) || (has(self.source) && (has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))"
+                  message: entrypoint requires source.repoURL, source.archive or source.upload; omit it for an inline script or a command
                   fieldPath: .mode.task.entrypoint
-                - rule: "!has(self.mode) || !has(self.mode.task) || has(self.mode.task.args) || (has(self.source) && (has(self.source.inline) || has(self.source.repoURL)))"
-                  message: "a task requires a program: source.inline, source.repoURL, or a command in mode.task.args"
+                - rule: "!has(self.mode) || !has(self.mode.task) || has(self.mode.task.args) || (has(self.source) && (has(self.source.inline) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))"
+                  message: "a task requires a program: source.inline, source.repoURL, source.archive, source.upload, or a command in mode.task.args"
                   fieldPath: .source
                 - rule: "!has(self.workspace) || !has(self.mode) || !has(self.mode.session)"
                   message: a session cannot use a workspace
@@ -169,6 +169,8 @@ spec:
                   x-kubernetes-validations:
                     - rule: "!(has(self.inline) && has(self.repoURL))"
                       message: inline and repoURL are mutually exclusive
+                    - rule: "has(self.archive) ? !has(self.upload) && !has(self.inline) && !has(self.repoURL) : !has(self.upload) || (!has(self.inline) && !has(self.repoURL))"
+                      message: only one of inline, archive, upload and repoURL can be set
                     - rule: "!has(self.commitSHA) || has(self.repoURL)"
                       message: commitSHA requires repoURL
                     - rule: "!has(self.credentialsSecretName) || has(self.repoURL)"
@@ -187,6 +189,29 @@ spec:
                       pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                       minLength: 1
                       maxLength: 4096
+                    archive:
+                      description: A small folder as a tar.gz archive in base64. The archive can contain only files and directories. Use `upload` for a larger folder.
+                      type: string
+                      pattern: ^[A-Za-z0-9+/]+={0,2}$
+                      minLength: 1
+                      maxLength: 262144
+                    upload:
+                      description: A folder as a tar.gz archive that was uploaded to the Runtime's artifact store from this namespace.
+                      type: object
+                      required:
+                        - digest
+                        - sizeBytes
+                      properties:
+                        digest:
+                          description: SHA-256 digest of the content.
+                          type: string
+                          pattern: ^sha256:[0-9a-f]{64}$
+                          maxLength: 71
+                        sizeBytes:
+                          description: Size of the content in bytes.
+                          type: integer
+                          minimum: 1
+                          maximum: 67108864
                     repoURL:
                       description: HTTPS or SSH URL of a Git repository to clone.
                       type: string
@@ -217,7 +242,7 @@ spec:
                       type: object
                       properties:
                         entrypoint:
-                          description: Path of the script to run in the Git repository. Defaults to `script`.
+                          description: Path of the script to run in the Git repository or folder. Defaults to `script`.
                           type: string
                           pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                           minLength: 1
@@ -265,6 +290,14 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 512
+                        installDependencies:
+                          description: Whether to install the dependencies in the source's `requirements.txt`, `pyproject.toml` or `package.json` before the handler is loaded. Defaults to false in a Run, and to true in a Function.
+                          type: boolean
+                        installTimeout:
+                          description: Maximum duration of the installation of dependencies. Defaults to 10m.
+                          type: string
+                          pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                          maxLength: 32
                         idleTimeoutSeconds:
                           description: Number of seconds without a call after which the Run ends.
                           type: integer
@@ -880,6 +913,7 @@ spec:
                           - Timeout
                           - SourceFailed
                           - StartFailed
+                          - InstallFailed
                           - ExitNonZero
                           - OutOfMemory
                           - PodOutOfMemory
