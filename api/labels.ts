@@ -13,6 +13,10 @@ export const labels = {
   keepsLogs: "kruntimes.io/keeps-logs",
   /** Set to `Pod` on a single-use Pod that serves one Run with `isolation: Pod`, and on its ReplicaSet. */
   isolation: "kruntimes.io/isolation",
+  /** On a replica or a revision of a Function, the name of the Function. */
+  function: "kruntimes.io/function",
+  /** On a replica or a revision of a Function, the hash of its template. */
+  functionRevision: "kruntimes.io/function-revision",
   workflow: "workflows.kruntimes.io/workflow",
   workflowRun: "workflows.kruntimes.io/workflow-run",
   workflowRunUID: "workflows.kruntimes.io/workflow-run-uid",
@@ -36,7 +40,7 @@ export const annotations = {
   creator: "workflows.kruntimes.io/creator",
   /** On a WorkflowRun, the full name of the user who created the most recently applied WorkflowAction. */
   actor: "workflows.kruntimes.io/actor",
-  /** On a Run or WorkflowRun, the name of the user whose share of a Runtime it uses. Admission sets and protects it. */
+  /** On a Run, Function or WorkflowRun, the user whose share of a Runtime it uses. Admission sets and protects it. */
   submitter: "kruntimes.io/submitter",
   /** On a Run, the group that it belongs to within its submitter's share. Only the controller may set it. */
   shareGroup: "kruntimes.io/share-group",

@@ -1,3 +1,4 @@
+import type { FunctionResource } from "./kinds/function.ts";
 import type { PersistentWorkspace } from "./kinds/persistent-workspace.ts";
 import type { Run } from "./kinds/run.ts";
 import type { Runtime } from "./kinds/runtime.ts";
@@ -29,6 +30,7 @@ const own = <T extends KubeObject>(kind: string, plural: string): OwnResource<T>
 export const runs = own<Run>("Run", "runs");
 export const runtimes = own<Runtime>("Runtime", "runtimes");
 export const persistentWorkspaces = own<PersistentWorkspace>("PersistentWorkspace", "persistentworkspaces");
+export const functions = own<FunctionResource>("Function", "functions");
 export const workflows = own<Workflow>("Workflow", "workflows");
 export const actions = own<Action>("Action", "actions");
 export const workflowRuns = own<WorkflowRun>("WorkflowRun", "workflowruns");
@@ -41,6 +43,7 @@ export const ownResources: readonly OwnResource<KubeObject>[] = [
   actions,
   workflows,
   runs,
+  functions,
   workflowRuns,
   workflowActions,
 ];

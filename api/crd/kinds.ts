@@ -1,4 +1,5 @@
 import type { TSchema } from "@sinclair/typebox";
+import { FunctionSpec, FunctionStatus } from "../kinds/function.ts";
 import { PersistentWorkspaceSpec, PersistentWorkspaceStatus } from "../kinds/persistent-workspace.ts";
 import { RunSpec, RunStatus } from "../kinds/run.ts";
 import { RuntimeSpec, RuntimeStatus } from "../kinds/runtime.ts";
@@ -9,6 +10,7 @@ import type { KubeObject } from "../meta.ts";
 import { maxLabelLength, maxRuntimeName } from "../names.ts";
 import {
   actions,
+  functions,
   type OwnResource,
   persistentWorkspaces,
   runs,
@@ -131,6 +133,39 @@ const runtime: KindEntry = {
   scale: true,
 };
 
+const functionKind: KindEntry = {
+  resource: functions,
+  shortNames: ["fn"],
+  description: "A Function keeps replicas of a function Run ready, and rolls out new code without failing calls.",
+  spec: FunctionSpec,
+  status: FunctionStatus,
+  columns: [
+    text("Runtime", ".spec.template.spec.runtime", "Runtime that executes the replicas."),
+    phase,
+    count("Ready", ".status.readyReplicas", "Number of replicas that accept calls."),
+    count("Up-to-date", ".status.updatedReplicas", "Number of replicas of the latest revision that accept calls."),
+    count("Desired", ".status.desiredReplicas", "Desired number of replicas."),
+    count("Revision", ".status.revision", "Number of the latest revision."),
+    reason,
+    age,
+    wide(text("Handler", ".spec.template.spec.mode.function.handler", "Function that is called.")),
+    wide(text("Message", ".status.message", "Human-readable details about the current state.")),
+  ],
+  selectable: [],
+  conditions: {
+    Ready:
+      "The latest revision has the desired number of ready replicas, and no older revision accepts calls. If False, the reason explains why.",
+    Available: "A replica of any revision accepts calls, or the Function is idle and the next call starts a replica.",
+    Degraded: "Replicas are failing or cannot be created. The message contains the cause.",
+  },
+  name: {
+    maxLength: maxLabelLength,
+    pattern: patterns.label,
+    why: "the name is used as a label value on the replicas",
+  },
+  scale: true,
+};
+
 const persistentWorkspace: KindEntry = {
   resource: persistentWorkspaces,
   shortNames: ["pw"],
@@ -248,6 +283,7 @@ const workflowAction: KindEntry = {
 export const kinds = {
   Run: run,
   Runtime: runtime,
+  Function: functionKind,
   PersistentWorkspace: persistentWorkspace,
   Workflow: workflow,
   Action: action,
