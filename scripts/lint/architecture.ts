@@ -133,6 +133,7 @@ export const adapters: readonly string[] = [
   "console/server/sockets.ts",
   "console/server/trusting-fetch.ts",
   "console/web/browser/",
+  "sdk/typescript/functions/code-files.ts",
   "sdk/typescript/gateway/gateway.ts",
   "sdk/typescript/gateway/system-cas.ts",
   "extension-api/server/https-server.ts",
