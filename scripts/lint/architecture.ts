@@ -47,6 +47,9 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
 /** Additional layers that some files may import, mostly where `krt` starts a server in its own process. */
 const hosts: Readonly<Record<string, readonly string[]>> = {
   "kube/testing/": ["tls"],
+  // Calls through the API server use the gateway's router and permission check.
+  "extension-api/functions/": ["gateway"],
+  "extension-api/server/main.ts": ["gateway"],
   // GitHub's parser does not export its schema.
   "workflows/github/file/github-parser.ts": ["node_modules"],
   "cli/local/": ["local"],
