@@ -43,10 +43,10 @@ export class AttemptService {
     try {
       return (await this.#host.open()) ? { type: "STARTED" } : { type: "FENCED" };
     } catch (error) {
-      const message = loadFailure(error);
-      if (message === undefined) throw error;
-      this.#host.close(message);
-      return { type: "FAILED", reason: "StartFailed", message };
+      const failure = loadFailure(error);
+      if (failure === undefined) throw error;
+      this.#host.close(failure.message);
+      return { type: "FAILED", ...failure };
     }
   }
 

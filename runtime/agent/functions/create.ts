@@ -1,6 +1,8 @@
 import { parseDuration } from "#api/duration.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { wholeNumber } from "#api/quantity.ts";
+import type { RunFailureReason } from "#api/reasons.ts";
+import { isTree } from "#api/source.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { sourceDirectory } from "#runtime/agent/attempts/prepare.ts";
 import type { AgentDeps } from "#runtime/agent/deps.ts";
@@ -8,6 +10,7 @@ import type { Service } from "#runtime/agent/services/service.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
+import { InstallFailedError } from "../dependencies/plan.ts";
 import { CallFailedError } from "./call.ts";
 import { FunctionService } from "./function.ts";
 import { HandlerNotFoundError } from "./handler.ts";
@@ -16,6 +19,7 @@ import { HandlerNotFoundError } from "./handler.ts";
 export const maxAnswerBytes = 1024 * 1024;
 const defaultParallelism = 4;
 const defaultQueueSize = 64;
+const defaultInstallMs = 600_000;
 const defaultCallMs = 30_000;
 
 type FunctionMode = NonNullable<NonNullable<Run["spec"]["mode"]>["function"]>;
@@ -38,6 +42,12 @@ export function createFunction(
   if (workers === undefined) throw new Error("this Pod's agent does not serve functions; restart the Pod");
   const { script: _, ...started } = base;
   const maxMemoryBytes = mode.workerMemory === undefined ? undefined : wholeNumber(mode.workerMemory);
+  const { source, env, artifactInputs } = run.spec;
+  const install = {
+    timeoutMs: parseDuration(mode.installTimeout) ?? defaultInstallMs,
+    // Pods with different images may share a volume. The Run's name and its directories do not affect the result.
+    identity: { pod: deps.self.podUid, source, env, artifactInputs },
+  };
   return new FunctionService({
     clock,
     random,
@@ -53,6 +63,7 @@ export function createFunction(
     directory: sourceDirectory(run.spec, layout),
     handler: mode.handler,
     maxAnswerBytes,
+    ...(mode.installDependencies && isTree(source) && { install }),
     settings: {
       parallelism: mode.parallelism ?? defaultParallelism,
       queueSize: mode.queueSize ?? defaultQueueSize,
@@ -69,8 +80,9 @@ export const functionOf = (service: Service | undefined): FunctionService | unde
   service instanceof FunctionService ? service : undefined;
 
 /** Returns why a handler could not be loaded, if the error is a load failure. */
-export function loadFailure(error: unknown): string | undefined {
-  if (error instanceof HandlerNotFoundError) return error.message;
+export function loadFailure(error: unknown): { reason: RunFailureReason; message: string } | undefined {
+  if (error instanceof InstallFailedError) return { reason: "InstallFailed", message: error.message };
+  if (error instanceof HandlerNotFoundError) return { reason: "StartFailed", message: error.message };
   if (!(error instanceof CallFailedError)) return undefined;
-  return error.trace ? `${error.message}\n${error.trace}` : error.message;
+  return { reason: "StartFailed", message: error.trace ? `${error.message}\n${error.trace}` : error.message };
 }

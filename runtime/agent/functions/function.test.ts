@@ -67,5 +67,8 @@ test.each([
   [{ "app.sh": "other() { :; }" }, "the handler cannot be loaded"],
 ])("fails to open with the files %j", async (sources, why) => {
   const { service } = await functionOf(sources);
-  expect(await service.open().catch(loadFailure)).toContain(why);
+  expect(await service.open().catch(loadFailure)).toEqual({
+    reason: "StartFailed",
+    message: expect.stringContaining(why),
+  });
 });

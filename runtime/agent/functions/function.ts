@@ -3,6 +3,8 @@ import type { Logger } from "#kube/ports.ts";
 import { failure, type MessageSocket } from "#kube/transport.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
+import { type InstallSettings, installDependencies } from "../dependencies/install.ts";
+import { InstallFailedError } from "../dependencies/plan.ts";
 import type { FunctionAnswer, FunctionCall } from "./call.ts";
 import { findHandler, type Handler } from "./handler.ts";
 import { type PoolSettings, WorkerPool } from "./pool.ts";
@@ -17,6 +19,8 @@ export interface FunctionDeps extends Omit<StarterDeps, "signal"> {
   /** `module.function` */
   readonly handler: string;
   readonly settings: PoolSettings;
+  /** Absent if no dependencies are installed. */
+  readonly install?: InstallSettings;
   /** Called whenever `busy` changes. */
   readonly changed: () => void;
 }
@@ -25,6 +29,7 @@ export interface FunctionDeps extends Omit<StarterDeps, "signal"> {
 export class FunctionService implements Service {
   readonly #deps: FunctionDeps;
   readonly #life = new AbortController();
+  readonly #closed = new AbortController();
   readonly #starter: WorkerStarter;
   readonly #pool: WorkerPool;
   #handler: Handler | undefined;
@@ -52,11 +57,20 @@ export class FunctionService implements Service {
     return 0;
   }
 
-  /** @throws CallFailedError or HandlerNotFoundError when the handler cannot be loaded */
+  /** @throws CallFailedError, HandlerNotFoundError or InstallFailedError when the handler cannot be loaded */
   async open(): Promise<void> {
-    const { files, directory, handler } = this.#deps;
-    this.#handler = await findHandler(files, directory, handler);
-    await this.#starter.prepare(this.#handler);
+    const { clock, files, directory, handler, install, base } = this.#deps;
+    const found = await findHandler(files, directory, handler);
+    await this.#starter.prepare(found);
+    const context = {
+      clock,
+      files,
+      directory,
+      starter: this.#starter,
+      runUid: base.runUid,
+      signal: this.#closed.signal,
+    };
+    this.#handler = install === undefined ? found : await installDependencies(found, { ...install, ...context });
     await this.#pool.open();
   }
 
@@ -68,6 +82,7 @@ export class FunctionService implements Service {
 
   close(reason: string): void {
     this.#isEnding = true;
+    this.#closed.abort(new InstallFailedError(reason));
     this.#pool.close(reason);
     void this.#end();
   }

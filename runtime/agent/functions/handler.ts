@@ -8,6 +8,8 @@ export interface Handler {
   readonly interpreter: readonly string[];
   /** What the program needs to find the handler, after its socket if it has one. */
   readonly args: readonly string[];
+  /** The directory with the commands of the handler's dependencies. */
+  readonly pathPrefix?: string;
 }
 
 /** The handler does not exist, or is ambiguous. */

@@ -7,8 +7,10 @@ import {
   ExecutionNotFoundError,
   type ExecutorClient,
   ExecutorUnavailableError,
+  type OutputStream,
 } from "#runtime/executor-client.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
+import { Tail } from "#runtime/logs/tail.ts";
 import { CallFailedError } from "./call.ts";
 import { workerPrograms } from "./gen/programs.gen.ts";
 import type { Handler } from "./handler.ts";
@@ -34,6 +36,17 @@ export interface StarterDeps {
   readonly maxAnswerBytes: number;
   readonly signal: AbortSignal;
 }
+
+/** How a command of {@link WorkerStarter.run} ended. */
+export interface CommandResult {
+  readonly isSuccess: boolean;
+  /** For example `exit code 1`. */
+  readonly how: string;
+  /** The end of its output, with the values of Secrets masked. */
+  readonly output: string;
+}
+
+const commandTailBytes = 2048;
 
 /** How long a worker has to exit after its connection closes. */
 const endGraceMs = 1000;
@@ -70,6 +83,32 @@ export class WorkerStarter {
         ? await this.#shell(handler, operation)
         : await this.#connected(handler, operation);
     return { worker, end };
+  }
+
+  /** Runs a command with the workers' environment, and logs its output. Aborting the signal kills the command. */
+  async run(args: readonly string[], workingDir: string, signal: AbortSignal): Promise<CommandResult> {
+    const { executor, base, random, log } = this.#deps;
+    const operation = `command-${random.uuid()}`;
+    const tail = new Tail(commandTailBytes);
+    const maskers = { stdout: log.createMasker(), stderr: log.createMasker() };
+    const kill = () => void this.#end(operation).catch(() => {}); // the attempt's end also kills it
+    await this.#patiently(() => executor.execute({ ...base, operation, workingDir, args }));
+    signal.addEventListener("abort", kill);
+    try {
+      if (signal.aborted) kill();
+      const exit = await this.#follow(operation, undefined, (stream, bytes) => tail.push(maskers[stream].push(bytes)));
+      for (const masker of Object.values(maskers)) tail.push(masker.end());
+      return { isSuccess: exit?.exitCode === 0, how: wordsOf(exit), output: tail.text() };
+    } finally {
+      signal.removeEventListener("abort", kill);
+      await this.#end(operation);
+    }
+  }
+
+  /** Writes a line to the function's log. */
+  note(line: string): Promise<void> {
+    const { log, clock } = this.#deps;
+    return new WorkerOutput(log, this.#offset).write("stderr", Buffer.from(`${line}\n`), clock.now());
   }
 
   /** Resolves when everything that the workers have printed is in the log. */
@@ -127,7 +166,7 @@ export class WorkerStarter {
   }
 
   async #execute(
-    { program, interpreter }: Handler,
+    { program, interpreter, pathPrefix }: Handler,
     operation: string,
     args: readonly string[],
     platformEnv: Readonly<Record<string, string>>,
@@ -142,6 +181,7 @@ export class WorkerStarter {
       args,
       platformEnv: { ...base.platformEnv, ...platformEnv },
       ...(input && { input }),
+      ...(pathPrefix !== undefined && { pathPrefix }),
     };
     await this.#patiently(() => executor.execute(request));
   }
@@ -149,8 +189,13 @@ export class WorkerStarter {
   /**
    * Logs a worker's output until it exits.
    * @param answers receives the standard output instead of the log
+   * @param copy receives the output in addition to the log
    */
-  #follow(operation: string, answers?: (bytes: Uint8Array) => void): Promise<ExecutionExit | undefined> {
+  #follow(
+    operation: string,
+    answers?: (bytes: Uint8Array) => void,
+    copy?: (stream: OutputStream, bytes: Uint8Array) => void,
+  ): Promise<ExecutionExit | undefined> {
     const { executor, base, log, signal } = this.#deps;
     const output = new WorkerOutput(log, this.#offset);
     let seen = 0;
@@ -163,6 +208,7 @@ export class WorkerStarter {
           if (event.seq <= seen) return;
           if (event.kind === "exited") exit = event.exit;
           else if (event.kind === "output") {
+            copy?.(event.stream, event.bytes);
             if (answers !== undefined && event.stream === "stdout") answers(event.bytes);
             else await output.write(event.stream, event.bytes, event.time);
           }
