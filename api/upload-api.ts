@@ -31,6 +31,9 @@ export const uploadPath = (namespace: string, runtime: string): string =>
 /** The path to which an {@link UploadRequest} is posted on the gateway. */
 export const gatewayUploadPath = (namespace: string, runtime: string): string => `/v1/${path(namespace, runtime)}`;
 
+/** The path to which the run-extension-api passes an {@link UploadRequest} on an agent. */
+export const agentUploadPath = "/uploads";
+
 export const UploadRef = Type.Object(
   {
     digest: Type.String({

@@ -73,12 +73,17 @@ const pairsOf = (labels: Readonly<Record<string, string>> = {}): string =>
     .map(([key, value]) => `${key}=${value}`)
     .join(", ");
 
-function sourceOf({ spec: { source, mode } }: Run): string | undefined {
+export function sourceOf({ spec: { source, mode } }: Pick<Run, "spec">): string | undefined {
   const args = (mode?.task?.args ?? [])
     .map((word) => (/^[\w./:=@%+-]+$/.test(word) ? word : JSON.stringify(word)))
     .join(" ");
   if (source?.repoURL !== undefined)
     return [source.repoURL, source.commitSHA, mode?.task?.entrypoint, args].filter(Boolean).join(" ");
+  const folderBytes = source?.upload?.sizeBytes ?? (source?.archive && Buffer.byteLength(source.archive, "base64"));
+  if (folderBytes) {
+    const folder = `${source?.upload ? "uploaded " : ""}folder of ${folderBytes} bytes compressed`;
+    return [folder, mode?.task?.entrypoint, args].filter(Boolean).join(" ");
+  }
   if (source?.inline === undefined) return args === "" ? undefined : `command ${printable(args)}`;
   const lines = source.inline.trimEnd().split("\n").length;
   return `script of ${lines} line${lines === 1 ? "" : "s"}${args === "" ? "" : ` with ${printable(args)}`}`;
@@ -98,7 +103,7 @@ function attemptLines(attempts: NonNullable<NonNullable<Run["status"]>["attempts
   );
 }
 
-function eventLines(events: readonly Event[], now: number): string[] {
+export function eventLines(events: readonly Event[], now: number): string[] {
   if (events.length === 0) return [];
   const last = (event: Event) => event.series?.lastObservedTime ?? event.eventTime ?? event.metadata.creationTimestamp;
   const ordered = events.toSorted((a, b) => Date.parse(last(a)) - Date.parse(last(b)));

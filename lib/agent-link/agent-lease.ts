@@ -25,7 +25,7 @@ export async function keepEndpointPublished(
     const waitMs = await publishEndpoint(client, pod, endpoint).then(
       () => checkMs,
       (error: unknown) => {
-        logger.warn("could not publish the address for stored logs; retrying", { error });
+        logger.warn("could not publish the address for stored logs and uploads; retrying", { error });
         return retryMs;
       },
     );

@@ -12,6 +12,8 @@ export function countedStore(store: Store, errors: StoreErrors): Store {
     });
   return {
     driver: store.driver,
+    owner: store.owner,
+    locate: (target) => store.locate(target),
     put: (...args) => counted("put", store.put(...args)),
     open: (ref) => counted("open", store.open(ref)),
     stat: (ref) => counted("open", store.stat(ref)),

@@ -3,6 +3,9 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 /** Durable storage for the artifacts of Runs, shared by the Pods that may exchange them. One contract, several drivers. */
 export interface ArtifactStore {
   readonly driver: ArtifactRef["driver"];
+  readonly owner: StoreOwner;
+  /** Returns the location that {@link put} uses for an artifact, whether or not it exists. */
+  locate(target: ArtifactTarget): ArtifactLocator;
   /**
    * Stores an artifact under its Run and name, atomically replacing any existing artifact. Exceeding `maxBytes` is an {@link
    * ArtifactInvalidError}. Errors from the source pass through unchanged. The source must not modify a chunk after yielding it.

@@ -40,3 +40,8 @@ export async function* abortable(
     if (!done) iterator.return?.().catch(() => {});
   }
 }
+
+/** A stream of one chunk. */
+export async function* only(chunk: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield chunk;
+}

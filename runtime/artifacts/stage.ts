@@ -116,10 +116,10 @@ async function stageOne(
 }
 
 /** Downloads a reference into a new file, and verifies the data against the reference. */
-async function receive(
+export async function receive(
   files: Files,
   store: ArtifactStore,
-  ref: ArtifactRef,
+  ref: Omit<ArtifactRef, "name" | "type">,
   into: string,
   signal: AbortSignal | undefined,
 ): Promise<void> {

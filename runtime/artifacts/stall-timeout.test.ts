@@ -17,6 +17,8 @@ function make(change: Partial<ArtifactStore> = {}) {
     driver: memory.driver,
     put: (...args) => memory.put(...args),
     open: (ref) => memory.open(ref),
+    owner: memory.owner,
+    locate: (target) => memory.locate(target),
     stat: (ref) => memory.stat(ref),
     list: () => memory.list(),
     delete: (uid) => memory.delete(uid),

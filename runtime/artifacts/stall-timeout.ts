@@ -68,6 +68,8 @@ export function withStallTimeout(store: ArtifactStore, { clock, signal, stallMs,
 
   return {
     driver: store.driver,
+    owner: store.owner,
+    locate: (target) => store.locate(target),
     put: (target, bytes, options) =>
       untilStalled((progress) => store.put(target, watched(bytes, progress), { ...options, signal })),
     open: async (ref) =>

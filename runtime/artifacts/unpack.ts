@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { checkRelativePath } from "#api/paths.ts";
+import { checkRelativePath, withoutDotPrefix } from "#api/paths.ts";
 import type { Files } from "#files/port.ts";
 import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
 import { readTarGz, type TarEntry } from "#runtime/artifacts/read-tar.ts";
@@ -14,6 +14,7 @@ const directoryMode = 0o750;
 /**
  * Unpacks a tar.gz into `directory`, which must exist and be empty. After an error, the caller removes its contents.
  *
+ * @param options `allowsDotPrefix` accepts the paths that `tar -c .` writes, for archives that users create
  * @throws ArtifactInvalidError for an unsafe, damaged or oversized archive.
  */
 export async function unpackTarGz(
@@ -21,9 +22,12 @@ export async function unpackTarGz(
   bytes: AsyncIterable<Uint8Array>,
   directory: string,
   limits: TreeLimits,
+  { allowsDotPrefix = false } = {},
 ): Promise<void> {
   const guard = new Guard(limits);
-  await readTarGz(bytes, async (entry, content) => {
+  await readTarGz(bytes, async (found, content) => {
+    if (allowsDotPrefix && found.type === "Directory" && found.path === ".") return guard.admitRoot();
+    const entry = allowsDotPrefix ? { ...found, path: withoutDotPrefix(found.path) } : found;
     guard.admit(entry);
     const path = `${directory}/${entry.path}`;
     if (entry.type === "Directory") {
@@ -60,6 +64,11 @@ class Guard {
 
   constructor(limits: TreeLimits) {
     this.#limits = limits;
+  }
+
+  admitRoot(): void {
+    if (this.#seen.has(".")) throw new ArtifactInvalidError('the archive contains "." twice');
+    this.#seen.add(".");
   }
 
   admit({ path, type, linkPath, sizeBytes }: TarEntry): void {

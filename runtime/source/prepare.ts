@@ -54,10 +54,7 @@ export async function fetchGitSource(
   { url, ref, credentials, entrypoint = "script" }: GitSource,
   signal?: AbortSignal,
 ): Promise<GitResult & { readonly script?: string }> {
-  const violation = entrypoint === false ? undefined : checkRelativePath(withoutDotPrefix(entrypoint));
-  if (violation !== undefined) {
-    throw new SourceFailedError(`mode.task.entrypoint: ${violation.message}; ${violation.advice}`);
-  }
+  if (entrypoint !== false) checkEntrypoint(entrypoint);
   const directory = layout.workspace === undefined ? layout.workingDirectory : layout.source;
   await files.makeDirectory(directory);
   const result = await git.fetch(
@@ -77,6 +74,24 @@ export async function fetchGitSource(
     );
   }
   return { ...result, script };
+}
+
+/**
+ * Returns the absolute path of a task's script in an unpacked folder.
+ * @throws SourceFailedError if the folder does not contain it
+ */
+export async function findEntrypoint(files: Files, directory: string, entrypoint = "script"): Promise<string> {
+  checkEntrypoint(entrypoint);
+  const script = `${directory}/${withoutDotPrefix(entrypoint)}`;
+  if (await present(files, script)) return script;
+  throw new SourceFailedError(`the folder has no file "${entrypoint}"; set mode.task.entrypoint`);
+}
+
+function checkEntrypoint(entrypoint: string): void {
+  const violation = checkRelativePath(withoutDotPrefix(entrypoint));
+  if (violation !== undefined) {
+    throw new SourceFailedError(`mode.task.entrypoint: ${violation.message}; ${violation.advice}`);
+  }
 }
 
 /** Reports whether a path exists. Symlinks are not resolved, which is left to the program that follows them. */

@@ -105,6 +105,8 @@ test.each(Object.entries(skews))(
         },
         put: (target, content, options) => store.put(target, content, options),
         open: (ref) => store.open(ref),
+        owner: store.owner,
+        locate: (target) => store.locate(target),
         stat: (ref) => store.stat(ref),
         delete: (runUid) => store.delete(runUid),
       };

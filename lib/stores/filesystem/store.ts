@@ -39,10 +39,12 @@ export function createFilesystemStore(options: FilesystemStoreOptions): Store {
 
 class FilesystemStore implements Store {
   readonly driver = "Filesystem" as const;
+  readonly owner: StoreOwner;
   readonly #options: FilesystemStoreOptions;
   readonly #files: Files;
 
   constructor(options: FilesystemStoreOptions) {
+    this.owner = options.owner;
     this.#options = options;
     this.#files = options.files;
   }
@@ -59,6 +61,15 @@ class FilesystemStore implements Store {
         await this.#files.remove(this.#path(logsPath(runUid)));
       }),
   };
+
+  locate(target: ArtifactTarget): ArtifactLocator {
+    return { driver: this.driver, location: this.#locationOf(artifactPath(target)) };
+  }
+
+  #locationOf(path: string): ArtifactLocator["location"] {
+    const { volumeClaimName } = this.#options;
+    return { filesystem: { path, ...(volumeClaimName && { volumeClaimName }) } };
+  }
 
   async put(target: ArtifactTarget, bytes: AsyncIterable<Uint8Array>, options: PutOptions): Promise<StoredArtifact> {
     return this.#put(target.runUid, artifactPath(target), bytes, options);
@@ -88,8 +99,7 @@ class FilesystemStore implements Store {
         await this.#files.syncDirectory(directory);
         await this.#files.syncDirectory(run);
       });
-      const { volumeClaimName } = this.#options;
-      return { location: { filesystem: { path, ...(volumeClaimName && { volumeClaimName }) } }, ...result() };
+      return { location: this.#locationOf(path), ...result() };
     } catch (error) {
       await this.#files.remove(temporary).catch(() => {}); // the first error is the one to report
       throw error;

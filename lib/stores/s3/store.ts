@@ -26,6 +26,7 @@ function runOf(path: string): string | undefined {
 /** A {@link Store} in a bucket, with the paths of the filesystem store as keys. */
 export function createS3Store({ owner, ...options }: ClientOptions & { readonly owner: StoreOwner }): Store {
   const bucket = new Bucket(options);
+  const locationOf = (path: string) => ({ s3: { bucket: bucket.name, key: bucket.prefix + path } });
 
   /** Returns undefined if the Run has no owner marker. */
   async function belongsToStore(runUid: string): Promise<boolean | undefined> {
@@ -59,7 +60,7 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
     }
     const source = measure(path, bytes, limits);
     await bucket.put(path, source, limits.signal);
-    return { location: { s3: { bucket: bucket.name, key: bucket.prefix + path } }, ...source.result() };
+    return { location: locationOf(path), ...source.result() };
   }
 
   async function open(runUid: string, path: string): Promise<OpenedArtifact> {
@@ -114,6 +115,8 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
 
   return {
     driver: "S3",
+    owner,
+    locate: (target) => ({ driver: "S3", location: locationOf(artifactPath(target)) }),
     put: async (target, bytes, limits) => put(target.runUid, artifactPath(target), bytes, limits),
     open: openArtifact,
     stat: (ref) =>

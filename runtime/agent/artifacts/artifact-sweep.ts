@@ -1,11 +1,12 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { runs, workflowRuns } from "#api/resources.ts";
+import { functions, runs, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import type { Client, ListOptions, ResourceType } from "#kube/resource.ts";
 import { runUidOf } from "#stores/location.ts";
 import type { ArtifactStore } from "#stores/port.ts";
+import { isUploadEntry, uploadTarget } from "#stores/uploads.ts";
 
 export interface SweepDeps {
   readonly client: Client;
@@ -19,7 +20,8 @@ export interface SweepDeps {
 const pageSize = 500;
 
 /**
- * Removes the artifacts of deleted Runs that no existing WorkflowRun and no unfinished Run references. It considers only
+ * Removes the artifacts of deleted Runs that no existing WorkflowRun and no unfinished Run references, and the uploads that no Run
+ * and no revision of a Function references. It considers only
  * artifacts whose owner marker names this cluster and namespace, and skips those stored in the last `minAgeMs`. Any read error
  * ends the sweep before anything is removed.
  *
@@ -33,6 +35,7 @@ export async function sweepArtifacts(deps: SweepDeps, minAgeMs: number, signal: 
     if (clock.now() - modifiedAt >= minAgeMs) unclaimed.add(runUid);
   }
   if (unclaimed.size > 0) await keepReferenced(deps, unclaimed, signal);
+  if ([...unclaimed].some(isUploadEntry)) await keepUploads(deps, unclaimed, minAgeMs, signal);
   const removed: string[] = [];
   for (const runUid of unclaimed) {
     signal.throwIfAborted();
@@ -53,7 +56,7 @@ export async function sweepArtifacts(deps: SweepDeps, minAgeMs: number, signal: 
  * records its result. They are written to the new holder before the old holder is deleted. So a reference that was in no
  * WorkflowRun before the Runs were listed, and in no listed Run, is either in a WorkflowRun afterwards or does not exist.
  */
-async function keepReferenced({ client, namespace }: SweepDeps, unclaimed: Set<string>, signal: AbortSignal) {
+async function keepReferenced({ client, namespace, store }: SweepDeps, unclaimed: Set<string>, signal: AbortSignal) {
   const keep = (refs: Iterable<Pick<ArtifactRef, "location">>) => {
     for (const ref of refs) unclaimed.delete(runUidOf(ref) ?? "");
   };
@@ -67,9 +70,25 @@ async function keepReferenced({ client, namespace }: SweepDeps, unclaimed: Set<s
   await keepRecorded();
   for await (const { metadata, spec, status } of pages(client, runs, options)) {
     unclaimed.delete(metadata.uid);
+    if (spec.source?.upload !== undefined) unclaimed.delete(uploadTarget(store, spec.source.upload.digest).runUid);
     if (!isTerminal(status?.phase)) keep((spec.artifactInputs ?? []).map(({ ref }) => ref));
   }
   await keepRecorded();
+}
+
+/** Removes from `unclaimed` the uploads that Functions refer to, and the uploads that a client has reused during the scan. */
+async function keepUploads(deps: SweepDeps, unclaimed: Set<string>, minAgeMs: number, signal: AbortSignal) {
+  const { client, clock, namespace, store } = deps;
+  for await (const { spec, status } of pages(client, functions, { namespace, signal })) {
+    const digests = [
+      spec.template.spec.source?.upload?.digest,
+      ...(status?.revisions ?? []).map(({ upload }) => upload),
+    ];
+    for (const digest of digests) if (digest !== undefined) unclaimed.delete(uploadTarget(store, digest).runUid);
+  }
+  for await (const { runUid, modifiedAt } of store.list()) {
+    if (isUploadEntry(runUid) && clock.now() - modifiedAt < minAgeMs) unclaimed.delete(runUid);
+  }
 }
 
 /** Yields all objects from one consistent snapshot. */

@@ -17,6 +17,18 @@ import { ArtifactInvalidError, type ArtifactStore, isRetryable, StoreUnavailable
 import { type AgentDeps, type AttemptDeps, storeTimeoutMs } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
 
+/** Runs a download when the Pod has a slot for it. If the store is down, it retries until the Run times out. */
+export function withStore(
+  { deps, pools }: AttemptDeps,
+  run: Run,
+  signal: AbortSignal,
+  download: (store: ArtifactStore | undefined) => Promise<void>,
+): Promise<void> {
+  return whileStoreIsDown(deps, run, signal, () =>
+    pools.transfer.run((hold) => download(stallGuarded(deps, run, signal, hold)), signal),
+  );
+}
+
 /** Stages the Run's artifact inputs. If the store is down, it retries until the Run times out. */
 export async function stage(
   { deps, pools }: AttemptDeps,
@@ -28,9 +40,7 @@ export async function stage(
   if (inputs.length === 0) return { type: "STAGED" };
   const request = { inputs, layout, owner: stagingOwner(run), limits: deps.artifactLimits.tree, signal };
   try {
-    await whileStoreIsDown(deps, run, signal, () =>
-      pools.transfer.run((hold) => stageInputs(deps.files, stallGuarded(deps, run, signal, hold), request), signal),
-    );
+    await withStore({ deps, pools }, run, signal, (store) => stageInputs(deps.files, store, request));
     return { type: "STAGED" };
   } catch (error) {
     signal.throwIfAborted();

@@ -4,6 +4,8 @@ import type { Run } from "#api/kinds/run.ts";
 import { withoutDotPrefix } from "#api/paths.ts";
 import type { RunFailureReason } from "#api/reasons.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
+import { modeOf } from "#api/runs.ts";
+import { isTree } from "#api/source.ts";
 import { type RunLayout, runLayout, type WorkspaceLayout } from "#files/layout.ts";
 import { prepareRun } from "#files/runs.ts";
 import { prepareWorkspace, WorkspaceLostError } from "#files/workspaces.ts";
@@ -14,9 +16,12 @@ import { SharedFileError, type SharedVariables, sharedVariables } from "#runtime
 import { type ProgramEnvironment, programEnvironment } from "#runtime/references/environment.ts";
 import { Lookup } from "#runtime/references/lookup.ts";
 import { MissingReferenceError } from "#runtime/references/port.ts";
+import { unpackInlineArchive, unpackUpload } from "#runtime/source/archive.ts";
 import { gitCredentials } from "#runtime/source/credentials.ts";
 import { SourceFailedError } from "#runtime/source/port.ts";
-import { fetchGitSource, writeInlineSource } from "#runtime/source/prepare.ts";
+import { fetchGitSource, findEntrypoint, writeInlineSource } from "#runtime/source/prepare.ts";
+import { StoreUnavailableError } from "#stores/port.ts";
+import { withStore } from "../artifacts/transfer.ts";
 import type { AgentDeps, AttemptDeps } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
 import type { Workspaces } from "../storage/workspaces.ts";
@@ -29,9 +34,9 @@ export function layoutOf(deps: AgentDeps, run: Run, attempt: number): RunLayout 
   return runLayout(deps.files.root, { runUid, attempt, ...(workspace === undefined ? {} : { workspace }) });
 }
 
-/** A function's source is in its working directory, except that a Git clone is kept separate from the files of a workspace. */
+/** A function's source is in its working directory, except that a clone or folder is kept separate from the files of a workspace. */
 export const sourceDirectory = ({ source }: Run["spec"], layout: RunLayout): string =>
-  source?.repoURL !== undefined && layout.workspace !== undefined ? layout.source : layout.workingDirectory;
+  isTree(source) && layout.workspace !== undefined ? layout.source : layout.workingDirectory;
 
 /** The result of the preparation, and the inputs for starting the program. */
 export interface Prepared {
@@ -43,7 +48,7 @@ export interface Prepared {
   readonly shared?: SharedVariables;
 }
 
-/** Reads the Run's Secrets and ConfigMaps, creates the attempt's directories, and writes or clones the source. */
+/** Reads the Run's Secrets and ConfigMaps, creates the attempt's directories, and writes, unpacks or clones the source. */
 export async function prepare(
   { deps, pools, workspaces }: AttemptDeps & { readonly workspaces: Workspaces },
   run: Run,
@@ -80,6 +85,7 @@ export async function prepare(
     if (error instanceof WorkspaceLostError) return failed("WorkspaceLost");
     if (error instanceof SharedFileError) return failed("StartFailed");
     if (error instanceof SourceFailedError) return failed("SourceFailed");
+    if (error instanceof StoreUnavailableError) return failed("SourceFailed", `source.upload: ${message}`);
     return failed("StartFailed", `could not create the Run's directories: ${message}`);
   }
 }
@@ -118,12 +124,13 @@ async function findWorkspace(
 }
 
 async function writeSource(
-  { deps: { files, git }, pools }: AttemptDeps,
+  { deps, pools }: AttemptDeps,
   lookup: Lookup,
   run: Run,
   layout: RunLayout,
   signal: AbortSignal,
 ): Promise<string | undefined> {
+  const { files, git } = deps;
   const { source, mode } = run.spec;
   if (source?.inline !== undefined) {
     // A function's source is written to the directory in which its handler looks for other modules and files.
@@ -133,7 +140,7 @@ async function writeSource(
         : `${sourceDirectory(run.spec, layout)}/${withoutDotPrefix(source.inlinePath)}`;
     return writeInlineSource(files, layout, source.inline, path);
   }
-  if (source?.repoURL === undefined) return undefined;
+  if (source?.repoURL === undefined) return writeFolder({ deps, pools }, run, layout, signal);
   const secret = source.credentialsSecretName;
   const request = {
     url: source.repoURL,
@@ -146,4 +153,24 @@ async function writeSource(
   };
   const { script } = await pools.clone.run(() => fetchGitSource(files, git, layout, request, signal), signal);
   return script;
+}
+
+async function writeFolder(
+  context: AttemptDeps,
+  run: Run,
+  layout: RunLayout,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { files } = context.deps;
+  const { source: { archive, upload } = {}, mode } = run.spec;
+  const directory = sourceDirectory(run.spec, layout);
+  if (archive !== undefined) {
+    await context.pools.transfer.run(() => unpackInlineArchive(files, archive, directory, signal), signal);
+  } else if (upload !== undefined) {
+    const paths = { directory, scratch: layout.attemptDirectory };
+    await withStore(context, run, signal, (store) => unpackUpload(files, store, upload, paths, signal));
+  } else {
+    return undefined;
+  }
+  return modeOf(run.spec) === "task" ? findEntrypoint(files, directory, mode?.task?.entrypoint) : undefined;
 }

@@ -6,7 +6,7 @@ import type { AgentFlags } from "../flags.ts";
 import { podKey } from "./pod-key.ts";
 import { type ServicePortDeps, serveServices } from "./service-port.ts";
 
-/** Opens the port for sessions, functions and stored logs. Returns undefined if the flags allow no callers. */
+/** Opens the port for sessions, functions, stored logs and uploads. Returns undefined if the flags allow no callers. */
 export function openServices(
   { serviceAddress: address, installation, podIp: host, self }: AgentFlags,
   deps: ServicePortDeps & Pick<AgentDeps, "client" | "random">,
@@ -18,7 +18,7 @@ export function openServices(
   return podKey(clock, random).then(async (pair) => {
     const identify = callerKeys({ client, clock, installation });
     const { endpoint } = await serveServices({ ...address, host, pair, identify }, deps);
-    if (deps.keeper === undefined) return endpoint;
+    if (deps.keeper === undefined && deps.store === undefined) return endpoint;
     const pod = { namespace: self.namespace, name: self.pod, uid: self.podUid };
     void keepEndpointPublished({ client, clock, logger }, pod, endpoint);
     return endpoint;

@@ -32,7 +32,7 @@ test("a caller whose key cannot be looked up is disconnected, and the reason is 
 
 test.each([
   ["gateway", { call: 409, session: 409, "logs/1": 403 }],
-  ["run-extension-api", { call: 403, session: 409, "logs/1": 200, "logs/2": 404, "logs/3": 503, "logs/0": 403 }],
+  ["run-extension-api", { call: 409, session: 409, "logs/1": 200, "logs/2": 404, "logs/3": 503, "logs/0": 403 }],
 ] as const)("the %s can only access what it needs", async (caller, codes) => {
   const pair = makeCertificate("localhost");
   const keeper = {

@@ -1,4 +1,4 @@
-/** Adapter for the port that serves the sessions, functions and stored logs of all Runs. */
+/** Adapter for the port that serves the sessions, functions and stored logs of all Runs, and accepts uploads. */
 
 import { createServer, type IncomingMessage, type Server, ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
@@ -15,11 +15,13 @@ import { failure } from "#kube/transport.ts";
 import { messageSocket } from "#kube/web-socket.ts";
 import type { KeyPair } from "#process/http-server.ts";
 import { evictUnprotected, keepAliveMs, limitConnections, serverTimeouts } from "#process/server-limits.ts";
+import type { ArtifactStore } from "#stores/port.ts";
 import { answerCall } from "../functions/call-route.ts";
 import { functionOf } from "../functions/create.ts";
 import { listen } from "../listen.ts";
 import { answerKeptLog } from "../logs/kept-log-route.ts";
 import type { LogKeeper } from "../logs/log-keeper.ts";
+import { answerUpload } from "../uploads/upload-route.ts";
 import type { Service } from "./service.ts";
 
 /** Path of a Run's service on the port. */
@@ -41,6 +43,8 @@ export interface ServicePortDeps {
   /** The service of a Run, by its UID. */
   readonly find: (runUid: string) => Service | undefined;
   readonly keeper?: Pick<LogKeeper, "open"> | undefined;
+  /** Where uploads are stored. */
+  readonly store?: ArtifactStore | undefined;
   readonly maxConnections?: number;
 }
 
@@ -78,15 +82,17 @@ function guardedServer(
   return { server, isFrom };
 }
 
-/** Serves sessions to both callers, functions to the gateway, and stored logs to the run-extension-api. */
+/** Serves sessions and functions to both callers, and stored logs and uploads to the run-extension-api. */
 export async function serveServices(address: ServiceAddress, deps: ServicePortDeps): Promise<ServicePort> {
-  const { find, keeper, maxConnections = defaultMaxConnections } = deps;
+  const { find, keeper, store, maxConnections = defaultMaxConnections } = deps;
   const { server, isFrom } = guardedServer(address, deps.logger);
   const protect = "socket" in address ? () => {} : evictUnprotected(server);
   server.on("request", async (request, response) => {
     if (await isFrom(request, ...callerNames)) protect(response);
-    if ((await isFrom(request, "gateway")) && answerCall(request, response, (uid) => functionOf(find(uid)))) return;
+    if ((await isFrom(request, ...callerNames)) && answerCall(request, response, (uid) => functionOf(find(uid))))
+      return;
     if (keeper && (await isFrom(request, "run-extension-api")) && answerKeptLog(request, response, keeper)) return;
+    if (store && (await isFrom(request, "run-extension-api")) && answerUpload(request, response, store)) return;
     response.writeHead(403, { "content-type": "application/json" });
     response.end(
       JSON.stringify(failure(403, "Forbidden", "this caller is not allowed to make this request to the agent")),

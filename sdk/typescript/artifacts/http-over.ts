@@ -15,9 +15,27 @@ export function getOver(
   headers: Readonly<Record<string, string>>,
   signal?: AbortSignal,
 ): Promise<HttpAnswer> {
+  return requestOver(connection, { method: "GET", path, headers, signal });
+}
+
+/** Like {@link getOver}, for a POST request with a JSON body. */
+export function postOver(connection: Duplex, path: string, json: string): Promise<HttpAnswer> {
+  return requestOver(connection, { method: "POST", path, headers: { "content-type": "application/json" }, body: json });
+}
+
+interface HttpRequest {
+  readonly method: "GET" | "POST";
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: string;
+  readonly signal?: AbortSignal | undefined;
+}
+
+function requestOver(connection: Duplex, { method, path, headers, body, signal }: HttpRequest): Promise<HttpAnswer> {
   return new Promise((resolve, reject) => {
     const outgoing = request({
       createConnection: () => connection,
+      method,
       path,
       headers: { host: "localhost", connection: "close", ...headers },
       ...(signal && { signal }),
@@ -27,8 +45,8 @@ export function getOver(
     });
     outgoing.on("error", (error) => {
       connection.destroy();
-      reject(new TransportError(`GET ${path}: ${error.message}`, { cause: error }));
+      reject(new TransportError(`${method} ${path}: ${error.message}`, { cause: error }));
     });
-    outgoing.end();
+    outgoing.end(body);
   });
 }

@@ -1,0 +1,33 @@
+import { maxUploadRequestBytes, uploadsRoot, uploadsVersion } from "#api/upload-api.ts";
+import { failure, StatusError } from "#kube/transport.ts";
+import { ConnectionLimiter } from "#process/connection-limiter.ts";
+import type { Api } from "../server/https-server.ts";
+import { relayUpload, type UploadRelayDeps } from "./relay.ts";
+
+/** Each request holds a part in memory. */
+const maxRequests = 32;
+
+/** The Upload API. The API server has authorized `create` on `runtimes/upload` before it passes a request on. */
+export function addUploadRoutes(api: Api, deps: UploadRelayDeps): void {
+  const slots = new ConnectionLimiter("uploads", maxRequests, maxRequests / 4);
+  api.register(async (scope) => {
+    scope.removeAllContentTypeParsers();
+    scope.addContentTypeParser("*", { parseAs: "string" }, (_request, body, done) => done(null, body));
+    scope.post<{ Params: { namespace: string; name: string } }>(
+      `${uploadsRoot}/${uploadsVersion}/namespaces/:namespace/runtimes/:name/upload`,
+      {
+        bodyLimit: maxUploadRequestBytes,
+        onRequest: async ({ caller }, reply) => void reply.raw.once("close", slots.take(caller.user)),
+      },
+      ({ params, body }) => relayUpload(deps, params, jsonOf(body)),
+    );
+  });
+}
+
+function jsonOf(body: unknown): unknown {
+  try {
+    return JSON.parse(String(body));
+  } catch {
+    throw new StatusError(failure(400, "BadRequest", "the request body is not JSON; send digest and sizeBytes"));
+  }
+}

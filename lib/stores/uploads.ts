@@ -1,0 +1,105 @@
+/**
+ * Keeps uploads in an artifact store. An upload is stored like the artifact of a Run whose UID is derived from the store's owner and
+ * the digest. The rules for ownership therefore apply unchanged, and two namespaces never share an upload, even if it has the same
+ * content.
+ */
+import { createHash } from "node:crypto";
+import { sha256 } from "#api/hash.ts";
+import { type UploadRef, type UploadRequest, type UploadResponse, uploadPartBytes } from "#api/upload-api.ts";
+import { encodeOwner } from "#stores/owner.ts";
+import { ArtifactInvalidError, ArtifactMissingError, type ArtifactStore, type ArtifactTarget } from "#stores/port.ts";
+import { only } from "#stores/streams.ts";
+
+const entryOf = ({ owner }: ArtifactStore, kind: "upload" | "parts", key: string): string =>
+  `${kind}-${sha256(encodeOwner(owner) + key).slice(0, 48)}`;
+
+/** Where the complete and verified content is stored. */
+export const uploadTarget = (store: ArtifactStore, digest: string): ArtifactTarget => ({
+  runUid: entryOf(store, "upload", digest),
+  name: "content",
+});
+
+/** Whether an entry of {@link ArtifactStore.list} is an upload instead of a Run. */
+export const isUploadEntry = (runUid: string): boolean => runUid.startsWith("upload-");
+
+/** The parts have a separate entry, which nothing refers to, so the sweep removes the parts of an abandoned upload. */
+const partTarget = (store: ArtifactStore, { digest, sizeBytes }: UploadRef, offset: number): ArtifactTarget => ({
+  runUid: entryOf(store, "parts", `${digest}/${sizeBytes}`),
+  name: String(offset),
+});
+
+/**
+ * Handles one request of the Upload API. The last part joins all parts, and stores the content if it has the expected digest.
+ *
+ * @throws ArtifactInvalidError if a part has the wrong size or the content has the wrong digest; StoreUnavailableError
+ */
+export async function receiveUpload(store: ArtifactStore, { part, ...upload }: UploadRequest): Promise<UploadResponse> {
+  if (part === undefined) return { nextOffset: (await reuse(store, upload)) ? upload.sizeBytes : 0 };
+  const { offset } = part;
+  const data = Buffer.from(part.data, "base64");
+  const expected = Math.min(uploadPartBytes, upload.sizeBytes - offset);
+  if (expected <= 0) throw new ArtifactInvalidError(`part.offset ${offset} must be less than sizeBytes`);
+  if (data.length !== expected) {
+    throw new ArtifactInvalidError(`the part at offset ${offset} has ${data.length} bytes, but must have ${expected}`);
+  }
+  await store.put(partTarget(store, upload, offset), only(data), { maxBytes: uploadPartBytes });
+  const end = offset + data.length;
+  return { nextOffset: end < upload.sizeBytes ? end : await join(store, upload) };
+}
+
+/** Returns whether the content is stored intact. If so, it renews the entry's age, so that it lasts until an object refers to it. */
+async function reuse(store: ArtifactStore, upload: UploadRef): Promise<boolean> {
+  const target = uploadTarget(store, upload.digest);
+  try {
+    for await (const _ of verified(read(store, target), upload)) {
+      // only the digest matters
+    }
+  } catch (error) {
+    if (error instanceof ArtifactMissingError || error instanceof ArtifactInvalidError) return false;
+    throw error;
+  }
+  await store.put({ ...target, name: "reused" }, only(Buffer.from("\n")), { maxBytes: 1 });
+  return true;
+}
+
+/** @returns the offset of the first missing part, or the size of the content if it is now stored */
+async function join(store: ArtifactStore, upload: UploadRef): Promise<number> {
+  let offset = 0;
+  async function* parts() {
+    for (; offset < upload.sizeBytes; offset += uploadPartBytes) yield* read(store, partTarget(store, upload, offset));
+  }
+  const removeParts = () => store.delete(partTarget(store, upload, 0).runUid);
+  try {
+    await store.put(uploadTarget(store, upload.digest), verified(parts(), upload), { maxBytes: upload.sizeBytes });
+  } catch (error) {
+    // Another client that uploads the same content may have finished first, and removed the parts.
+    if (error instanceof ArtifactMissingError) return (await reuse(store, upload)) ? upload.sizeBytes : offset;
+    if (error instanceof ArtifactInvalidError) await removeParts();
+    throw error;
+  }
+  await removeParts().catch(() => {}); // the sweep removes them
+  return upload.sizeBytes;
+}
+
+async function* read(store: ArtifactStore, target: ArtifactTarget): AsyncGenerator<Uint8Array> {
+  const opened = await store.open(store.locate(target));
+  try {
+    yield* opened.read();
+  } finally {
+    await opened.close();
+  }
+}
+
+/** Passes the bytes through, and throws at their end if they are not the expected content. */
+async function* verified(bytes: AsyncIterable<Uint8Array>, expected: UploadRef): AsyncGenerator<Uint8Array> {
+  const hash = createHash("sha256");
+  let sizeBytes = 0;
+  for await (const chunk of bytes) {
+    hash.update(chunk);
+    sizeBytes += chunk.length;
+    yield chunk;
+  }
+  const digest = `sha256:${hash.digest("hex")}`;
+  if (digest === expected.digest && sizeBytes === expected.sizeBytes) return;
+  throw new ArtifactInvalidError(`the content has the digest ${digest} instead of ${expected.digest}; upload it again`);
+}

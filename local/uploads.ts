@@ -1,0 +1,24 @@
+import { uploadsRoot, uploadsVersion } from "#api/upload-api.ts";
+import { methodNotAllowed, noSuchResource } from "#apiserver/errors.ts";
+import type { Extensions } from "#apiserver/extensions.ts";
+import { relayUpload, type UploadRelayDeps } from "#extension-api/uploads/relay.ts";
+
+const form = new RegExp(`^${uploadsRoot}/${uploadsVersion}/namespaces/([a-z0-9-]+)/runtimes/([a-z0-9.-]+)/upload$`);
+
+/** Serves the Upload API of a local cluster, with the same route as on Kubernetes. */
+export function localUploads(deps: UploadRelayDeps, discovery: Readonly<Record<string, object>>): Extensions {
+  const refuse = () => Promise.reject(methodNotAllowed());
+  return {
+    [uploadsRoot]: {
+      async handle({ method, path, body }) {
+        const document = discovery[path.replace(/\/$/, "")];
+        if (document !== undefined && method === "GET") return document;
+        const [, namespace, name] = form.exec(path) ?? [];
+        if (namespace === undefined || name === undefined) throw noSuchResource("");
+        return method === "POST" ? relayUpload(deps, { namespace, name }, body) : refuse();
+      },
+      watch: refuse,
+      lines: refuse,
+    },
+  };
+}

@@ -1,0 +1,221 @@
+"""Turns a folder into the source of a Run or a Function. A small folder is included in the spec, and a large one is uploaded."""
+
+from __future__ import annotations
+
+import base64
+import gzip
+import hashlib
+import io
+import os
+import re
+import stat
+import tarfile
+from collections.abc import Awaitable, Callable, Generator, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from pathspec import GitIgnoreSpec
+
+_MIB = 1024 * 1024
+_MAX_INLINE_BYTES = 192 * 1024
+_MAX_UPLOAD_BYTES = 64 * _MIB
+_PART_BYTES = 512 * 1024
+_MAX_ENTRIES = 20_000
+_MAX_BYTES = 256 * _MIB
+_MAX_DEPTH = 100
+_MAX_REWINDS = 3
+
+_TRIM_ADVICE = "list the files that the program does not need in .gitignore"
+_NEVER_INCLUDED = {
+    r"\.git": "Git data",
+    r"node_modules": "installed packages",
+    r"__pycache__": "Python cache",
+    r"\.env(rc|\..*)?": "may contain secrets",
+    r"\.kruntimes": "kruntimes data",
+}
+
+Json = dict[str, Any]
+
+
+class SourceFolderError(ValueError):
+    """A folder cannot be used as a source. The message names the file or the limit, and explains what to do."""
+
+
+class LeftOut(NamedTuple):
+    """A file or directory that is not part of the source."""
+
+    path: str
+    reason: str
+
+
+@dataclass(frozen=True)
+class PackedFolder:
+    """A folder as a tar.gz archive, with the paths of its files and what was left out."""
+
+    archive: bytes
+    files: list[str]
+    left_out: list[LeftOut]
+
+
+class _Rules(NamedTuple):
+    """One .gitignore file. It is matched against `prefix` followed by the path in the source after `strip` characters."""
+
+    spec: GitIgnoreSpec
+    prefix: str
+    strip: int
+
+
+def pack_folder(directory: str | os.PathLike[str]) -> PackedFolder:
+    """Packs a folder. An unchanged folder gives the same archive.
+
+    It leaves out what .gitignore lists, `.git`, `node_modules`, virtual environments and `.env` files.
+    """
+    try:
+        return _pack(Path(directory).resolve(strict=True), os.fspath(directory))
+    except OSError as error:
+        raise SourceFolderError(f"could not read the folder {os.fspath(directory)}: {error}") from error
+
+
+def source_of(packed: PackedFolder, send: Callable[[Json], Json]) -> Json:
+    """Returns `spec.source` for a folder. `send` makes one request to the Upload API, and is called only for a large folder."""
+    steps = _source_steps(packed.archive)
+    try:
+        request = next(steps)
+        while True:
+            request = steps.send(send(request))
+    except StopIteration as end:
+        return dict(end.value)
+
+
+async def async_source_of(packed: PackedFolder, send: Callable[[Json], Awaitable[Json]]) -> Json:
+    """Like `source_of`, for asyncio."""
+    steps = _source_steps(packed.archive)
+    try:
+        request = next(steps)
+        while True:
+            request = steps.send(await send(request))
+    except StopIteration as end:
+        return dict(end.value)
+
+
+def _source_steps(archive: bytes) -> Generator[Json, Json, Json]:
+    if len(archive) <= _MAX_INLINE_BYTES:
+        return {"archive": base64.b64encode(archive).decode()}
+    ref = {"digest": f"sha256:{hashlib.sha256(archive).hexdigest()}", "sizeBytes": len(archive)}
+    offset = (yield ref)["nextOffset"]
+    rewinds = 0
+    while offset != len(archive):
+        data = base64.b64encode(archive[offset : offset + _PART_BYTES]).decode()
+        next_offset = (yield {**ref, "part": {"offset": offset, "data": data}})["nextOffset"]
+        rewinds += next_offset <= offset
+        if rewinds > _MAX_REWINDS:
+            raise ConnectionError("parts of the upload keep disappearing; check that all Pods of the Runtime share one store")
+        offset = next_offset
+    return {"upload": ref}
+
+
+def _pack(root: Path, shown: str) -> PackedFolder:
+    files: list[str] = []
+    left_out: list[LeftOut] = []
+    output = io.BytesIO()
+    total = 0
+    with gzip.GzipFile(fileobj=output, mode="wb", compresslevel=6, mtime=0) as compressed:
+        with tarfile.open(fileobj=compressed, mode="w", format=tarfile.PAX_FORMAT) as archive:
+            for count, (path, file) in enumerate(_walk([root], "", _rules_above(root), left_out), 1):
+                if count > _MAX_ENTRIES:
+                    raise SourceFolderError(f"{shown} has more than {_MAX_ENTRIES} files and directories; {_TRIM_ADVICE}")
+                info = file.stat()
+                if stat.S_ISDIR(info.st_mode):
+                    continue
+                if not stat.S_ISREG(info.st_mode):
+                    raise _invalid(path, "is a socket, a pipe or a device")
+                total += info.st_size
+                if total > _MAX_BYTES:
+                    raise SourceFolderError(f"{shown} exceeds the limit of {_MAX_BYTES // _MIB} MiB at {path}; {_TRIM_ADVICE}")
+                entry = tarfile.TarInfo(path)
+                entry.size = info.st_size
+                entry.mode = 0o755 if info.st_mode & stat.S_IXUSR else 0o644
+                with file.open("rb") as content:
+                    archive.addfile(entry, content)
+                files.append(path)
+    if not files:
+        raise SourceFolderError(f"{shown} has no files to include")
+    if output.tell() > _MAX_UPLOAD_BYTES:
+        raise SourceFolderError(f"{shown} exceeds the limit of {_MAX_UPLOAD_BYTES // _MIB} MiB compressed; {_TRIM_ADVICE}")
+    return PackedFolder(output.getvalue(), files, left_out)
+
+
+def _walk(parents: list[Path], prefix: str, inherited: list[_Rules], left_out: list[LeftOut]) -> Iterator[tuple[str, Path]]:
+    """Yields the entries of the last directory in `parents` in a fixed order, and follows links that stay inside the first."""
+    rules = inherited + _rules_in(parents[-1], "", len(prefix))
+    for name in sorted(os.listdir(parents[-1]), key=os.fsencode):
+        path, file = prefix + name, parents[-1] / name
+        is_directory = file.is_dir() and not file.is_symlink()
+        reason = _why_never(file) or _why_ignored(rules, f"{path}/" if is_directory else path)
+        if reason is not None:
+            left_out.append(LeftOut(path, reason))
+            continue
+        if re.search("[\x00-\x1f\x7f-\x9f\u2028\u2029\ud800-\udfff\ufffd]", name):
+            raise _invalid(path, "has a name that is not printable UTF-8")
+        real = _follow(parents[0], file, path) if file.is_symlink() else file
+        yield path, real
+        if real.is_dir():
+            if real in parents:
+                raise _invalid(path, "is a symbolic link to a directory that contains it")
+            if len(parents) >= _MAX_DEPTH:
+                raise _invalid(path, f"is more than {_MAX_DEPTH - 1} levels deep")
+            yield from _walk([*parents, real], f"{path}/", rules, left_out)
+
+
+def _invalid(path: str, problem: str) -> SourceFolderError:
+    return SourceFolderError(f"{path!r} {problem}; remove it, or list it in .gitignore")
+
+
+def _follow(root: Path, link: Path, path: str) -> Path:
+    """Returns a link's target. A link must not bring in a file that would otherwise stay on this machine."""
+    if not link.exists():
+        raise _invalid(path, "is a symbolic link whose target does not exist")
+    real = link.resolve()
+    if not real.is_relative_to(root):
+        raise _invalid(path, f"is a symbolic link to {real}, which is outside the folder")
+    if any(root in at.parents and _why_never(at) for at in [real, *real.parents]):
+        raise _invalid(path, f"is a symbolic link to {real.relative_to(root)}, which is never included")
+    return real
+
+
+def _why_never(file: Path) -> str | None:
+    if os.path.lexists(file / "pyvenv.cfg"):
+        return "virtual environment"
+    return next((reason for pattern, reason in _NEVER_INCLUDED.items() if re.fullmatch(pattern, file.name)), None)
+
+
+def _why_ignored(rules: list[_Rules], path: str) -> str | None:
+    """As in Git, the innermost file that has a matching rule decides."""
+    for spec, prefix, strip in reversed(rules):
+        is_ignored = spec.check_file(prefix + path[strip:]).include
+        if is_ignored is not None:
+            return "listed in .gitignore" if is_ignored else None
+    return None
+
+
+def _rules_in(directory: Path, prefix: str, strip: int) -> list[_Rules]:
+    file = directory / ".gitignore"
+    if not file.is_file():
+        return []
+    try:
+        return [_Rules(GitIgnoreSpec.from_lines(file.read_text("utf-8-sig", "replace").splitlines()), prefix, strip)]
+    except ValueError as error:
+        raise SourceFolderError(f"{file} is not valid: {error}") from error
+
+
+def _rules_above(root: Path) -> list[_Rules]:
+    """Returns the rules between the root of the Git repository and the folder, unless they ignore the folder itself."""
+    found: list[_Rules] = []
+    at = root
+    while not os.path.lexists(at / ".git"):
+        if at == at.parent:
+            return []
+        at = at.parent
+        found = _rules_in(at, f"{root.relative_to(at).as_posix()}/", 0) + found
+    return [] if _why_ignored(found, "") else found

@@ -1,0 +1,155 @@
+/** Adapter: selects the files of a folder that belong in a source. */
+import { lstat, readdir, readFile, realpath, stat } from "node:fs/promises";
+import { basename, dirname, join, relative, sep } from "node:path";
+import ignore, { type Ignore } from "ignore";
+import { checkRelativePath, reservedDirectory } from "#api/paths.ts";
+import { sourceLimits } from "#api/source.ts";
+
+/** A folder cannot be used as a source. The message names the file or the limit, and explains what to do. */
+export class SourceFolderError extends Error {
+  override readonly name = "SourceFolderError";
+}
+
+export interface SourceFile {
+  /** The path in the source, with `/` as the separator. */
+  readonly path: string;
+  /** The absolute path on this machine. */
+  readonly file: string;
+  readonly sizeBytes: number;
+  readonly isExecutable: boolean;
+}
+
+/** A file or directory that is not part of the source. */
+export interface LeftOut {
+  readonly path: string;
+  /** For example `listed in .gitignore`. */
+  readonly reason: string;
+}
+
+/** The rules of one .gitignore file. They are matched against `prefix` followed by the path in the source after `strip` characters. */
+interface Rules {
+  readonly rules: Ignore;
+  readonly prefix: string;
+  readonly strip: number;
+}
+
+const neverIncluded: readonly (readonly [RegExp, string])[] = [
+  [/^\.git$/, "Git data"],
+  [/^node_modules$/, "installed packages"],
+  [/^__pycache__$/, "Python cache"],
+  [/^\.env(rc|\..*)?$/, "may contain secrets"],
+  [new RegExp(`^\\${reservedDirectory}$`), "kruntimes data"],
+];
+
+export const trimAdvice = "list the files that the program does not need in .gitignore";
+
+/** Lists the files in a fixed order, and follows symbolic links that stay inside the folder. @throws SourceFolderError */
+export async function listFolder(directory: string): Promise<{ files: SourceFile[]; leftOut: LeftOut[] }> {
+  const root = await realpath(directory);
+  if (!(await stat(root)).isDirectory()) throw new SourceFolderError(`${directory} is not a folder`);
+  const files: SourceFile[] = [];
+  const leftOut: LeftOut[] = [];
+  let [entries, bytes] = [0, 0];
+
+  /** @param parents the real paths of the directories that lead here, ending with the directory to list */
+  async function walk(parents: readonly string[], prefix: string, inherited: readonly Rules[]): Promise<void> {
+    const here = parents.at(-1) ?? root;
+    const rules = [...inherited, ...(await rulesIn(here, "", prefix.length))];
+    const names = (await readdir(here)).sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
+    for (const name of names) {
+      const path = prefix + name;
+      const file = join(here, name);
+      const own = await lstat(file);
+      const reason = (await whyNever(file)) ?? whyIgnored(rules, own.isDirectory() ? `${path}/` : path);
+      if (reason !== undefined) {
+        leftOut.push({ path, reason });
+        continue;
+      }
+      const violation = checkRelativePath(path);
+      if (violation !== undefined) throw invalid(path, `cannot be included, because ${violation.message}`);
+      const real = own.isSymbolicLink() ? await follow(root, file, path) : file;
+      const info = own.isSymbolicLink() ? await stat(real) : own;
+      if (++entries > sourceLimits.entries) {
+        throw new SourceFolderError(
+          `${directory} has more than ${sourceLimits.entries} files and directories; ${trimAdvice}`,
+        );
+      }
+      if (info.isDirectory()) {
+        if (parents.includes(real)) throw invalid(path, "is a symbolic link to a directory that contains it");
+        if (parents.length >= sourceLimits.depth) throw invalid(path, `is more than ${parents.length - 1} levels deep`);
+        await walk([...parents, real], `${path}/`, rules);
+        continue;
+      }
+      if (!info.isFile()) throw invalid(path, "is a socket, a pipe or a device");
+      bytes += info.size;
+      if (bytes > sourceLimits.bytes) {
+        const limit = `${sourceLimits.bytes / 2 ** 20} MiB`;
+        throw new SourceFolderError(`${directory} exceeds the limit of ${limit} at ${path}; ${trimAdvice}`);
+      }
+      files.push({ path, file: real, sizeBytes: info.size, isExecutable: (info.mode & 0o100) !== 0 });
+    }
+  }
+
+  await walk([root], "", await rulesAbove(root));
+  return { files, leftOut };
+}
+
+const invalid = (path: string, problem: string) =>
+  new SourceFolderError(`${JSON.stringify(path)} ${problem}; remove it, or list it in .gitignore`);
+
+/** Returns the real path of a link's target. A link must not bring in a file that would otherwise stay on this machine. */
+async function follow(root: string, link: string, path: string): Promise<string> {
+  const real = await realpath(link).catch(() => undefined);
+  if (real === undefined) throw invalid(path, "is a symbolic link whose target does not exist");
+  if (real !== root && !real.startsWith(join(root, sep))) {
+    throw invalid(path, `is a symbolic link to ${real}, which is outside the folder`);
+  }
+  for (let at = real; at !== root; at = dirname(at)) {
+    if ((await whyNever(at)) !== undefined) {
+      throw invalid(path, `is a symbolic link to ${relative(root, real)}, which is never included`);
+    }
+  }
+  return real;
+}
+
+async function whyNever(file: string): Promise<string | undefined> {
+  if (await exists(join(file, "pyvenv.cfg"))) return "virtual environment";
+  return neverIncluded.find(([pattern]) => pattern.test(basename(file)))?.[1];
+}
+
+/** As in Git, the innermost file that has a matching rule decides. */
+function whyIgnored(all: readonly Rules[], path: string): string | undefined {
+  for (const { rules, prefix, strip } of all.toReversed()) {
+    const { ignored, unignored } = rules.test(prefix + path.slice(strip));
+    if (ignored) return "listed in .gitignore";
+    if (unignored) return undefined;
+  }
+  return undefined;
+}
+
+async function rulesIn(directory: string, prefix: string, strip: number): Promise<Rules[]> {
+  const file = join(directory, ".gitignore");
+  if (!(await stat(file).catch(() => undefined))?.isFile()) return [];
+  const rules = ignore({ ignorecase: false, allowRelativePaths: true }).add(await readFile(file, "utf8"));
+  return [{ rules, prefix, strip }];
+}
+
+/**
+ * Returns the rules between the root of the Git repository and the folder, outermost first. If they ignore the folder itself, such as
+ * `dist`, none of them apply, because the user has chosen that folder.
+ */
+async function rulesAbove(root: string): Promise<Rules[]> {
+  const found: Rules[] = [];
+  for (let at = root; !(await exists(join(at, ".git"))); ) {
+    if (at === dirname(at)) return [];
+    at = dirname(at);
+    found.unshift(...(await rulesIn(at, `${relative(at, root).replaceAll(sep, "/")}/`, 0)));
+  }
+  return whyIgnored(found, "") === undefined ? found : [];
+}
+
+const exists = (path: string): Promise<boolean> =>
+  lstat(path).then(
+    () => true,
+    () => false,
+  );

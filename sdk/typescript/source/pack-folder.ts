@@ -1,0 +1,90 @@
+/** Adapter: packs a folder into the archive of a source. */
+import { readFile } from "node:fs/promises";
+import { Gzip } from "fflate";
+import { Header, Pax } from "tar";
+import { maxUploadBytes } from "#api/upload-api.ts";
+import { type LeftOut, listFolder, type SourceFile, SourceFolderError, trimAdvice } from "./list-folder.ts";
+
+export { SourceFolderError } from "./list-folder.ts";
+
+export interface PackedFolder {
+  /** The folder as a tar.gz archive. */
+  readonly archive: Uint8Array;
+  /** The paths of the files in the archive. */
+  readonly files: readonly string[];
+  readonly leftOut: readonly LeftOut[];
+}
+
+const blockBytes = 512;
+const compressBytes = 1024 * 1024;
+
+/**
+ * Packs a folder. The archive depends only on the paths, contents and executable bits of the files, so an unchanged folder gives the
+ * same bytes on every machine. It leaves out what .gitignore lists, `.git`, `node_modules`, virtual environments and `.env` files.
+ *
+ * @throws SourceFolderError
+ */
+export async function packFolder(directory: string): Promise<PackedFolder> {
+  try {
+    const { files, leftOut } = await listFolder(directory);
+    if (files.length === 0) {
+      const detail = describeLeftOut({ leftOut });
+      throw new SourceFolderError(`${directory} has no files${detail === undefined ? "" : ` to include; ${detail}`}`);
+    }
+    return { archive: await archiveOf(directory, files), files: files.map(({ path }) => path), leftOut };
+  } catch (cause) {
+    if (!(cause instanceof Error && "syscall" in cause)) throw cause;
+    throw new SourceFolderError(`could not read the folder ${directory}: ${cause.message}`, { cause });
+  }
+}
+
+/** Returns one line that lists what was left out and why, or undefined if nothing was. */
+export function describeLeftOut({ leftOut }: Pick<PackedFolder, "leftOut">): string | undefined {
+  const groups = [...Map.groupBy(leftOut, ({ reason }) => reason)].map(([reason, all]) => {
+    const shown = all.slice(0, 3).map(({ path }) => (/^[\w./@+-]+$/.test(path) ? path : JSON.stringify(path)));
+    return `${shown.join(", ")}${all.length > shown.length ? ` and ${all.length - shown.length} more` : ""} (${reason})`;
+  });
+  return groups.length === 0 ? undefined : `left out ${groups.join("; ")}`;
+}
+
+async function archiveOf(directory: string, files: readonly SourceFile[]): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  let sizeBytes = 0;
+  // The output of node:zlib depends on the version of Node.js and on the processor.
+  const gzip = new Gzip({ mtime: 0 }, (chunk) => {
+    chunks.push(chunk);
+    sizeBytes += chunk.length;
+    if (sizeBytes > maxUploadBytes) throw tooLarge(directory, files);
+  });
+  let pending: Uint8Array[] = [];
+  let pendingBytes = 0;
+  for (const { path, file, isExecutable } of files) {
+    const content = await readFile(file);
+    const entry = [headerOf(path, content.length, isExecutable), content, Buffer.alloc(-content.length & 511)];
+    pending.push(...entry);
+    pendingBytes += entry.reduce((sum, { length }) => sum + length, 0);
+    // Each push ends a compressed block, so small files are pushed together.
+    if (pendingBytes < compressBytes) continue;
+    gzip.push(Buffer.concat(pending));
+    [pending, pendingBytes] = [[], 0];
+  }
+  gzip.push(Buffer.concat([...pending, Buffer.alloc(2 * blockBytes)]), true);
+  return Buffer.concat(chunks);
+}
+
+function headerOf(path: string, size: number, isExecutable: boolean): Buffer {
+  const block = Buffer.alloc(blockBytes);
+  const mode = isExecutable ? 0o755 : 0o644;
+  const needsExtendedHeader = new Header({ path, type: "File", mode, size, uid: 0, gid: 0, mtime: new Date(0) }).encode(
+    block,
+  );
+  return needsExtendedHeader ? Buffer.concat([new Pax({ path }).encode(), block]) : block;
+}
+
+function tooLarge(directory: string, files: readonly SourceFile[]): SourceFolderError {
+  const largest = files.toSorted((a, b) => b.sizeBytes - a.sizeBytes).slice(0, 3);
+  const sizes = largest.map(({ path, sizeBytes }) => `${path} (${Math.ceil(sizeBytes / 2 ** 20)} MiB)`).join(", ");
+  return new SourceFolderError(
+    `${directory} exceeds the limit of ${maxUploadBytes / 2 ** 20} MiB compressed; its largest files are ${sizes}; ${trimAdvice}`,
+  );
+}

@@ -1,0 +1,146 @@
+/** The client of the Upload API. It uploads any bytes, and knows nothing about folders. */
+import { createHash } from "node:crypto";
+import { annotations } from "#api/labels.ts";
+import { runtimes } from "#api/resources.ts";
+import { timestamp } from "#api/time.ts";
+import {
+  gatewayUploadPath,
+  noAgentReason,
+  type UploadRef,
+  type UploadRequest,
+  type UploadResponse,
+  uploadPartBytes,
+  uploadPath,
+} from "#api/upload-api.ts";
+import { readAll } from "#files/bytes.ts";
+import { type Clock, sleep } from "#kube/ports.ts";
+import { systemClock } from "#kube/system-clock.ts";
+import { failure, isForbidden, StatusError, TransportError } from "#kube/transport.ts";
+import type { ClientContext } from "#sdk/context.ts";
+import type { Gateway } from "#sdk/gateway/gateway.ts";
+
+/** Sends one request of the Upload API to a Runtime. */
+export type SendUpload = (request: UploadRequest, signal?: AbortSignal) => Promise<UploadResponse>;
+
+export interface UploadOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** Called with the number of bytes sent and the total size. */
+  readonly onProgress?: ((bytes: number, of: number) => void) | undefined;
+}
+
+/** How long a temporary Pod is requested for, in milliseconds. A longer upload requests it again. */
+const temporaryPodMs = 600_000;
+/** How long one request is retried, in milliseconds. It allows time for a temporary Pod to start. */
+const retryForMs = 120_000;
+const pauseMs = 1000;
+const requestMs = 60_000;
+/** How often the server may ask for an earlier part again, which happens when a part was removed from the store. */
+const maxRewinds = 3;
+
+/**
+ * Uploads content to a Runtime's artifact store, unless it is already there. Refer to it from an object within an hour, or it is
+ * removed.
+ *
+ * @throws StatusError, such as 409 if the Runtime has no store; TransportError
+ */
+export async function upload(
+  content: Uint8Array,
+  send: SendUpload,
+  { signal, onProgress }: UploadOptions = {},
+): Promise<UploadRef> {
+  const ref = { digest: `sha256:${createHash("sha256").update(content).digest("hex")}`, sizeBytes: content.length };
+  let { nextOffset: offset } = await send(ref, signal);
+  for (let rewinds = 0; offset !== ref.sizeBytes; ) {
+    const data = Buffer.from(content.subarray(offset, offset + uploadPartBytes)).toString("base64");
+    const { nextOffset } = await send({ ...ref, part: { offset, data } }, signal);
+    if (!(nextOffset > offset) && ++rewinds > maxRewinds) {
+      throw new TransportError(
+        "parts of the upload keep disappearing; check that all Pods of the Runtime share one store",
+      );
+    }
+    offset = nextOffset;
+    onProgress?.(offset, ref.sizeBytes);
+  }
+  return ref;
+}
+
+/** Uploads through the API server, which needs only a kubeconfig. */
+export function uploadThroughApi(context: Omit<ClientContext, "random">, runtime: string): SendUpload {
+  return withRetries(context.clock, (request, signal) => requestUpload(context, runtime, request, signal));
+}
+
+/** Uploads through the gateway. */
+export function uploadThroughGateway(
+  gateway: Pick<Gateway, "send">,
+  namespace: string,
+  runtime: string,
+  clock: Clock = systemClock,
+): SendUpload {
+  return withRetries(clock, async (request, signal) => {
+    const { body } = await gateway.send({
+      method: "POST",
+      path: gatewayUploadPath(namespace, runtime),
+      headers: { "content-type": "application/json" },
+      body: Buffer.from(JSON.stringify(request)),
+      idleTimeoutMs: requestMs,
+      signal,
+    });
+    return JSON.parse((await readAll(body)).toString()) as UploadResponse;
+  });
+}
+
+/**
+ * Sends one request to the API server. If the Runtime has scaled to zero, it requests a temporary Pod and throws the 503 error, so
+ * that the caller tries again.
+ */
+export async function requestUpload(
+  { client, clock, namespace }: Omit<ClientContext, "random">,
+  runtime: string,
+  body: unknown,
+  signal?: AbortSignal,
+): Promise<UploadResponse> {
+  try {
+    const path = uploadPath(namespace, runtime);
+    return await client.transport.request({
+      method: "POST",
+      path,
+      body,
+      timeoutMs: requestMs,
+      ...(signal && { signal }),
+    });
+  } catch (error) {
+    if (!(error instanceof StatusError) || error.reason !== noAgentReason) throw error;
+    const metadata = { annotations: { [annotations.readUntil]: timestamp(clock.now() + temporaryPodMs) } };
+    const none = `Runtime "${runtime}" has no running Pod`;
+    await client
+      .of(runtimes)
+      .patch({ namespace, name: runtime }, { metadata })
+      .catch((cause: unknown) => {
+        if (!isForbidden(cause)) throw cause;
+        const message = `${none}, and starting a temporary Pod for the upload requires permission to patch runtimes`;
+        throw new StatusError(failure(403, "Forbidden", message), undefined, { cause });
+      });
+    const message = `${none}, and the temporary Pod for the upload has not started yet; if this persists, see kubectl describe pods -n ${namespace}`;
+    throw new StatusError(failure(503, noAgentReason, message), pauseMs);
+  }
+}
+
+/** Every request is idempotent. A connection that never worked is not retried, so that a wrong address fails at once. */
+function withRetries(clock: Clock, send: SendUpload): SendUpload {
+  let hasResponded = false;
+  return async (request, signal) => {
+    for (const until = clock.monotonic() + retryForMs; ; ) {
+      try {
+        const response = await send(request, signal);
+        hasResponded = true;
+        return response;
+      } catch (error) {
+        const isBusy = error instanceof StatusError && [429, 502, 503, 504].includes(error.code);
+        const isTransient = isBusy || (hasResponded && error instanceof TransportError);
+        if (!isTransient || clock.monotonic() >= until) throw error;
+      }
+      await sleep(clock, pauseMs, signal);
+      signal?.throwIfAborted();
+    }
+  };
+}
