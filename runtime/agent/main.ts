@@ -66,14 +66,14 @@ export async function main(args: readonly string[]): Promise<void> {
   }
   if (flags.isReader) {
     process.once("SIGTERM", () => process.exit(0));
-    await openServices(flags, { ...ports, keeper, find: () => undefined });
+    await openServices(flags, { ...ports, keeper, store, find: () => undefined });
     return;
   }
   const executor = new RemoteExecutor(directChannel(flags.socket, grpcChannel(flags.socket), systemClock));
   const files = await openSystemFiles(flags.workspaceRoot, await diskOf(flags.workspaceRoot));
   // On Kubernetes, the temporary directory is private to the agent, and survives a container restart.
   if (flags.port !== undefined) await removeLeftClones();
-  const serviceEndpoint = openServices(flags, { ...ports, keeper, find: (uid) => agent.service(uid) });
+  const serviceEndpoint = openServices(flags, { ...ports, keeper, store, find: (uid) => agent.service(uid) });
   const agent: Agent = createAgent(
     {
       ...ports,
