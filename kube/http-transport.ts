@@ -231,6 +231,23 @@ export function httpTransport(options: HttpTransportOptions): Transport {
 
     streamBytes: (request) => open(request, (body) => body[Symbol.asyncIterator]()),
 
+    async exchange({ method, path, headers, body, signal, renew = false }) {
+      const { headers: identity, tls = noTls } = await credentials(renew);
+      const all = { "user-agent": userAgent, ...headers, ...identity };
+      try {
+        return await poolsFor(tls).streams.request({
+          method,
+          path: basePath + path,
+          headers: all,
+          body: body ?? null,
+          signal: signal ?? null,
+        });
+      } catch (cause) {
+        signal?.throwIfAborted();
+        throw new TransportError(`${method} ${path}: the API server did not respond`, { cause });
+      }
+    },
+
     async openSocket(request: SocketRequest): Promise<MessageSocket> {
       const limit = callLimit({ method: "GET", ...request }, clock, closing.signal);
       const open = async (renew: boolean) => {

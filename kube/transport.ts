@@ -43,7 +43,24 @@ export interface Transport {
   streamBytes?(request: ApiRequest): Promise<AsyncIterable<Buffer>>;
   /** Opens a WebSocket through the API server (port-forward, sessions). Not available in process. */
   openSocket?(request: SocketRequest): Promise<MessageSocket>;
+  /** Sends bytes once, without a time limit, and returns the response whatever its status. Not available in process. */
+  exchange?(request: RawRequest): Promise<RawResponse>;
   close(): Promise<void>;
+}
+
+export interface RawRequest extends Pick<ApiRequest, "method" | "path"> {
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: Uint8Array;
+  readonly signal?: AbortSignal | undefined;
+  /** Renews the credentials first, because the server has rejected them. */
+  readonly renew?: boolean;
+}
+
+export interface RawResponse {
+  readonly statusCode: number;
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
+  /** The body, which can be read only once. */
+  readonly body: AsyncIterable<Uint8Array> & { text(): Promise<string> };
 }
 
 export interface SocketRequest extends Pick<ApiRequest, "path" | "query" | "signal" | "timeoutMs"> {

@@ -198,7 +198,7 @@ async function follow(
   }
 }
 
-function goneOf({ raw }: FastifyReply): AbortSignal {
+export function goneOf({ raw }: FastifyReply): AbortSignal {
   if (raw.destroyed) return AbortSignal.abort();
   const gone = new AbortController();
   raw.once("close", () => gone.abort());
@@ -218,7 +218,7 @@ function headerOf({ headers }: FastifyRequest<Named>, name: string): string | un
   return Array.isArray(value) ? value[0] : value;
 }
 
-function waitOf(text: string | undefined): number {
+export function waitOf(text: string | undefined): number {
   if (text === undefined) return 0;
   const ms = parseDuration(text);
   if (ms !== undefined && ms <= longestWaitMs) return ms;

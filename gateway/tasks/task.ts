@@ -61,7 +61,7 @@ export function runOf(
   const spec = { ...(mode === "session" && { mode: { session: {} } }), ...body } as RunSpec;
   if (modeOf(spec) !== mode)
     throw badRequest(
-      `mode: this route accepts only ${mode}s; use /tasks for tasks, /sessions for sessions, and krt function deploy for functions`,
+      `mode: this route accepts only ${mode}s; use /tasks for tasks, /sessions for sessions, and /functions/NAME for functions`,
     );
   if (key !== undefined && !keyForm.test(key)) {
     throw badRequest("the Idempotency-Key header must be 1 to 255 letters, digits or any of . : + / = _ -");
