@@ -17,6 +17,9 @@ export const callIdHeader = "kruntimes-call-id";
  */
 export const failureHeader = "kruntimes-failure";
 
+/** The timeout of a call in milliseconds, unless the function sets `callTimeout`. */
+export const defaultCallMs = 30_000;
+
 export const functionsPath = (namespace: string): string => `/v1/namespaces/${encodeURIComponent(namespace)}/functions`;
 
 export const callPath = (namespace: string, name: string): string =>

@@ -1,14 +1,30 @@
+import { functionsGroup, functionsVersion } from "#api/function-api.ts";
 import { logsGroup, logsVersion } from "#api/log-api.ts";
 import { sessionsGroup, sessionsVersion } from "#api/session-api.ts";
+import { uploadsGroup, uploadsVersion } from "#api/upload-api.ts";
 
-/** Defines a group with one subresource of Runs, and its discovery document. */
-function groupOf(name: string, version: string, subresource: string, kind: string) {
+interface Subresource {
+  readonly subresource: string;
+  readonly kind: string;
+  /** Defaults to `get`. */
+  readonly verbs?: readonly string[];
+}
+
+/** Defines a group with subresources of Runs or Runtimes, and its discovery document. */
+function groupOf(name: string, version: string, parent: "Run" | "Runtime", ...subresources: readonly Subresource[]) {
   const groupVersion = `${name}/${version}`;
+  const plural = `${parent.toLowerCase()}s`;
   const resources = [
-    // List `runs` without verbs. With any verb, `kubectl get runs` would query this server. Without the entry, `auth can-i` would
+    // List the parent without verbs. With any verb, `kubectl get runs` would query this server. Without the entry, `auth can-i` would
     // not recognize the subresource.
-    { name: "runs", singularName: "", namespaced: true, kind: "Run", verbs: [] as string[] },
-    { name: `runs/${subresource}`, singularName: "", namespaced: true, kind, verbs: ["get"] },
+    { name: plural, singularName: "", namespaced: true, kind: parent, verbs: [] as string[] },
+    ...subresources.map(({ subresource, kind, verbs = ["get"] }) => ({
+      name: `${plural}/${subresource}`,
+      singularName: "",
+      namespaced: true,
+      kind,
+      verbs,
+    })),
   ] as const;
   const listed = { name, versions: [{ groupVersion, version }], preferredVersion: { groupVersion, version } };
   const discovery: Readonly<Record<string, object>> = {
@@ -20,6 +36,18 @@ function groupOf(name: string, version: string, subresource: string, kind: strin
 
 /** The groups of the run-extension-api. */
 export const groups = {
-  logs: groupOf(logsGroup, logsVersion, "log", "RunLog"),
-  sessions: groupOf(sessionsGroup, sessionsVersion, "session", "RunSession"),
+  logs: groupOf(logsGroup, logsVersion, "Run", { subresource: "log", kind: "RunLog" }),
+  sessions: groupOf(sessionsGroup, sessionsVersion, "Run", { subresource: "session", kind: "RunSession" }),
+  functions: groupOf(
+    functionsGroup,
+    functionsVersion,
+    "Run",
+    { subresource: "metrics", kind: "FunctionMetrics" },
+    { subresource: "proxy", kind: "FunctionCall", verbs: ["create", "delete", "get", "patch", "update"] },
+  ),
+  uploads: groupOf(uploadsGroup, uploadsVersion, "Runtime", {
+    subresource: "upload",
+    kind: "RuntimeUpload",
+    verbs: ["create"],
+  }),
 };

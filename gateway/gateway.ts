@@ -5,8 +5,8 @@ import type { Client } from "#kube/resource.ts";
 import type { KeyPair } from "#process/http-server.ts";
 import { AccessControl, type Authenticate } from "./access/access.ts";
 import { credentialsOf } from "./access/credentials.ts";
-import { AgentPools } from "./functions/agent-pools.ts";
-import { FunctionEndpoints } from "./functions/endpoints.ts";
+import { addFunctionManagementRoutes } from "./function-management/routes.ts";
+import type { FunctionRouter } from "./functions/router.ts";
 import { addFunctionRoutes } from "./functions/routes.ts";
 import type { GatewayLimits } from "./limits.ts";
 import { openApi } from "./openapi.ts";
@@ -14,6 +14,7 @@ import { type GatewayServer, serveGateway } from "./server.ts";
 import { addSessionRoutes } from "./sessions/routes.ts";
 import { Callers, type ConnectAs } from "./tasks/callers.ts";
 import { addTaskRoutes } from "./tasks/routes.ts";
+import { addUploadRoutes } from "./uploads/routes.ts";
 
 export interface GatewayOptions {
   readonly client: Client;
@@ -23,10 +24,14 @@ export interface GatewayOptions {
   readonly authenticate: Authenticate;
   readonly connectAs: ConnectAs;
   readonly link: AgentLink;
+  /** A started router. Close it after the gateway. */
+  readonly router: FunctionRouter;
   readonly port: number;
   readonly host: string;
   readonly pair: KeyPair;
   readonly limits?: GatewayLimits;
+  /** How long the gateway keeps serving after `close` is called, in milliseconds. Defaults to 0. */
+  readonly lingerMs?: number;
   /** The origins of the web pages that may call the gateway. */
   readonly allowedOrigins?: readonly string[];
   /** Whether connecting to a session requires `create` on runs/session in addition to `get`. */
@@ -35,20 +40,17 @@ export interface GatewayOptions {
 
 /** Starts a gateway, and resolves when it is serving. */
 export async function startGateway(options: GatewayOptions): Promise<GatewayServer> {
-  const { client, clock, random, authenticate, link, sessionsRequireCreate = false } = options;
+  const { client, clock, random, authenticate, link, router, sessionsRequireCreate = false } = options;
   const ending = new AbortController();
-  const functionEndpoints = new FunctionEndpoints(options);
-  await functionEndpoints.start(ending.signal);
   const access = new AccessControl({ transport: client.transport, clock, authenticate });
   const callers = new Callers(options.connectAs, clock);
-  const agents = new AgentPools(clock, link);
   const sessions = new SessionRelay(client, link);
   const server = await serveGateway({
     ...options,
     identify: (request) => access.user(credentialsOf(request)),
     routes(gateway) {
       gateway.get("/openapi.json", { config: { isPublic: true } }, async () => openApi);
-      addFunctionRoutes(gateway, { access, functionEndpoints, agents, random });
+      addFunctionRoutes(gateway, { access, router, random });
       addSessionRoutes(gateway, {
         access,
         sessions,
@@ -58,6 +60,8 @@ export async function startGateway(options: GatewayOptions): Promise<GatewayServ
         random,
         ending: ending.signal,
       });
+      addFunctionManagementRoutes(gateway, { callers, clock, random, ending: ending.signal });
+      addUploadRoutes(gateway, { callers, clock });
       addTaskRoutes(gateway, { callers, clock, random, ending: ending.signal });
     },
   });
@@ -71,7 +75,7 @@ export async function startGateway(options: GatewayOptions): Promise<GatewayServ
       ending.abort();
       sessions.close();
       await server.close();
-      await Promise.all([agents.close(), callers.close()]);
+      await callers.close();
     },
   };
 }

@@ -8,9 +8,11 @@ import { untilAborted } from "#process/component.ts";
 import { serveHttp } from "#process/http-server.ts";
 import { single } from "#process/metrics.ts";
 import { probeRoutes } from "#process/probes.ts";
+import { lingerMs } from "#process/server-limits.ts";
 import { shutdownSignal } from "#process/signals.ts";
 import { tokenReviews } from "./access/token-review.ts";
 import { parseFlags } from "./flags.ts";
+import { FunctionRouter } from "./functions/router.ts";
 import { startGateway } from "./gateway.ts";
 import { publishCa } from "./publish-ca.ts";
 import type { GatewayServer } from "./server.ts";
@@ -30,6 +32,10 @@ export async function main(args: readonly string[]): Promise<void> {
   if (publishCaFile !== undefined) {
     void publishCa(() => readOptionalCa(publishCaFile), { client, clock, logger, signal: shutdown });
   }
+  const { installation } = flags;
+  const replica = process.env.POD_NAME ?? "local";
+  const link = tlsLink({ client, ...ports, installation, caller: "gateway", replica, signal: shutdown });
+  const router = new FunctionRouter({ ...ports, client, link, installation, replica });
   let gateway: GatewayServer | undefined;
   const probes = await serveHttp({
     port: flags.probePort,
@@ -37,6 +43,7 @@ export async function main(args: readonly string[]): Promise<void> {
     routes: probeRoutes({
       notReady: () => (gateway === undefined ? "the list of ready functions has not synced yet" : undefined),
       metrics: () => [
+        ...router.metrics.collect(),
         single(
           "kruntimes_gateway_requests",
           "gauge",
@@ -52,17 +59,13 @@ export async function main(args: readonly string[]): Promise<void> {
       ],
     }),
   });
+  await router.start();
   const running = await startGateway({
     ...ports,
     client,
-    link: tlsLink({
-      client,
-      ...ports,
-      installation: flags.installation,
-      caller: "gateway",
-      replica: process.env.POD_NAME ?? "local",
-      signal: shutdown,
-    }),
+    link,
+    router,
+    lingerMs,
     authenticate: tokenReviews(client.transport),
     connectAs: (token) =>
       httpTransport({
@@ -90,5 +93,6 @@ export async function main(args: readonly string[]): Promise<void> {
   void followKeyPair(flags.certificate, pair, use, { clock, logger, signal: shutdown });
   await untilAborted(shutdown);
   await Promise.all([running.close(), probes.close()]);
+  await router.close();
   process.exit(0);
 }

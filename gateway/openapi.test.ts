@@ -3,11 +3,13 @@ import { Ajv2020 } from "ajv/dist/2020.js";
 import Fastify from "fastify";
 import { expect, test } from "vitest";
 import { callPath } from "#api/gateway-api.ts";
+import { addFunctionManagementRoutes } from "./function-management/routes.ts";
 import { addFunctionRoutes } from "./functions/routes.ts";
 import { openApi } from "./openapi.ts";
 import { addSessionRoutes } from "./sessions/routes.ts";
 import { addTaskRoutes } from "./tasks/routes.ts";
 import { taskOf } from "./tasks/task.ts";
+import { addUploadRoutes } from "./uploads/routes.ts";
 
 /** Returns `METHOD path` for every route, with parameter names in OpenAPI notation. */
 function served(): string[] {
@@ -19,6 +21,8 @@ function served(): string[] {
   });
   addFunctionRoutes(gateway, {} as never);
   addSessionRoutes(gateway, {} as never);
+  addFunctionManagementRoutes(gateway, {} as never);
+  addUploadRoutes(gateway, {} as never);
   addTaskRoutes(gateway, {} as never);
   return routes.sort();
 }

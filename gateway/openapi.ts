@@ -5,6 +5,8 @@ import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
 import { RunSpec } from "#api/kinds/run.ts";
 import { runPhases } from "#api/run-phases.ts";
 import { sessionProtocol } from "#api/session-api.ts";
+import { functionManagementPaths } from "./function-management/openapi.ts";
+import { uploadOperation } from "./uploads/routes.ts";
 
 const text = { type: "string" } as const;
 const reference = (name: string) => ({ $ref: `#/components/schemas/${name}` });
@@ -81,7 +83,7 @@ export const openApi = {
       parameters: [namespace],
       get: {
         operationId: "listFunctions",
-        summary: "Lists the functions that are ready",
+        summary: "Lists the functions that can be called",
         responses: {
           200: {
             description: "The functions, sorted by name.",
@@ -105,6 +107,11 @@ export const openApi = {
     "/v1/namespaces/{namespace}/functions/{name}/http/{path}": {
       parameters: [...ofFunction, inPath("path", "The path that is passed to the handler.")],
       ...anyMethod,
+    },
+    ...functionManagementPaths,
+    "/v1/namespaces/{namespace}/runtimes/{name}/upload": {
+      parameters: [namespace, inPath("name", "The name of the Runtime.")],
+      post: { operationId: "upload", ...uploadOperation, responses: { ...uploadOperation.responses, default: failed } },
     },
     "/v1/namespaces/{namespace}/sessions": {
       parameters: [namespace],

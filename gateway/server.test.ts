@@ -175,3 +175,16 @@ test.each([`${page}.evil.test`, "http://app.example.com", "null"])("the origin %
   expect([preflight.statusCode, direct.statusCode]).toEqual([403, 200]);
   for (const { headers } of [preflight, direct]) expect(headers).not.toHaveProperty("access-control-allow-origin");
 });
+
+test("during a shutdown, requests on open connections are served, and their connections are not kept", async () => {
+  const { gateway, hold, post, inProgress } = await start({}, { lingerMs: 3000 });
+  const held = hold("ann");
+  await inProgress(1);
+  expect((await post("bob")).headers.connection).toBe("keep-alive");
+  const closed = gateway.close();
+  const closing = { statusCode: 200, headers: { connection: "close" } };
+  expect(await post("bob")).toMatchObject(closing);
+  const [response] = await once(held.end("ab"), "response");
+  expect(response.resume()).toMatchObject(closing);
+  await closed;
+});

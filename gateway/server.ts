@@ -1,16 +1,15 @@
-import type { IncomingMessage, ServerResponse } from "node:http";
+import type { IncomingMessage } from "node:http";
 import type { Server as HttpsServer } from "node:https";
-import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
-import { failureHeader } from "#api/gateway-api.ts";
+import Fastify, { type FastifyInstance } from "fastify";
 import type { Logger } from "#kube/ports.ts";
 import type { Requester } from "#kube/requester.ts";
-import { failure, StatusError, TransportError } from "#kube/transport.ts";
-import { DeletedError } from "#kube/watch-object.ts";
+import { failure, StatusError } from "#kube/transport.ts";
 import type { KeyPair } from "#process/http-server.ts";
 import { routeUpgrades } from "#process/route-upgrades.ts";
 import { contextOf, serving } from "#process/server-lifecycle.ts";
 import { evictUnprotected, serverTimeouts } from "#process/server-limits.ts";
 import { corsHeaders, isPreflight } from "./cors.ts";
+import { failureSender } from "./failures.ts";
 import { defaultLimits, type GatewayLimits, RequestLimiter } from "./limits.ts";
 
 declare module "fastify" {
@@ -38,6 +37,8 @@ export interface ServeGatewayOptions {
   readonly allowedOrigins?: readonly string[];
   /** Authenticates a request from its headers and its connection. @throws StatusError 401 */
   readonly identify: (request: IncomingMessage) => Promise<Requester>;
+  /** How long the server keeps serving after `close` is called, in milliseconds. Defaults to 0. */
+  readonly lingerMs?: number;
   /** Registers the routes. */
   readonly routes: (gateway: FastifyInstance) => void;
 }
@@ -58,6 +59,7 @@ export interface GatewayServer {
  */
 export async function serveGateway(options: ServeGatewayOptions): Promise<GatewayServer> {
   const { logger, pair, limits = defaultLimits, allowedOrigins = [] } = options;
+  const sendFailure = failureSender("the gateway", limits, logger);
   const gateway = Fastify({
     logger: false,
     // Each function limits the duration of its own responses. These timeouts limit only how long a request may take to arrive.
@@ -75,6 +77,7 @@ export async function serveGateway(options: ServeGatewayOptions): Promise<Gatewa
     bodyLimit: limits.bodyBytes,
     exposeHeadRoutes: false,
     forceCloseConnections: "idle",
+    return503OnClosing: false,
     routerOptions: { maxParamLength: 512, ignoreTrailingSlash: true },
     frameworkErrors: sendFailure,
   });
@@ -100,57 +103,21 @@ export async function serveGateway(options: ServeGatewayOptions): Promise<Gatewa
     reply.raw.once("close", limiter.admit(request.requester.username, request.headers));
     protect(reply.raw);
   });
-  function sendFailure(thrown: unknown, request: FastifyRequest, reply: FastifyReply): FastifyReply {
-    const error = statusOf(thrown, limits);
-    if (error.code >= 500 && error.code !== 503) logger.error("a request failed", { path: request.url, error: thrown });
-    if (error.retryAfterMs !== undefined) reply.header("retry-after", Math.ceil(error.retryAfterMs / 1000));
-    closeAfterBody(reply.raw);
-    return reply
-      .code(error.code)
-      .type("application/json")
-      .header(failureHeader, error.status.reason ?? "Unknown")
-      .send(JSON.stringify(error.status));
-  }
   gateway.setErrorHandler(sendFailure);
   gateway.get("/healthz", { config: { isPublic: true }, exposeHeadRoute: true }, async () => "ok\n");
   options.routes(gateway as unknown as FastifyInstance);
   routeUpgrades(server);
   const listen = () => gateway.listen({ port: options.port, host: options.host });
   return {
-    ...(await serving(server, { connections: limits.connections, logger, listen, close: () => gateway.close() })),
+    ...(await serving(server, {
+      connections: limits.connections,
+      lingerMs: options.lingerMs,
+      logger,
+      listen,
+      close: () => gateway.close(),
+    })),
     get requestsInFlight() {
       return limiter.requests;
     },
   };
 }
-
-/**
- * Without keep-alive, Node closes the connection right after the response. If the body is still arriving, that resets the connection,
- * and the client (or nginx) reports a broken pipe instead of the response. This discards the rest of the body first.
- */
-function closeAfterBody(response: ServerResponse): void {
-  const { req: request } = response;
-  if (response.shouldKeepAlive || request.complete || request.headers.upgrade !== undefined) return;
-  response.shouldKeepAlive = true;
-  request.once("end", () => request.socket.destroySoon());
-}
-
-function statusOf(error: unknown, limits: GatewayLimits): StatusError {
-  if (error instanceof StatusError) return error;
-  if (error instanceof DeletedError) return new StatusError(failure(404, "NotFound", error.message));
-  if (error instanceof TransportError) {
-    const message = "could not check your permissions because the API server did not respond; try again in a moment";
-    return new StatusError(failure(503, "ServiceUnavailable", message), 1000, { cause: error });
-  }
-  if (isFastifyError(error)) {
-    const { statusCode = 400, message } = error;
-    if (statusCode !== 413) return new StatusError(failure(statusCode, "BadRequest", message));
-    return new StatusError(
-      failure(413, "RequestEntityTooLarge", `the request body exceeds the limit of ${limits.bodyBytes} bytes`),
-    );
-  }
-  return new StatusError(failure(500, "InternalError", "internal error in the gateway; see its log for details"));
-}
-
-const isFastifyError = (error: unknown): error is FastifyError =>
-  error instanceof Error && String((error as Partial<FastifyError>).code).startsWith("FST_");

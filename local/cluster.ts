@@ -11,6 +11,7 @@ import { clientLibraryModels } from "#apiserver/openapi/model-files.ts";
 import { createModels } from "#apiserver/openapi/models.ts";
 import { createControllers } from "#controllers/index.ts";
 import { createScheduler } from "#controllers/scheduler/index.ts";
+import { groups } from "#extension-api/groups.ts";
 import { namespaces } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { createRecorder } from "#kube/events.ts";
@@ -19,6 +20,7 @@ import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { createReplicaSetController } from "#local/replicaset/index.ts";
 import { localAdmission } from "./admission.ts";
+import { startLocalFunctions } from "./functions.ts";
 import { startLocalGateway } from "./gateway.ts";
 import { controllerUser, tokenUser } from "./identities.ts";
 import { localLogs } from "./logs/index.ts";
@@ -32,6 +34,7 @@ import { systemProcesses } from "./node/system-processes.ts";
 import { podPort } from "./pod-ports.ts";
 import { sessionUpgrades } from "./session-upgrades.ts";
 import { openState, type StorageChoice } from "./state/state.ts";
+import { localUploads } from "./uploads.ts";
 
 export interface ClusterOptions {
   /** The directory for all files of the cluster. It must exist, and no other process may use it. */
@@ -109,7 +112,10 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
   const logs = new PodLogs(files);
   const deps = { client, clock, random, logger };
   const link = socketLink((podUid) => layout.serviceSocket(podUid));
-  const extensions = localLogs({ ...deps, layout, logs, link });
+  const extensions = {
+    ...localLogs({ ...deps, layout, logs, link }),
+    ...localUploads({ ...deps, link }, groups.uploads.discovery),
+  };
   const { onExchange } = options;
   const served = withExtensions(api, extensions);
   const recorded = (handler: ApiHandler) => (onExchange === undefined ? handler : recordApi(handler, onExchange));
@@ -127,7 +133,12 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
   });
   const ports = portForward({ authorized, resolve: podPort(client, layout) });
   const upgrades = sessionUpgrades(new SessionRelay(client, link), authorized, ports);
-  const endpoint = await state.serve(onExchange === undefined ? front : recordHttp(front, onExchange), { upgrades });
+  const { router, serve: direct } = await startLocalFunctions({ ...deps, link });
+  begun.defer(() => router.close());
+  const endpoint = await state.serve(onExchange === undefined ? front : recordHttp(front, onExchange), {
+    upgrades,
+    direct,
+  });
   begun.defer(() => endpoint.close());
 
   const system = await client.of(namespaces).get({ name: "kube-system" });
@@ -154,6 +165,7 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
   const gateway = await startLocalGateway({
     ...deps,
     link,
+    router,
     credentials: state.credentials,
     authorized,
     url: endpoint.url,

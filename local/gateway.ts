@@ -1,6 +1,7 @@
 import type { AgentLink } from "#agent-link/port.ts";
 import { gatewayAddress } from "#api/gateway-api.ts";
 import type { UserInfo } from "#apiserver/index.ts";
+import type { FunctionRouter } from "#gateway/functions/router.ts";
 import { startGateway } from "#gateway/gateway.ts";
 import type { GatewayServer } from "#gateway/server.ts";
 import { configMaps } from "#kube/builtin.ts";
@@ -21,6 +22,7 @@ export async function startLocalGateway(deps: {
   readonly random: Random;
   readonly logger: Logger;
   readonly link: AgentLink;
+  readonly router: FunctionRouter;
   readonly credentials: Credentials;
   /** The URL of the API server. */
   readonly url: string;

@@ -44,6 +44,16 @@ test("both forms of discovery list runs without verbs, and the get verb on its l
         metadata: { name: "sessions.kruntimes.io" },
         versions: [{ resources: [{ verbs: [], subresources: [{ subresource: "session", verbs: ["get"] }] }] }],
       },
+      {
+        metadata: { name: "functions.kruntimes.io" },
+        versions: [
+          { resources: [{ verbs: [], subresources: [{ subresource: "metrics" }, { subresource: "proxy" }] }] },
+        ],
+      },
+      {
+        metadata: { name: "uploads.kruntimes.io" },
+        versions: [{ resources: [{ resource: "runtimes", verbs: [], subresources: [{ subresource: "upload" }] }] }],
+      },
     ],
   });
 });

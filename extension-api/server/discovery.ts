@@ -26,20 +26,18 @@ export const aggregatedType = (form: AggregatedForm) =>
 
 /** `GET /apis` as one document with all resources. */
 export function aggregatedDiscovery(form: AggregatedForm): object {
-  const items = Object.values(groups).map(({ name: group, version, resources: [whole, part] }) => {
+  const items = Object.values(groups).map(({ name: group, version, resources: [whole, ...parts] }) => {
     const resource = {
       resource: whole.name,
       responseKind: { group, version, kind: whole.kind },
       scope: "Namespaced",
-      singularResource: "run",
+      singularResource: whole.kind.toLowerCase(),
       verbs: whole.verbs,
-      subresources: [
-        {
-          subresource: part.name.slice(whole.name.length + 1),
-          responseKind: { group, version, kind: part.kind },
-          verbs: part.verbs,
-        },
-      ],
+      subresources: parts.map((part) => ({
+        subresource: part.name.slice(whole.name.length + 1),
+        responseKind: { group, version, kind: part.kind },
+        verbs: part.verbs,
+      })),
     };
     return {
       metadata: { name: group, creationTimestamp: null },

@@ -27,6 +27,8 @@ export interface ServeApiOptions {
   readonly pair: KeyPair;
   readonly requestHeaders: RequestHeaders;
   readonly logger: Logger;
+  /** How long the server keeps serving after `close` is called, in milliseconds. Defaults to 0. */
+  readonly lingerMs?: number;
   /** Registers the routes. */
   readonly routes: (api: Api) => void;
   /** Called with the status code when each response starts. */
@@ -46,8 +48,8 @@ export interface ApiServer {
 /** Matches the API server's header limit, in bytes. The API server forwards a user's groups, and there may be thousands. */
 const maxHeaderSize = 1024 * 1024;
 
-/** Enough for 1,000 streams from each of two API servers, 1,000 sessions, and their other requests. */
-const maxConnections = 3500;
+/** Enough for 1,000 streams from each of two API servers, 1,000 sessions, 1,024 function calls, and their other requests. */
+const maxConnections = 4500;
 
 /** Only this many callers other than the API server get an error response, because each may send headers of the maximum size. */
 const maxStrangers = 50;
@@ -108,7 +110,7 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
     request.caller = callerOf(peerOf(request.raw.socket as TLSSocket), request.raw.headersDistinct, config);
     protect(reply.raw);
   });
-  // No route takes a body, so any body is discarded.
+  // Only function calls take a body, and they have a separate parser. Any other body is discarded.
   api.removeAllContentTypeParsers();
   api.addContentTypeParser("*", (_request, payload, done) => {
     payload.resume();
@@ -131,7 +133,13 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
   // Node would drop all headers after the first 2,000, and the user name comes after the groups.
   server.maxHeadersCount = 0;
   const listen = () => api.listen({ port: options.port, host: "::" });
-  const served = await serving(server, { connections: maxConnections, logger, listen, close: () => api.close() });
+  const served = await serving(server, {
+    connections: maxConnections,
+    lingerMs: options.lingerMs,
+    logger,
+    listen,
+    close: () => api.close(),
+  });
   let strangers = 0;
   server.on("secureConnection", (socket) => {
     if (peerOf(socket).trusted) return;

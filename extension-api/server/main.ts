@@ -1,5 +1,6 @@
 import { tlsLink } from "#agent-link/links.ts";
 import { SessionRelay } from "#agent-link/session-relay.ts";
+import { FunctionRouter } from "#gateway/functions/router.ts";
 import { createClient } from "#kube/client.ts";
 import { createRecorder } from "#kube/events.ts";
 import { httpTransport } from "#kube/http-transport.ts";
@@ -11,11 +12,15 @@ import { untilAborted } from "#process/component.ts";
 import { serveHttp } from "#process/http-server.ts";
 import { single } from "#process/metrics.ts";
 import { probeRoutes } from "#process/probes.ts";
+import { lingerMs } from "#process/server-limits.ts";
 import { shutdownSignal } from "#process/signals.ts";
+import { functionApi } from "../functions/routes.ts";
+import { groups } from "../groups.ts";
 import { keptLogs } from "../kept-logs/kept-logs.ts";
 import { createLogService } from "../logs/service.ts";
 import { clusterRuns } from "../pod-logs/cluster-runs.ts";
 import { podLogs } from "../pod-logs/pod-logs.ts";
+import { addUploadRoutes } from "../uploads/routes.ts";
 import { Counters, streamMetrics } from "./exposition.ts";
 import { parseFlags } from "./flags.ts";
 import { serveApi } from "./https-server.ts";
@@ -49,6 +54,7 @@ export async function main(args: readonly string[]): Promise<void> {
   const { installation } = flags;
   const link = tlsLink({ client, ...ports, installation, caller: "run-extension-api", replica: pod, signal: shutdown });
   const sessions = new SessionRelay(client, link);
+  const router = new FunctionRouter({ ...ports, client, link, installation, replica: pod });
   const kept = installation && keptLogs({ client, clock, link });
   const service = createLogService({ clock, runs: clusterRuns({ client, ...ports }), logs, ...(kept && { kept }) });
   const probes = await serveHttp({
@@ -59,6 +65,7 @@ export async function main(args: readonly string[]): Promise<void> {
         isReady ? undefined : "the aggregation layer's authentication configuration has not been loaded yet",
       metrics: () => [
         ...counters.metrics(),
+        ...router.metrics.collect(),
         ...streamMetrics({ ...service.stats(), ...logs.stats() }),
         single(
           "kruntimes_run_extension_api_session_connections",
@@ -76,15 +83,28 @@ export async function main(args: readonly string[]): Promise<void> {
     }),
   });
 
-  const requestHeaders = await watchRequestHeaders({ client, ...ports }, (next) => useRequestHeaders?.(next), shutdown);
+  await router.start();
+  let requestHeaders = await watchRequestHeaders({ client, ...ports }, (next) => useRequestHeaders?.(next), shutdown);
   const api = await serveApi({
     port: flags.port,
     pair,
     requestHeaders,
     logger,
+    lingerMs,
     onAnswer: (code) => counters.answered(code),
     routes: (app) => {
       addSessionRoutes(app, sessions, flags.sessionsRequireCreate ? requireCreate(client.transport) : undefined);
+      app.register(
+        functionApi({
+          ...ports,
+          client,
+          router,
+          requesterOf: ({ caller: { user, ...identity } }) => ({ username: user, ...identity }),
+          requestHeaders: () => requestHeaders,
+        }),
+      );
+      addUploadRoutes(app, { client, clock, link });
+      for (const [path, document] of Object.entries(groups.uploads.discovery)) app.get(path, () => document);
       addLogRoutes(app, {
         service,
         clock,
@@ -94,7 +114,10 @@ export async function main(args: readonly string[]): Promise<void> {
       });
     },
   });
-  useRequestHeaders = (next) => api.useRequestHeaders(next);
+  useRequestHeaders = (next) => {
+    requestHeaders = next;
+    api.useRequestHeaders(next);
+  };
   isReady = true;
   logger.info("serving", { port: api.port, probePort: probes.port });
 
@@ -108,5 +131,6 @@ export async function main(args: readonly string[]): Promise<void> {
 
   await untilAborted(shutdown);
   await Promise.all([api.close(), probes.close(), recorder.close()]);
+  await router.close();
   process.exit(0);
 }

@@ -43,9 +43,10 @@ export class AccessControl {
   readonly #accepted = new Set<string>();
   readonly #newTokenReviews = new ConnectionLimiter("reviews of new tokens", maxNewTokenReviews, maxNewTokenReviews);
 
-  constructor(deps: { readonly transport: Transport; readonly clock: Clock; readonly authenticate: Authenticate }) {
+  /** Without `authenticate`, no token is valid. The extension API omits it, because the API server authenticates its callers. */
+  constructor(deps: { readonly transport: Transport; readonly clock: Clock; readonly authenticate?: Authenticate }) {
     this.#transport = deps.transport;
-    this.#authenticate = deps.authenticate;
+    this.#authenticate = deps.authenticate ?? (async () => undefined);
     this.#users = new Memo(deps.clock, maxEntries);
     this.#permissions = new Memo(deps.clock, maxEntries);
   }

@@ -3,6 +3,7 @@
 import type { Socket } from "node:net";
 import { type Dispatcher, Pool } from "undici";
 import type { AgentLink, AgentPod } from "#agent-link/port.ts";
+import { defaultCallMs } from "#api/gateway-api.ts";
 import type { Clock } from "#kube/ports.ts";
 import type { FunctionEndpoint } from "./endpoints.ts";
 
@@ -10,6 +11,8 @@ import type { FunctionEndpoint } from "./endpoints.ts";
 const idleMs = 60_000;
 /** The maximum number of concurrent calls to one Pod. Its functions have their own, lower limits. */
 const connections = 256;
+/** A node that fails closes no connections. An agent that is silent for this long after a call's timeout is considered lost. */
+const silenceMs = 10_000;
 
 interface Known {
   readonly pool: Pool;
@@ -28,8 +31,9 @@ export class AgentPools {
   }
 
   /** Sends a request to the agent that hosts a function. */
-  send({ agent }: FunctionEndpoint, request: Dispatcher.DispatchOptions, reader: Dispatcher.DispatchHandler): void {
-    this.#pool(agent).dispatch(request, reader);
+  send(endpoint: FunctionEndpoint, request: Dispatcher.DispatchOptions, reader: Dispatcher.DispatchHandler): void {
+    const headersTimeout = (endpoint.callMs ?? defaultCallMs) + silenceMs;
+    this.#pool(endpoint.agent).dispatch({ ...request, headersTimeout }, reader);
   }
 
   #pool(agent: AgentPod): Pool {
@@ -43,7 +47,6 @@ export class AgentPools {
       pipelining: 1,
       allowH2: false,
       // Each function enforces its own timeout.
-      headersTimeout: 0,
       bodyTimeout: 0,
       connect: (_, done) => {
         this.#link(made.agent).then(

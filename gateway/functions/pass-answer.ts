@@ -1,39 +1,78 @@
 import type { FastifyReply } from "fastify";
 import type { Dispatcher } from "undici";
-import { callIdHeader } from "#api/gateway-api.ts";
+import { failureHeader } from "#api/gateway-api.ts";
+import type { ApiStatus } from "#api/meta.ts";
+
+export type ResponseHeaders = Readonly<Record<string, string | string[] | undefined>>;
+
+/** The result of sending a call to one agent. */
+export type Delivery =
+  /** The response has started, and the rest is forwarded as it arrives. */
+  | { readonly kind: "answered"; readonly failure: string | undefined }
+  /** No connection could be opened, so nothing was sent. */
+  | { readonly kind: "unreachable"; readonly error: Error }
+  /** The agent rejected the call before it started. */
+  | { readonly kind: "rejected"; readonly status: ApiStatus }
+  /** The call was sent, but no response arrived. */
+  | { readonly kind: "lost"; readonly error: Error };
+
+/** The failures that an agent reports only before a call starts. A handler cannot set the failure header. */
+const rejections = new Set(["Conflict", "Finalizing", "TooManyCalls"]);
 
 /**
  * Forwards an agent's response as it arrives, without an intermediate stream. Streams cost more than an empty handler does.
  *
- * @param begun resolved when the response starts, and rejected if there is no response
+ * @param headersFor returns the headers to send to the caller
+ * @param deliver called once; the reply is untouched unless the result is `answered`
  */
 export function passAnswer(
   reply: FastifyReply,
-  callId: string | string[],
-  begun: PromiseWithResolvers<void>,
+  headersFor: (headers: ResponseHeaders) => ResponseHeaders,
+  deliver: (delivery: Delivery) => void,
 ): Dispatcher.DispatchHandler {
   const { raw } = reply;
+  let isSent = false;
+  let rejection: Buffer[] | undefined;
+  let detach = () => {};
   return {
+    // Undici calls this when it has a connection, before it writes the first byte.
     onRequestStart(call) {
+      isSent = true;
       // A caller that disconnects ends a streaming handler.
       const leave = () => raw.writableEnded || call.abort(new Error("the caller disconnected"));
+      const resume = () => call.resume();
       if (raw.destroyed) leave();
-      else raw.on("close", leave).on("drain", () => call.resume());
+      else raw.on("close", leave).on("drain", resume);
+      detach = () => raw.off("close", leave).off("drain", resume);
     },
     onResponseStart(_call, code, { connection: _, "keep-alive": _alive, "transfer-encoding": _coding, ...headers }) {
       if (code < 200) return;
-      raw.writeHead(code, { ...headers, [callIdHeader]: callId });
+      const failure = headers[failureHeader]?.toString();
+      if (failure !== undefined && rejections.has(failure)) {
+        rejection = [];
+        return;
+      }
+      raw.writeHead(code, headersFor(headers));
       reply.hijack();
-      begun.resolve();
+      deliver({ kind: "answered", failure });
     },
     onResponseData(call, chunk) {
-      if (!raw.write(chunk)) call.pause();
+      if (rejection !== undefined) rejection.push(chunk);
+      else if (!raw.write(chunk)) call.pause();
     },
-    onResponseEnd: () => void raw.end(),
+    onResponseEnd() {
+      if (rejection === undefined) return void raw.end();
+      detach();
+      try {
+        deliver({ kind: "rejected", status: JSON.parse(Buffer.concat(rejection).toString()) as ApiStatus });
+      } catch (cause) {
+        deliver({ kind: "lost", error: new Error("the agent's response is not valid JSON", { cause }) });
+      }
+    },
     onResponseError(_call, error) {
       // Delivers what the handler yielded before the failure, and leaves the response incomplete.
       if (raw.headersSent) raw.socket?.destroySoon();
-      else begun.reject(error);
+      else deliver({ kind: isSent ? "lost" : "unreachable", error });
     },
   };
 }

@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
+import { setTimeout } from "node:timers/promises";
 import { Server as TlsServer } from "node:tls";
 import type { Logger } from "#kube/ports.ts";
 import { connectionsEnd, limitConnections } from "./server-limits.ts";
@@ -24,6 +25,8 @@ export function useKeyPair(server: Server, pair: KeyPair): void {
 interface Life {
   /** The maximum number of concurrent connections. */
   readonly connections: number;
+  /** How long the server keeps serving after `close` is called, in milliseconds. Defaults to 0. */
+  readonly lingerMs?: number | undefined;
   readonly logger: Logger;
   listen(): Promise<unknown>;
   /** Stops accepting connections, and resolves when all are closed. */
@@ -33,15 +36,22 @@ interface Life {
 /** Starts listening on a port, and applies the server's limits. */
 export async function serving(server: Server, life: Life): Promise<HttpServer> {
   limitConnections(server, life.connections, life.logger);
-  const endConnections = connectionsEnd(server);
+  const end = connectionsEnd(server);
   await life.listen();
+  let closing: Promise<void> | undefined;
+  async function close(): Promise<void> {
+    end.stopKeepAlive();
+    if (life.lingerMs) await setTimeout(life.lingerMs);
+    const closed = life.close();
+    end.closeConnections();
+    await closed;
+  }
   return {
     port: (server.address() as AddressInfo).port,
     useKeyPair: (pair) => useKeyPair(server, pair),
     close() {
-      const closed = life.close();
-      endConnections();
-      return closed;
+      closing ??= close();
+      return closing;
     },
   };
 }

@@ -43,21 +43,43 @@ export function limitConnections(server: Server | TlsServer, connections: number
 const closeWithinMs = 15_000;
 
 /**
- * Call this for a new server. The returned function starts a graceful shutdown: each connection closes when it is idle, and all
- * close after {@link closeWithinMs}. From then on, responses should include `Connection: close`.
+ * How long a server that is shutting down keeps serving, in milliseconds. A client that sends a request while the server closes
+ * the connection cannot know whether the request arrived. During this time, busy clients are told to close their connections.
  */
-export function connectionsEnd(server: Server | TlsServer): () => void {
+export const lingerMs = 2000;
+
+/** The two steps of a graceful shutdown. */
+export interface ConnectionsEnd {
+  /** Adds `Connection: close` to every response that has not started yet. */
+  stopKeepAlive(): void;
+  /** Closes each connection when it is idle, and all connections after {@link closeWithinMs}. */
+  closeConnections(): void;
+}
+
+/** Call this for a new server. */
+export function connectionsEnd(server: Server | TlsServer): ConnectionsEnd {
+  const inProgress = new Set<ServerResponse>();
+  let keepsAlive = true;
   let ending = false;
-  server.on("request", (_request, response) => {
+  server.prependListener("request", (_request, response) => {
+    if (!keepsAlive) response.shouldKeepAlive = false;
+    inProgress.add(response);
     response.once("close", () => {
+      inProgress.delete(response);
       if (ending) server.closeIdleConnections();
     });
   });
-  return () => {
-    ending = true;
-    server.closeIdleConnections();
-    const late = setTimeout(() => server.closeAllConnections(), closeWithinMs);
-    server.once("close", () => clearTimeout(late));
+  return {
+    stopKeepAlive() {
+      keepsAlive = false;
+      for (const response of inProgress) response.shouldKeepAlive = false;
+    },
+    closeConnections() {
+      ending = true;
+      server.closeIdleConnections();
+      const late = setTimeout(() => server.closeAllConnections(), closeWithinMs);
+      server.once("close", () => clearTimeout(late));
+    },
   };
 }
 

@@ -22,7 +22,7 @@ export interface ClusterState {
   readonly storage: Storage;
   readonly credentials: Credentials;
   /** Serves the cluster on its previous address if that is free, and writes the kubeconfig. */
-  serve(handler: HttpHandler, options: Pick<ListenOptions, "upgrades">): Promise<Served>;
+  serve(handler: HttpHandler, options: Pick<ListenOptions, "upgrades" | "direct">): Promise<Served>;
   /** Stores pending changes and unlocks the directory. */
   release(): void;
 }
@@ -58,8 +58,8 @@ export function openState(
       storage: durable ?? createMemoryStorage(watchHistory),
       credentials,
 
-      async serve(handler, { upgrades }) {
-        const options = { ...(upgrades && { upgrades }), authorized: bearerCheck(credentials.token) };
+      async serve(handler, given) {
+        const options = { ...given, authorized: bearerCheck(credentials.token) };
         const before = choice === "sqlite" ? readEndpoint(directory) : undefined;
         const http = await listenAt(before?.http, handler, options);
         const https = await listenAt(before?.https, handler, { ...options, tls: credentials }).catch(

@@ -86,6 +86,8 @@ async function logsAvailable(): Promise<void> {
     "apiservice",
     "v1alpha1.logs.kruntimes.io",
     "v1alpha1.sessions.kruntimes.io",
+    "v1alpha1.functions.kruntimes.io",
+    "v1alpha1.uploads.kruntimes.io",
     "--for=condition=Available",
     "--timeout=60s",
   ]);

@@ -6,9 +6,10 @@ import { keptLogs } from "#extension-api/kept-logs/kept-logs.ts";
 import { clusterRuns } from "#extension-api/pod-logs/cluster-runs.ts";
 import { podLogs } from "#extension-api/pod-logs/pod-logs.ts";
 import { requireCreate } from "#extension-api/server/session-permission.ts";
+import { relayUpload } from "#extension-api/uploads/relay.ts";
 import { AccessControl } from "#gateway/access/access.ts";
 import { tokenReviews } from "#gateway/access/token-review.ts";
-import { FunctionEndpoints } from "#gateway/functions/endpoints.ts";
+import { FunctionRouter } from "#gateway/functions/router.ts";
 import { configMaps, pods } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { createRecorder } from "#kube/events.ts";
@@ -56,6 +57,18 @@ async function warn(deps: Deps, asked: ReadonlySet<string>): Promise<void> {
   await eventually("the Event is there", () => asked.has("create events.events.k8s.io"));
   recorder.event(about, "Warning", "CertificateExpiring", "soon");
   await recorder.close();
+}
+
+/** Looks for a function, and reports a call. */
+async function route(deps: Deps, asked: ReadonlySet<string>): Promise<void> {
+  const router = new FunctionRouter({ ...deps, replica: "a", link: () => expect.unreachable() });
+  await router.start();
+  await expect(router.endpoints.find(namespace, "a")).rejects.toThrow('function "a" not found');
+  await eventually("both kinds are watched", () =>
+    ["runs", "functions"].every((kind) => asked.has(`watch ${kind}.kruntimes.io`)),
+  );
+  router.metrics.begin(namespace, "a")(200, undefined);
+  await router.close();
 }
 
 const sorted = (permissions: Iterable<string>) => [...new Set(permissions)].sort();
@@ -109,6 +122,9 @@ test("the run-extension-api has exactly the permissions that its code needs", as
   });
   const wanted = { namespace, runtime: "r", runUid: "u", pod: "gone", from: 1, to: 1, endedMs: 0 };
   await expect(keptLogs({ ...deps, link }).open(wanted, signal)).rejects.toThrow("has not published its address");
+  await route(deps, asked);
+  const upload = { digest: `sha256:${"0".repeat(64)}`, sizeBytes: 1 };
+  await expect(relayUpload({ ...deps, link }, { namespace, name: "r" }, upload)).rejects.toThrow("not found");
   const session = { namespace, name: "a" };
   await expect(requireCreate(deps.client.transport)({ user: "ann", groups: [] }, session)).rejects.toThrow("check");
   await warn(deps, asked);
@@ -120,17 +136,12 @@ test("the run-extension-api has exactly the permissions that its code needs", as
 
 test("the gateway has exactly the permissions that its code needs, and otherwise uses the caller's token", async () => {
   const { asked, deps } = arrange();
-  const stopping = new AbortController();
-  const functionEndpoints = new FunctionEndpoints(deps);
-  await functionEndpoints.start(stopping.signal);
-  await expect(functionEndpoints.find(namespace, "a")).rejects.toThrow('function "a" not found');
+  await route(deps, asked);
   const { transport } = deps.client;
   const access = new AccessControl({ transport, clock, authenticate: tokenReviews(transport) });
   await access.user("Bearer x").catch(() => {}); // the responses are not meaningful
   await access.demand({ username: "ann", groups: [] }, "call", { namespace, name: "a" }).catch(() => {});
-  await eventually("Runs are watched", () => asked.has("watch runs.kruntimes.io"));
   expect(sorted(asked)).toEqual(sorted(chartPermissions("rbac/gateway.yaml")));
-  stopping.abort();
 });
 
 test("a standby replica has the Lease permissions that its code needs", async () => {

@@ -14,7 +14,12 @@ export interface HttpListener {
   close(): Promise<void>;
 }
 
+/** Serves a request whose body and response must be streamed unchanged. Returns false to leave it to the API server. */
+export type DirectHandler = (request: IncomingMessage, response: ServerResponse) => boolean;
+
 export interface ListenOptions {
+  /** Is offered every authorized request first. */
+  readonly direct?: DirectHandler;
   /** Default: a free port. */
   readonly port?: number;
   /** The certificate for serving HTTPS. */
@@ -37,12 +42,13 @@ const bodyBudgetBytes = 128 * 1024 * 1024;
  */
 export async function listen(
   handler: HttpHandler,
-  { port = 0, tls, upgrades, authorized = () => true }: ListenOptions = {},
+  { port = 0, tls, upgrades, direct, authorized = () => true }: ListenOptions = {},
 ): Promise<HttpListener> {
   const bodyBudget = new ByteBudget(bodyBudgetBytes);
   const listener: RequestListener = (request, response) => {
     // Every user of the machine can connect, but only callers with the token may use the memory for bodies.
     const budget = authorized(request.headers.authorization) ? bodyBudget : undefined;
+    if (budget !== undefined && direct?.(request, response)) return;
     // Send no response if the connection has to be dropped.
     serve(handler, request, response, budget).catch(() => response.destroy());
   };

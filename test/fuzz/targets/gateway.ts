@@ -11,8 +11,7 @@ import type { Run } from "#api/kinds/run.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { AccessControl } from "#gateway/access/access.ts";
 import { credentialsOf } from "#gateway/access/credentials.ts";
-import { AgentPools } from "#gateway/functions/agent-pools.ts";
-import { FunctionEndpoints } from "#gateway/functions/endpoints.ts";
+import { FunctionRouter } from "#gateway/functions/router.ts";
 import { addFunctionRoutes } from "#gateway/functions/routes.ts";
 import { type ServeGatewayOptions, serveGateway } from "#gateway/server.ts";
 import { addSessionRoutes } from "#gateway/sessions/routes.ts";
@@ -101,10 +100,11 @@ async function start(change: Partial<ServeGatewayOptions>) {
     return socket;
   };
   const endpoint = { protocol: "HTTP", url: "unix:agent" } as const;
-  const functionEndpoints = new FunctionEndpoints({ client, clock, random, logger });
-  const find = functionEndpoints.find.bind(functionEndpoints);
-  functionEndpoints.find = async (inNamespace, name) =>
-    name === "handler" ? { runUid: "uid", agent: { namespace, name, uid: "pod", endpoint } } : find(inNamespace, name);
+  const router = new FunctionRouter({ client, clock, random, logger, link, replica: "a" });
+  const find = router.endpoints.find.bind(router.endpoints);
+  const endpoints = [{ runUid: "uid", agent: { namespace, name: "pod", uid: "pod", endpoint } }];
+  router.endpoints.find = async (inNamespace, name) =>
+    name === "handler" ? { kind: "Run", endpoints, hasSuccessor: false } : find(inNamespace, name);
   const access = new AccessControl({
     transport: { request: async () => ({ status: { allowed: true } }) } as unknown as Transport,
     clock,
@@ -123,7 +123,7 @@ async function start(change: Partial<ServeGatewayOptions>) {
     identify: (incoming) => access.user(credentialsOf(incoming)),
     routes(app) {
       app.server.on("listening", () => app.server.unref());
-      addFunctionRoutes(app, { ...deps, functionEndpoints, agents: new AgentPools(clock, link) });
+      addFunctionRoutes(app, { ...deps, router });
       addSessionRoutes(app, { ...deps, sessions: new SessionRelay(client, link), sessionsRequireCreate: true });
       addTaskRoutes(app, deps);
     },

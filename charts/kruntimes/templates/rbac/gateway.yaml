@@ -1,7 +1,7 @@
 {{- define "kruntimes.gateway.rules" -}}
 # To find the endpoints of functions and sessions.
 - apiGroups: [kruntimes.io]
-  resources: [runs]
+  resources: [runs, functions]
   verbs: [get, list, watch]
 # To authenticate and authorize callers. Tasks are submitted and read with the caller's token.
 - apiGroups: [authentication.k8s.io]
@@ -11,11 +11,19 @@
   resources: [subjectaccessreviews]
   verbs: [create]
 {{- end -}}
+{{- define "kruntimes.gateway.ownRules" -}}
+# To report the calls of functions.
+- apiGroups: [""]
+  resources: [configmaps]
+  resourceNames: [{{ include "kruntimes.fullname" .root }}-function-demand, {{ include "kruntimes.fullname" .root }}-function-metrics]
+  verbs: [patch]
+{{ include "kruntimes.callerKeyRules" . }}
+{{- end -}}
 {{- if .Values.gateway.enabled }}
 {{- include "kruntimes.clusterRole" (dict "root" . "component" "gateway" "rules" (include "kruntimes.gateway.rules" .)) }}
 {{- $gateway := dict "root" . "component" "gateway" }}
 ---
-{{ include "kruntimes.role" (merge (dict "rules" (include "kruntimes.callerKeyRules" $gateway)) $gateway) }}
+{{ include "kruntimes.role" (merge (dict "rules" (include "kruntimes.gateway.ownRules" $gateway)) $gateway) }}
 ---
 {{ include "kruntimes.callerKeys" $gateway }}
 {{- end }}

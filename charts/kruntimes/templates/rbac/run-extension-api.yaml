@@ -13,18 +13,29 @@
 - apiGroups: [kruntimes.io]
   resources: [runs]
   verbs: [get, list, watch]
-{{- if include "kruntimes.sessionsRequireCreate" . }}
-# To check that a caller has the verb create on runs/session.
+# To check that a Runtime has a store for an upload.
+- apiGroups: [kruntimes.io]
+  resources: [runtimes]
+  verbs: [get]
+# To find the replicas of a Function.
+- apiGroups: [kruntimes.io]
+  resources: [functions]
+  verbs: [get, list, watch]
+# To check that a caller has the verb call on a Run, or the verb create on runs/session.
 - apiGroups: [authorization.k8s.io]
   resources: [subjectaccessreviews]
   verbs: [create]
-{{- end }}
 {{- end -}}
 {{- define "kruntimes.extensionApi.ownRules" -}}
 # To warn when the certificate is about to expire.
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, patch]
+# To report the calls of functions, and to add up the reports for the console.
+- apiGroups: [""]
+  resources: [configmaps]
+  resourceNames: [{{ include "kruntimes.fullname" .root }}-function-demand, {{ include "kruntimes.fullname" .root }}-function-metrics]
+  verbs: [get, patch]
 {{ include "kruntimes.callerKeyRules" . }}
 {{- end -}}
 {{- if .Values.runExtensionAPI.enabled }}

@@ -1,0 +1,202 @@
+import type { ServerResponse } from "node:http";
+import Fastify from "fastify";
+import { expect, onTestFinished, test } from "vitest";
+import { runs } from "#api/resources.ts";
+import { exposition } from "#process/registry.ts";
+import { FunctionWorld, failing, namespace } from "#test/support/function-world.ts";
+import { AccessControl } from "../access/access.ts";
+import { failureSender } from "../failures.ts";
+import { defaultLimits } from "../limits.ts";
+import type { RouterDeps } from "./router.ts";
+import { addFunctionRoutes } from "./routes.ts";
+
+const autoscaling = { minReplicas: 0, maxReplicas: 2 };
+
+async function serve(world: FunctionWorld, change: Partial<RouterDeps> = {}) {
+  const { deps } = world;
+  const router = await world.router(change);
+  const server = Fastify({ forceCloseConnections: true });
+  server.setErrorHandler(failureSender("the gateway", defaultLimits, deps.logger));
+  server.addHook("onRequest", async (request) => {
+    request.requester = { username: "ada" };
+  });
+  addFunctionRoutes(server, {
+    ...deps,
+    router,
+    access: new AccessControl({ ...deps, transport: deps.client.transport }),
+  });
+  const root = `${await server.listen({ port: 0, host: "127.0.0.1" })}/v1/namespaces/${namespace}/functions`;
+  onTestFinished(() => server.close());
+  /** Returns the body of a successful response, or the code, reason and message of a failure. */
+  async function call(name = "f", signal: AbortSignal | null = null): Promise<string> {
+    const response = await fetch(`${root}/${name}/call`, { method: "POST", signal });
+    if (!response.headers.has("kruntimes-failure")) return response.text();
+    const { code, reason, message } = (await response.json()) as Record<string, string>;
+    return `${code} ${reason}: ${message}`;
+  }
+  return { router, call, scrape: () => exposition(router.metrics.collect()) };
+}
+
+test("idle replicas take turns, and a busy replica is skipped until its response has ended", async () => {
+  const world = await FunctionWorld.start();
+  const owner = await world.function({ replicas: 2 });
+  const held: ServerResponse[] = [];
+  await world.run("slow", owner, (_, response) => held.push(response) && response.write("slow"));
+  await world.run("fast", owner);
+  const { call } = await serve(world);
+  const first = [call(), call()];
+  await Promise.race(first);
+  await expect.poll(() => held.length).toBe(1);
+  expect([await call(), await call(), await call()]).toEqual(["fast", "fast", "fast"]);
+  held[0]?.end();
+  expect((await Promise.all(first)).sort()).toEqual(["fast", "slow"]);
+});
+
+test.each([
+  ["cannot be reached", "unreachable"],
+  ["is shutting down", failing(409, "Finalizing")],
+  ["is not on its Pod any more", failing(409, "Conflict")],
+  ["is busy", failing(429, "TooManyCalls")],
+] as const)("a call goes to another replica if the first one %s", async (_, agent) => {
+  const world = await FunctionWorld.start();
+  const owner = await world.function({ replicas: 2 });
+  await world.run("bad", owner, agent);
+  await world.run("good", owner);
+  const { call } = await serve(world);
+  expect([await call(), await call(), await call()]).toEqual(["good", "good", "good"]);
+});
+
+test.each([
+  [
+    "the connection breaks",
+    (_: unknown, response: ServerResponse) => void response.destroy(),
+    "may or may not have started",
+  ],
+  ["the worker exits", failing(502, "WorkerLost"), "502 WorkerLost"],
+  [
+    "the handler responds with 409",
+    (_: unknown, response: ServerResponse) => void response.writeHead(409).end("own"),
+    "own",
+  ],
+])("a call that may have started is not repeated when %s", async (_, agent, answer) => {
+  const world = await FunctionWorld.start();
+  const owner = await world.function({ replicas: 2 });
+  await world.run("one", owner, agent);
+  await world.run("other", owner, agent);
+  const { call } = await serve(world);
+  expect(await call()).toContain(answer);
+  expect(world.received).toHaveLength(1);
+});
+
+test("a burst is rejected if all replicas are busy, and waits if the Function can grow", async () => {
+  const world = await FunctionWorld.start();
+  const owner = await world.function({ autoscaling });
+  await world.run("one", owner, failing(429, "TooManyCalls"));
+  const { call } = await serve(world);
+  const waiting = call();
+  await expect.poll(() => world.received.length).toBeGreaterThan(1);
+  await world.run("two", owner, failing(429, "TooManyCalls"));
+  expect(await waiting).toContain("429 TooManyCalls");
+  expect(world.received).toContain("two");
+});
+
+test("calls at zero replicas are reported by each router, and continue when a replica is ready", async () => {
+  const world = await FunctionWorld.start();
+  const owner = await world.function({ autoscaling });
+  const [a, b] = [await serve(world), await serve(world, { replica: "b" })];
+  const waiting = [a.call(), a.call(), b.call()];
+  await expect.poll(() => world.demand(owner)).toBe(3);
+  await world.run("new", owner);
+  expect(await Promise.all(waiting)).toEqual(["new", "new", "new"]);
+});
+
+test("a caller that stops waiting is not sent to a replica", async () => {
+  const world = await FunctionWorld.start();
+  const owner = await world.function({ autoscaling });
+  const { call, scrape } = await serve(world);
+  const leaving = new AbortController();
+  const left = call("f", leaving.signal).catch(() => "left");
+  await expect.poll(() => world.demand(owner)).toBe(1);
+  leaving.abort();
+  await expect.poll(scrape).toContain('calls_in_flight{function_namespace="team",function="f"} 0');
+  await world.run("new", owner);
+  expect([await left, await call(), world.received]).toEqual(["left", "new", ["new"]]);
+});
+
+test("neither a Run with copied labels nor a retiring replica gets a call, and the error explains the wait", async () => {
+  const world = await FunctionWorld.start();
+  const unavailable = {
+    type: "Available",
+    status: "False",
+    reason: "CrashLoop",
+    message: "boom",
+    lastTransitionTime: "",
+  } as const;
+  const owner = await world.function({}, { phase: "Failed", conditions: [unavailable] });
+  await world.run("copy");
+  await world.run("of-earlier", { ...owner, metadata: { ...owner.metadata, uid: "earlier" } });
+  const { metadata } = await world.run("retiring", owner);
+  await world.client.of(runs).patch(metadata, { spec: { termination: { mode: "Drain" } } });
+  const { call } = await serve(world, { waitMs: 50 });
+  expect(await call()).toBe(
+    "503 NoReplicaReady: no replica of function f accepted the call within 50ms: CrashLoop (boom); the call did not start",
+  );
+  expect(world.received).toEqual([]);
+});
+
+test("a call to a Function that is scaled to 0 without autoscaling fails at once", async () => {
+  const world = await FunctionWorld.start();
+  await world.function({ replicas: 0 });
+  expect(await (await serve(world)).call()).toContain("409 Conflict: function f is scaled to 0 replicas");
+});
+
+test("a Run keeps its calls when a Function has the same name, and hands them over when it ends", async () => {
+  const world = await FunctionWorld.start();
+  await world.run("replica", await world.function());
+  let isEnding = false;
+  const { metadata } = await world.run("f", undefined, (request, response) =>
+    isEnding ? failing(409, "Finalizing")(request, response) : void response.end("plain"),
+  );
+  const { call } = await serve(world);
+  expect(await call()).toBe("plain");
+  isEnding = true;
+  const racing = call();
+  await expect.poll(() => world.received.length).toBeGreaterThan(1);
+  await world.client.of(runs).patch(metadata, { spec: { termination: { mode: "Drain" } } });
+  expect(await racing).toBe("replica");
+});
+
+test("the list has Functions at zero replicas and plain Runs, but no replicas", async () => {
+  const world = await FunctionWorld.start();
+  await world.run("replica", await world.function({ autoscaling }, { phase: "Deployed", deployedRevision: 1 }));
+  await world.run("plain");
+  const { endpoints } = await world.router();
+  await expect.poll(() => endpoints.list(namespace).map(({ name }) => name)).toEqual(["f", "plain"]);
+});
+
+test("metrics count calls and errors only for functions that exist, and are added up across routers", async () => {
+  const world = await FunctionWorld.start();
+  await world.run("good");
+  await world.run("bad", undefined, failing(500, "HandlerFailed"));
+  const [a, b] = [await serve(world), await serve(world, { replica: "b" })];
+  await Promise.all([a.call("good"), a.call("bad"), a.call("bad"), a.call("made-up"), b.call("bad")]);
+  await expect.poll(a.scrape).toContain('calls_total{function_namespace="team",function="bad",code="5xx"} 2');
+  await expect.poll(a.scrape).toContain('duration_seconds_count{function_namespace="team",function="good"} 1');
+  await expect
+    .poll(b.scrape)
+    .toContain('errors_total{function_namespace="team",function="bad",reason="HandlerFailed"} 1');
+  expect(await a.scrape()).not.toContain("made-up");
+  await b.router.metrics.close();
+  expect(await a.router.metrics.summary(namespace, "bad")).toMatchObject({ calls: 3, errors: 3 });
+  expect(await a.router.metrics.summary(namespace, "good")).toMatchObject({ calls: 1, errors: 0 });
+});
+
+test("the number of series is limited", async () => {
+  const { metrics } = await (await FunctionWorld.start()).router();
+  for (let index = 0; index < 600; index++) metrics.begin(namespace, `f${index}`)(200, undefined);
+  const lines = (await exposition(metrics.collect()))
+    .split("\n")
+    .filter((line) => line.startsWith("kruntimes_function_calls_total"));
+  expect(lines).toHaveLength(501);
+  expect(lines.at(-1)).toContain('function="_other",code="2xx"} 100');
+});
