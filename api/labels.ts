@@ -75,5 +75,11 @@ export const workflowSecrets = "workflow-secrets";
 /** Kept on a bound PersistentWorkspace until the agent has removed its directory. */
 export const workspaceFinalizer = "kruntimes.io/persistent-workspace-cleanup";
 
-/** The only topology that Run affinity supports, which is a single Runtime Pod. */
+/** Kept on a deleted Function until its replicas have finished their calls. */
+export const functionFinalizer = "kruntimes.io/drain-replicas";
+
+/** The topology of Run affinity that covers all Pods of a Runtime on one node. Only preferred terms support it. */
+export const nodeTopology = "kubernetes.io/hostname";
+
+/** The topology of Run affinity that covers a single Runtime Pod. */
 export const runtimePodTopology = "kruntimes.io/runtime-pod";

@@ -92,6 +92,26 @@ export function snapshotName(workflowRun: string, workflowRunUID: string): strin
   return hashed([workflowRun.slice(0, 40), "snapshot"], ["snapshot", workflowRunUID]);
 }
 
+interface Identity {
+  readonly name: string;
+  readonly uid: string;
+}
+
+/** Returns the name of a Function's replica, `<function>-<hash8>-<index>`. It has at most 63 characters. */
+export function replicaName({ name, uid }: Identity, index: number): string {
+  return `${hashed([name.slice(0, 40)], ["replica", uid])}-${index}`;
+}
+
+/** Returns the index in the name of a Function's replica, or 0 if the name has none. */
+export function replicaIndex(name: string): number {
+  return Number(/-(\d+)$/.exec(name)?.[1] ?? 0);
+}
+
+/** Returns the name of the ControllerRevision that holds a Function's template with the given hash. */
+export function revisionName({ name, uid }: Identity, templateHash: string): string {
+  return hashed([name.slice(0, 40), templateHash.slice(0, 8)], ["revision", uid, templateHash]);
+}
+
 /** Returns the name of a Runtime's ReplicaSet for the given 8-character template hash. */
 export function replicaSetName(runtime: string, templateHash: string): string {
   return `runtime-${runtime}-${templateHash}`;

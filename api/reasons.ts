@@ -114,7 +114,7 @@ const runProgress = {
     "Check the logs of the Pod's runtimed container.",
   ],
   HandedBack: ["The Pod could not accept the Run, so the Run is rescheduled.", "No action is needed."],
-  Serving: ["The session or function is accepting requests at status.endpoint.", "No action is needed."],
+  Serving: ["The session or function is accepting requests.", "No action is needed."],
   Finalizing: [
     "The session or function rejects new requests, and ends when its current requests finish.",
     "No action is needed.",
@@ -276,12 +276,40 @@ const pool = {
   PodsFailing: ["The Runtime's Pods cannot start.", "See the status message for the state of the Pods."],
 } as const;
 
+const rollout = {
+  RollingOut: ["Replicas of the Function's latest revision are starting.", "Wait for the rollout to finish."],
+  Deployed: ["The Function's latest revision has replaced all older revisions.", "No action is needed."],
+  RevisionFailed: [
+    "The Function's latest revision failed to load. The last deployed revision, if any, keeps serving.",
+    "Read the cause in the status message. Deploy a corrected version, or run krt function rollback NAME.",
+  ],
+  ReplicasStarting: ["The Function has fewer ready replicas than it needs.", "Wait until the replicas have loaded."],
+  ReplicasFailing: [
+    "Replicas of the Function are failing. The delay before the next replica doubles each time, up to five minutes.",
+    "Read the cause in the message, and the log of the Run that it names.",
+  ],
+  ReplicasUnschedulable: [
+    "A replica of the Function is waiting for a Pod.",
+    "Read the cause in the message. If the Runtime is full, add Pods or capacity.",
+  ],
+  ReplicaRejected: [
+    "The controller could not create a replica of the Function.",
+    "Read the API server's response in the message. Check the namespace's quotas and policies, and the Secrets that the Runtime lists.",
+  ],
+  ScaledToZero: [
+    "The Function has no replicas, because it is idle or spec.replicas is 0.",
+    "With autoscaling, the next call starts a replica. Otherwise, increase spec.replicas.",
+  ],
+  NoFailures: ["No replica of the Function is failing or waiting for a Pod.", "No action is needed."],
+  DrainingReplicas: ["The Function is being deleted.", "Wait until its replicas have finished their calls."],
+} as const;
+
 const template = {
   Valid: ["The Workflow or Action is valid.", "No action is needed."],
   Invalid: ["The Workflow or Action is invalid.", "Correct the field that is mentioned in the status message."],
 } as const;
 
-const groups = { failures, waiting, runProgress, workspace, workflow, action, pool, template } as const;
+const groups = { failures, waiting, runProgress, rollout, workspace, workflow, action, pool, template } as const;
 
 export type RunFailureReason = keyof typeof failures;
 export type WaitingReason = keyof typeof waiting | "WorkspaceLost";
@@ -289,6 +317,7 @@ export type Reason =
   | keyof typeof failures
   | keyof typeof waiting
   | keyof typeof runProgress
+  | keyof typeof rollout
   | keyof typeof workspace
   | keyof typeof workflow
   | keyof typeof action
@@ -319,6 +348,7 @@ export const reasonGroups: readonly { readonly title: string; readonly reasons: 
   { title: "Waiting Runs", reasons: [...names(waiting), "WorkspaceLost"] },
   { title: "Failed attempts", reasons: names(failures) },
   { title: "Run progress", reasons: names(runProgress) },
+  { title: "Function", reasons: names(rollout) },
   { title: "PersistentWorkspace", reasons: names(workspace) },
   { title: "WorkflowRun, jobs and steps", reasons: names(workflow) },
   { title: "WorkflowAction", reasons: names(action) },

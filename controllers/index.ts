@@ -1,4 +1,5 @@
 import type { Controller } from "#kube/controller.ts";
+import { createFunctionController } from "./function/index.ts";
 import { type ControllerDeps, createInformers, type Informers, startInformers } from "./informers.ts";
 import { createPersistentWorkspace } from "./persistent-workspace/index.ts";
 import { createRunRecovery } from "./run-recovery/index.ts";
@@ -30,6 +31,7 @@ export function createControllers(deps: ControllerDeps, settings: ControllerSett
   const all = [
     createRuntimePool(deps, informers, settings.pool),
     createRunRecovery(deps, informers),
+    createFunctionController(deps, informers, settings.pool.cluster?.installation),
     createPersistentWorkspace(deps, informers),
     createWorkflowRunController(deps, informers, settings.workflow),
     createWorkflowActionController(deps, informers, settings.actions),

@@ -1,3 +1,4 @@
+import type { FunctionResource } from "#api/kinds/function.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
@@ -8,6 +9,7 @@ import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import {
   actions,
+  functions,
   persistentWorkspaces,
   runs,
   runtimes,
@@ -40,6 +42,7 @@ export interface Informers {
   /** The `pod` and `workspace` indexes contain only unfinished Runs, because there can be very many finished Runs. */
   readonly runs: Informer<Run, "pod" | "workspace" | "owner" | "awaitsPod" | "awaitsSlot">;
   readonly runtimes: Informer<Runtime>;
+  readonly functions: Informer<FunctionResource, "uid" | "runtime">;
   readonly workspaces: Informer<PersistentWorkspace, "pod" | "owner" | "runtime">;
   readonly workflowRuns: Informer<WorkflowRun, "owner" | "workflow" | "group">;
   /** The `uses` index prefixes the name with the kind: `Action/namespace/name`. */
@@ -86,6 +89,13 @@ export function createInformers(deps: ControllerDeps): Informers {
       },
     }),
     runtimes: createInformer(client, runtimes, deps),
+    functions: createInformer(client, functions, {
+      ...deps,
+      indexes: {
+        uid: ({ metadata }) => [metadata.uid],
+        runtime: (owner) => inNamespace(owner, owner.spec.template.spec.runtime),
+      },
+    }),
     workspaces: createInformer(client, persistentWorkspaces, {
       ...deps,
       indexes: {

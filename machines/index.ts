@@ -8,6 +8,7 @@ import type { Kind } from "#api/crd/kinds.ts";
 import { timestamp } from "#api/time.ts";
 import { attemptMachine, newAttempt } from "./attempt.ts";
 import { concurrencyMachine, concurrencyStatus, restoreConcurrency } from "./concurrency.ts";
+import { functionMachine, functionStatus, restoreFunction } from "./function.ts";
 import { jobMachine, jobStatus, restoreJob } from "./job.ts";
 import { jobMatrixMachine, jobMatrixStatus, restoreJobMatrix } from "./job-matrix.ts";
 import { jobWorkflowMachine, jobWorkflowStatus, restoreJobWorkflow } from "./job-workflow.ts";
@@ -54,6 +55,12 @@ export const lifecycles: readonly Lifecycle[] = [
   { name: "attempt", machine: attemptMachine, initial: newAttempt },
   { name: "session", machine: sessionMachine, initial: newSession },
   { name: "session-operation", machine: sessionOperationMachine, initial: newSessionOperation },
+  {
+    name: "function",
+    machine: functionMachine,
+    initial: () => restoreFunction(undefined),
+    persistence: { kind: "Function", path: "", restore: restoreFunction, toStatus: functionStatus },
+  },
   {
     name: "persistent-workspace",
     machine: persistentWorkspaceMachine,

@@ -42,6 +42,49 @@ export function childrenPolicy(controller: string, mayOverride: string): Admissi
   };
 }
 
+/** Routers send a Function's calls to every Run that it controls. This policy prevents other users from creating such a Run. */
+export function replicasPolicy(controller: string): AdmissionPolicy {
+  const owners = (object: string) => `${controllersOf(object, "Function")}.map(o, o.uid)`;
+  return {
+    name: "functions-replicas",
+    description: "Only the kruntimes controller can create Runs whose controller owner is a Function.",
+    rules: [{ apiGroups: [group], apiVersions: [version], operations: ["CREATE", "UPDATE"], resources: ["runs"] }],
+    matchConditions: [
+      { name: "not-the-controller", expression: `request.userInfo.username != ${quoted(controller)}` },
+      { name: "has-a-function", expression: `size(${owners("object")}) > 0` },
+    ],
+    variables: [],
+    validations: [
+      {
+        expression: `request.operation == 'UPDATE' && ${owners("object")}.all(uid, uid in ${owners("oldObject")})`,
+        messageExpression:
+          "'only the kruntimes controller may make a Run a replica of a Function; remove the ownerReference, or scale the Function'",
+        reason: "Forbidden",
+      },
+    ],
+    auditAnnotations: [],
+  };
+}
+
+/** RBAC would also let the controller delete the revisions of StatefulSets and DaemonSets. */
+export function revisionsPolicy(controller: string): AdmissionPolicy {
+  return {
+    name: "controller-revisions",
+    description: "The controller can only delete ControllerRevisions that belong to a Function.",
+    rules: [{ apiGroups: ["apps"], apiVersions: ["v1"], operations: ["DELETE"], resources: ["controllerrevisions"] }],
+    matchConditions: [{ name: "the-controller", expression: `request.userInfo.username == ${quoted(controller)}` }],
+    variables: [],
+    validations: [
+      {
+        expression: `size(${controllersOf("oldObject", "Function")}) == 1`,
+        messageExpression: "'the controller may only delete ControllerRevisions that belong to a Function'",
+        reason: "Forbidden",
+      },
+    ],
+    auditAnnotations: [],
+  };
+}
+
 const runtimeOf = (object: string) => controllersOf(object, "Runtime");
 
 /**

@@ -6,7 +6,7 @@ import { type AdmissionPolicy, isAgentOf, podUid, quoted, type ResourceRule } fr
 import { describe } from "./lib/describe.ts";
 import { moveCheck, writerTables } from "./lib/move-policy.ts";
 import { uniteWriters } from "./lib/union.ts";
-import { agentLeasePolicy, childrenPolicy, controllerPolicies } from "./ownership-policies.ts";
+import { agentLeasePolicy, childrenPolicy, controllerPolicies, replicasPolicy, revisionsPolicy } from "./ownership-policies.ts";
 import { released } from "./released.ts";
 import { serviceAccountPolicy } from "./service-account-policy.ts";
 
@@ -47,6 +47,8 @@ export function admissionPolicies(identities: Identities): readonly AdmissionPol
       identities.controller,
       `authorizer.group(${quoted(group)}).resource(request.resource.resource).namespace(request.namespace).check(${quoted(overrideVerb)}).allowed()`,
     ),
+    replicasPolicy(identities.controller),
+    revisionsPolicy(identities.controller),
     ...controllerPolicies(identities.controller),
     ...endpointPolicies(identities.release),
     serviceAccountPolicy,

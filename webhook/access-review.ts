@@ -1,5 +1,5 @@
 import { group, version } from "#api/labels.ts";
-import { persistentWorkspaces, workflowRuns } from "#api/resources.ts";
+import { persistentWorkspaces } from "#api/resources.ts";
 import { type Access, reviewAccess } from "#kube/access-review.ts";
 import type { Requester } from "#kube/requester.ts";
 import type { Transport } from "#kube/transport.ts";
@@ -24,12 +24,12 @@ export function reviewUse(
   return reviewAccess(transport, requester, { ...workspace, group, version, ...useOfWorkspace }, reviewTimeoutMs);
 }
 
-/** Checks whether a user may create WorkflowRuns. Throws the same errors as {@link reviewUse}. */
-export function reviewStart(transport: Transport, requester: Requester, namespace: string): Promise<Access> {
+/** Checks whether a user may create objects of a kruntimes resource. Throws the same errors as {@link reviewUse}. */
+export function reviewCreate(transport: Transport, requester: Requester, namespace: string, resource: string): Promise<Access> {
   return reviewAccess(
     transport,
     requester,
-    { namespace, group, version, verb: "create", resource: workflowRuns.plural },
+    { namespace, group, version, verb: "create", resource },
     reviewTimeoutMs,
   );
 }

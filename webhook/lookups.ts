@@ -1,9 +1,11 @@
+import type { FunctionResource } from "#api/kinds/function.ts";
+import type { Run } from "#api/kinds/run.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { Action, Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { actions, persistentWorkspaces, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { actions, functions, persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import type { Work } from "#api/work.ts";
 import type { Access } from "#kube/access-review.ts";
 import { type ControllerRevision, controllerRevisions } from "#kube/builtin.ts";
@@ -13,7 +15,7 @@ import type { Clock } from "#kube/ports.ts";
 import type { Requester } from "#kube/requester.ts";
 import { type Client, pathOf, type ResourceType } from "#kube/resource.ts";
 import type { ApiRequest } from "#kube/transport.ts";
-import { reviewStart, reviewUse } from "./access-review.ts";
+import { reviewCreate, reviewUse } from "./access-review.ts";
 
 /**
  * The objects that rules look up. Lookups go to the API server unless noted otherwise, because a cache may not have the
@@ -21,6 +23,8 @@ import { reviewStart, reviewUse } from "./access-review.ts";
  */
 export interface Lookups {
   runtime(namespace: string, name: string): Promise<Runtime | undefined>;
+  run(namespace: string, name: string): Promise<Run | undefined>;
+  function(namespace: string, name: string): Promise<FunctionResource | undefined>;
   workspace(namespace: string, name: string): Promise<PersistentWorkspace | undefined>;
   workflowRun(namespace: string, name: string): Promise<WorkflowRun | undefined>;
   workflow(namespace: string, name: string): Promise<Workflow | undefined>;
@@ -40,6 +44,7 @@ export interface Lookups {
   mayUse(requester: Requester, namespace: string, workspace: string): Promise<Access>;
   /** Checks whether a user may create WorkflowRuns. */
   mayStart(requester: Requester, namespace: string): Promise<Access>;
+  mayCreateRuns(requester: Requester, namespace: string): Promise<Access>;
 }
 
 /**
@@ -64,6 +69,8 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
     };
   return {
     runtime: read(runtimes),
+    run: read(runs),
+    function: read(functions),
     workspace: read(persistentWorkspaces),
     workflowRun: read(workflowRuns),
     workflow: read(workflows),
@@ -72,7 +79,8 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
     recentWorkspace: read(persistentWorkspaces, { query: remembered }),
     recentWorkflowRun: read<KubeObject>(workflowRuns, { query: remembered, accept: metadataOnly }),
     inSlices: (work) => inSlices(work, clock),
-    mayStart: (requester, namespace) => reviewStart(client().transport, requester, namespace),
+    mayStart: (requester, namespace) => reviewCreate(client().transport, requester, namespace, workflowRuns.plural),
+    mayCreateRuns: (requester, namespace) => reviewCreate(client().transport, requester, namespace, runs.plural),
     mayUse: (requester, namespace, name) => reviewUse(client().transport, requester, { namespace, name }),
   };
 }

@@ -10,6 +10,7 @@ import { validateCreate, validateUpdate } from "#api/validation/index.ts";
 import type { Requester } from "#kube/requester.ts";
 import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
 import { changedByYaml } from "./changed-by-yaml.ts";
+import { judgeFunction, judgeReplica, nameClashErrors } from "./function.ts";
 import { usageWarnings } from "./live-templates.ts";
 import type { Lookups } from "./lookups.ts";
 import { runtimeErrors } from "./run-runtime.ts";
@@ -44,6 +45,8 @@ export const isOwnKind = (kind: string): kind is Kind => Object.hasOwn(kinds, ki
 /** Decides a request. The object itself is validated first, because an invalid object needs no lookups. */
 export async function review(request: Review, deps: ReviewDeps): Promise<Verdict> {
   const { operation, kind, object, oldObject } = request;
+  const replica = kind === "Run" ? judgeReplica(request, deps.controller) : admitted;
+  if (replica.kind !== "admitted") return replica;
   if (operation === "UPDATE") {
     // Without the old object, immutability cannot be checked.
     if (oldObject === undefined) return { kind: "undecided", message: `the UPDATE of a ${kind} has no oldObject` };
@@ -59,17 +62,19 @@ export async function review(request: Review, deps: ReviewDeps): Promise<Verdict
   return judgeRun(request.namespace, object as Run, request.requester, deps);
 }
 
-/** Runs both checks concurrently, each with its own timeout, so that the API server waits only for the slower one. */
+/** Runs the checks concurrently, each with its own timeout, so that the API server waits only for the slowest one. */
 async function judgeRun(
   namespace: string,
   run: Run,
   requester: Requester | undefined,
   { lookups, controller }: ReviewDeps,
 ): Promise<Verdict> {
-  const [use, errors] = await Promise.all([
+  const [use, ...found] = await Promise.all([
     run.spec.workspace === undefined ? admitted : judgeUse({ namespace, run, requester }, lookups, controller),
     runtimeErrors(run, namespace, lookups),
+    nameClashErrors(run, namespace, lookups),
   ]);
+  const errors = found.flat();
   if (use.kind === "admitted") return verdictOf(errors);
   return use.kind === "invalid" ? verdictOf([...use.errors, ...errors]) : use;
 }
@@ -80,6 +85,7 @@ async function judgeRun(
  */
 async function withReferences(request: Review, lookups: Lookups): Promise<Verdict> {
   const { operation, kind, namespace, object, oldObject } = request;
+  if (kind === "Function") return judgeFunction(request, lookups);
   if (kind === "Workflow") {
     const { spec } = object as Workflow;
     if (oldObject !== undefined && jsonEqual((oldObject as Workflow).spec, spec)) return admitted;

@@ -1,7 +1,8 @@
 /**
- * Records who created a Run or a WorkflowRun, so that the scheduler can share slots fairly. This webhook may be skipped when it is
- * unavailable, so it is the chart's submitter policy that rejects forged values.
+ * Records who created a Run or a WorkflowRun, or last changed the spec of a Function, so that the scheduler can share slots fairly.
+ * This webhook may be skipped when it is unavailable, so it is the chart's submitter policy that rejects forged values.
  */
+import { jsonEqual } from "#api/json.ts";
 import { annotations } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import type { Review } from "./review.ts";
@@ -23,11 +24,12 @@ export function recordSubmitter(review: Review, controller: string): Mutation {
     const path = `/metadata/annotations/${key.replace("/", "~1")}`;
     return wanted[key] === undefined ? { op: "remove", path } : { op: "add", path, value: wanted[key] };
   });
+  const previous = review.oldObject && annotationsOf(review.oldObject);
   const needsMap = given === undefined && changes.length > 0;
   return {
     patch: needsMap ? [{ op: "add", path: "/metadata/annotations", value: {} }, ...changes] : changes,
     warnings: wrong
-      .filter((key) => given?.[key] !== undefined)
+      .filter((key) => given?.[key] !== undefined && given[key] !== previous?.[key])
       .map((key) => `metadata.annotations[${key}] is set by kruntimes, so your value was not used`),
   };
 }
@@ -35,10 +37,12 @@ export function recordSubmitter(review: Review, controller: string): Mutation {
 type Annotations = Readonly<Record<string, unknown>>;
 
 /** Returns undefined if the object needs no changes. */
-function wantedAnnotations({ kind, oldObject, requester }: Review, controller: string): Annotations | undefined {
-  if (kind !== "Run" && kind !== "WorkflowRun") return undefined;
+function wantedAnnotations({ kind, object, oldObject, requester }: Review, controller: string): Annotations | undefined {
+  if (kind !== "Run" && kind !== "WorkflowRun" && kind !== "Function") return undefined;
+  // Otherwise, a user could run code in the share of the user who created the Function.
+  const hasNewAuthor = kind === "Function" && !jsonEqual(Object(object).spec, Object(oldObject).spec);
   // Restoring the old values lets `kubectl replace` work with a manifest that does not have them.
-  if (oldObject !== undefined) return annotationsOf(oldObject) ?? {};
+  if (oldObject !== undefined && !hasNewAuthor) return annotationsOf(oldObject) ?? {};
   // The controller copies the annotations from a WorkflowRun to its children.
   if (requester === undefined || requester.username === controller) return undefined;
   return { [annotations.submitter]: requester.username };

@@ -156,7 +156,7 @@ const functionKind: KindEntry = {
     Ready:
       "The latest revision has the desired number of ready replicas, and no older revision accepts calls. If False, the reason explains why.",
     Available: "A replica of any revision accepts calls, or the Function is idle and the next call starts a replica.",
-    Degraded: "Replicas are failing or cannot be created. The message contains the cause.",
+    Degraded: "Replicas are failing, cannot be created, or are waiting for a Pod. The message contains the cause.",
   },
   name: {
     maxLength: maxLabelLength,

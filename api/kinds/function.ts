@@ -13,7 +13,7 @@ import {
 } from "../schema.ts";
 import { RunSpec } from "./run.ts";
 
-export const functionPhases = ["Pending", "Progressing", "Deployed", "Failed"] as const;
+export const functionPhases = ["Pending", "Progressing", "Deployed", "Failed", "Terminating"] as const;
 export type FunctionPhase = (typeof functionPhases)[number];
 
 const maxReplicas = 100;
@@ -72,7 +72,7 @@ export const FunctionTemplate = Type.Object(
             MapOf(Type.String({ maxLength: 4096 }), { description: "Annotations of each replica.", maxProperties: 32 }),
           ),
         },
-        { description: "Labels and annotations of each replica. Keys in the `kruntimes.io` domain are reserved." },
+        { description: "Labels and annotations of each replica." },
       ),
     ),
     spec: ReplicaSpec,
@@ -216,7 +216,6 @@ export const FunctionStatus = Type.Object(
     createdReplicas: Type.Optional(
       Type.Integer({ description: "Counter from which the names of replicas are derived.", minimum: 0 }),
     ),
-    scaleDownTime: Type.Optional(Time("Time at which autoscaling removes replicas, unless more calls arrive.")),
     conditions: Type.Optional(Conditions()),
   },
   { description: "Observed state of the Function.", default: { phase: "Pending" } },

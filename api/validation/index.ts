@@ -6,11 +6,13 @@
 import { type Kind, kinds } from "../crd/kinds.ts";
 import type { FieldError } from "../field-error.ts";
 import { jsonEqual } from "../json.ts";
+import type { FunctionResource } from "../kinds/function.ts";
 import type { Run } from "../kinds/run.ts";
 import type { Runtime } from "../kinds/runtime.ts";
 import type { WorkflowRun } from "../kinds/workflow-run.ts";
 import type { KubeObject } from "../meta.ts";
 import { newlyUnsupported, unsupported } from "../unsupported.ts";
+import { functionRules, inTemplate, templateAsRun } from "./function.ts";
 import { checkImmutable } from "./immutable.ts";
 import { checkName } from "./name.ts";
 import type { Rule } from "./rule.ts";
@@ -57,12 +59,15 @@ const runtimeRules: readonly Rule<Runtime>[] = [
   runtimeCapacity,
   runtimeDurations,
 ];
+const templateRule: Rule<FunctionResource> = (object) =>
+  runRules.flatMap((rule) => rule(templateAsRun(object))).map(inTemplate);
 const workflowRunRules: readonly Rule<WorkflowRun>[] = [workflowRunDurations];
 
 /** The kinds that have additional rules. */
 const rulesOf: Partial<Record<Kind, readonly Rule<never>[]>> = {
   Run: runRules,
   Runtime: runtimeRules,
+  Function: [...functionRules, templateRule],
   WorkflowRun: workflowRunRules,
 };
 

@@ -1,5 +1,6 @@
 import type { FieldError } from "../field-error.ts";
 import type { LabelSelector, Run, RunAffinityTerm } from "../kinds/run.ts";
+import { runtimePodTopology } from "../labels.ts";
 import { labelForm, qualifiedName } from "../names.ts";
 import { invalid, type Rule, required } from "./rule.ts";
 
@@ -11,12 +12,21 @@ export const runAffinity: Rule<Run> = ({ spec }) =>
     const hard = "requiredDuringSchedulingIgnoredDuringExecution";
     const soft = "preferredDuringSchedulingIgnoredDuringExecution";
     return [
-      ...(rules?.[hard] ?? []).flatMap((term, index) => checkTerm(`${path}.${hard}[${index}]`, term)),
+      ...(rules?.[hard] ?? []).flatMap((term, index) => [
+        ...checkRequiredTopology(`${path}.${hard}[${index}]`, term),
+        ...checkTerm(`${path}.${hard}[${index}]`, term),
+      ]),
       ...(rules?.[soft] ?? []).flatMap(({ runAffinityTerm }, index) =>
         checkTerm(`${path}.${soft}[${index}].runAffinityTerm`, runAffinityTerm),
       ),
     ];
   });
+
+function checkRequiredTopology(path: string, { topologyKey }: RunAffinityTerm): FieldError[] {
+  if (topologyKey === runtimePodTopology) return [];
+  const advice = `Use ${runtimePodTopology}, or make the term preferred.`;
+  return [invalid(`${path}.topologyKey`, `a required term cannot use ${topologyKey}`, advice)];
+}
 
 function checkTerm(path: string, { labelSelector }: RunAffinityTerm): FieldError[] {
   const at = `${path}.labelSelector`;

@@ -80,6 +80,9 @@ export const lookups = (given: Partial<Lookups>): Lookups => ({
   recentWorkflowRun: given.workflowRun ?? never("a WorkflowRun"),
   inSlices: async (work) => finish(work),
   mayStart: never("a review"),
+  mayCreateRuns: never("a review"),
+  run: never("a Run"),
+  function: async () => undefined,
   mayUse: never("a review"),
   ...given,
 });

@@ -14,6 +14,10 @@ rules:
   - apiGroups: [kruntimes.io]
     resources: [workflowruns]
     verbs: [get, list]
+  # To check which uploads are still referenced.
+  - apiGroups: [kruntimes.io]
+    resources: [functions]
+    verbs: [list]
   - apiGroups: [kruntimes.io]
     resources: [runs/status]
     verbs: [update]

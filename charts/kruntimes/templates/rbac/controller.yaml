@@ -1,19 +1,23 @@
 {{- define "kruntimes.controller.rules" -}}
 - apiGroups: [kruntimes.io]
-  resources: [runs, runtimes, persistentworkspaces, workflows, workflowruns, workflowactions]
+  resources: [runs, runtimes, functions, persistentworkspaces, workflows, workflowruns, workflowactions]
   verbs: [get, list, watch]
 - apiGroups: [kruntimes.io]
   resources: [actions]
   verbs: [list, watch]
-# To create and terminate the children of workflows, and to handle finalizers and TTLs. Excludes persistentworkspaces/use.
+# To create and terminate the children of workflows and Functions, and to handle finalizers and TTLs. Excludes persistentworkspaces/use.
 - apiGroups: [kruntimes.io]
   resources: [runs, persistentworkspaces, workflowruns]
   verbs: [create, patch, delete]
+# To add and remove the finalizer.
+- apiGroups: [kruntimes.io]
+  resources: [functions]
+  verbs: [patch]
 - apiGroups: [kruntimes.io]
   resources: [workflowactions]
   verbs: [delete]
 - apiGroups: [kruntimes.io]
-  resources: [runs/status, runtimes/status, persistentworkspaces/status, workflows/status, actions/status, workflowruns/status, workflowactions/status]
+  resources: [runs/status, runtimes/status, functions/status, persistentworkspaces/status, workflows/status, actions/status, workflowruns/status, workflowactions/status]
   verbs: [update]
 # Required to set blockOwnerDeletion on clusters that enable OwnerReferencesPermissionEnforcement.
 - apiGroups: [kruntimes.io]
@@ -24,7 +28,7 @@
   verbs: [get, list, watch, create, update, delete]
 - apiGroups: [apps]
   resources: [controllerrevisions]
-  verbs: [get, create]
+  verbs: [get, list, create, delete]
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list, watch, patch]

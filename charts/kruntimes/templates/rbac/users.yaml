@@ -14,8 +14,15 @@ rules:
   - apiGroups: [kruntimes.io]
     resources: [{{ include "kruntimes.resources" . }}]
     verbs: [get, list, watch]
+  # To read the revisions of Functions. The built-in view role also has this permission.
+  - apiGroups: [apps]
+    resources: [controllerrevisions]
+    verbs: [get]
   - apiGroups: [logs.kruntimes.io]
     resources: [runs/log]
+    verbs: [get]
+  - apiGroups: [functions.kruntimes.io]
+    resources: [runs/metrics]
     verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -39,8 +46,12 @@ rules:
     resources: [runs/session]
     verbs: [get, create]
   - apiGroups: [kruntimes.io]
-    resources: [runtimes/scale]
+    resources: [runtimes/scale, functions/scale]
     verbs: [get, update, patch]
+  # To upload a folder as the source of a Run or Function.
+  - apiGroups: [uploads.kruntimes.io]
+    resources: [runtimes/upload]
+    verbs: [create]
   # To refer to a workspace in a Run.
   - apiGroups: [kruntimes.io]
     resources: [persistentworkspaces/use]

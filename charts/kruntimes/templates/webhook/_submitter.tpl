@@ -21,3 +21,8 @@ validating webhooks, so with a client CA the operator has to opt in.
 {{- end }}
 {{- join " && " $checks }}
 {{- end }}
+
+{{- /* A CEL expression that is true if an update changes the spec of a Function, which makes the requester its submitter. */}}
+{{- define "kruntimes.hasNewAuthor" -}}
+(request.resource.resource == 'functions' && object.spec != oldObject.spec)
+{{- end }}

@@ -44,13 +44,15 @@ webhooks:
 {{- /* The controller validates these again, so they can be admitted while the webhook is unavailable. */}}
 {{- $revalidated := list "workflows" "actions" "workflowruns" "workflowactions" }}
 {{- $others := include "kruntimes.resources" . | splitList ", " }}
-{{- range $revalidated }}{{ $others = without $others . }}{{ end }}
+{{- range append $revalidated "functions" }}{{ $others = without $others . }}{{ end }}
 {{- $webhooks := list
   (dict "name" "run-in-workspace.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "runs")
     "matchConditions" (list (dict "name" "in-a-workspace" "expression" $inWorkspace)))
   (dict "name" "objects.kruntimes.io" "failurePolicy" .Values.webhook.failurePolicy "operations" (list "CREATE" "UPDATE")
     "resources" $others
     "matchConditions" (list $changed (dict "name" "not-asked-already" "expression" (printf "request.operation == 'UPDATE' || !(%s)" $inWorkspace))))
+  (dict "name" "functions.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "functions")
+    "matchConditions" (list $changed))
   (dict "name" "schedules.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "workflows")
     "matchConditions" (list $changed (dict "name" "has-triggers" "expression" "'on' in object.spec || 'true' in object.spec")))
   (dict "name" "workflows.kruntimes.io" "failurePolicy" "Ignore" "operations" (list "CREATE" "UPDATE")
@@ -105,12 +107,12 @@ webhooks:
         apiVersions: [v1alpha1]
         scope: Namespaced
         operations: [CREATE, UPDATE]
-        resources: [runs, workflowruns]
+        resources: [runs, functions, workflowruns]
     matchConditions:
       - name: needs-recording
         expression: >-
           request.operation == 'CREATE' ? ({{ $unrecorded }}) :
-          !({{ include "kruntimes.keepsShare" . }})
+          ({{ include "kruntimes.hasNewAuthor" . }} || !({{ include "kruntimes.keepsShare" . }}))
   {{- if $trims }}
   {{- $_ := set $service "path" "/trim" }}
   # This webhook also records the submitter of a new Run.

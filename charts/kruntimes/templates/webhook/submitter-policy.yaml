@@ -20,15 +20,18 @@ spec:
       - apiGroups: [kruntimes.io]
         apiVersions: [v1alpha1]
         operations: [CREATE, UPDATE]
-        resources: [runs, workflowruns]
+        resources: [runs, functions, workflowruns]
+  variables:
+    - name: isNew
+      expression: request.operation == 'CREATE' || {{ include "kruntimes.hasNewAuthor" . }}
   validations:
     - expression: >-
-        request.operation != 'CREATE' || request.userInfo.username == '{{ $controller }}' ||
+        !variables.isNew || request.userInfo.username == '{{ $controller }}' ||
         ({{ $submitter }} in {{ $allowed }} && {{ $group }} == '')
       message: the annotations kruntimes.io/submitter and kruntimes.io/share-group are set by kruntimes; remove them from your manifest
       reason: Forbidden
     - expression: >-
-        request.operation != 'UPDATE' || ({{ include "kruntimes.keepsShare" . }})
+        variables.isNew || ({{ include "kruntimes.keepsShare" . }})
       message: the annotations kruntimes.io/submitter and kruntimes.io/share-group cannot be changed; keep their current values
       reason: Forbidden
 ---

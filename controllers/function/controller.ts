@@ -1,0 +1,232 @@
+import type { Installation } from "#agent-link/port.ts";
+import { callsInFlight, demandRef, demandValidMs } from "#api/function-demand.ts";
+import { controllingFunction, scalingOf } from "#api/functions.ts";
+import { jsonEqual } from "#api/json.ts";
+import type { FunctionResource, FunctionStatus } from "#api/kinds/function.ts";
+import { functionFinalizer, labels } from "#api/labels.ts";
+import { type KubeObject, keyOf } from "#api/meta.ts";
+import { replicaIndex } from "#api/names.ts";
+import { functions } from "#api/resources.ts";
+import { parseTime } from "#api/time.ts";
+import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { isIsolated } from "#controllers/pods.ts";
+import { recordEvent } from "#controllers/status-events.ts";
+import { conditionOf, configMaps } from "#kube/builtin.ts";
+import { type Controller, createController } from "#kube/controller.ts";
+import { drive, type Step } from "#kube/drive.ts";
+import { createInformer } from "#kube/informer.ts";
+import { after, done, type Outcome } from "#kube/outcome.ts";
+import { type FunctionEffect, functionMachine, functionStatus, restoreFunction } from "#machines/function.ts";
+import { settle } from "#machines/lib/settle.ts";
+import { autoscale, type Needs } from "./autoscale.ts";
+import { createReplica, deleteReplica, retireReplica, setFinalizer } from "./effects.ts";
+import { functionEvents } from "./events.ts";
+import { recordFailures } from "./failures.ts";
+import { observe } from "./observe.ts";
+import { plan, type ReplicaChange } from "./plan.ts";
+import { keepsReplicas, type Replica, replicaOf } from "./replicas.ts";
+import { report } from "./report.ts";
+import { pruneRevisions, saveRevision, templateHash } from "./revisions.ts";
+import { latestRevision, type Rejection, type Seen } from "./seen.ts";
+
+type Effect = FunctionEffect | ReplicaChange | { readonly type: "pruneRevisions"; readonly status: FunctionStatus };
+
+interface Gathered extends Seen {
+  /** The times at which the desired number of replicas can change even if no object does. */
+  readonly deadlines: readonly number[];
+}
+
+/** Creates the controller that rolls out, scales and repairs the replicas of each Function. */
+export function createFunctionController(
+  deps: ControllerDeps,
+  informers: Informers,
+  installation: Installation | undefined,
+): Controller {
+  const { client, clock } = deps;
+  const effectDeps = { client, informers };
+  const controller = createController({ name: "function", reconcile, workers: 4, ...deps });
+  const reports = demandRef(installation);
+  // No pass waits for this cache. Until it has synced, a Function keeps its size for the idle timeout.
+  const demand = createInformer(client, configMaps, {
+    ...deps,
+    namespace: reports.namespace,
+    fieldSelector: `metadata.name=${reports.name}`,
+  });
+  /** Both maps are keyed by the Function's UID. */
+  const needs = new Map<string, Needs>();
+  const rejections = new Map<string, Rejection>();
+
+  informers.functions.onChange((old, next) => {
+    if (next !== undefined) controller.enqueue(keyOf(next));
+    if (old === undefined || old.metadata.uid === next?.metadata.uid) return;
+    needs.delete(old.metadata.uid);
+    rejections.delete(old.metadata.uid);
+  });
+  informers.runs.onChange((old, next) => wakeOwner(old ?? next));
+  informers.pods.onChange((old, next) => {
+    if (next === undefined || (old !== undefined && keepsReplicas(old) === keepsReplicas(next))) return;
+    for (const run of informers.runs.byIndex("pod", keyOf(next))) wakeOwner(run);
+    const runtime = `${next.metadata.namespace}/${next.metadata.labels?.[labels.runtime]}`;
+    for (const owner of informers.functions.byIndex("runtime", runtime)) controller.enqueue(keyOf(owner));
+  });
+  demand.onChange((old, next) => {
+    const [before, current] = [callsInFlight(old?.data, clock.now()), callsInFlight(next?.data, clock.now())];
+    for (const uid of new Set([...before.keys(), ...current.keys()])) {
+      if (before.get(uid) === current.get(uid)) continue;
+      for (const owner of informers.functions.byIndex("uid", uid)) controller.enqueue(keyOf(owner));
+    }
+  });
+
+  function wakeOwner(run: KubeObject | undefined): void {
+    const owner = run && controllingFunction(run);
+    if (owner !== undefined) controller.enqueue(`${run?.metadata.namespace}/${owner.name}`);
+  }
+
+  function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    return drive<Gathered, FunctionStatus, Effect>(
+      {
+        gather: () => gather(key),
+        step,
+        persist,
+        run,
+        // A replica that cannot be created must not prevent other replicas from being retired.
+        lanes: { laneOf: ({ type }) => type, limit: 4 },
+        nextWake,
+      },
+      clock,
+      signal,
+    );
+  }
+
+  async function gather(key: string): Promise<Gathered | undefined> {
+    const { metadata } = informers.functions.get(key) ?? {};
+    if (metadata === undefined) return undefined;
+    if (metadata.deletionTimestamp === undefined && !metadata.finalizers?.includes(functionFinalizer)) {
+      await setFinalizer(effectDeps, { metadata }, true);
+    }
+    const owner = informers.functions.get(key);
+    if (owner === undefined) return undefined;
+    const { namespace, uid } = owner.metadata;
+    const hash = templateHash(owner.spec.template);
+    const replicas = informers.runs
+      .byIndex("owner", uid)
+      .filter((run) => run.metadata.namespace === namespace && controllingFunction(run)?.uid === uid)
+      .map((run) => replicaOf(run, informers.pods.get(`${namespace}/${run.status?.assignedPod}`)))
+      .sort((a, b) => a.index - b.index);
+    const runtime = `${namespace}/${owner.spec.template.spec.runtime}`;
+    const pods = informers.pods
+      .byIndex("runtime", runtime)
+      .filter((pod) => keepsReplicas(pod) && !isIsolated(pod))
+      .map(({ metadata, status }) => ({
+        uid: metadata.uid,
+        readySince: parseTime(conditionOf(status?.conditions, "Ready")?.lastTransitionTime) ?? 0,
+      }));
+    // The counter in the status passes a rejected name when the rejection is recorded.
+    if (replicaIndex(rejections.get(uid)?.run ?? "") <= (owner.status?.createdReplicas ?? 0)) rejections.delete(uid);
+    const isRuntimeStuck = (): boolean => isStuck(runtime);
+    return { owner, hash, replicas, pods, isRuntimeStuck, rejection: rejections.get(uid), ...scale(owner, hash, replicas) };
+  }
+
+  /** Tasks end and free their slots, but functions and sessions, which are the only Runs that become Ready, do not. */
+  function isStuck(runtime: string): boolean {
+    const { readyReplicas = 0, desiredReplicas = 0 } = informers.runtimes.get(runtime)?.status ?? {};
+    const active = informers.pods.byIndex("runtime", runtime).flatMap((pod) => informers.runs.byIndex("pod", keyOf(pod)));
+    return (
+      readyReplicas >= desiredReplicas &&
+      active.every((run) => run.status?.phase === "Ready") &&
+      informers.runs.byIndex("awaitsSlot", runtime).every((run) => controllingFunction(run) !== undefined)
+    );
+  }
+
+  function scale(
+    { metadata: { uid }, spec, status }: FunctionResource,
+    hash: string,
+    replicas: readonly Replica[],
+  ): Pick<Gathered, "desired" | "deadlines"> {
+    const now = clock.now();
+    const scaling = scalingOf(spec);
+    const calls = callsInFlight(demand.get(keyOf({ metadata: reports }))?.data, now).get(uid) ?? 0;
+    // The replica that a rollout has loaded stays for the idle timeout, because the first call usually follows soon.
+    const hasJustLoaded =
+      status?.phase !== "Deployed" && replicas.some((replica) => replica.hash === hash && replica.state === "ready");
+    const needed = Math.max(Math.ceil(calls / scaling.targetCalls), Number(hasJustLoaded));
+    const before = needs.get(uid) ?? { current: status?.desiredReplicas ?? 0, earlier: new Map() };
+    const scaled = autoscale(before, needed, scaling, now);
+    needs.set(uid, scaled.needs);
+    // The report of a router that has crashed expires without an event.
+    return { desired: scaled.desired, deadlines: [...scaled.deadlines, ...(calls > 0 ? [now + demandValidMs] : [])] };
+  }
+
+  function step(seen: Seen, now: number): Step<FunctionStatus, Effect> {
+    const old = seen.owner.status ?? { phase: "Pending" };
+    const settled = settle({
+      machine: functionMachine,
+      snapshot: restoreFunction(recordFailures(seen, old, now)),
+      observe: (snapshot) => observe(seen, functionStatus(snapshot), now),
+    });
+    const status = report(seen, functionStatus(settled.snapshot), now);
+    const dropsRevision = old.revisions?.some(({ name }) => !status.revisions?.some((kept) => kept.name === name));
+    return {
+      changed: !jsonEqual(old, status),
+      status,
+      effects: [
+        ...plan(seen, status, now).changes,
+        ...settled.effects,
+        ...(dropsRevision ? [{ type: "pruneRevisions", status } as const] : []),
+      ],
+    };
+  }
+
+  async function persist({ owner }: Seen, status: FunctionStatus): Promise<void> {
+    const latest = latestRevision(status);
+    // The template is stored first, so that the status never lists a revision that cannot be restored.
+    if (latest !== undefined && latest.number !== owner.status?.revision) await saveRevision(client, owner, latest);
+    const written = await client.of(functions).update({ ...owner, status }, "status");
+    informers.functions.noteWrite(written, owner.metadata.resourceVersion);
+    for (const event of functionEvents(owner.status, status)) recordEvent(deps.recorder, functions, owner, event);
+  }
+
+  async function run(effect: Effect, { owner }: Seen): Promise<void> {
+    const { uid } = owner.metadata;
+    switch (effect.type) {
+      case "create": {
+        if (rejections.has(uid)) return;
+        const rejection = await createReplica(effectDeps, owner, effect.revision, effect.index);
+        if (rejection === undefined) return;
+        rejections.set(uid, rejection);
+        return controller.enqueue(keyOf(owner));
+      }
+      case "retire":
+        return retireReplica(effectDeps, effect.run, effect.why);
+      case "delete":
+        return deleteReplica(effectDeps, effect.run);
+      case "pruneRevisions":
+        return pruneRevisions(client, owner, effect.status);
+      case "removeFinalizer": {
+        // The status write of this pass has changed the resourceVersion.
+        const [current] = informers.functions.byIndex("uid", uid);
+        return current && setFinalizer(effectDeps, current, false);
+      }
+      default:
+        effect satisfies never;
+    }
+  }
+
+  function nextWake(status: FunctionStatus, seen: Gathered, now: number): Outcome {
+    const due = Math.min(...seen.deadlines, ...plan(seen, status, now).deadlines);
+    return Number.isFinite(due) ? after(due - now, "a back-off, an idle timeout or a wait for a slot") : done;
+  }
+
+  const stopping = new AbortController();
+  return {
+    ...controller,
+    start(signal) {
+      demand.start(AbortSignal.any(signal === undefined ? [stopping.signal] : [signal, stopping.signal]));
+      controller.start(signal);
+    },
+    stop() {
+      stopping.abort();
+      return controller.stop();
+    },
+  };
+}

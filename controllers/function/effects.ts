@@ -1,0 +1,73 @@
+import { acceptsCalls, isReplicaOf } from "#api/functions.ts";
+import type { FunctionResource, FunctionRevision } from "#api/kinds/function.ts";
+import type { Run } from "#api/kinds/run.ts";
+import { functionFinalizer } from "#api/labels.ts";
+import { replicaName } from "#api/names.ts";
+import { functions, runs } from "#api/resources.ts";
+import type { Informers } from "#controllers/informers.ts";
+import { orNothing } from "#kube/or-nothing.ts";
+import type { Client } from "#kube/resource.ts";
+import { isAlreadyExists, isForbidden, StatusError } from "#kube/transport.ts";
+import { buildReplica } from "./replicas.ts";
+import { loadRevision } from "./revisions.ts";
+import type { Rejection } from "./seen.ts";
+
+export interface EffectDeps {
+  readonly client: Client;
+  readonly informers: Pick<Informers, "runs" | "functions">;
+}
+
+/** Creates a replica. Returns a rejection if repeating the request would not help. */
+export async function createReplica(
+  { client, informers }: EffectDeps,
+  owner: FunctionResource,
+  revision: FunctionRevision,
+  index: number,
+): Promise<Rejection | undefined> {
+  const name = replicaName(owner.metadata, index);
+  const rejected = (message: string): Rejection => ({ hash: revision.hash, run: name, message });
+  const template = await loadRevision(client, owner, revision);
+  if (template === undefined) return rejected(`ControllerRevision ${revision.name} was deleted or replaced`);
+  try {
+    informers.runs.noteWrite(await client.of(runs).create(buildReplica(owner, template, revision.hash, index)));
+  } catch (error) {
+    if (error instanceof StatusError && (isForbidden(error) || [400, 413, 422].includes(error.code))) {
+      return rejected(error.message);
+    }
+    if (!isAlreadyExists(error)) throw error;
+    const existing = await client.of(runs).get({ namespace: owner.metadata.namespace, name });
+    if (!isReplicaOf(existing, owner)) return rejected(`another Run is already named ${name}`);
+    informers.runs.noteWrite(existing);
+  }
+  return undefined;
+}
+
+/** Drains a ready replica, and cancels any other. The resourceVersion prevents cancelling a replica that has just become ready. */
+export async function retireReplica({ client, informers }: EffectDeps, run: Run, message: string): Promise<void> {
+  const { uid, resourceVersion } = run.metadata;
+  const termination = { mode: acceptsCalls(run) ? "Drain" : "Immediate", message };
+  const patch = { metadata: { uid, resourceVersion }, spec: { termination } };
+  const written = await orNothing(client.of(runs).patch(run.metadata, patch));
+  if (written === undefined) informers.runs.noteDelete(run);
+  else informers.runs.noteWrite(written, resourceVersion);
+}
+
+export async function deleteReplica({ client, informers }: EffectDeps, run: Run): Promise<void> {
+  await orNothing(client.of(runs).delete(run.metadata, { preconditions: { uid: run.metadata.uid } }));
+  informers.runs.noteDelete(run);
+}
+
+/** Adds or removes the finalizer that keeps a deleted Function until its replicas have finished their calls. */
+export async function setFinalizer(
+  { client, informers }: EffectDeps,
+  { metadata }: Pick<FunctionResource, "metadata">,
+  isWanted: boolean,
+): Promise<void> {
+  const { uid, resourceVersion } = metadata;
+  const others = (metadata.finalizers ?? []).filter((finalizer) => finalizer !== functionFinalizer);
+  const finalizers = isWanted ? [...others, functionFinalizer] : others;
+  const patch = { metadata: { uid, resourceVersion, finalizers } };
+  const written = await orNothing(client.of(functions).patch(metadata, patch));
+  if (written === undefined || finalizers.length === 0) informers.functions.noteDelete({ metadata });
+  else informers.functions.noteWrite(written, resourceVersion);
+}

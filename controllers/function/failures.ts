@@ -1,0 +1,80 @@
+/** Tracks the failures of each revision, which determine the back-off and the `Degraded` condition. */
+import type { FunctionRevision, FunctionStatus } from "#api/kinds/function.ts";
+import { replicaIndex } from "#api/names.ts";
+import type { Reason } from "#api/reasons.ts";
+import { parseTime, timestamp } from "#api/time.ts";
+import { clip } from "#machines/lib/text.ts";
+import type { Replica } from "./replicas.ts";
+import { readyReplicas, type Seen } from "./seen.ts";
+
+const firstBackoffMs = 1000;
+const maxBackoffMs = 300_000;
+
+/** A revision's failures are forgotten when it has worked for this long after the back-off. */
+const stableMs = 60_000;
+
+/** These reasons say nothing about the revision, so the replica is replaced without a delay. */
+const losses: ReadonlySet<string | undefined> = new Set<Reason>([
+  "PodDeleted",
+  "PodEvicted",
+  "NodeLost",
+  "RuntimeDeleted",
+  "Cancelled",
+]);
+
+export const hasFailed = ({ run: { metadata, spec, status }, state }: Replica): boolean =>
+  state === "finished" &&
+  spec.termination === undefined &&
+  metadata.deletionTimestamp === undefined &&
+  !losses.has(status?.reason);
+
+/** Returns the earliest time at which another replica of the revision may start. */
+export const retryTime = ({ failure }: FunctionRevision): number =>
+  failure === undefined
+    ? 0
+    : (parseTime(failure.time) ?? 0) + Math.min(maxBackoffMs, firstBackoffMs * 2 ** (failure.count - 1));
+
+/** Whether a replica of the revision failed, and nothing shows that the revision works again. */
+export function isFailing(seen: Seen, { hash, failure }: FunctionRevision): boolean {
+  if (failure === undefined) return false;
+  const ready = readyReplicas(seen, hash);
+  return ready.length < Math.max(1, seen.desired) && !ready.some(({ index }) => index > replicaIndex(failure.run));
+}
+
+/** Returns when the revision's failure is forgotten, or undefined if the revision has to load first. */
+export function forgetTime(seen: Seen, status: FunctionStatus, revision: FunctionRevision): number | undefined {
+  if (revision.failure === undefined) return undefined;
+  const isIdle = seen.desired === 0 && revision.number === status.deployedRevision;
+  return isIdle || !isFailing(seen, revision) ? retryTime(revision) + stableMs : undefined;
+}
+
+/** Returns the status with new failures recorded, and old failures removed. */
+export function recordFailures(seen: Seen, status: FunctionStatus, now: number): FunctionStatus {
+  if (status.revisions === undefined) return status;
+  const revisions = status.revisions.map((revision) => {
+    const { failure, ...rest } = revision;
+    const newest = newestFailure(seen, revision.hash);
+    // Comparing indexes counts each failure once, without relying on the clocks of other nodes.
+    if (newest !== undefined && (failure === undefined || replicaIndex(newest.run) > replicaIndex(failure.run))) {
+      return { ...rest, failure: { ...newest, count: (failure?.count ?? 0) + 1, time: timestamp(now) } };
+    }
+    // The planner deletes the failed Run first. Otherwise it would be counted again.
+    return newest === undefined && now >= (forgetTime(seen, status, revision) ?? Number.POSITIVE_INFINITY)
+      ? rest
+      : revision;
+  });
+  return { ...status, revisions };
+}
+
+function newestFailure(
+  { replicas, rejection }: Seen,
+  hash: string,
+): { run: string; reason: string; message: string } | undefined {
+  if (rejection?.hash === hash) {
+    return { run: rejection.run, reason: "ReplicaRejected" satisfies Reason, message: clip(rejection.message) };
+  }
+  const run = replicas.findLast((replica) => replica.hash === hash && hasFailed(replica))?.run;
+  if (run === undefined) return undefined;
+  const { reason = "StartFailed", message = "the replica ended" } = run.status ?? {};
+  return { run: run.metadata.name, reason, message };
+}

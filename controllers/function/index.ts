@@ -1,0 +1,1 @@
+export { createFunctionController } from "./controller.ts";

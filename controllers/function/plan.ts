@@ -1,0 +1,146 @@
+import type { FunctionRevision, FunctionStatus } from "#api/kinds/function.ts";
+import type { Run } from "#api/kinds/run.ts";
+import type { Reason } from "#api/reasons.ts";
+import { parseTime } from "#api/time.ts";
+import { forgetTime, hasFailed, isFailing, retryTime } from "./failures.ts";
+import type { Replica } from "./replicas.ts";
+import { deployedRevision, latestRevision, readyReplicas, type Seen, wantedReplicas } from "./seen.ts";
+
+/** One change to the replicas. Each change is idempotent, and is recomputed from the observed state. */
+export type ReplicaChange =
+  | { readonly type: "create"; readonly revision: FunctionRevision; readonly index: number }
+  | { readonly type: "retire"; readonly run: Run; readonly why: string }
+  | { readonly type: "delete"; readonly run: Run };
+
+export interface Plan {
+  readonly changes: readonly ReplicaChange[];
+  /** The times at which the plan changes even if no object does. */
+  readonly deadlines: readonly number[];
+}
+
+/** How long a new replica waits for a free slot before an older replica gives up its slot. */
+export const slotWaitMs = 5000;
+
+/** The number of finished replicas that are kept, so that their logs can still be read. */
+const keptFinished = 3;
+
+/**
+ * Determines which replicas to start, retire and delete.
+ *
+ * - P1: Start the missing replicas of the latest revision. A replica whose Pod is draining counts as missing.
+ * - P2: For each missing replica, keep one replica that is outdated or whose Pod is draining. Retire the others.
+ * - P3: If those are too few during a rollout, start replicas of the deployed revision.
+ * - P4: After a failure, wait for the back-off, and then start one replica at a time.
+ * - P5: If the Runtime is full during a rollout, retire one outdated replica at a time. Retire the last ready replica only if
+ *   the rollout would otherwise wait forever. Calls then wait until the new replica has loaded, or P3 has restored the old one.
+ * - P6: If replicas share a Pod and another Pod has become ready since, move one of them.
+ */
+export function plan(seen: Seen, status: FunctionStatus, now: number): Plan {
+  const deadlines: number[] = [];
+  const isDue = (time: number): boolean => {
+    if (time > now) deadlines.push(time);
+    return time <= now;
+  };
+  const [latest, deployed] = [latestRevision(status), deployedRevision(status)];
+  const wanted = wantedReplicas(seen, status);
+  const desired = Math.min(seen.desired, wanted);
+  const crowded = status.phase === "Deployed" ? crowdedReplica(seen) : undefined;
+  const live = byPreference(seen.replicas.filter(({ state }) => state === "starting" || isReady({ state })));
+  const staying = live.filter((replica) => !replica.isLeaving && replica !== crowded);
+
+  const current = staying.filter(({ hash }) => hash === seen.hash).slice(0, wanted);
+  const missing = Math.max(0, desired - current.filter(isReady).length);
+  const outdated = staying.filter(({ hash }) => hash !== seen.hash);
+  const leaving = live.filter((replica) => !staying.includes(replica));
+  const standIns = [...outdated, ...leaving].filter(isReady).slice(0, missing);
+
+  const blocked = status.phase === "Progressing" ? current.find(waitsForSlot) : undefined;
+  const maySpareOne = blocked !== undefined && (desired > 1 || seen.isRuntimeStuck());
+  const minimum = maySpareOne ? Math.max(0, desired - 1) : desired;
+  // No event reports that the Runtime has become stuck.
+  if (blocked !== undefined) deadlines.push(now + slotWaitMs);
+  const serving = [...current, ...standIns].filter((replica) => isReady(replica) && staying.includes(replica)).length;
+  const gap = Math.max(0, minimum - serving);
+  const fallbacks = outdated.filter((replica) => !isReady(replica) && replica.hash === deployed?.hash).slice(0, gap);
+
+  const kept = new Set([...current, ...standIns, ...fallbacks]);
+  if (blocked !== undefined && serving > minimum && kept.size === live.length && !freesSlotSoon(seen)) {
+    const inTheWay = standIns.findLast(({ run, isLeaving }) => !isLeaving && run.spec.runtime === blocked.run.spec.runtime);
+    if (inTheWay !== undefined && isDue(createdAt(blocked) + slotWaitMs)) kept.delete(inTheWay);
+  }
+
+  const start = (revision: FunctionRevision | undefined, count: number): FunctionRevision[] => {
+    if (revision === undefined || count <= 0 || !isDue(retryTime(revision))) return [];
+    if (!isFailing(seen, revision)) return Array.from({ length: count }, () => revision);
+    return [...kept].some((replica) => replica.hash === revision.hash && !isReady(replica)) ? [] : [revision];
+  };
+  const starts = [
+    ...start(latest, wanted - current.length),
+    ...(deployed === latest ? [] : start(deployed, gap - fallbacks.length)),
+  ];
+
+  const first = (status.createdReplicas ?? 0) + 1;
+  const changes: ReplicaChange[] = [
+    ...starts.map((revision, offset) => ({ type: "create", revision, index: first + offset }) as const),
+    ...live
+      .filter((replica) => !kept.has(replica))
+      .map((replica) => ({ type: "retire", run: replica.run, why: whyRetired(replica, seen, status) }) as const),
+    ...expiredReplicas(seen, status, isDue).map(({ run }) => ({ type: "delete", run }) as const),
+  ];
+  return { changes, deadlines };
+}
+
+const isReady = ({ state }: Pick<Replica, "state">): boolean => state === "ready";
+const podOf = ({ run }: Replica): string | undefined => run.status?.assignedPodUID;
+const createdAt = ({ run }: Replica): number => parseTime(run.metadata.creationTimestamp) ?? 0;
+
+const waitsForSlot = ({ run: { status } }: Replica): boolean =>
+  status?.phase === "Pending" && status.reason === ("InsufficientCapacity" satisfies Reason);
+
+/** Whether a replica is finishing its calls, or is loading and will then replace another replica. */
+const freesSlotSoon = ({ replicas }: Seen): boolean =>
+  replicas.some((replica) => replica.state === "retiring" || (replica.state === "starting" && !waitsForSlot(replica)));
+
+/** Sorts the replicas so that the most useful come first. */
+function byPreference(replicas: readonly Replica[]): Replica[] {
+  const rank = (replica: Replica): number => {
+    if (!isReady(replica)) return podOf(replica) === undefined ? 3 : 2;
+    // Of the replicas that share a Pod, the newest stays. If it were retired, P6 would repeat a move that did not help.
+    const isSuperseded = (other: Replica): boolean =>
+      isReady(other) && other.hash === replica.hash && podOf(other) === podOf(replica) && other.index > replica.index;
+    return Number(replicas.some(isSuperseded));
+  };
+  const ranks = new Map(replicas.map((replica) => [replica, rank(replica)]));
+  return replicas.toSorted((a, b) => (ranks.get(a) ?? 0) - (ranks.get(b) ?? 0) || a.index - b.index);
+}
+
+/** Returns a replica that shares its Pod, and was created before an unused Pod became ready. */
+function crowdedReplica(seen: Seen): Replica | undefined {
+  const byPod = Map.groupBy(readyReplicas(seen, seen.hash), podOf);
+  const newestUnused = Math.max(...seen.pods.filter(({ uid }) => !byPod.has(uid)).map(({ readySince }) => readySince));
+  return [...byPod.values()].find(
+    (together) => together.length > 1 && together.every((replica) => createdAt(replica) <= newestUnused),
+  )?.[0];
+}
+
+function whyRetired({ hash, isLeaving }: Replica, seen: Seen, { phase, revision }: FunctionStatus): string {
+  if (phase === "Terminating") return "the Function is being deleted";
+  if (hash !== seen.hash) return `revision ${revision} replaces this replica`;
+  return isLeaving ? "the Pod is draining or is not ready" : "the Function no longer needs this replica";
+}
+
+/** Returns the finished replicas, except for the newest ones and those that a current failure refers to. */
+function expiredReplicas(seen: Seen, status: FunctionStatus, isDue: (time: number) => boolean): Replica[] {
+  if (status.phase === "Terminating") return []; // the garbage collector deletes them
+  const cited = [latestRevision(status), deployedRevision(status)].flatMap((revision) => {
+    const time = revision && forgetTime(seen, status, revision);
+    return time !== undefined && isDue(time) ? [] : (revision?.failure?.run ?? []);
+  });
+  const finished = seen.replicas.filter(
+    ({ state, run }) => state === "finished" && run.metadata.deletionTimestamp === undefined,
+  );
+  return [
+    ...finished.filter((replica) => hasFailed(replica) && !cited.includes(replica.run.metadata.name)),
+    ...finished.filter((replica) => !hasFailed(replica)).slice(0, -keptFinished),
+  ];
+}

@@ -1,0 +1,107 @@
+/** Derives the counts, the conditions and the bounded history in a Function's status. */
+import { type ConditionState, setCondition } from "#api/conditions.ts";
+import { replicaSelector, scalingOf } from "#api/functions.ts";
+import type { FunctionRevision, FunctionStatus } from "#api/kinds/function.ts";
+import type { Condition } from "#api/meta.ts";
+import { replicaIndex } from "#api/names.ts";
+import type { Reason } from "#api/reasons.ts";
+import { clip } from "#machines/lib/text.ts";
+import { isFailing } from "./failures.ts";
+import { deployedRevision, latestRevision, readyReplicas, type Seen, wantedReplicas } from "./seen.ts";
+
+const defaultHistoryLimit = 5;
+
+type Verdict = Pick<ConditionState, "status" | "reason" | "message">;
+const yes = (reason: Reason, message: string): Verdict => ({ status: "True", reason, message: clip(message) });
+const no = (reason: Reason, message: string): Verdict => ({ status: "False", reason, message: clip(message) });
+
+export function report(seen: Seen, status: FunctionStatus, now: number): FunctionStatus {
+  const { owner, replicas, rejection } = seen;
+  const { generation: observedGeneration = 0, name } = owner.metadata;
+  const verdicts = { Ready: ready(seen, status), Available: available(seen, status), Degraded: degraded(seen, status) };
+  const conditions = Object.entries(verdicts).reduce<readonly Condition[]>(
+    (list, [type, verdict]) => setCondition(list, { type, ...verdict, observedGeneration }, now),
+    status.conditions ?? [],
+  );
+  const { reason: _reason, message: _message, ...rest } = status;
+  const { reason, message } = verdicts.Ready;
+  const indexes = [...replicas.map(({ index }) => index), replicaIndex(rejection?.run ?? "")];
+  return {
+    ...rest,
+    ...(reason !== "Deployed" && { reason, message }),
+    observedGeneration,
+    revisions: keptRevisions(status, owner.spec.revisionHistoryLimit ?? defaultHistoryLimit),
+    replicas: replicas.filter(({ state }) => state === "starting" || state === "ready").length,
+    readyReplicas: readyReplicas(seen).length,
+    updatedReplicas: readyReplicas(seen, seen.hash).length,
+    desiredReplicas: seen.desired,
+    selector: replicaSelector(name),
+    createdReplicas: Math.max(status.createdReplicas ?? 0, ...indexes),
+    conditions: [...conditions],
+  };
+}
+
+/** The latest and the deployed revision are always kept, because replicas are created from them. */
+function keptRevisions(status: FunctionStatus, limit: number): FunctionRevision[] {
+  const { revisions = [] } = status;
+  return revisions.filter(
+    ({ number }, position) => position >= revisions.length - 1 - limit || number === status.deployedRevision,
+  );
+}
+
+function ready(seen: Seen, status: FunctionStatus): Verdict {
+  const latest = latestRevision(status);
+  if (latest === undefined || status.phase === "Terminating") {
+    return no("DrainingReplicas", "the Function is being deleted, and its replicas are finishing their calls");
+  }
+  if (status.phase === "Failed") {
+    const deployed = deployedRevision(status);
+    const serves = deployed === undefined || deployed === latest ? "" : `; revision ${deployed.number} stays deployed`;
+    return no("RevisionFailed", `revision ${latest.number} failed to load${serves}: ${causeOf(latest)}`);
+  }
+  const { minReplicas, maxReplicas } = scalingOf(seen.owner.spec);
+  if (maxReplicas === 0 && readyReplicas(seen).length === 0) return yes("ScaledToZero", "spec.replicas is 0");
+  if (seen.desired > 0 && isFailing(seen, latest)) return no("ReplicasFailing", causeOf(latest));
+  const count = readyReplicas(seen, latest.hash).length;
+  // Replicas that autoscaling adds do not affect readiness.
+  if (status.phase === "Deployed" && count >= minReplicas) {
+    return yes("Deployed", `revision ${latest.number} is deployed`);
+  }
+  const progress = `${count} of ${wantedReplicas(seen, status)} replicas of revision ${latest.number} are ready`;
+  const waiting = whyUnscheduled(seen);
+  if (waiting !== undefined) return no("ReplicasUnschedulable", `${progress}; ${waiting}`);
+  return no(status.phase === "Deployed" ? "ReplicasStarting" : "RollingOut", progress);
+}
+
+function available(seen: Seen, status: FunctionStatus): Verdict {
+  if (readyReplicas(seen).length > 0) return yes("Serving", "at least one replica accepts calls");
+  const { minReplicas, maxReplicas } = scalingOf(seen.owner.spec);
+  if (maxReplicas === 0) return no("ScaledToZero", "spec.replicas is 0");
+  const deployed = deployedRevision(status);
+  const canWake = minReplicas === 0 && status.phase !== "Terminating" && deployed !== undefined;
+  if (canWake && !isFailing(seen, deployed) && whyUnscheduled(seen) === undefined) {
+    return yes("ScaledToZero", "the Function is idle, and a call starts a replica");
+  }
+  const problem = degraded(seen, status);
+  return problem.status === "True" ? no(problem.reason, problem.message) : no("ReplicasStarting", "no replica is ready");
+}
+
+function degraded(seen: Seen, status: FunctionStatus): Verdict {
+  const failing = [latestRevision(status), deployedRevision(status)].find((each) => each && isFailing(seen, each));
+  if (failing !== undefined) return yes("ReplicasFailing", `revision ${failing.number}: ${causeOf(failing)}`);
+  const waiting = whyUnscheduled(seen);
+  return waiting === undefined ? no("NoFailures", "no replica is failing") : yes("ReplicasUnschedulable", waiting);
+}
+
+function causeOf({ failure }: FunctionRevision): string {
+  if (failure === undefined) return "the cause is unknown";
+  const repeats = failure.count > 1 ? `, ${failure.count} failures in a row` : "";
+  return `${failure.message} (${failure.reason} in Run ${failure.run}${repeats})`;
+}
+
+function whyUnscheduled({ replicas }: Seen): string | undefined {
+  const run = replicas.find(
+    ({ state, run }) => state === "starting" && run.status?.phase === "Pending" && run.status.reason !== undefined,
+  )?.run;
+  return run && `Run ${run.metadata.name} is waiting for a Pod (${run.status?.reason}): ${run.status?.message}`;
+}
