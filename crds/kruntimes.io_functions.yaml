@@ -147,7 +147,7 @@ spec:
                     - spec
                   properties:
                     metadata:
-                      description: Labels and annotations of each replica. Keys in the `kruntimes.io` domain are reserved.
+                      description: Labels and annotations of each replica.
                       type: object
                       properties:
                         labels:
@@ -606,10 +606,11 @@ spec:
                                                     type: string
                                                     maxLength: 63
                                       topologyKey:
-                                        description: Topology domain of the term. The only supported domain is the Runtime Pod.
+                                        description: "Topology domain of the term: the Runtime Pod, or the node. Only preferred terms can use the node."
                                         type: string
                                         enum:
                                           - kruntimes.io/runtime-pod
+                                          - kubernetes.io/hostname
                                 preferredDuringSchedulingIgnoredDuringExecution:
                                   description: Terms that the scheduler prefers to satisfy, but does not require.
                                   type: array
@@ -677,10 +678,11 @@ spec:
                                                         type: string
                                                         maxLength: 63
                                           topologyKey:
-                                            description: Topology domain of the term. The only supported domain is the Runtime Pod.
+                                            description: "Topology domain of the term: the Runtime Pod, or the node. Only preferred terms can use the node."
                                             type: string
                                             enum:
                                               - kruntimes.io/runtime-pod
+                                              - kubernetes.io/hostname
                             runAntiAffinity:
                               description: Rules that keep this Run off the Pods of the selected Runs.
                               type: object
@@ -741,10 +743,11 @@ spec:
                                                     type: string
                                                     maxLength: 63
                                       topologyKey:
-                                        description: Topology domain of the term. The only supported domain is the Runtime Pod.
+                                        description: "Topology domain of the term: the Runtime Pod, or the node. Only preferred terms can use the node."
                                         type: string
                                         enum:
                                           - kruntimes.io/runtime-pod
+                                          - kubernetes.io/hostname
                                 preferredDuringSchedulingIgnoredDuringExecution:
                                   description: Terms that the scheduler prefers to satisfy, but does not require.
                                   type: array
@@ -812,10 +815,11 @@ spec:
                                                         type: string
                                                         maxLength: 63
                                           topologyKey:
-                                            description: Topology domain of the term. The only supported domain is the Runtime Pod.
+                                            description: "Topology domain of the term: the Runtime Pod, or the node. Only preferred terms can use the node."
                                             type: string
                                             enum:
                                               - kruntimes.io/runtime-pod
+                                              - kubernetes.io/hostname
                         resources:
                           description: Named resources that the Run reserves while it runs, such as `runs` or a number of licenses. They count against the Runtime's `spec.capacity`.
                           type: object
@@ -997,6 +1001,7 @@ spec:
                     - Progressing
                     - Deployed
                     - Failed
+                    - Terminating
                 observedGeneration:
                   description: Generation of the object that this status reflects.
                   type: integer
@@ -1117,10 +1122,6 @@ spec:
                   description: Counter from which the names of replicas are derived.
                   type: integer
                   minimum: 0
-                scaleDownTime:
-                  description: Time at which autoscaling removes replicas, unless more calls arrive.
-                  type: string
-                  format: date-time
                 conditions:
                   description: Conditions that describe the current state of the object.
                   type: array
@@ -1163,3 +1164,9 @@ spec:
                       observedGeneration:
                         description: Generation of the object for which the condition was set.
                         type: integer
+              x-kubernetes-validations:
+                - rule: "!oldSelf.hasValue() ? self.phase == 'Pending' : self.phase in {'Pending': ['Pending', 'Progressing', 'Deployed', 'Failed', 'Terminating'], 'Progressing': ['Progressing', 'Deployed', 'Failed', 'Terminating'], 'Deployed': ['Progressing', 'Deployed', 'Failed', 'Terminating'], 'Failed': ['Progressing', 'Deployed', 'Failed', 'Terminating'], 'Terminating': ['Terminating']}[oldSelf.value().phase]"
+                  message: this phase transition is not allowed by the function statechart (see docs/statecharts/function.md)
+                  fieldPath: .phase
+                  reason: FieldValueForbidden
+                  optionalOldSelf: true

@@ -6,7 +6,13 @@ import { type AdmissionPolicy, isAgentOf, podUid, quoted, type ResourceRule } fr
 import { describe } from "./lib/describe.ts";
 import { moveCheck, writerTables } from "./lib/move-policy.ts";
 import { uniteWriters } from "./lib/union.ts";
-import { agentLeasePolicy, childrenPolicy, controllerPolicies, replicasPolicy, revisionsPolicy } from "./ownership-policies.ts";
+import {
+  agentLeasePolicy,
+  childrenPolicy,
+  controllerPolicies,
+  replicasPolicy,
+  revisionsPolicy,
+} from "./ownership-policies.ts";
 import { released } from "./released.ts";
 import { serviceAccountPolicy } from "./service-account-policy.ts";
 

@@ -20,6 +20,7 @@ interface SimOptions {
   readonly without?: ReadonlySet<FaultKind>;
   readonly deeds?: number;
   readonly autoscaling?: boolean;
+  readonly functions?: boolean;
   readonly trace?: boolean;
   readonly seen?: boolean;
 }
@@ -37,12 +38,14 @@ const options = new Command("npm run sim --")
   .option("--without <faults>", `fault kinds to disable: ${faultKinds.join(", ")}`, namesOf(faultKinds))
   .option("--deeds <n>", "maximum number of simulated user operations", wholeNumber())
   .option("--autoscaling", "enable autoscaling on the Runtimes")
+  .option("--functions", "simulate users of Functions instead of tasks and workflows")
   .option("--trace", "print a trace of each simulation")
   .option("--seen", "count the phases and reasons that occurred")
   .parse()
   .opts<SimOptions>();
 
-const { without = new Set(), deeds = Number.POSITIVE_INFINITY, seconds, workers, autoscaling = false } = options;
+const { without = new Set(), deeds = Number.POSITIVE_INFINITY, seconds, workers } = options;
+const { autoscaling = false, functions = false } = options;
 const from = options.seed ?? options.from;
 const count = options.seed === undefined ? options.seeds : 1;
 const ledger = new Ledger(options.resume);
@@ -76,7 +79,7 @@ async function take(outcome: SeedResult): Promise<void> {
   else {
     failures.push(outcome);
     const explains = !options.trace && failures.length <= maxExplained;
-    const again = { seed, without, deeds, seconds, autoscaling };
+    const again = { seed, without, deeds, seconds, autoscaling, functions };
     console.log(explains ? await explainFailure(await simulate(again), again) : violationsOf(outcome));
   }
   const now = performance.now();
@@ -88,11 +91,12 @@ async function take(outcome: SeedResult): Promise<void> {
 if (options.trace) {
   // People read traces, so the worlds run sequentially.
   for (const seed of seeds) {
-    const result = await simulate({ seed, without, deeds, seconds, autoscaling });
+    const result = await simulate({ seed, without, deeds, seconds, autoscaling, functions });
     console.log(result.trace.lines.join("\n"));
     await take(outcomeOf(result));
   }
-} else await runWorlds(seeds, { without, deeds, seconds, autoscaling }, Math.min(workers, seeds.length), take);
+} else
+  await runWorlds(seeds, { without, deeds, seconds, autoscaling, functions }, Math.min(workers, seeds.length), take);
 
 const list = (counts: ReadonlyMap<string, number>) =>
   [...counts]

@@ -25,11 +25,11 @@ export function reviewUse(
 }
 
 /** Checks whether a user may create objects of a kruntimes resource. Throws the same errors as {@link reviewUse}. */
-export function reviewCreate(transport: Transport, requester: Requester, namespace: string, resource: string): Promise<Access> {
-  return reviewAccess(
-    transport,
-    requester,
-    { namespace, group, version, verb: "create", resource },
-    reviewTimeoutMs,
-  );
+export function reviewCreate(
+  transport: Transport,
+  requester: Requester,
+  namespace: string,
+  resource: string,
+): Promise<Access> {
+  return reviewAccess(transport, requester, { namespace, group, version, verb: "create", resource }, reviewTimeoutMs);
 }

@@ -4,17 +4,25 @@ import { controllingFunction } from "#api/functions.ts";
 import { jsonEqual } from "#api/json.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
+import type { KubeObject } from "#api/meta.ts";
 import { isTerminal } from "#api/runs.ts";
 import { inTemplate, templateAsRun } from "#api/validation/function.ts";
 import { duplicate } from "#api/validation/rule.ts";
 import { asError } from "#kube/outcome.ts";
+import type { Requester } from "#kube/requester.ts";
 import type { Lookups } from "./lookups.ts";
-import type { Review } from "./review.ts";
 import { runtimeErrors } from "./run-runtime.ts";
 import { admitted, type Verdict, verdictOf } from "./verdict.ts";
 
+interface Write {
+  readonly namespace: string;
+  readonly object: KubeObject;
+  readonly oldObject?: KubeObject;
+  readonly requester?: Requester;
+}
+
 /** The controller creates the replicas, so the template is reviewed as if its author created the Run. */
-export async function judgeFunction(request: Review, lookups: Lookups): Promise<Verdict> {
+export async function judgeFunction(request: Write, lookups: Lookups): Promise<Verdict> {
   const [object, old] = [request.object as FunctionResource, request.oldObject as FunctionResource | undefined];
   if (old !== undefined && jsonEqual(old.spec.template, object.spec.template)) return admitted;
   const [permission, errors, namesake] = await Promise.all([
@@ -28,10 +36,10 @@ export async function judgeFunction(request: Review, lookups: Lookups): Promise<
   return verdictOf(errors.map(inTemplate), isShadowed ? [warning] : []);
 }
 
-async function judgePermission({ namespace, requester }: Review, lookups: Lookups): Promise<Verdict> {
+async function judgePermission({ namespace, requester }: Write, lookups: Lookups): Promise<Verdict> {
   const needs = `spec.template requires permission to create runs in namespace ${namespace}`;
   try {
-    if (requester !== undefined && (await lookups.mayCreateRuns(requester, namespace)).allowed) return admitted;
+    if (requester !== undefined && (await lookups.mayStart(requester, namespace, "runs")).allowed) return admitted;
     return { kind: "forbidden", message: `${needs}; ask your administrator for that permission` };
   } catch (error) {
     const message = `${needs}, but the permission could not be checked: ${asError(error).message}`;
@@ -52,7 +60,7 @@ export async function nameClashErrors(run: Run, namespace: string, lookups: Look
 }
 
 /** Routers send a Function's calls to every Run that it controls, so only the controller may create such a Run. */
-export function judgeReplica({ object, oldObject, requester }: Review, controller: string): Verdict {
+export function judgeReplica({ object, oldObject, requester }: Write, controller: string): Verdict {
   const owner = controllingFunction(object);
   const isNew = owner !== undefined && owner.uid !== (oldObject && controllingFunction(oldObject)?.uid);
   if (!isNew || requester?.username === controller) return admitted;

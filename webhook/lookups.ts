@@ -1,6 +1,6 @@
 import type { FunctionResource } from "#api/kinds/function.ts";
-import type { Run } from "#api/kinds/run.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { Action, Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -42,9 +42,8 @@ export interface Lookups {
   inSlices<T>(work: Work<T>): Promise<T>;
   /** Checks whether a user has the `use` permission on a workspace. */
   mayUse(requester: Requester, namespace: string, workspace: string): Promise<Access>;
-  /** Checks whether a user may create WorkflowRuns. */
-  mayStart(requester: Requester, namespace: string): Promise<Access>;
-  mayCreateRuns(requester: Requester, namespace: string): Promise<Access>;
+  /** Checks whether a user may create WorkflowRuns, which is the default, or Runs. */
+  mayStart(requester: Requester, namespace: string, resource?: "workflowruns" | "runs"): Promise<Access>;
 }
 
 /**
@@ -79,8 +78,8 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
     recentWorkspace: read(persistentWorkspaces, { query: remembered }),
     recentWorkflowRun: read<KubeObject>(workflowRuns, { query: remembered, accept: metadataOnly }),
     inSlices: (work) => inSlices(work, clock),
-    mayStart: (requester, namespace) => reviewCreate(client().transport, requester, namespace, workflowRuns.plural),
-    mayCreateRuns: (requester, namespace) => reviewCreate(client().transport, requester, namespace, runs.plural),
+    mayStart: (requester, namespace, resource = "workflowruns") =>
+      reviewCreate(client().transport, requester, namespace, resource),
     mayUse: (requester, namespace, name) => reviewUse(client().transport, requester, { namespace, name }),
   };
 }

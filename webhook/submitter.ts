@@ -37,7 +37,10 @@ export function recordSubmitter(review: Review, controller: string): Mutation {
 type Annotations = Readonly<Record<string, unknown>>;
 
 /** Returns undefined if the object needs no changes. */
-function wantedAnnotations({ kind, object, oldObject, requester }: Review, controller: string): Annotations | undefined {
+function wantedAnnotations(
+  { kind, object, oldObject, requester }: Review,
+  controller: string,
+): Annotations | undefined {
   if (kind !== "Run" && kind !== "WorkflowRun" && kind !== "Function") return undefined;
   // Otherwise, a user could run code in the share of the user who created the Function.
   const hasNewAuthor = kind === "Function" && !jsonEqual(Object(object).spec, Object(oldObject).spec);

@@ -77,8 +77,8 @@ export type LabelSelector = Static<typeof LabelSelector>;
 const AffinityTerm = Type.Object(
   {
     labelSelector: LabelSelector,
-    topologyKey: Enum(["kruntimes.io/runtime-pod"], {
-      description: "Topology domain of the term. The only supported domain is the Runtime Pod.",
+    topologyKey: Enum(["kruntimes.io/runtime-pod", "kubernetes.io/hostname"], {
+      description: "Topology domain of the term: the Runtime Pod, or the node. Only preferred terms can use the node.",
     }),
   },
   {

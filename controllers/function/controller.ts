@@ -119,18 +119,28 @@ export function createFunctionController(
       .filter((pod) => keepsReplicas(pod) && !isIsolated(pod))
       .map(({ metadata, status }) => ({
         uid: metadata.uid,
-        readySince: parseTime(conditionOf(status?.conditions, "Ready")?.lastTransitionTime) ?? 0,
+        readySince: parseTime(conditionOf(status?.conditions, "Ready")?.lastTransitionTime ?? undefined) ?? 0,
       }));
     // The counter in the status passes a rejected name when the rejection is recorded.
     if (replicaIndex(rejections.get(uid)?.run ?? "") <= (owner.status?.createdReplicas ?? 0)) rejections.delete(uid);
     const isRuntimeStuck = (): boolean => isStuck(runtime);
-    return { owner, hash, replicas, pods, isRuntimeStuck, rejection: rejections.get(uid), ...scale(owner, hash, replicas) };
+    return {
+      owner,
+      hash,
+      replicas,
+      pods,
+      isRuntimeStuck,
+      rejection: rejections.get(uid),
+      ...scale(owner, hash, replicas),
+    };
   }
 
   /** Tasks end and free their slots, but functions and sessions, which are the only Runs that become Ready, do not. */
   function isStuck(runtime: string): boolean {
     const { readyReplicas = 0, desiredReplicas = 0 } = informers.runtimes.get(runtime)?.status ?? {};
-    const active = informers.pods.byIndex("runtime", runtime).flatMap((pod) => informers.runs.byIndex("pod", keyOf(pod)));
+    const active = informers.pods
+      .byIndex("runtime", runtime)
+      .flatMap((pod) => informers.runs.byIndex("pod", keyOf(pod)));
     return (
       readyReplicas >= desiredReplicas &&
       active.every((run) => run.status?.phase === "Ready") &&

@@ -7,7 +7,7 @@ import { functions, runs } from "#api/resources.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Client } from "#kube/resource.ts";
-import { isAlreadyExists, isForbidden, StatusError } from "#kube/transport.ts";
+import { isAlreadyExists, StatusError } from "#kube/transport.ts";
 import { buildReplica } from "./replicas.ts";
 import { loadRevision } from "./revisions.ts";
 import type { Rejection } from "./seen.ts";
@@ -31,7 +31,7 @@ export async function createReplica(
   try {
     informers.runs.noteWrite(await client.of(runs).create(buildReplica(owner, template, revision.hash, index)));
   } catch (error) {
-    if (error instanceof StatusError && (isForbidden(error) || [400, 413, 422].includes(error.code))) {
+    if (error instanceof StatusError && [400, 403, 413, 422].includes(error.code)) {
       return rejected(error.message);
     }
     if (!isAlreadyExists(error)) throw error;

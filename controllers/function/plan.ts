@@ -65,7 +65,9 @@ export function plan(seen: Seen, status: FunctionStatus, now: number): Plan {
 
   const kept = new Set([...current, ...standIns, ...fallbacks]);
   if (blocked !== undefined && serving > minimum && kept.size === live.length && !freesSlotSoon(seen)) {
-    const inTheWay = standIns.findLast(({ run, isLeaving }) => !isLeaving && run.spec.runtime === blocked.run.spec.runtime);
+    const inTheWay = standIns.findLast(
+      ({ run, isLeaving }) => !isLeaving && run.spec.runtime === blocked.run.spec.runtime,
+    );
     if (inTheWay !== undefined && isDue(createdAt(blocked) + slotWaitMs)) kept.delete(inTheWay);
   }
 

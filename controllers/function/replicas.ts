@@ -23,12 +23,15 @@ export interface Replica {
 
 /** @param pod the Run's Pod, if it is in the cache */
 export function replicaOf(run: Run, pod: Pod | undefined): Replica {
+  const state = stateOf(run);
+  const isOnPod = pod !== undefined && pod.metadata.uid === run.status?.assignedPodUID;
   return {
     run,
     hash: run.metadata.labels?.[labels.functionRevision] ?? "",
     index: replicaIndex(run.metadata.name),
-    state: stateOf(run),
-    isLeaving: pod !== undefined && pod.metadata.uid === run.status?.assignedPodUID && !keepsReplicas(pod),
+    state,
+    // A replica can start on a new Pod before the cache shows that Pod as ready.
+    isLeaving: isOnPod && (state === "starting" ? isGoingAway(pod) : !keepsReplicas(pod)),
   };
 }
 
@@ -38,9 +41,10 @@ function stateOf(run: Run): Replica["state"] {
   return acceptsCalls(run) ? "ready" : "starting";
 }
 
+const isGoingAway = (pod: Pod): boolean => isDraining(pod) || isDeleting(pod) || hasEnded(pod);
+
 /** Whether replicas can stay on the Pod. */
-export const keepsReplicas = (pod: Pod): boolean =>
-  !isDraining(pod) && !isDeleting(pod) && !hasEnded(pod) && isReady(pod);
+export const keepsReplicas = (pod: Pod): boolean => isReady(pod) && !isGoingAway(pod);
 
 /** Returns the metadata that ties a replica or a ControllerRevision to its Function. */
 export function childMetadata(
@@ -57,7 +61,12 @@ export function childMetadata(
 }
 
 /** Builds a replica. It uses the same share of the Runtime as a Run that the Function's author creates directly. */
-export function buildReplica(owner: FunctionResource, template: FunctionTemplate, hash: string, index: number): New<Run> {
+export function buildReplica(
+  owner: FunctionResource,
+  template: FunctionTemplate,
+  hash: string,
+  index: number,
+): New<Run> {
   const metadata = childMetadata(owner, replicaName(owner.metadata, index), hash);
   const {
     [annotations.submitter]: _submitter,

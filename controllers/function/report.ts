@@ -83,7 +83,9 @@ function available(seen: Seen, status: FunctionStatus): Verdict {
     return yes("ScaledToZero", "the Function is idle, and a call starts a replica");
   }
   const problem = degraded(seen, status);
-  return problem.status === "True" ? no(problem.reason, problem.message) : no("ReplicasStarting", "no replica is ready");
+  return problem.status === "True"
+    ? no(problem.reason, problem.message)
+    : no("ReplicasStarting", "no replica is ready");
 }
 
 function degraded(seen: Seen, status: FunctionStatus): Verdict {

@@ -37,7 +37,9 @@ export async function loadRevision(
 ): Promise<FunctionTemplate | undefined> {
   if (templateHash(spec.template) === hash) return spec.template;
   const stored = await orNothing(client.of(controllerRevisions).get({ namespace: metadata.namespace, name }));
-  return stored?.data !== undefined && templateHash(stored.data) === hash ? (stored.data as FunctionTemplate) : undefined;
+  return stored?.data !== undefined && templateHash(stored.data) === hash
+    ? (stored.data as FunctionTemplate)
+    : undefined;
 }
 
 /** Deletes the ControllerRevisions that the status does not list, including any that an interrupted pass left behind. */

@@ -26,6 +26,8 @@ export interface PodView {
   readonly uid: string;
   /** `namespace/runtime`, according to the Pod's label. */
   readonly pool: string;
+  /** Absent until Kubernetes has scheduled the Pod. */
+  readonly node?: string;
   readonly availability: Availability;
   readonly capacity: Amounts;
   /** The Pod serves exactly one Run with `isolation: Pod`. */
@@ -69,6 +71,7 @@ export function viewPod(
     name,
     uid,
     pool: poolKey(namespace, pod.metadata.labels?.[labels.runtime] ?? ""),
+    ...(pod.spec.nodeName !== undefined && { node: pod.spec.nodeName }),
     availability: availabilityOf(pod, replicaSet, runtimeUID),
     capacity: capacityOfPod(pod),
     ...(isIsolated(pod) && { isolated: true }),

@@ -3,7 +3,7 @@ import type { Amounts } from "#api/quantity.ts";
 import type { Selector } from "./label-selector.ts";
 import type { Pool } from "./pool.ts";
 import type { Slot } from "./slot.ts";
-import type { Workload } from "./workload.ts";
+import type { Weighted, Workload } from "./workload.ts";
 import { type ResolvedWorkspace, resolveWorkspace } from "./workspace.ts";
 
 /** The properties of a Runtime that scheduling needs. */
@@ -87,8 +87,8 @@ function viewAffinity(run: Workload, pool: Pool): AffinityView {
     required: required.map((term) => viewTerm(run, term, pool)),
     avoided: new Set(requiredAnti.flatMap((term) => [...pool.labels.podsMatching(term).keys()])),
     repelling,
-    preferred: preferred.map(({ weight, selector }) => ({ weight, pods: pool.labels.podsMatching(selector) })),
-    preferredAnti: preferredAnti.map(({ weight, selector }) => ({ weight, pods: pool.labels.podsMatching(selector) })),
+    preferred: preferred.map((term) => viewPreference(term, pool)),
+    preferredAnti: preferredAnti.map((term) => viewPreference(term, pool)),
   };
 }
 
@@ -99,4 +99,16 @@ function viewAffinity(run: Workload, pool: Pool): AffinityView {
 function viewTerm(run: Workload, term: Selector, pool: Pool): AffinityTerm {
   const pods = pool.labels.podsMatching(term);
   return { pods, seed: pods.size === 0 && term.matches(run.labels) };
+}
+
+/** Returns the Pods that have a matching Run, or that share a node with such a Pod if the term asks for that. */
+function viewPreference({ weight, selector, byNode }: Weighted, pool: Pool): AffinityView["preferred"][number] {
+  const matching = pool.labels.podsMatching(selector);
+  if (!byNode || matching.size === 0) return { weight, pods: matching };
+  const nodes = new Set([...matching.keys()].flatMap((key) => pool.get(key)?.view?.node ?? []));
+  const pods = new Map(matching);
+  for (const { key, view } of pool.byLoad()) {
+    if (view?.node !== undefined && nodes.has(view.node) && !pods.has(key)) pods.set(key, 0);
+  }
+  return { weight, pods };
 }

@@ -1,5 +1,5 @@
 import type { Run, RunAffinityTerm } from "#api/kinds/run.ts";
-import { annotations } from "#api/labels.ts";
+import { annotations, nodeTopology } from "#api/labels.ts";
 import type { Amounts } from "#api/quantity.ts";
 import { referenceKey, referencesOf } from "#api/references.ts";
 import { modeOf, requestsOf } from "#api/runs.ts";
@@ -9,6 +9,8 @@ import { compileSelector, type Labels, type Selector } from "./label-selector.ts
 export interface Weighted {
   readonly weight: number;
   readonly selector: Selector;
+  /** Set if the term covers all Pods on the node of a matching Run. */
+  readonly byNode?: true;
 }
 
 /** The affinity of a Run, compiled. Absent lists are empty. */
@@ -93,7 +95,13 @@ function affinityOf(run: Run): Affinity {
   const terms = (list: readonly RunAffinityTerm[] | undefined) =>
     (list ?? []).map((term) => compileSelector(term.labelSelector));
   const weighted = (list: readonly { weight: number; runAffinityTerm: RunAffinityTerm }[] | undefined) =>
-    (list ?? []).map((one) => ({ weight: one.weight, selector: compileSelector(one.runAffinityTerm.labelSelector) }));
+    (list ?? []).map(
+      ({ weight, runAffinityTerm }): Weighted => ({
+        weight,
+        selector: compileSelector(runAffinityTerm.labelSelector),
+        ...(runAffinityTerm.topologyKey === nodeTopology && { byNode: true }),
+      }),
+    );
   return {
     required: terms(runAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
     requiredAnti: terms(runAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution),

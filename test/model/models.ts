@@ -1,4 +1,5 @@
 import type { TSchema } from "@sinclair/typebox";
+import { FunctionStatus } from "#api/kinds/function.ts";
 import { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import { RunStatus } from "#api/kinds/run.ts";
 import { WorkflowActionStatus } from "#api/kinds/workflow-action.ts";
@@ -6,6 +7,7 @@ import { ConcurrencyStatus, JobStatus, StepStatus, WorkflowRunStatus } from "#ap
 import { type Lifecycle, lifecycles } from "#machines/index.ts";
 import { attemptOracle } from "./oracles/attempt.ts";
 import { concurrencyOracle } from "./oracles/concurrency.ts";
+import { functionOracle } from "./oracles/function.ts";
 import type { Oracle } from "./oracles/oracle.ts";
 import { persistentWorkspaceOracle } from "./oracles/persistent-workspace.ts";
 import { runOracle } from "./oracles/run.ts";
@@ -17,6 +19,7 @@ import { workflowActionOracle } from "./oracles/workflow-action.ts";
 import { jobMatrixOracle, jobWorkflowOracle, stepActionOracle } from "./oracles/workflow-groups.ts";
 import { attemptWalk } from "./samples/attempt.ts";
 import { concurrencyWalk } from "./samples/concurrency.ts";
+import { functionWalk } from "./samples/function.ts";
 import { jobWalk } from "./samples/job.ts";
 import { jobMatrixWalk } from "./samples/job-matrix.ts";
 import { jobWorkflowWalk } from "./samples/job-workflow.ts";
@@ -120,6 +123,20 @@ const models: Readonly<Record<string, Model>> = {
       coveringPaths: 20,
       simplePaths: 10,
       arrangedPaths: 20,
+      arrangedRefusals: 0,
+    },
+  },
+  function: {
+    walk: functionWalk,
+    oracle: functionOracle,
+    schema: FunctionStatus,
+    minimums: {
+      states: 5,
+      transitions: 12,
+      refusals: 0,
+      coveringPaths: 12,
+      simplePaths: 4,
+      arrangedPaths: 12,
       arrangedRefusals: 0,
     },
   },

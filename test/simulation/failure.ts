@@ -21,6 +21,7 @@ export async function explainFailure(failed: SimulationResult, options: Simulati
     short.deeds === undefined || short.deeds === Number.POSITIVE_INFINITY ? "" : `--deeds ${short.deeds}`,
     short.seconds === undefined ? "" : `--seconds ${short.seconds}`,
     short.autoscaling ? "--autoscaling" : "",
+    short.functions ? "--functions" : "",
     "--trace",
   ];
   return [

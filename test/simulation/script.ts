@@ -14,6 +14,7 @@ import type { SimulatedFile, SimulatedOutput, SimulatedProgram } from "#runtime/
  * - `sim artifact NAME`
  * - `sim file PATH TEXT`
  * - `sim cannot-start`
+ * - `sim serves 1500`: acts as the worker of a Bash function, which takes that many milliseconds to load
  */
 export interface Script {
   readonly program: SimulatedProgram;
@@ -62,6 +63,10 @@ export function readScript(text: string, env: Readonly<Record<string, string>>, 
         break;
       case "cannot-start":
         program = { ...program, startFailure: { exitCode: 127, message: "no such command" } };
+        break;
+      case "serves":
+        program = { ...program, durationMs: 24 * 3_600_000 };
+        output.push({ atMs: Number(first), data: "ready\n" });
         break;
       case "prints":
         output.push({ data: `${args.join(" ")}\n` });

@@ -135,6 +135,9 @@ export class SimNode {
               }),
         git: { fetch: () => Promise.reject(new Error("there is no git in the simulation")) },
         references: noReferences,
+        // Only Bash functions are simulated, and their workers do not connect to this port.
+        workers: new Promise(() => {}),
+        serviceEndpoint: Promise.resolve({ protocol: "HTTPS", url: `https://${pod.name}` }),
         sink: {
           write: (records) =>
             life.call("sink.write", async () => {

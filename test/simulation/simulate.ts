@@ -3,6 +3,7 @@ import { Components } from "./components.ts";
 import type { Defect } from "./defects.ts";
 import { Disturbances } from "./disturbances.ts";
 import type { FaultKind } from "./faults.ts";
+import { FunctionWorkload } from "./people/functions.ts";
 import { Operations } from "./people/operations.ts";
 import { Workload } from "./people/workload.ts";
 import { actionRules } from "./rules/actions.ts";
@@ -12,6 +13,7 @@ import { autoscalingRules } from "./rules/autoscaling.ts";
 import { capacityRules } from "./rules/capacity.ts";
 import { concurrencyRules } from "./rules/concurrency.ts";
 import { unsettled } from "./rules/convergence.ts";
+import { functionRules, unsettledFunctions } from "./rules/functions.ts";
 import { historyRules } from "./rules/history.ts";
 import { phaseRules } from "./rules/phases.ts";
 import type { Rule } from "./rules/rule.ts";
@@ -34,6 +36,8 @@ export interface SimulationOptions {
   readonly defect?: Defect;
   /** Whether the Runtimes start with autoscaling. */
   readonly autoscaling?: boolean;
+  /** Whether the users work with Functions instead of tasks and workflows. */
+  readonly functions?: boolean;
 }
 
 export interface SimulationResult {
@@ -69,9 +73,11 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   world.addRules(
     phaseRules(world.report),
     historyRules(world, world.report),
-    attemptRules(world, world.report, () => node.pods.values()),
     autoscalingRules(world, world.report),
-    capacityRules(world, world.report),
+    // The rules for attempts and capacity assume that a Run is one program that ends.
+    ...(options.functions
+      ? [functionRules(world, world.report)]
+      : [attemptRules(world, world.report, () => node.pods.values()), capacityRules(world, world.report)]),
     workspaceRules(world, world.report),
     artifactRules(world, world.report),
     workflowRules(world, world.report),
@@ -84,8 +90,8 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   await world.user.of(namespaces).create({ metadata: { name: namespace } });
   const components = new Components(world, node, system.metadata.uid, defect);
   const disturbances = new Disturbances(world, node);
-  const workload = new Workload(world, deeds);
-  const operations = new Operations(world, deeds);
+  const workload = options.functions ? new FunctionWorkload(world, deeds) : new Workload(world, deeds);
+  const operations = new Operations(world, options.functions ? 0 : deeds);
 
   components.startAll();
   disturbances.start();
@@ -99,7 +105,9 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     components.startAll();
     await workload.end();
     await operations.end();
-    await settle(world, node);
+    await settle(world, async () =>
+      options.functions ? unsettledFunctions(world) : unsettled(world, [...node.pods.values()]),
+    );
   }
   // End all processes, so that the trace is final.
   for (const life of [...world.lives]) life.end();
@@ -137,10 +145,10 @@ export async function runUntil(world: World, until: number): Promise<void> {
 }
 
 /** Runs until everything has settled. Anything that does not settle in time is a violation. */
-async function settle(world: World, node: SimNode): Promise<void> {
+async function settle(world: World, findProblems: () => Promise<string[]>): Promise<void> {
   const limit = world.clock.monotonic() + calmMs;
   for (;;) {
-    const problems = await unsettled(world, [...node.pods.values()]);
+    const problems = await findProblems();
     if (problems.length === 0 || world.violations.length > 0) return;
     if (world.clock.monotonic() >= limit) {
       for (const problem of problems) world.report("everything settles once nothing goes wrong", problem, "");

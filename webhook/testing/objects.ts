@@ -80,7 +80,6 @@ export const lookups = (given: Partial<Lookups>): Lookups => ({
   recentWorkflowRun: given.workflowRun ?? never("a WorkflowRun"),
   inSlices: async (work) => finish(work),
   mayStart: never("a review"),
-  mayCreateRuns: never("a review"),
   run: never("a Run"),
   function: async () => undefined,
   mayUse: never("a review"),

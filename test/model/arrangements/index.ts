@@ -1,6 +1,7 @@
 import type { AnyArrangements } from "./arranged.ts";
 import { attemptArrangements } from "./attempt.ts";
 import { concurrencyArrangements } from "./concurrency.ts";
+import { functionArrangements } from "./function.ts";
 import { jobArrangements } from "./job.ts";
 import { jobMatrixArrangements } from "./job-matrix.ts";
 import { jobWorkflowArrangements } from "./job-workflow.ts";
@@ -20,6 +21,7 @@ const arrangements: Readonly<Record<string, AnyArrangements>> = {
   concurrency: concurrencyArrangements,
   session: sessionArrangements,
   "session-operation": sessionOperationArrangements,
+  function: functionArrangements,
   "persistent-workspace": persistentWorkspaceArrangements,
   "workflow-run": workflowRunArrangements,
   job: jobArrangements,

@@ -557,10 +557,11 @@ spec:
                                             type: string
                                             maxLength: 63
                               topologyKey:
-                                description: Topology domain of the term. The only supported domain is the Runtime Pod.
+                                description: "Topology domain of the term: the Runtime Pod, or the node. Only preferred terms can use the node."
                                 type: string
                                 enum:
                                   - kruntimes.io/runtime-pod
+                                  - kubernetes.io/hostname
                         preferredDuringSchedulingIgnoredDuringExecution:
                           description: Terms that the scheduler prefers to satisfy, but does not require.
                           type: array
@@ -628,10 +629,11 @@ spec:
                                                 type: string
                                                 maxLength: 63
                                   topologyKey:
-                                    description: Topology domain of the term. The only supported domain is the Runtime Pod.
+                                    description: "Topology domain of the term: the Runtime Pod, or the node. Only preferred terms can use the node."
                                     type: string
                                     enum:
                                       - kruntimes.io/runtime-pod
+                                      - kubernetes.io/hostname
                     runAntiAffinity:
                       description: Rules that keep this Run off the Pods of the selected Runs.
                       type: object
@@ -692,10 +694,11 @@ spec:
                                             type: string
                                             maxLength: 63
                               topologyKey:
-                                description: Topology domain of the term. The only supported domain is the Runtime Pod.
+                                description: "Topology domain of the term: the Runtime Pod, or the node. Only preferred terms can use the node."
                                 type: string
                                 enum:
                                   - kruntimes.io/runtime-pod
+                                  - kubernetes.io/hostname
                         preferredDuringSchedulingIgnoredDuringExecution:
                           description: Terms that the scheduler prefers to satisfy, but does not require.
                           type: array
@@ -763,10 +766,11 @@ spec:
                                                 type: string
                                                 maxLength: 63
                                   topologyKey:
-                                    description: Topology domain of the term. The only supported domain is the Runtime Pod.
+                                    description: "Topology domain of the term: the Runtime Pod, or the node. Only preferred terms can use the node."
                                     type: string
                                     enum:
                                       - kruntimes.io/runtime-pod
+                                      - kubernetes.io/hostname
                 resources:
                   description: Named resources that the Run reserves while it runs, such as `runs` or a number of licenses. They count against the Runtime's `spec.capacity`.
                   type: object

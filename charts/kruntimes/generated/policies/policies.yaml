@@ -53,6 +53,48 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: KRUNTIMES_NAME-functions-status
+  annotations:
+    kruntimes.io/description: Restricts which component can make each transition of the function statechart.
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - kruntimes.io
+        apiVersions:
+          - v1alpha1
+        operations:
+          - UPDATE
+        resources:
+          - functions/status
+  variables:
+    - name: writer
+      expression: "request.userInfo.username == 'KRUNTIMES_SCHEDULER_USERNAME' ? 'scheduler' : request.userInfo.username == 'KRUNTIMES_CONTROLLER_USERNAME' ? 'controller' : 'agent'"
+    - name: moves
+      expression: "{'controller': {'Pending': ['Pending', 'Progressing', 'Deployed', 'Failed', 'Terminating'], 'Progressing': ['Progressing', 'Deployed', 'Failed', 'Terminating'], 'Deployed': ['Progressing', 'Deployed', 'Failed', 'Terminating'], 'Failed': ['Progressing', 'Deployed', 'Failed', 'Terminating'], 'Terminating': ['Terminating']}}"
+    - name: override
+      expression: authorizer.group('kruntimes.io').resource('functions').subresource('status').namespace(request.namespace).name(request.name).check('override').allowed()
+  validations:
+    - expression: (variables.writer in variables.moves && oldObject.status.phase in variables.moves[variables.writer] && object.status.phase in variables.moves[variables.writer][oldObject.status.phase]) || variables.override
+      messageExpression: request.userInfo.username + ' (as ' + variables.writer + ') may not move this ' + 'Function from ' + oldObject.status.phase + ' to ' + object.status.phase + '; see docs/statecharts/function.md'
+      reason: Forbidden
+  auditAnnotations:
+    - key: against-the-rules
+      valueExpression: "((variables.writer in variables.moves && oldObject.status.phase in variables.moves[variables.writer] && object.status.phase in variables.moves[variables.writer][oldObject.status.phase])) ? '' : 'Function from ' + oldObject.status.phase + ' to ' + object.status.phase"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: KRUNTIMES_NAME-functions-status
+spec:
+  policyName: KRUNTIMES_NAME-functions-status
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: KRUNTIMES_NAME-persistentworkspaces-status
   annotations:
     kruntimes.io/description: Restricts which component can make each transition of the persistent-workspace statechart.
@@ -295,6 +337,79 @@ metadata:
   name: KRUNTIMES_NAME-workflowruns-children
 spec:
   policyName: KRUNTIMES_NAME-workflowruns-children
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: KRUNTIMES_NAME-functions-replicas
+  annotations:
+    kruntimes.io/description: Only the kruntimes controller can create Runs whose controller owner is a Function.
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - kruntimes.io
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - runs
+  matchConditions:
+    - name: not-the-controller
+      expression: request.userInfo.username != 'KRUNTIMES_CONTROLLER_USERNAME'
+    - name: has-a-function
+      expression: "size((has(object.metadata.ownerReferences) ? object.metadata.ownerReferences : []).filter(o, has(o.controller) && o.controller && o.kind == 'Function' && o.apiVersion.startsWith('kruntimes.io/')).map(o, o.uid)) > 0"
+  validations:
+    - expression: "request.operation == 'UPDATE' && (has(object.metadata.ownerReferences) ? object.metadata.ownerReferences : []).filter(o, has(o.controller) && o.controller && o.kind == 'Function' && o.apiVersion.startsWith('kruntimes.io/')).map(o, o.uid).all(uid, uid in (has(oldObject.metadata.ownerReferences) ? oldObject.metadata.ownerReferences : []).filter(o, has(o.controller) && o.controller && o.kind == 'Function' && o.apiVersion.startsWith('kruntimes.io/')).map(o, o.uid))"
+      messageExpression: "'only the kruntimes controller may make a Run a replica of a Function; remove the ownerReference, or scale the Function'"
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: KRUNTIMES_NAME-functions-replicas
+spec:
+  policyName: KRUNTIMES_NAME-functions-replicas
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: KRUNTIMES_NAME-controller-revisions
+  annotations:
+    kruntimes.io/description: The controller can only delete ControllerRevisions that belong to a Function.
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - apps
+        apiVersions:
+          - v1
+        operations:
+          - DELETE
+        resources:
+          - controllerrevisions
+  matchConditions:
+    - name: the-controller
+      expression: request.userInfo.username == 'KRUNTIMES_CONTROLLER_USERNAME'
+  validations:
+    - expression: "size((has(oldObject.metadata.ownerReferences) ? oldObject.metadata.ownerReferences : []).filter(o, has(o.controller) && o.controller && o.kind == 'Function' && o.apiVersion.startsWith('kruntimes.io/'))) == 1"
+      messageExpression: "'the controller may only delete ControllerRevisions that belong to a Function'"
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: KRUNTIMES_NAME-controller-revisions
+spec:
+  policyName: KRUNTIMES_NAME-controller-revisions
   validationActions:
     - Deny
 ---

@@ -1,0 +1,128 @@
+import type { AnyMachineSnapshot } from "xstate";
+import type { Run, RunStatus } from "#api/kinds/run.ts";
+import { functionFinalizer } from "#api/labels.ts";
+import { functions, runs } from "#api/resources.ts";
+import { isTerminal } from "#api/runs.ts";
+import { createFunctionController } from "#controllers/function/index.ts";
+import { type FunctionEvent, restoreFunction } from "#machines/function.ts";
+import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { arranged, type Stage } from "./arranged.ts";
+import { namespace } from "./pool.ts";
+
+const ref = { name: "greet", namespace };
+/** A third-party finalizer that keeps the object visible after its deletion. */
+const keeper = "test.example.com/keep";
+
+/** The real controller, with the test in the role of the scheduler and the agents. */
+class FunctionStage implements Stage {
+  readonly #plane = new ControlPlane();
+  readonly #functions = this.#plane.client.of(functions);
+  readonly #runs = this.#plane.client.of(runs);
+  #version = 0;
+  /** Whether a replica of the latest template has loaded. */
+  hasLoaded = false;
+
+  /** Changes the template. The first call creates the Function. */
+  async revise(): Promise<void> {
+    if (this.#version > 0) {
+      await this.#functions.patch(ref, { spec: { template: this.#nextTemplate() } });
+      return;
+    }
+    await this.#create();
+    await this.#start();
+  }
+
+  async delete(): Promise<void> {
+    const isNew = this.#version === 0;
+    if (isNew) await this.#create();
+    await this.#functions.delete(ref);
+    if (isNew) await this.#start();
+  }
+
+  /** Waits for a replica that has not started, and then lets it load or fail. */
+  async startReplica(outcome: RunStatus): Promise<void> {
+    const waiting = async () =>
+      (await this.#active()).find((run) => run.status?.phase === "Pending" && !run.spec.termination);
+    await this.until(async () => (await waiting()) !== undefined);
+    this.hasLoaded = outcome.phase === "Ready";
+    let run = await waiting();
+    for (const status of [{ phase: "Scheduled" }, { phase: "Running" }, outcome] as const) {
+      run = run && (await this.#runs.update({ ...run, status }, "status"));
+    }
+  }
+
+  /** Ends the replicas that the controller has retired. */
+  async endRetired(): Promise<void> {
+    await this.#plane.settle();
+    for (const run of await this.#active()) {
+      if (run.spec.termination) await this.#runs.update({ ...run, status: { phase: "Cancelled" } }, "status");
+    }
+  }
+
+  until(holds: () => boolean | Promise<boolean>, ms?: number): Promise<void> {
+    return this.#plane.until(holds, ms);
+  }
+
+  async state(): Promise<string | undefined> {
+    return (await this.#plane.find(functions, ref.name))?.status?.phase;
+  }
+
+  stop(): void {
+    this.#plane.stop();
+  }
+
+  #start(): Promise<void> {
+    return this.#plane.start((deps, informers) => [createFunctionController(deps, informers, undefined)]);
+  }
+
+  async #create(): Promise<void> {
+    const metadata = { ...ref, finalizers: [keeper, functionFinalizer] };
+    await this.#functions.create({ metadata, spec: { template: this.#nextTemplate() } });
+  }
+
+  #nextTemplate() {
+    this.hasLoaded = false;
+    const source = { inline: `# version ${++this.#version}`, inlinePath: "greet.sh" };
+    return { spec: { runtime: "bash", source, mode: { function: { handler: "greet.handle" } } } };
+  }
+
+  async #active(): Promise<Run[]> {
+    return (await this.#runs.list({ namespace })).items.filter(({ status }) => !isTerminal(status?.phase));
+  }
+}
+
+const revise: FunctionEvent = { type: "REVISE", hash: "a", name: "greet-a", now: 1_751_803_200_000 };
+
+/** The events that the test can cause in each phase, in addition to a new template and a deletion. */
+const outcomes: Readonly<Record<string, readonly FunctionEvent[]>> = {
+  Progressing: [{ type: "COMPLETE" }, { type: "FAIL" }],
+  Failed: [{ type: "RECOVER" }],
+};
+
+export const functionArrangements = arranged<FunctionStage, FunctionEvent>({
+  scenes: [
+    {
+      name: "a Function with one replica",
+      start: restoreFunction(undefined),
+      events: ({ value }: AnyMachineSnapshot) =>
+        value === "Terminating" ? [] : [revise, ...(outcomes[String(value)] ?? []), { type: "DELETE" }],
+      follows(_, { type }) {
+        if (type === "RECOVER") return { type: "COMPLETE" };
+        return type === "DELETE" ? { type: "DRAINED" } : undefined;
+      },
+      build: async () => new FunctionStage(),
+    },
+  ],
+  arrange: {
+    REVISE: (stage) => stage.revise(),
+    async COMPLETE(stage) {
+      // After a recovery, the replica has already loaded.
+      if (!stage.hasLoaded) await stage.startReplica({ phase: "Ready" });
+      await stage.endRetired();
+    },
+    FAIL: (stage) => stage.startReplica({ phase: "Failed", reason: "StartFailed", message: "syntax error" }),
+    RECOVER: (stage) => stage.startReplica({ phase: "Ready" }),
+    DELETE: (stage) => stage.delete(),
+    DRAINED: (stage) => stage.endRetired(),
+  },
+});

@@ -1,0 +1,228 @@
+import { expect, test } from "vitest";
+import { findCondition } from "#api/conditions.ts";
+import { acceptsCalls, rollbackTarget } from "#api/functions.ts";
+import type { FunctionSpec } from "#api/kinds/function.ts";
+import type { Run } from "#api/kinds/run.ts";
+import type { RuntimeSpec } from "#api/kinds/runtime.ts";
+import { replicaName } from "#api/names.ts";
+import { functions, runs, runtimes } from "#api/resources.ts";
+import { controllerRevisions, pods } from "#kube/builtin.ts";
+import { calmWorld } from "./calm-world.ts";
+import { explainFailure } from "./failure.ts";
+import { reportCalls, templateOf } from "./people/functions.ts";
+import { functionRules, replicasOf } from "./rules/functions.ts";
+import { simulate } from "./simulate.ts";
+import { namespace } from "./world.ts";
+
+const ref = { name: "greet", namespace };
+const working = (version: string) => templateOf("bash", version, 1000);
+const broken = templateOf("bash", "broken");
+const versionOf = ({ spec }: Run) => /^# (.*)/.exec(spec.source?.inline ?? "")?.[1];
+
+/** Deploys version `one` on a Runtime with two Pods of two slots, and waits until it is ready. */
+async function deployed(spec: Partial<FunctionSpec> = { replicas: 2 }, runtime: Partial<RuntimeSpec> = {}) {
+  const calm = await calmWorld({ replicas: 2, ...runtime }, 2000);
+  const { world } = calm;
+  world.addRules(functionRules(world, world.report));
+  await calm.elapse(5000);
+  const owner = await world.user.of(functions).create({ metadata: ref, spec: { template: working("one"), ...spec } });
+  await calm.elapse(3000);
+  const ready = () => replicasOf(world, owner).filter(acceptsCalls);
+  const counts = [ready().length];
+  world.addRules({
+    change() {
+      if (ready().length !== counts.at(-1)) counts.push(ready().length);
+    },
+  });
+  const status = () => world.object(functions, ref.name)?.status;
+  return {
+    ...calm,
+    owner,
+    ready,
+    status,
+    /** Each number of ready replicas that the Function has had since it was deployed. */
+    counts,
+    versions: () => ready().map(versionOf),
+    podNames: () => new Set(ready().map((run) => run.status?.assignedPod)),
+    condition: (type: string) => findCondition(status()?.conditions, type),
+    change: (patch: object) => world.user.of(functions).patch(ref, { spec: patch }),
+    calls: (count: number) => reportCalls(world, { [owner.metadata.uid]: count }),
+  };
+}
+
+test("replicas are on different Pods, even if the Runtime packs its Runs", async () => {
+  using fn = await deployed({ replicas: 2 }, { autoscaling: { maxReplicas: 2 } });
+  expect(fn.podNames().size).toBe(2);
+  expect(fn.status()).toMatchObject({ phase: "Deployed", revision: 1, replicas: 2, readyReplicas: 2 });
+  expect(fn.condition("Ready")).toMatchObject({ status: "True", observedGeneration: 1 });
+  expect(fn.condition("Available")?.status).toBe("True");
+});
+
+test("a rollout retires each old replica only after a new one has loaded", async () => {
+  using fn = await deployed();
+  await fn.change({ template: working("two") });
+  await fn.elapse(500);
+  expect(fn.condition("Ready")).toMatchObject({ status: "False", reason: "RollingOut", observedGeneration: 2 });
+  await fn.elapse(5000);
+  expect(fn.versions()).toEqual(["two", "two"]);
+  expect(Math.min(...fn.counts)).toBe(2);
+  expect(fn.status()).toMatchObject({ phase: "Deployed", deployedRevision: 2 });
+});
+
+test("a broken revision backs off and reports its cause, while the old revision serves and is repaired", async () => {
+  using fn = await deployed();
+  await fn.change({ template: broken });
+  await fn.elapse(600_000);
+  expect(fn.counts).toEqual([2]);
+  expect(fn.status()).toMatchObject({ phase: "Failed", reason: "RevisionFailed", deployedRevision: 1 });
+  expect(fn.condition("Degraded")).toMatchObject({ status: "True", message: expect.stringContaining("exit code 2") });
+  const failure = fn.status()?.revisions?.at(-1)?.failure;
+  expect(failure?.count).toBeLessThan(12);
+  expect(replicasOf(fn.world, fn.owner).filter(({ status }) => status?.phase === "Failed")).toMatchObject([
+    { metadata: { name: failure?.run } },
+  ]);
+
+  await fn.world.user.of(runs).delete({ name: fn.ready()[0]?.metadata.name ?? "", namespace });
+  await fn.elapse(3000);
+  expect(fn.versions()).toEqual(["one", "one"]);
+});
+
+test("a rollback from a failed rollout keeps the replicas that are serving", async () => {
+  using fn = await deployed();
+  await fn.change({ template: broken });
+  await fn.elapse(3000);
+  const target = rollbackTarget(await fn.world.user.of(functions).get(ref));
+  await fn.change({ template: fn.world.object(controllerRevisions, target?.name ?? "")?.data });
+  await fn.elapse(1000);
+  expect(fn.status()).toMatchObject({ phase: "Deployed", revision: 3, deployedRevision: 3 });
+  expect(fn.counts).toEqual([2]);
+});
+
+test("old revisions and finished replicas are deleted", async () => {
+  using fn = await deployed({ replicas: 2, revisionHistoryLimit: 1 });
+  for (const version of ["two", "three", "four"]) {
+    await fn.change({ template: working(version) });
+    await fn.elapse(5000);
+  }
+  expect(fn.status()?.revisions?.map(({ number }) => number)).toEqual([3, 4]);
+  expect(fn.world.objects(controllerRevisions)).toHaveLength(2);
+  expect(fn.world.objects(runs)).toHaveLength(2 + 3);
+});
+
+test("a change to the Runtime moves the replicas before their Pods are deleted", async () => {
+  using fn = await deployed();
+  const before = fn.podNames();
+  const template = { spec: { containers: [{ name: "runtime", image: "bash:6" }] } };
+  await fn.world.user.of(runtimes).patch({ name: "bash", namespace }, { spec: { template } });
+  await fn.elapse(30_000);
+  expect([...fn.podNames()].filter((name) => !before.has(name))).toHaveLength(2);
+  expect(fn.pods()).toHaveLength(2);
+  expect(Math.min(...fn.counts)).toBe(2);
+});
+
+test.each([
+  ["is evicted", {}, 2],
+  ["is lost", { gracePeriodSeconds: 0 }, 1],
+])("when a Pod %s, its replica is replaced, and the replicas spread out again", async (_, options, fewest) => {
+  using fn = await deployed();
+  await fn.world.user.of(pods).delete({ name: [...fn.podNames()][0] ?? "", namespace }, options);
+  await fn.elapse(1500);
+  await fn.elapse(60_000);
+  expect([fn.ready().length, fn.podNames().size]).toEqual([2, 2]);
+  expect(Math.min(...fn.counts)).toBeGreaterThanOrEqual(fewest);
+  expect(fn.status()?.revisions?.[0]?.failure).toBeUndefined();
+});
+
+test("on a full Runtime, a rollout replaces one replica at a time", async () => {
+  using fn = await deployed({ replicas: 4 });
+  await fn.change({ template: working("two") });
+  await fn.elapse(2000);
+  expect(fn.status()).toMatchObject({
+    reason: "ReplicasUnschedulable",
+    message: expect.stringContaining("InsufficientCapacity"),
+  });
+  await fn.elapse(60_000);
+  expect(fn.versions()).toEqual(["two", "two", "two", "two"]);
+  expect(Math.min(...fn.counts)).toBe(3);
+});
+
+test("on a Runtime with one slot, the only replica is replaced, and is restored if the new revision fails", async () => {
+  using fn = await deployed({ replicas: 1 }, { replicas: 1, capacity: { resources: { runs: 1 } } });
+  await fn.change({ template: working("two") });
+  await fn.elapse(20_000);
+  expect(fn.versions()).toEqual(["two"]);
+  await fn.change({ template: broken });
+  await fn.elapse(120_000);
+  expect([fn.status()?.phase, fn.versions(), fn.counts]).toEqual(["Failed", ["two"], [1, 0, 1, 0, 1]]);
+});
+
+test("the only replica keeps serving if a task will free a slot", async () => {
+  using fn = await deployed({ replicas: 1 }, { replicas: 1 });
+  await fn.submit(60_000);
+  await fn.elapse(1000);
+  await fn.change({ template: working("two") });
+  await fn.elapse(90_000);
+  expect([fn.versions(), fn.counts]).toEqual([["two"], [1, 2, 1]]);
+});
+
+test("autoscaling follows the calls from zero to the maximum, and does not shrink between bursts", async () => {
+  using fn = await deployed({ autoscaling: { minReplicas: 0, maxReplicas: 3, targetCalls: 2, idleTimeout: "20s" } });
+  await fn.elapse(25_000);
+  expect(fn.counts).toEqual([1, 0]);
+  expect([fn.condition("Ready")?.status, fn.condition("Available")?.status]).toEqual(["True", "True"]);
+
+  await fn.calls(1);
+  await fn.elapse(1200);
+  expect(fn.ready()).toHaveLength(1);
+  for (const count of [50, 0, 3, 0, 4, 0, 3, 0, 4]) {
+    await fn.calls(count);
+    await fn.elapse(5000);
+  }
+  expect(fn.counts).toEqual([1, 0, 1, 2, 3, 2]);
+  // The router stops without withdrawing its report.
+  await fn.elapse(90_000);
+  expect(fn.ready()).toEqual([]);
+});
+
+test("a revision that was never loaded does not replace the deployed one while the Function is scaled to zero", async () => {
+  using fn = await deployed();
+  const scale = (replicas: number) =>
+    fn.world.user.of(functions).patch(ref, { spec: { replicas } }, { subresource: "scale" });
+  await scale(0);
+  await fn.change({ template: broken });
+  await fn.elapse(5000);
+  expect([fn.ready(), fn.condition("Ready")?.reason]).toEqual([[], "ScaledToZero"]);
+  await scale(1);
+  await fn.elapse(5000);
+  expect([fn.status()?.phase, fn.versions()]).toEqual(["Failed", ["one"]]);
+});
+
+test("a replica whose name is taken is reported and skipped, and its failure is later forgotten", async () => {
+  using fn = await deployed({ replicas: 1 });
+  const metadata = { name: replicaName(fn.owner.metadata, 2), namespace };
+  await fn.world.user.of(runs).create({ metadata, spec: { runtime: "bash", source: { inline: "sim lasts 1" } } });
+  await fn.change({ replicas: 2 });
+  await fn.elapse(500);
+  expect(fn.condition("Degraded")).toMatchObject({
+    status: "True",
+    message: expect.stringContaining("ReplicaRejected"),
+  });
+  await fn.elapse(90_000);
+  expect([fn.ready().length, fn.status()?.revisions?.[0]?.failure]).toEqual([2, undefined]);
+});
+
+test("deleting a Function drains its replicas first, and leaves nothing behind", async () => {
+  using fn = await deployed();
+  const uids = fn.ready().map(({ metadata }) => metadata.uid);
+  await fn.world.user.of(functions).delete(ref);
+  await fn.elapse(10_000);
+  expect(uids.map((uid) => fn.world.runOf(uid)?.status?.phase)).toEqual(["Succeeded", "Succeeded"]);
+  expect([fn.status(), fn.world.objects(runs), fn.world.objects(controllerRevisions)]).toEqual([undefined, [], []]);
+});
+
+test.each([1, 2, 3])("world %i keeps all rules with Functions and faults", async (seed) => {
+  const options = { seed, functions: true, seconds: 100 };
+  const result = await simulate(options);
+  if (result.violations.length > 0) expect.fail(await explainFailure(result, options));
+  expect([...result.seen.keys()]).toContain("Function Deployed");
+});
