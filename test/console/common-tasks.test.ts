@@ -228,7 +228,7 @@ describe("the page of a Workflow", () => {
     await page.getByRole("heading", { name: "Workflow runs" }).waitFor();
     await eventually(() => names(page)).toEqual(["ci-1", "ci-10"]);
     await button(page, "Remove the filter Workflow: ci").click();
-    await eventually(() => names(page)).toContain("ci-docs-1");
+    await eventually(() => names(page)).toContain("Check links");
   });
 
   test("the form starts a run with the values that it shows, and never with a hidden default", async () => {
