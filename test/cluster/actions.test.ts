@@ -129,7 +129,7 @@ test("a user who can only create actions can stop but not edit a run, and a poli
         metadata: { ...asks("absent", "Terminate").metadata, namespace: namespace.name },
       });
     await expect
-      .poll(() => probe().catch((error: unknown) => String(error)), { timeout: 15_000 })
+      .poll(() => probe().catch((error: unknown) => String(error)), { timeout: 60_000 })
       .toContain("developers may not terminate workflows");
     const patched = await developer
       .of(workflowRuns)
@@ -235,7 +235,7 @@ test("the chart's policy requires the action's verb on the WorkflowRun", async (
         .of(workflowActions)
         .create({ ...asks(target, action), metadata: { ...asks(target, action).metadata, namespace: namespace.name } });
     await expect
-      .poll(() => create("ci", "Terminate").catch((error: unknown) => String(error)), { timeout: 15_000 })
+      .poll(() => create("ci", "Terminate").catch((error: unknown) => String(error)), { timeout: 60_000 })
       .toContain("stopper may not terminate WorkflowRun ci");
     await expect(create("other", "Stop")).rejects.toMatchObject({ code: 403 });
     await expect(create("ci", "Retry")).rejects.toMatchObject({ code: 403 });

@@ -17,7 +17,7 @@ const denied = (message: string) => ({ code: 403, message: expect.stringContaini
 async function grantAll(namespace: string, group: string, resource: string): Promise<AsyncDisposable> {
   await tokenWith(namespace, user, [{ apiGroups: [group], resources: [resource], verbs: ["*"] }]);
   const canWrite = () => kubectl(["auth", "can-i", "patch", resource, "-n", namespace, `--as=${user}`]).catch(String);
-  await expect.poll(canWrite, { timeout: 30_000 }).toBe("yes\n");
+  await expect.poll(canWrite, { timeout: 60_000 }).toBe("yes\n");
   return {
     async [Symbol.asyncDispose]() {
       await kubectl(["delete", "serviceaccount,role,rolebinding", user, "-n", namespace, "--ignore-not-found"]);

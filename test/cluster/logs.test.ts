@@ -210,7 +210,7 @@ test("discovery and OpenAPI: kubectl knows the group and its subresource, and ge
   }
   const v2 = JSON.parse(await kubectl(["get", "--raw", "/openapi/v2"]));
   const path = "/apis/logs.kruntimes.io/v1alpha1/namespaces/{namespace}/runs/{name}/log";
-  await expect.poll(() => Object.keys(v2.paths), { timeout: 10_000 }).toContain(path);
+  await expect.poll(() => Object.keys(v2.paths), { timeout: 60_000 }).toContain(path);
   const v3 = JSON.parse(await kubectl(["get", "--raw", "/openapi/v3/apis/logs.kruntimes.io/v1alpha1"]));
   expect(Object.keys(v3.paths)).toEqual([path]);
 });
@@ -279,7 +279,7 @@ test("killing the agent while a Run is followed loses and duplicates nothing", a
   }
   await killed;
   // The agent was really killed, and the restarted agent printed the rest.
-  await expect.poll(restarts, { timeout: 30_000 }).toBe(before + 1);
+  await expect.poll(restarts, { timeout: 60_000 }).toBe(before + 1);
   expect(items.filter(({ stream }) => stream === "system").map(({ message }) => message)).toContainEqual(
     expect.stringContaining("the agent restarted"),
   );
@@ -336,7 +336,7 @@ test("a 409 Conflict reports that the Run's Pod and its log were deleted", async
         () => "200",
         (error) => `${error.code} ${error.reason}`,
       );
-  await expect.poll(ask, { timeout: 30_000 }).toBe("409 Conflict");
+  await expect.poll(ask, { timeout: 60_000 }).toBe("409 Conflict");
   const token = await reader("of-gone", ["short"], other.name);
   await using krt = await KrtUser.make(() => ({ token }));
   const { code, stderr } = await krt.run(["logs", "short", "-n", other.name]);

@@ -40,7 +40,7 @@ async function answer(client: Client, run: New<Run>): Promise<{ code: number; te
 const allowed = (client: Client, run: (attempt: number) => New<Run>) => {
   let attempts = 0;
   return expect
-    .poll(async () => (await answer(client, run(attempts++))).code, { timeout: 10_000, interval: 200 })
+    .poll(async () => (await answer(client, run(attempts++))).code, { timeout: 60_000, interval: 200 })
     .toBe(201);
 };
 
@@ -167,7 +167,7 @@ async function twoJobs(admin: Client, namespace: string): Promise<Readonly<Recor
           found = items[0];
           return found === undefined;
         },
-        { timeout: 20_000, interval: 200 },
+        { timeout: 60_000, interval: 200 },
       )
       .toBe(false);
     if (found === undefined) throw new Error(`job ${id} has no workspace`);

@@ -100,7 +100,7 @@ test("a namespace editor cannot write a status, but a user with the override ver
   await kubectl(["create", "role", "override", "-n", namespace.name, verbs, "--resource=runs.kruntimes.io/status"]);
   await kubectl(["create", "rolebinding", "override", "-n", namespace.name, "--role=override", `--user=${user}`]);
   // Permissions are cached briefly.
-  await expect.poll(async () => (await cancel()).code, { timeout: 10_000, interval: 200 }).toBe(0);
+  await expect.poll(async () => (await cancel()).code, { timeout: 60_000, interval: 200 }).toBe(0);
   expect(run.status?.phase).toBe("Pending");
   if (ownCluster) {
     const noted = await overrideNoted(namespace.name);
@@ -130,7 +130,7 @@ test("only the controller can create the Run for a workflow's next step", async 
   // Permissions take a moment to propagate through the API server.
   let attempts = 0;
   await expect
-    .poll(() => plant(`free-${attempts++}`, false).then(() => "created", String), { timeout: 10_000, interval: 200 })
+    .poll(() => plant(`free-${attempts++}`, false).then(() => "created", String), { timeout: 60_000, interval: 200 })
     .toBe("created");
   const refused = await plant("planted", true).catch((error: unknown) => error);
   expect(isForbidden(refused), String(refused)).toBe(true);

@@ -89,7 +89,7 @@ const mistakes: Record<string, Mistake> = {
 
 test.each(Object.entries(mistakes))(
   "%s is reported in status and Events, and recovers when it is corrected",
-  async (what, mistake) => {
+  async (_what, mistake) => {
     const client = adminClient();
     await using namespace = await testNamespace("mistake");
     const ref = { name: "bash", namespace: namespace.name };
@@ -97,23 +97,16 @@ test.each(Object.entries(mistakes))(
       await kubectl(["create", "serviceaccount", "runtime-bash", "-n", namespace.name]);
     }
     await client.of(runtimes).create(bashRuntime(namespace.name, mistake.change));
-    const reported = await until(
-      client,
-      runtimes,
-      ref,
-      (one) => mistake.message.test(degraded(one)?.message ?? ""),
-      30_000,
-    );
+    const reported = await until(client, runtimes, ref, (one) => mistake.message.test(degraded(one)?.message ?? ""));
     expect(degraded(reported)).toMatchObject({ status: "True", reason: mistake.reason });
     await expect
       .poll(() => kubectl(["events", "-n", namespace.name, "--for=runtime.kruntimes.io/bash", "--types=Warning"]), {
-        timeout: 10_000,
+        timeout: 60_000,
         interval: 500,
       })
       .toContain(mistake.reason);
     await mistake.repair(namespace.name);
-    await until(client, runtimes, ref, (one) => available(one) && degraded(one)?.status === "False", 45_000);
-    expect(what).not.toBe("");
+    await until(client, runtimes, ref, (one) => available(one) && degraded(one)?.status === "False");
   },
 );
 

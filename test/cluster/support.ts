@@ -121,7 +121,7 @@ export async function until<T extends KubeObject>(
   resource: ResourceType<T>,
   ref: ObjectRef,
   holds: (object: T) => boolean,
-  ms = 60_000,
+  ms = 120_000,
 ): Promise<T> {
   const signal = AbortSignal.timeout(ms);
   let last: T | undefined;
@@ -148,7 +148,7 @@ export async function untilGone<T extends KubeObject>(
   client: Client,
   resource: ResourceType<T>,
   ref: ObjectRef,
-  ms = 60_000,
+  ms = 120_000,
 ): Promise<void> {
   const end = performance.now() + ms;
   for (;;) {

@@ -123,7 +123,7 @@ test("an old agent finishes its work even though the current statechart lacks it
     await apply([binding] as never);
     // A binding takes effect shortly after it is created.
     await expect
-      .poll(async () => (await move("b", "Scheduled", "--dry-run=server")).stderr, { timeout: 20_000, interval: 500 })
+      .poll(async () => (await move("b", "Scheduled", "--dry-run=server")).stderr, { timeout: 60_000, interval: 500 })
       .toContain("denied request");
     expect(await move("a", "Prepared"), "as the last release did").toMatchObject({ code: 0 });
     expect((await move("a", "Succeeded")).stderr, "no agent does that in either release").toContain("not allowed by");

@@ -3,8 +3,9 @@ import { defineConfig } from "vitest/config";
 
 const common = {
   setupFiles: ["test/setup/fast-check.ts"],
-  testTimeout: 120_000,
-  hookTimeout: 180_000,
+  // These limits only end a test that hangs. Starting a Pod takes half a minute while other files start theirs.
+  testTimeout: 300_000,
+  hookTimeout: 300_000,
   // The summary of `.ci/run` shows a failure's message but not its diff.
   chaiConfig: { truncateThreshold: 450 },
 };

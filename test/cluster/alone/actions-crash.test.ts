@@ -151,7 +151,7 @@ test("after a kill at any of three points, another controller gives each action 
   }));
   for (const { point, namespace } of cases) {
     await apply(policy(namespace, point) as KubeObject[]);
-    await expect.poll(() => tried(namespace), { timeout: 20_000 }).toContain(refusalIn(namespace));
+    await expect.poll(() => tried(namespace), { timeout: 60_000 }).toContain(refusalIn(namespace));
   }
 
   const leader = await leaderOf("controller");
@@ -161,10 +161,10 @@ test("after a kill at any of three points, another controller gives each action 
   }
   for (const { point, what, namespace } of cases) {
     await expect
-      .poll(() => kubectl(["logs", leader, "-n", platformNamespace, "--since=2m"]), { timeout: 20_000 })
+      .poll(() => kubectl(["logs", leader, "-n", platformNamespace, "--since=2m"]), { timeout: 60_000 })
       .toContain(refusalIn(namespace));
     const stands = async () => point.stands(await admin.of(workflowRuns).get(ref(namespace)), await asked(namespace));
-    await expect.poll(stands, { timeout: 20_000, message: what }).toBe(true);
+    await expect.poll(stands, { timeout: 60_000, message: what }).toBe(true);
   }
   await crash(leader);
   for (const { namespace } of cases) {

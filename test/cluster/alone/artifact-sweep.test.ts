@@ -83,12 +83,12 @@ test("sweeps keep the data of Runs, WorkflowRuns and waiting consumers, and dele
   expect(await stored(on)).toEqual([plainUid, makeUid, takeUid].sort());
 
   await client.of(runs).delete(ref("plain"));
-  await expect.poll(() => stored(on), { timeout: 30_000, interval: 500 }).toEqual([makeUid, takeUid].sort());
+  await expect.poll(() => stored(on), { timeout: 60_000, interval: 500 }).toEqual([makeUid, takeUid].sort());
   await client.of(workflowRuns).delete(ref("flow"));
   await untilGone(client, workflowRuns, ref("flow"));
-  await expect.poll(() => stored(on), { timeout: 30_000, interval: 500 }).toEqual([makeUid]);
+  await expect.poll(() => stored(on), { timeout: 60_000, interval: 500 }).toEqual([makeUid]);
   await sweeps();
   expect(await stored(on)).toEqual([makeUid]);
   await client.of(runs).delete(ref("waits"));
-  await expect.poll(() => stored(on), { timeout: 30_000, interval: 500 }).toEqual([]);
+  await expect.poll(() => stored(on), { timeout: 60_000, interval: 500 }).toEqual([]);
 });

@@ -62,7 +62,7 @@ test("a scheduler that cannot write logs the error, and schedules Runs once perm
     const run = await client.of(runs).create(bashRun(namespace.name, "waits", "true"));
     const select = ["-l", "app.kubernetes.io/component=scheduler", "--tail=-1"];
     await expect
-      .poll(() => kubectl(["logs", "-n", platformNamespace, ...select]), { timeout: 30_000, interval: 500 })
+      .poll(() => kubectl(["logs", "-n", platformNamespace, ...select]), { timeout: 60_000, interval: 500 })
       .toMatch(/cannot (update|patch) resource \\?"runs\/status\\?"/);
     await putBack();
     expect((await finished(client, run, 90_000)).status?.phase).toBe("Succeeded");

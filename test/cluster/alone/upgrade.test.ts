@@ -53,7 +53,7 @@ test("upgrading older CRDs adds the missing kind, field and rule without losing 
 
   await installPlatform();
   await kubectl(["wait", "crd/workflowactions.kruntimes.io", "--for=condition=Established", "--timeout=30s"]);
-  await expect.poll(async () => (await explain("runs.spec.priority")).code, { timeout: 30_000, interval: 500 }).toBe(0);
+  await expect.poll(async () => (await explain("runs.spec.priority")).code, { timeout: 60_000, interval: 500 }).toBe(0);
   expect((await client.of(runs).get(before.metadata)).status).toEqual(ended.status);
   const illegal = { ...ended, status: { ...ended.status, phase: "Running" } } as typeof ended;
   await expect(client.of(runs).update(illegal, "status")).rejects.toThrow(/not allowed by the run statechart/);

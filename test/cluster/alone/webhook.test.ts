@@ -125,7 +125,7 @@ test("hundreds of reviews over one connection are admitted, including those with
   });
   const labelSelector = `${labels.workflowRunUID}=${created.metadata.uid}`;
   const found = () => admin.of(persistentWorkspaces).list({ namespace: n, labelSelector });
-  await expect.poll(async () => (await found()).items.length, { timeout: 20_000, interval: 200 }).toBe(1);
+  await expect.poll(async () => (await found()).items.length, { timeout: 60_000, interval: 200 }).toBe(1);
   const [workspace] = (await found()).items;
   const { labels: own = {}, ownerReferences = [] } = workspace?.metadata ?? {};
   const child = {
@@ -162,13 +162,13 @@ test("a webhook that cannot check permissions rejects only Runs in workspaces", 
   try {
     await set(rules.filter(({ resources }) => !resources.includes("subjectaccessreviews")));
     await expect
-      .poll(inWorkspace, { timeout: 15_000, interval: 200 })
+      .poll(inWorkspace, { timeout: 60_000, interval: 200 })
       .toMatch(/^503 .*could not check permission to use the workspace: .*subjectaccessreviews/);
     expect(await createdIn(namespace.name, "without")).toBe("201");
   } finally {
     await set(rules);
   }
-  await expect.poll(inWorkspace, { timeout: 15_000, interval: 200 }).toBe("201");
+  await expect.poll(inWorkspace, { timeout: 60_000, interval: 200 }).toBe("201");
 });
 
 test("without a webhook, Runs in workspaces are rejected under any failurePolicy, and the controller validates workflows", async () => {
@@ -265,19 +265,19 @@ test("with a client CA, the webhook rejects Pods and API servers that present no
       return (await kubectl(["exec", "-n", platformNamespace, pod, "--", ...node])).trim();
     };
     // For a moment, a connection may still be routed to a deleted replica.
-    await expect.poll(() => call({ cert: caller.cert, key: caller.key }), { timeout: 20_000 }).toBe("200");
+    await expect.poll(() => call({ cert: caller.cert, key: caller.key }), { timeout: 60_000 }).toBe("200");
     expect(await call({})).toMatch(/^(ERR_SSL|ECONNRESET)/);
     const stranger = makeCertificate("api-server", makeCertificate("others"));
     expect(await call({ cert: stranger.cert, key: stranger.key })).toMatch(/^(ERR_SSL|ECONNRESET)/);
     // The test cluster's API server presents no certificate, so it rejects requests that need the webhook.
     await expect
-      .poll(() => createdIn(namespace.name, "unasked", "shared"), { timeout: 20_000, interval: 500 })
+      .poll(() => createdIn(namespace.name, "unasked", "shared"), { timeout: 60_000, interval: 500 })
       .toMatch(/^500 .*failed calling webhook "run-in-workspace\.kruntimes\.io".*(tls|certificate|reset)/);
   } finally {
     await installPlatform();
     await kubectl(["delete", "configmap", name, "-n", platformNamespace]);
   }
   await expect
-    .poll(() => createdIn(namespace.name, "asked", "shared"), { timeout: 20_000, interval: 500 })
+    .poll(() => createdIn(namespace.name, "asked", "shared"), { timeout: 60_000, interval: 500 })
     .toMatch(/^201|already exists/);
 });
