@@ -13,6 +13,8 @@ export const labels = {
   keepsLogs: "kruntimes.io/keeps-logs",
   /** Set to `Pod` on a single-use Pod that serves one Run with `isolation: Pod`, and on its ReplicaSet. */
   isolation: "kruntimes.io/isolation",
+  /** Set to `true` on a Runtime Pod that the Runtime's PodDisruptionBudget does not protect. */
+  evictable: "kruntimes.io/evictable",
   workflow: "workflows.kruntimes.io/workflow",
   workflowRun: "workflows.kruntimes.io/workflow-run",
   workflowRunUID: "workflows.kruntimes.io/workflow-run-uid",
@@ -44,6 +46,8 @@ export const annotations = {
   capacity: "kruntimes.io/capacity",
   /** On a Runtime Pod, the time at which it stopped accepting new work (RFC 3339). */
   draining: "kruntimes.io/draining",
+  /** Set to `true` on a Runtime Pod that is draining only because its node is cordoned. */
+  cordoned: "kruntimes.io/cordoned",
   /** On the Lease of a Runtime Pod, the address and certificate of its agent, as JSON. */
   endpoint: "kruntimes.io/endpoint",
   /** On a Runtime, the time (RFC 3339) until which it keeps a Pod that only reads its artifact store. */
