@@ -10,11 +10,16 @@ skipped=0
 # Failures are repeated at the end, because the original output may be thousands of lines further up.
 failures=$(mktemp)
 
+# The elapsed time shows which checks use up the time budget.
+heading() {
+  printf '== %s (at %d:%02d)\n' "$1" $((SECONDS / 60)) $((SECONDS % 60))
+}
+
 # check NAME COMMAND...: one check that passes or fails as a whole.
 check() {
   local name=$1
   shift
-  echo "== $name"
+  heading "$name"
   if "$@"; then
     passed=$((passed + 1))
   else
@@ -25,7 +30,7 @@ check() {
 
 # skippable NAME COMMAND...: a check that exits with 77 if it cannot run here.
 skippable() {
-  echo "== $1"
+  heading "$1"
   "${@:2}"
   case $? in
     0) passed=$((passed + 1)) ;;
@@ -65,7 +70,9 @@ start_programs() {
   set +m
 }
 wait_for_programs() {
-  wait "$programs" || { tail -n 40 "$programs_log"; return 1; }
+  [ -n "${programs:-}" ] || return 0
+  check "programs of the test cluster" eval 'wait "$programs" || { tail -n 40 "$programs_log"; false; }'
+  programs=
 }
 
 # Whatever happens, no cluster outlives the checks.
@@ -78,22 +85,31 @@ finish() {
 # The reports of all suites, used to measure specification coverage.
 reports=$(mktemp -d)
 
-# reported NAME COMMAND...: a vitest run that writes its report.
-reported() {
-  "${@:2}" --reporter=default --reporter=json --outputFile.json="$reports/${1//[^a-z]/-}.json"
+report_of() {
+  echo "$reports/${1//[^a-z]/-}.json"
 }
 
 # suite NAME COMMAND...: runs vitest and counts each test individually.
 suite() {
-  echo "== $1"
-  reported "$@"
+  heading "$1"
+  "${@:2}" --reporter=default --reporter=json --outputFile.json="$(report_of "$1")"
   count "$1" $?
+}
+
+# cluster_suite NAME COMMAND...: a suite that uses the test cluster, with the cluster's diagnostics after a failure.
+cluster_suite() {
+  wait_for_programs
+  local before=$failed
+  suite "$@"
+  [ "$failed" -gt "$before" ] || return 0
+  echo "== diagnostics of the cluster"
+  test/cluster/explain.sh
 }
 
 # count NAME CODE: counts the tests of a run that exited with CODE.
 count() {
-  local name=$1 code=$2 report="$reports/${1//[^a-z]/-}.json" counts
-  if counts=$(node scripts/ci/count.ts "$report" "$code" 2>>"$failures"); then
+  local name=$1 code=$2 counts
+  if counts=$(node scripts/ci/count.ts "$(report_of "$name")" "$code" 2>>"$failures"); then
     read -r ok bad <<<"$counts"
     passed=$((passed + ok))
     failed=$((failed + bad))
