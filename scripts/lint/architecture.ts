@@ -92,6 +92,7 @@ export const adapters: readonly string[] = [
   "runtime/executor/blocking.ts",
   "runtime/executor/children.ts",
   "runtime/executor/libc.ts",
+  "runtime/link/abstract-socket.ts",
   "runtime/link/direct-channel.ts",
   "runtime/link/direct-server.ts",
   "runtime/executor/memory/cgroup.ts",
