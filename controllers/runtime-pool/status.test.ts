@@ -90,3 +90,20 @@ test.each(Object.entries(cases))("%s", (_, { seen: given, problem, degraded }) =
   expect(`${condition?.status} ${condition?.reason} ${condition?.message}`).toBe(degraded);
   expect(status.observedGeneration).toBe(3);
 });
+
+test("a Runtime with only isolated Pods is unavailable while they cannot be created or never become ready", () => {
+  const none: Seen = { replicas: 0, drainTimeoutMs: 1, current: undefined, old: [] };
+  const conditionsOf = ({ current }: Seen, startup?: Problem) =>
+    statusOf(runtime, { ...none, startup }, now, undefined, current ? [current] : []).conditions?.map(
+      ({ type, status, message }) => `${type} ${status} ${message}`,
+    );
+  const startup: Problem = { reason: "PodsFailing", message: "stuck" };
+  expect(conditionsOf(seen([{}]), startup)).toEqual(
+    expect.arrayContaining(["Available False no isolated Pod is ready", "Degraded True stuck"]),
+  );
+  expect(conditionsOf(seen([{}, { conditions: [ready] }]), startup)?.[0]).toMatch(/^Available True/);
+  const message = 'pod rejected: RuntimeClass "gvisor" not found';
+  expect(conditionsOf(seen([], [{ type: "ReplicaFailure", status: "True", message }]))).toContain(
+    `Degraded True ${message}. Create the RuntimeClass, or correct runtimeClassName in the Pod template.`,
+  );
+});

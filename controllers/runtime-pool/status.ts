@@ -12,12 +12,13 @@ const isLiving = (pod: Pod) => !isDeleting(pod) && !hasEnded(pod);
 /**
  * Computes a Runtime's status from the observed pool.
  *
+ * @param seen includes the problem of Pods that never become ready, which is reported if Kubernetes gives no explanation
  * @param problem the problem that the last pass encountered while changing the pool
  * @param isolated the isolated Pods, which are not replicas but whose Runs and problems count
  */
 export function statusOf(
   runtime: Runtime,
-  seen: Seen,
+  seen: Seen & { readonly startup?: Problem | undefined },
   now: number,
   problem?: Problem,
   isolated: Seen["old"] = [],
@@ -29,17 +30,21 @@ export function statusOf(
   const ready = living.filter(({ pod }) => isReady(pod));
   const wanted = seen.replicas;
   const rolling = seen.old.some(({ pods }) => pods.some(({ pod }) => isLiving(pod))) || current.length !== wanted;
+  const working = [...living, ...isolated.flatMap(({ pods }) => pods).filter(({ pod }) => isLiving(pod))];
+  const degradation =
+    problem ?? [seen.current, ...isolated].map(refusedPods).find(Boolean) ?? failingPod(working) ?? seen.startup;
+  const hasWorkingPod = working.some(({ pod, activeRuns }) => isReady(pod) || activeRuns > 0);
 
   let conditions = (old.conditions ?? []) as readonly Condition[];
   const set = (type: string, holds: boolean, reason: Parameters<typeof setCondition>[1]["reason"], message: string) => {
     conditions = setCondition(conditions, { type, status: holds ? "True" : "False", reason, message }, now);
   };
-  if (ready.length >= wanted) set("Available", true, "MinimumReplicasAvailable", `${ready.length} Pods are ready`);
+  if (wanted === 0 && isolated.length > 0 && degradation !== undefined && !hasWorkingPod)
+    set("Available", false, "MinimumReplicasUnavailable", "no isolated Pod is ready");
+  else if (ready.length >= wanted) set("Available", true, "MinimumReplicasAvailable", `${ready.length} Pods are ready`);
   else set("Available", false, "MinimumReplicasUnavailable", `${ready.length} of ${wanted} Pods are ready`);
   if (rolling) set("Progressing", true, "RolloutInProgress", `${current.length} of ${wanted} Pods are up to date`);
   else set("Progressing", false, "RolloutComplete", "all Pods are up to date");
-  const working = [...living, ...isolated.flatMap(({ pods }) => pods).filter(({ pod }) => isLiving(pod))];
-  const degradation = problem ?? [seen.current, ...isolated].map(refusedPods).find(Boolean) ?? failingPod(working);
   if (degradation === undefined) set("Degraded", false, "Healthy", "no Pods are failing");
   else set("Degraded", true, degradation.reason, degradation.message);
 
@@ -59,7 +64,11 @@ export function statusOf(
 function refusedPods(current: Seen["current"]): Problem | undefined {
   const failure = conditionOf(current?.set.status?.conditions, "ReplicaFailure");
   if (failure?.status !== "True") return undefined;
-  return { reason: "TemplateRefused", message: failure.message ?? failure.reason ?? "no Pod can be created" };
+  const message = failure.message ?? failure.reason ?? "no Pod can be created";
+  const advice = /RuntimeClass .* not found/.test(message)
+    ? ". Create the RuntimeClass, or correct runtimeClassName in the Pod template."
+    : "";
+  return { reason: "TemplateRefused", message: message + advice };
 }
 
 /** The waiting reasons of a starting container that do not indicate a problem. */

@@ -1,0 +1,79 @@
+/** Finds Pods that never become ready although Kubernetes reports no error in their status. */
+import type { Runtime } from "#api/kinds/runtime.ts";
+import { annotations } from "#api/labels.ts";
+import { podContainers } from "#api/pod-layout.ts";
+import { parseTime } from "#api/time.ts";
+import { hasEnded, isDeleting, isIsolated, isReady } from "#controllers/pods.ts";
+import { conditionOf, type Pod } from "#kube/builtin.ts";
+import type { Problem } from "./problem.ts";
+
+/** How long the kubelet has to create a Pod's sandbox, and how long the agent has to reach the executor. */
+const startupMs = 60_000;
+/** How long the template's own probes have in an isolated Pod. The pool replaces the Pod soon afterwards. */
+const probesMs = 110_000;
+
+export interface Startup {
+  readonly problem: Problem | undefined;
+  readonly nextDeadlineMs: number | undefined;
+}
+
+/**
+ * @param pods the Runtime's shared and isolated Pods
+ * @param wasUsed whether an isolated Pod has had its Run, after which it is unready on purpose
+ */
+export function observeStartup(
+  runtime: Runtime,
+  pods: readonly Pod[],
+  wasUsed: (pod: Pod) => boolean,
+  now: number,
+): Startup {
+  const living = pods.filter((pod) => !isDeleting(pod) && !hasEnded(pod));
+  const starting = living.filter(
+    (pod) => !isReady(pod) && !wasUsed(pod) && pod.metadata.annotations?.[annotations.draining] === undefined,
+  );
+  const [first] = starting.flatMap((pod) => delayOf(pod) ?? []).sort((a, b) => a.due - b.due);
+  if (first !== undefined && first.due <= now)
+    return { problem: { reason: "PodsFailing", message: first.message }, nextDeadlineMs: undefined };
+  // The pool replaces an isolated Pod that does not become ready. The problem lasts until a replacement works.
+  const isRetrying = starting.some(isIsolated) && !living.some((pod) => isReady(pod) || wasUsed(pod));
+  const before = conditionOf(runtime.status?.conditions, "Degraded");
+  const lasts = isRetrying && before?.reason === "PodsFailing";
+  return {
+    problem: lasts ? { reason: "PodsFailing", message: before.message ?? "" } : undefined,
+    nextDeadlineMs: first && first.due - now,
+  };
+}
+
+/** Returns what an unready Pod is waiting for, and the time at which the wait becomes a problem. */
+function delayOf(pod: Pod): { readonly due: number; readonly message: string } | undefined {
+  const { conditions, initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const { name, namespace } = pod.metadata;
+  const describe = `kubectl describe pod -n ${namespace} ${name}`;
+  const delay = (since: number, ms: number, cause: string) => ({
+    due: since + ms,
+    message: `Pod ${name} did not become ready within ${ms / 1000} seconds: ${cause}`,
+  });
+
+  const sandbox = conditionOf(conditions, "PodReadyToStartContainers");
+  const scheduled = parseTime(sandbox?.lastTransitionTime ?? undefined);
+  if (sandbox?.status === "False" && scheduled !== undefined) {
+    const { nodeName, runtimeClassName } = pod.spec;
+    const handler = runtimeClassName ? `the node has the handler of RuntimeClass "${runtimeClassName}", and that ` : "";
+    const advice = `Check that ${handler}the Pod's volumes and network are available. For the kubelet's error, run: ${describe}`;
+    return delay(scheduled, startupMs, `node ${nodeName} has not started its containers. ${advice}`);
+  }
+
+  const runtime = containerStatuses.find((one) => one.name === podContainers.runtime);
+  const started = parseTime(runtime?.state?.running?.startedAt);
+  const unreadySince = parseTime(conditionOf(conditions, "Ready")?.lastTransitionTime ?? undefined) ?? 0;
+  // A later transition means that the Pod has been ready before.
+  if (started === undefined || unreadySince > started) return undefined;
+  if (initContainerStatuses.some((one) => one.name === podContainers.agent && !one.ready)) {
+    const advice = `Check that the image has the Runtime's interpreter, and that NetworkPolicies allow traffic to the API server. For details, run: kubectl logs -n ${namespace} ${name} --all-containers`;
+    return delay(started, startupMs, `its agent cannot use the executor or cannot reach the API server. ${advice}`);
+  }
+  // The probes of a shared Pod may take as long as they need.
+  if (!isIsolated(pod)) return undefined;
+  const advice = `Check the probes and readiness gates in the Pod template. For details, run: ${describe}`;
+  return delay(started, probesMs, `a readiness check does not pass. ${advice}`);
+}
