@@ -98,6 +98,20 @@ if needs cert-manager-controller cert-manager-cainjector; then
   for crd in deploy/crds/*.yaml; do grep -v '{{' "$crd" && echo ---; done >"$programs/cert-manager-crds.yaml"
   for name in controller cainjector; do program "cert-manager-$name" "./cmd/$name"; done
 fi
+# Built only on request, for nodes.sh. With the client-go version of Kubernetes, most packages are already compiled.
+if needs network-policies; then
+  module networkpoliciesbuild
+  cp "$here/programs/network-policies.go.txt" main.go
+  "$go" mod edit -require "github.com/cloudnativelabs/kube-router/v2@v$kube_router_version" \
+    -require "k8s.io/client-go@v$staging_version"
+  program network-policies .
+fi
+# Built only on request, for `npm run bench:scale`.
+if needs kwok; then
+  module kwokbuild
+  quiet "$go" get -tool sigs.k8s.io/kwok/cmd/kwok@v0.7.0
+  program kwok sigs.k8s.io/kwok/cmd/kwok
+fi
 if needs pause; then
   module pausebuild
   cp "$here/programs/pod.go.txt" main.go
