@@ -38,7 +38,7 @@ export interface ControllerDeps {
 /** The caches that the controllers of one process share. Index values are `namespace/name`, except for owners, which are UIDs. */
 export interface Informers {
   /** The `pod` and `workspace` indexes contain only unfinished Runs, because there can be very many finished Runs. */
-  readonly runs: Informer<Run, "pod" | "workspace" | "owner" | "awaitsPod" | "awaitsSlot">;
+  readonly runs: Informer<Run, "pod" | "workspace" | "owner" | "awaitsPod">;
   readonly runtimes: Informer<Runtime>;
   readonly workspaces: Informer<PersistentWorkspace, "pod" | "owner" | "runtime">;
   readonly workflowRuns: Informer<WorkflowRun, "owner" | "workflow" | "group">;
@@ -81,7 +81,6 @@ export function createInformers(deps: ControllerDeps): Informers {
         pod: (run) => (isTerminal(run.status?.phase) ? [] : inNamespace(run, run.status?.assignedPod)),
         workspace: (run) => (isTerminal(run.status?.phase) ? [] : inNamespace(run, run.spec.workspace?.name)),
         awaitsPod: (run) => (awaitsPod(run) ? inNamespace(run, run.spec.runtime) : []),
-        awaitsSlot: (run) => (awaitsSlot(run) ? inNamespace(run, run.spec.runtime) : []),
         owner: controllerOf,
       },
     }),

@@ -22,6 +22,7 @@ import {
   persistentWorkspaceStatus,
   restorePersistentWorkspace,
 } from "#machines/persistent-workspace.ts";
+import { isOfRunningJob, isPending, jobsPerPod, podsForJobs } from "./jobs.ts";
 import { endOfUse, LastUse } from "./last-use.ts";
 import { nextDeadline, observe, type Seen } from "./observe.ts";
 import { UsagePace } from "./usage-pace.ts";
@@ -38,9 +39,16 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
   const podClient = client.of(pods);
   const pace = new UsagePace();
   const lastUse = new LastUse();
+  /** The Pod UID of each job's binding that is being written, by workspace UID. The cache does not show these yet. */
+  const binding = new Map<string, string | undefined>();
   const controller = createController({ name: "persistent-workspace", reconcile, workers: 4, ...deps });
 
   informers.workspaces.onChange((old, next) => {
+    // The end of a job frees a slot for the jobs that are waiting for more Pods.
+    if (old !== undefined && isOfRunningJob(old) && !(next !== undefined && isOfRunningJob(next))) {
+      const runtime = `${old.metadata.namespace}/${old.spec.runtime}`;
+      if (informers.runtimes.get(runtime)?.spec.autoscaling !== undefined) wakeUnbound(runtime);
+    }
     if (next !== undefined) controller.enqueue(keyOf(next));
     else if (old !== undefined) {
       pace.forget(old.metadata.uid);
@@ -70,25 +78,28 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
     const pod = next ?? old;
     if (pod === undefined) return;
     for (const workspace of informers.workspaces.byIndex("pod", keyOf(pod))) controller.enqueue(keyOf(workspace));
-    if (next !== undefined && isCandidate(next) && (old === undefined || !isCandidate(old))) wakeUnbound(next);
+    if (next !== undefined && isCandidate(next) && (old === undefined || !isCandidate(old)))
+      wakeUnbound(runtimeOf(next));
   });
   informers.replicaSets.onChange((old, next) => {
     // Its Pods belonged to no pool until it was observed.
-    if (old === undefined && next !== undefined) wakeUnbound(next);
+    if (old === undefined && next !== undefined) wakeUnbound(runtimeOf(next));
   });
   informers.runtimes.onChange((old, next) => {
-    if (old !== undefined && next !== undefined) return;
+    if (old !== undefined && next !== undefined) {
+      if (old.metadata.generation !== next.metadata.generation) wakeUnbound(keyOf(next));
+      return;
+    }
     const runtime = next ?? old;
     if (runtime === undefined) return;
     for (const workspace of informers.workspaces.byIndex("runtime", keyOf(runtime)))
       controller.enqueue(keyOf(workspace));
   });
 
-  function wakeUnbound(object: Pod | ReplicaSet): void {
-    const runtime = runtimeOf(object);
+  function wakeUnbound(runtime: string | undefined): void {
     if (runtime === undefined) return;
     for (const workspace of informers.workspaces.byIndex("runtime", runtime)) {
-      if ((workspace.status?.phase ?? "Pending") === "Pending") controller.enqueue(keyOf(workspace));
+      if (isPending(workspace)) controller.enqueue(keyOf(workspace));
     }
   }
 
@@ -107,14 +118,15 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
     const runtime = `${namespace}/${workspace.spec.runtime}`;
     const activeRuns = informers.runs.byIndex("workspace", key).length;
     const status: PersistentWorkspaceStatus = workspace.status ?? { phase: "Pending" };
+    const candidates = isPending(workspace)
+      ? informers.pods.byIndex("runtime", runtime).filter(isCandidate).filter(isOfPool)
+      : [];
     const seen: Gathered = {
       cacheIsStale: false,
       workspace,
       runtimeExists: informers.runtimes.get(runtime) !== undefined,
-      candidates:
-        status.phase === "Pending"
-          ? informers.pods.byIndex("runtime", runtime).filter(isCandidate).filter(isOfPool)
-          : [],
+      candidates,
+      awaitsMorePods: (pod) => isOfRunningJob(workspace) && isCrowded(pod, runtime, candidates.length),
       podNamed: (name) => informers.pods.get(`${namespace}/${name}`),
       activeRuns,
       lastCompletion: lastUse.of(key, status),
@@ -124,6 +136,17 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
     // Lost is permanent, so read the Pod from the API server first.
     const live = await orNothing(podClient.get({ namespace, name: status.boundPod ?? "" }));
     return { ...seen, cacheIsStale: true, podNamed: () => live };
+  }
+
+  /** Whether jobs fill the Pod, and the Runtime's jobs will get more Pods than are ready now. */
+  function isCrowded(pod: Pod, key: string, readyPods: number): boolean {
+    const runtime = informers.runtimes.get(key);
+    if (runtime?.spec.autoscaling === undefined) return false;
+    const bound = informers.workspaces.byIndex("pod", keyOf(pod)).filter(isOfRunningJob);
+    const jobs = new Set(bound.map(({ metadata }) => metadata.uid));
+    for (const [uid, podUID] of binding) if (podUID === pod.metadata.uid) jobs.add(uid);
+    if (jobs.size < jobsPerPod(runtime)) return false;
+    return readyPods < podsForJobs(runtime, informers.workspaces.byIndex("runtime", key));
   }
 
   /** A label alone does not make a Pod part of a pool. The Pod must belong to one of the Runtime's ReplicaSets. */
@@ -155,8 +178,13 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
   async function persist({ workspace }: Seen, status: PersistentWorkspaceStatus): Promise<void> {
     const { uid } = workspace.metadata;
     if (status.activeRuns !== workspace.status?.activeRuns) pace.wrote(uid, status.activeRuns ?? 0, clock.now());
-    const written = await workspaceClient.update(withStatus(workspace, status), "status");
-    informers.workspaces.noteWrite(written, workspace.metadata.resourceVersion);
+    if (isPending(workspace) && isOfRunningJob(workspace)) binding.set(uid, status.boundPodUID);
+    try {
+      const written = await workspaceClient.update(withStatus(workspace, status), "status");
+      informers.workspaces.noteWrite(written, workspace.metadata.resourceVersion);
+    } finally {
+      binding.delete(uid);
+    }
     recordWarning(deps.recorder, persistentWorkspaces, workspace, workspaceWarning(workspace.status, status));
   }
 
@@ -212,7 +240,7 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
     const due = Math.min(deadline, again);
     return due === Number.POSITIVE_INFINITY
       ? done
-      : after(due - now, "usage update, TTL expiry or a delayed watch event");
+      : after(due - now, "usage update, TTL expiry, the end of a wait for Pods, or a delayed watch event");
   }
 
   const runtimeOf = ({ metadata }: Pod | ReplicaSet) => {

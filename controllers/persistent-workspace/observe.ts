@@ -6,12 +6,15 @@ import { parseTime, timestamp } from "#api/time.ts";
 import { hasEnded, isDeleting, isReady } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { PersistentWorkspaceEvent } from "#machines/persistent-workspace.ts";
+import { maxGrowthWaitMs } from "./jobs.ts";
 
 export interface Seen {
   readonly workspace: PersistentWorkspace;
   readonly runtimeExists: boolean;
   /** The Runtime's ready Pods that accept new work. */
   readonly candidates: readonly Pod[];
+  /** Whether the workspace belongs to a job, other jobs fill this Pod, and autoscaling is adding Pods for them. */
+  awaitsMorePods(pod: Pod): boolean;
   /** Returns the Pod that currently has the given name. */
   podNamed(name: string): Pod | undefined;
   /** The number of unfinished Runs that refer to the workspace. */
@@ -29,6 +32,7 @@ export const unusedDelayMs = 1000;
  * S1   Pending, deleted                          -> RELEASE, nothing to wait for
  * S2   Pending, no ready Pod                     -> WAIT
  * S3   Pending, ready Pods                       -> BIND, the same pick for the same candidates
+ * S3a  Pending, jobs fill the pick, pool growing -> WAIT for a limited time, then pick among more Pods
  * S4   Bound, Pod gone, replaced, going or ended -> LOSE, never bound again
  * S5   Bound, Pod merely not ready               -> POD_NOT_READY, the binding stays
  * S6   Bound, deleted                            -> RELEASE, active Runs may finish
@@ -64,8 +68,11 @@ const hasFinalizer = (workspace: PersistentWorkspace) =>
 
 const isDeleted = (workspace: PersistentWorkspace) => workspace.metadata.deletionTimestamp !== undefined;
 
+const endOfGrowthWait = ({ metadata }: PersistentWorkspace) =>
+  (parseTime(metadata.creationTimestamp) ?? 0) + maxGrowthWaitMs;
+
 function observePending(
-  { workspace, runtimeExists, candidates }: Seen,
+  { workspace, runtimeExists, candidates, awaitsMorePods }: Seen,
   status: PersistentWorkspaceStatus,
   now: number,
 ): PersistentWorkspaceEvent | undefined {
@@ -80,6 +87,10 @@ function observePending(
       ? ({ reason: "NoReadyRuntimePods", message: `Runtime ${runtime} has no ready Pod` } as const)
       : ({ reason: "RuntimeNotFound", message: `there is no Runtime ${runtime}` } as const);
     return status.reason === wait.reason ? undefined : { type: "WAIT", ...wait, now };
+  }
+  if (now < endOfGrowthWait(workspace) && awaitsMorePods(pick)) {
+    const message = `other jobs fill the Pod for this workspace; waiting for Runtime ${runtime} to add Pods`;
+    return status.message === message ? undefined : { type: "WAIT", reason: "NoReadyRuntimePods", message, now };
   }
   return {
     type: "BIND",
@@ -182,7 +193,10 @@ function lost(seen: Seen, status: PersistentWorkspaceStatus, now: number): Persi
 
 /** Returns when to reconcile again even if nothing changes. */
 export function nextDeadline(seen: Seen, status: PersistentWorkspaceStatus, now: number): number | undefined {
-  if (status.phase === "Pending") return undefined;
+  if (status.phase === "Pending") {
+    const end = endOfGrowthWait(seen.workspace);
+    return seen.candidates.length > 0 && now < end ? end : undefined;
+  }
   const written = status.activeRuns ?? 0;
   const deadlines: number[] = [];
   if (seen.activeRuns > 0 && seen.activeRuns !== written) deadlines.push(seen.usageDue);

@@ -1,12 +1,13 @@
 import { expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
 import { annotations } from "#api/labels.ts";
+import { leavingCost, settleMs } from "#api/retirement.ts";
 import { timestamp } from "#api/time.ts";
 import { workloadOf } from "#controllers/scheduler/workload.ts";
 import type { ReplicaSet } from "#kube/builtin.ts";
-import { autoscale, type ScaledPod, type SeenScaled, settleMs } from "./autoscale.ts";
+import { autoscale, markKey, type ScaledPod, type SeenScaled } from "./autoscale.ts";
 import { plainRequest, type Request } from "./demand.ts";
-import { leavingCost } from "./observe.ts";
+import { drainingSince } from "./observe.ts";
 
 const now = Date.parse("2026-01-01T00:00:00Z");
 const policy = { minReplicas: 0, maxReplicas: 10, spareSlots: 0, idleTimeoutMs: 60_000 };
@@ -49,11 +50,15 @@ function pool(pods: readonly ScaledPod[], replicas = pods.length, observed = pod
   return { set, pods };
 }
 
+/** The memory of a controller that observed each mark as soon as it was set. */
+const observedMarks = (pods: readonly ScaledPod[]) =>
+  new Map(pods.map((one) => [markKey(one), drainingSince(one) ?? now]));
+
 const plan = (change: Partial<SeenScaled>) =>
   autoscale(
     {
-      ...{ policy, capacity: { runs: 4, gpu: 1 }, waiting: [], hasPendingWorkspace: false },
-      ...{ current: pool([]), old: [], idleSince: new Map(), ...change },
+      ...{ policy, capacity: { runs: 4, gpu: 1 }, waiting: [], podsForWorkspaces: 0 },
+      ...{ current: pool([]), old: [], idleSince: observedMarks(change.current?.pods ?? []), ...change },
     },
     now,
   );
@@ -82,7 +87,8 @@ const cases: Record<string, [Partial<SeenScaled>, ...string[]]> = {
   ],
   "Runs that must share a Pod get one Pod": [{ waiting: times(9, withAffinity("runAffinity", "x", "x")) }, "grow 1"],
   "a Run that waits for another Run adds no Pod": [{ waiting: times(1, withAffinity("runAffinity", "x", "y")) }],
-  "a Pending workspace needs one Pod": [{ hasPendingWorkspace: true }, "grow 1"],
+  "a Pending workspace needs one Pod": [{ podsForWorkspaces: 1 }, "grow 1"],
+  "waiting jobs get their Pods in one step": [{ current: pool([pod("a")]), podsForWorkspaces: 4 }, "grow 4"],
   "a rollout replaces each working Pod": [{ old: [pool([pod("x", { runs: 1 }), pod("y")])] }, "grow 2"],
   "an idle Pod is kept until its timeout": [{ current: pool([pod("a")]) }],
   "an idle Pod is marked after its timeout": [{ current: pool([pod("a")]), idleSince: timedOut }, "retire a"],
@@ -94,6 +100,9 @@ const cases: Record<string, [Partial<SeenScaled>, ...string[]]> = {
     { current: pool([pod("a", { workspace: "live" }), pod("b", { workspace: "finished" })]), idleSince: timedOut },
   ],
   "a marked Pod is removed when the mark has settled": [{ current: pool([settled]) }, "shrink 0 a"],
+  "a mark settles from when it was observed, because its write may have been slow": [
+    { current: pool([settled]), idleSince: new Map() },
+  ],
   "no Pod is removed while another mark is recent": [{ current: pool([settled, pod("b", { markedFor: 1 })]) }],
   "a marked Pod that received a Run is kept, however old the mark is": [
     { current: pool([pod("a", { runs: 1, markedFor: 86_400_000 })]) },
@@ -101,9 +110,7 @@ const cases: Record<string, [Partial<SeenScaled>, ...string[]]> = {
   ],
   "a marked Pod is reused instead of adding one": [{ current: pool([settled]), waiting: times(1) }, "undrain a"],
   "a Pod that its ReplicaSet is deleting is not reused": [{ current: pool([settled], 0), waiting: times(1) }],
-  "no Pod is removed while a workspace is being bound": [
-    { current: pool([settled, pod("b")]), hasPendingWorkspace: true },
-  ],
+  "no Pod is removed while a workspace is being bound": [{ current: pool([settled, pod("b")]), podsForWorkspaces: 1 }],
   "no Pod is removed while a busy Pod is not ready": [
     { current: pool([settled, pod("b", { runs: 1, ready: false })]) },
   ],
@@ -129,4 +136,16 @@ test("the idle time starts again when a Pod is needed for spare slots", () => {
   const full = plan({ ...spare, current: pool([pod("a", { runs: 4 }), pod("b")]), idleSince: timedOut });
   const calmer = plan({ ...spare, current: pool([pod("a", { runs: 3 }), pod("b")]), idleSince: full.idleSince });
   expect(calmer).toMatchObject({ changes: [], replicas: 2, nextDeadlineMs: policy.idleTimeoutMs });
+});
+
+test("a pass reads only as much of the backlog as the largest pool can hold", () => {
+  let read = 0;
+  function* backlog() {
+    for (const request of times(10_000)) {
+      read++;
+      yield request;
+    }
+  }
+  expect(plan({ waiting: backlog() }).replicas).toBe(policy.maxReplicas);
+  expect(read).toBeLessThanOrEqual(4 * policy.maxReplicas);
 });

@@ -1,5 +1,6 @@
 /** Sizes the current ReplicaSet of a Runtime that has `spec.autoscaling`. */
 import type { Amounts } from "#api/quantity.ts";
+import { settleMs } from "#api/retirement.ts";
 import type { Autoscaling } from "#api/runtimes.ts";
 import { isReady } from "#controllers/pods.ts";
 import type { ReplicaSet } from "#kube/builtin.ts";
@@ -14,12 +15,6 @@ import {
   type Seen,
   takesWork,
 } from "./observe.ts";
-
-/**
- * How long a Pod stays marked before it is removed. In this time, the scheduler stops using the Pod, its assignments in flight
- * arrive, and the ReplicaSet controller learns which Pods to delete.
- */
-export const settleMs = 2000;
 
 export interface ScaledPod extends PoolPod {
   /** The unfinished Runs that are assigned to the Pod. */
@@ -36,13 +31,16 @@ export type IdleSince = ReadonlyMap<string, number>;
 /** The key in {@link IdleSince} for replicas that have no Pod, for example because of a quota. */
 const withoutPod = "withoutPod";
 
+/** The key in {@link IdleSince} for the time at which a Pod's mark was first observed. The mark was stored before that time. */
+export const markKey = ({ pod }: PoolPod): string => `marked/${pod.metadata.uid}`;
+
 export interface SeenScaled {
   readonly policy: Autoscaling;
   readonly capacity: Amounts;
   /** The waiting Runs that any shared Pod could take. */
-  readonly waiting: readonly Request[];
-  /** Whether a workspace is waiting to be bound to a Pod. */
-  readonly hasPendingWorkspace: boolean;
+  readonly waiting: Iterable<Request>;
+  /** The number of Pods that the workspaces need before they are bound, or 0 if no workspace is waiting. */
+  readonly podsForWorkspaces: number;
   readonly current: { readonly set: ReplicaSet; readonly pods: readonly ScaledPod[] } | undefined;
   readonly old: Seen["old"];
   /** The result of the previous pass. If it is lost, the idle timeouts start again. */
@@ -69,10 +67,10 @@ const fullestFirst = (a: ScaledPod, b: ScaledPod) =>
 /**
  * Determines the changes that the current ReplicaSet needs.
  *
- * - A1: Add all Pods that the waiting Runs, the spare slots and the minimum need, in one step.
+ * - A1: Add all Pods that the waiting Runs and jobs, the spare slots and the minimum need, in one step.
  * - A2: Mark a Pod for removal when it has not been needed for the idle timeout and holds no workspace.
  * - A3: If a marked Pod is needed again or received work, remove the mark.
- * - A4: Remove the marked Pods when the marks have settled.
+ * - A4: Remove the marked Pods when the marks have settled (see `api/retirement.ts`).
  * - A5: If there are more Pods than the maximum, drain the emptiest Pods. They keep their work for as long as it takes.
  */
 export function autoscale(seen: SeenScaled, now: number): ScalePlan {
@@ -98,20 +96,23 @@ export function autoscale(seen: SeenScaled, now: number): ScalePlan {
     if (now < time) deadlines.push(time - now);
     return now >= time;
   };
-  const hasTimedOut = (key: string) => {
+  const firstSeen = (key: string) => {
     const since = seen.idleSince.get(key) ?? now;
     idleSince.set(key, since);
-    return hasPassed(since + policy.idleTimeoutMs);
+    return since;
   };
+  const hasTimedOut = (key: string) => hasPassed(firstSeen(key) + policy.idleTimeoutMs);
 
-  const leaving: ScaledPod[] = [];
+  const leaving = new Set<ScaledPod>();
+  let settledAt = 0;
   for (const [index, one] of living.entries()) {
     const { pod } = one;
     const isExcess = index >= kept.length;
     const isUnwanted = isExcess || (!needed.has(one) && (isLeaving(one) || hasTimedOut(pod.metadata.uid)));
     if (isUnwanted && one.runs.length === 0 && !one.hasAnyWorkspace) {
-      leaving.push(one);
+      leaving.add(one);
       if (!isLeaving(one) || !isDraining(one)) changes.push({ kind: "retire", pod });
+      else settledAt = Math.max(settledAt, firstSeen(markKey(one)) + settleMs);
     } else if (isLeaving(one) || (isDraining(one) && !isExcess)) changes.push({ kind: "undrain", pod });
     else if (isExcess && !isDraining(one)) changes.push({ kind: "drain", pod });
   }
@@ -119,16 +120,16 @@ export function autoscale(seen: SeenScaled, now: number): ScalePlan {
   const wanted = living.length + missing;
   const hasSurplus = wanted < asked && (asked > policy.maxReplicas || hasTimedOut(withoutPod));
   if (wanted > asked) changes.push({ kind: "grow", set, replicas: wanted });
-  else if (changes.length === 0 && (leaving.length > 0 || hasSurplus) && canShrink(seen, living)) {
+  else if (changes.length === 0 && (leaving.size > 0 || hasSurplus) && canShrink(seen, living)) {
     // The ReplicaSet cannot tell marked Pods apart, so they are all removed together.
-    if (leaving.every((one) => hasPassed((drainingSince(one) ?? now) + settleMs))) {
-      const pods = leaving.map(({ pod }) => pod);
+    if (hasPassed(settledAt)) {
+      const pods = [...leaving].map(({ pod }) => pod);
       changes.push({ kind: "shrink", set, replicas: wanted - pods.length, pods, onlyIfIdle: true });
     }
   }
   return {
     changes,
-    replicas: kept.filter((one) => !leaving.includes(one)).length + missing,
+    replicas: kept.filter((one) => !leaving.has(one)).length + missing,
     idleSince,
     nextDeadlineMs: deadlines.length === 0 ? undefined : Math.min(...deadlines),
   };
@@ -140,23 +141,28 @@ function demandOf(seen: SeenScaled, pods: readonly ScaledPod[]): { needed: Set<S
   const spare = Array<Request>(spareSlots).fill(plainRequest({ runs: 1 }));
   const counts = pack(
     pods.map(({ runs }) => runs),
-    [...seen.waiting, ...spare],
+    concat(seen.waiting, spare),
     seen.capacity,
     maxReplicas,
   );
   const needed = new Set(pods.filter((one, index) => isBusy(one) || (counts[index] ?? 0) > 0));
   const added = counts.length - pods.length;
-  // A rollout replaces each working Pod. One Pod is enough for any number of workspaces, because they bind to the first ready Pod.
+  // A rollout replaces each working Pod.
   const replaced = seen.old.flatMap((old) => old.pods).filter((one) => !isGone(one) && takesWork(one)).length;
-  const floor = Math.min(maxReplicas, Math.max(minReplicas, replaced, Number(seen.hasPendingWorkspace)));
+  const floor = Math.min(maxReplicas, Math.max(minReplicas, replaced, seen.podsForWorkspaces));
   for (const one of pods) if (needed.size + added < floor) needed.add(one);
   return { needed, missing: Math.max(added, floor - needed.size) };
 }
 
+/** Reads only as much of a long backlog as the caller needs. */
+function* concat(...lists: readonly Iterable<Request>[]): Generator<Request, void, void> {
+  for (const list of lists) yield* list;
+}
+
 /** Whether lowering the replica count would delete only Pods that have no work. */
-function canShrink({ current, hasPendingWorkspace }: SeenScaled, living: readonly ScaledPod[]): boolean {
+function canShrink({ current, podsForWorkspaces }: SeenScaled, living: readonly ScaledPod[]): boolean {
   // A binding that is in flight may have chosen a Pod just before it was marked.
-  if (hasPendingWorkspace && living.some(({ pod }) => isReady(pod))) return false;
+  if (podsForWorkspaces > 0 && living.some(({ pod }) => isReady(pod))) return false;
   // The ReplicaSet has Pods that the cache does not show yet.
   if ((current?.set.status?.replicas ?? 0) > living.length) return false;
   // A ReplicaSet deletes Pods that are not ready first, whatever their deletion cost.

@@ -14,6 +14,7 @@ import { apiVersionOf, type Pod, type PodTemplateSpec, type ReplicaSet } from "#
 import { type Controller, createController } from "#kube/controller.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import { autoscale, type SeenScaled } from "./autoscale.ts";
+import type { Backlog } from "./backlog.ts";
 import { poolEffects } from "./effects.ts";
 import { eventsOf } from "./events.ts";
 import { observeEviction } from "./eviction.ts";
@@ -24,7 +25,7 @@ import { type PoolSettings, podTemplate } from "./pod-template.ts";
 import { problemRetryMs } from "./problem.ts";
 import { observeReader, readerHash, readerTemplate } from "./reader.ts";
 import { statusOf } from "./status.ts";
-import { type Backlog, poolUsage } from "./usage.ts";
+import { poolUsage } from "./usage.ts";
 
 /** A status that differs only in its counts of Runs and slots is written at most this often. */
 const countIntervalMs = 5000;
@@ -34,6 +35,9 @@ const usageDelayMs = 100;
 
 /** The delay while autoscaling has no Pods, because nothing can run until the next pass. */
 const firstPodDelayMs = 10;
+
+/** A pass examines every Pod of its pool, so a large pool collects its changes for longer: 1 ms for every 2 Pods. */
+const delayOf = (runtime: Runtime | undefined) => Math.floor((runtime?.status?.replicas ?? 0) / 20) * 10;
 
 /** Creates the controller that manages each Runtime's pool: its ReplicaSets, the draining of its Pods, and its status. */
 export function createRuntimePool(deps: ControllerDeps, informers: Informers, settings: PoolSettings): Controller {
@@ -55,7 +59,8 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
   const identities = settings.cluster && createIdentityKeeper(deps, settings.cluster, wake);
   informers.runtimes.onChange((old, next) => {
     const object = next ?? old;
-    if (object !== undefined) wake(keyOf(object));
+    const isStatusUpdate = old !== undefined && old.metadata.generation === next?.metadata.generation;
+    if (object !== undefined) controller.enqueue(keyOf(object), { afterMs: isStatusUpdate ? delayOf(next) : 0 });
   });
   informers.replicaSets.onChange((old, next) => wakeByLabel(next ?? old));
   informers.pods.onChange((old, next) => {
@@ -88,14 +93,16 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
   function wakeLater(user: Run | PersistentWorkspace | undefined): void {
     if (user === undefined) return;
     const key = `${user.metadata.namespace}/${user.spec.runtime}`;
-    const { spec, status } = informers.runtimes.get(key) ?? {};
-    const isAtZero = spec?.autoscaling !== undefined && status?.desiredReplicas === 0;
-    controller.enqueue(key, { afterMs: isAtZero ? firstPodDelayMs : usageDelayMs });
+    const runtime = informers.runtimes.get(key);
+    const isAtZero = runtime?.spec.autoscaling !== undefined && runtime.status?.desiredReplicas === 0;
+    controller.enqueue(key, { afterMs: isAtZero ? firstPodDelayMs : Math.max(usageDelayMs, delayOf(runtime)) });
   }
 
   function wakeByLabel(object: Pod | ReplicaSet | undefined): void {
     const name = object?.metadata.labels?.[labels.runtime];
-    if (name !== undefined) wake(`${object?.metadata.namespace}/${name}`);
+    if (name === undefined) return;
+    const key = `${object?.metadata.namespace}/${name}`;
+    controller.enqueue(key, { afterMs: delayOf(informers.runtimes.get(key)) });
   }
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
@@ -127,7 +134,7 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     const again = await writeStatus(key, runtime, {
       ...statusOf(runtime, { ...seen, replicas }, clock.now(), trouble, isolated.sets),
       usedSlots: runs.reduce((sum, { requests }) => sum + (requests.runs ?? 0), 0),
-      waitingRuns: backlog.waiting.length,
+      waitingRuns: backlog.count,
     });
     const deadlines = [...plans, apart, reader, eviction, backlog].map(({ nextDeadlineMs }) => nextDeadlineMs);
     return next(...deadlines, again, trouble && problemRetryMs);
@@ -181,9 +188,9 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
       return { replicas: seen.replicas, plans: [observe(seen, now)] };
     }
     const capacity = capacityOf(runtime.spec) ?? {};
-    const hasPendingWorkspace = usage.hasPendingWorkspace(runtime);
+    const podsForWorkspaces = usage.podsForWorkspaces(runtime);
     const idleSince = unneededSince.get(key) ?? new Map();
-    const plan = autoscale({ ...seen, policy, capacity, waiting, hasPendingWorkspace, idleSince }, now);
+    const plan = autoscale({ ...seen, policy, capacity, waiting, podsForWorkspaces, idleSince }, now);
     unneededSince.set(key, new Map(plan.idleSince));
     return { replicas: plan.replicas, plans: [plan, observeOld({ ...seen, replicas: plan.replicas }, now)] };
   }

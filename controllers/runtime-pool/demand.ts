@@ -1,5 +1,6 @@
 /** Estimates how many Pods a pool needs, by packing its waiting Runs into the free capacity as the scheduler would. */
 import type { Amounts } from "#api/quantity.ts";
+import { LabelIndex } from "#controllers/scheduler/label-index.ts";
 import type { Workload } from "#controllers/scheduler/workload.ts";
 
 /** The properties of a Run that determine which Pods can accept it. */
@@ -48,34 +49,68 @@ export function pack(
     return bin;
   });
   let occupied = bins.filter(({ runs }) => runs.length > 0).length;
-  /** For each size of request, the first Pod that may still have capacity. Pods only get fuller, so the search resumes there. */
-  const firstFree = new Map<string, number>();
+  const cursors = new Map<Amounts, Map<string, { next: number }>>();
+  let labelIndex: LabelIndex | undefined;
+
+  /**
+   * Returns the first Pod that may still accept Runs with these requests and this anti-affinity. Pods only get fuller, so each
+   * search resumes where the previous search ended.
+   */
+  function cursorOf({ requests, affinity }: Request): { next: number } {
+    const ofSize = cursors.get(requests) ?? new Map<string, { next: number }>();
+    const key = affinity.requiredAnti.map((term) => term.key).join();
+    const cursor = ofSize.get(key) ?? { next: ofSize.get("")?.next ?? 0 };
+    cursors.set(requests, ofSize.set(key, cursor));
+    return cursor;
+  }
+
+  /** Returns the Pods that satisfy the Run's required affinity, in order, or undefined if any Pod does. */
+  function cohortOf({ affinity, labels }: Request): number[] | undefined {
+    if (affinity.required.length === 0) return undefined;
+    const index = labelIndex ?? indexLabels(bins);
+    labelIndex = index;
+    const [first, ...others] = affinity.required.flatMap((term) => {
+      const pods = index.podsMatching(term);
+      // If no Run matches a required term yet and this Run matches it, this Run can start the group on any Pod.
+      return pods.size === 0 && term.matches(labels) ? [] : [pods];
+    });
+    const common = first && [...first.keys()].filter((pod) => others.every((pods) => pods.has(pod)));
+    return common?.map(Number).sort((a, b) => a - b);
+  }
+
+  /** Returns the position of the first Pod that accepts the Run. The position after the last Pod stands for a new Pod. */
+  function positionOf(run: Request): number | undefined {
+    const suits = (bin: Bin | undefined) =>
+      bin === undefined ||
+      (fitsInto(capacity, run.requests, bin.used) && !bin.runs.some((other) => repels(run, other)));
+    const accepts = (at: number) => suits(bins[at]) && !bins[at]?.runs.some((other) => repels(other, run));
+    const cohort = cohortOf(run);
+    if (cohort !== undefined) return cohort.find(accepts);
+    const cursor = cursorOf(run);
+    while (!suits(bins[cursor.next])) cursor.next++;
+    let at = cursor.next;
+    while (!accepts(at)) at++;
+    return at < maxPods ? at : undefined;
+  }
 
   for (const run of waiting) {
     if (occupied >= maxPods) break;
-    if (!fitsInto(capacity, run.requests)) continue;
-    const hasCapacity = (bin: Bin | undefined) => bin === undefined || fitsInto(capacity, run.requests, bin.used);
-    const size = JSON.stringify(run.requests);
-    let first = firstFree.get(size) ?? 0;
-    while (!hasCapacity(bins[first])) first++;
-    firstFree.set(size, first);
-
-    // If no Run matches a required term yet and this Run matches it, this Run can start the group on any Pod.
-    const terms = run.affinity.required.filter(
-      (term) => !term.matches(run.labels) || bins.some(({ runs }) => runs.some(({ labels }) => term.matches(labels))),
-    );
-    const accepts = (bin: Bin) =>
-      hasCapacity(bin) &&
-      terms.every((term) => bin.runs.some(({ labels }) => term.matches(labels))) &&
-      !bin.runs.some((other) => repels(run, other) || repels(other, run));
-    let bin = bins.slice(first).find(accepts);
-    if (bin === undefined && terms.length === 0 && bins.length < maxPods) {
-      bin = { runs: [], used: {} };
-      bins.push(bin);
-    }
-    if (bin === undefined) continue;
+    const at = fitsInto(capacity, run.requests) ? positionOf(run) : undefined;
+    if (at === undefined) continue;
+    const bin = bins[at] ?? { runs: [], used: {} };
+    bins[at] = bin;
     if (bin.runs.length === 0) occupied++;
     add(bin, run);
+    labelIndex?.add(String(labelIndex.size), String(at), run.labels);
   }
   return bins.map(({ runs }) => runs.length);
+}
+
+/** Indexes the Runs by their labels, with each Pod's position as its key. */
+function indexLabels(bins: readonly Bin[]): LabelIndex {
+  const index = new LabelIndex();
+  for (const [at, { runs }] of bins.entries()) {
+    for (const { labels } of runs) index.add(String(index.size), String(at), labels);
+  }
+  return index;
 }

@@ -3,31 +3,24 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { keyOf } from "#api/meta.ts";
-import { capacityOf } from "#api/runtimes.ts";
-import { controllerOf, type Informers } from "#controllers/informers.ts";
-import { pendingAction } from "#controllers/scheduler/policies/pending.ts";
+import type { Informers } from "#controllers/informers.ts";
+import { isOfRunningJob, isPending, podsForJobs } from "#controllers/persistent-workspace/jobs.ts";
 import { workloadOf } from "#controllers/scheduler/workload.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { ScaledPod } from "./autoscale.ts";
-import { fitsInto, type Request } from "./demand.ts";
-
-export interface Backlog {
-  /** The Runs that are ready to be scheduled, and that fit on an empty shared Pod. */
-  readonly waiting: readonly Request[];
-  /** The milliseconds until the back-off of another Run ends. */
-  readonly nextDeadlineMs: number | undefined;
-}
-
-/** A job's workspace gets its TTL when the job ends. */
-const isOfRunningJob = (workspace: PersistentWorkspace) =>
-  controllerOf(workspace).length > 0 && workspace.spec.ttlSecondsAfterUnused === undefined;
+import { Backlogs } from "./backlog.ts";
+import type { Request } from "./demand.ts";
 
 const isOfFinishedJob = (workspace: PersistentWorkspace) =>
   workspace.spec.ttlSecondsAfterUnused !== undefined &&
   (workspace.metadata.ownerReferences?.some(({ controller, kind }) => controller && kind === "WorkflowRun") ?? false);
 
 export function poolUsage(informers: Informers) {
-  /** A large backlog is read in every pass, but each version of a Run is converted only once. */
+  const backlogs = new Backlogs();
+  for (const run of informers.runs.values()) backlogs.runChanged(undefined, run);
+  informers.runs.onChange((old, next) => backlogs.runChanged(old, next));
+
+  /** The assigned Runs are read in every pass, but each version of a Run is converted only once. */
   const requests = new WeakMap<Run, Request>();
   function requestOf(run: Run): Request {
     const request = requests.get(run) ?? workloadOf(run, 0);
@@ -61,24 +54,11 @@ export function poolUsage(informers: Informers) {
     };
   }
 
-  function backlogOf(runtime: Runtime, now: number): Backlog {
-    const capacity = capacityOf(runtime.spec) ?? {};
-    const waiting: Request[] = [];
-    let nextDeadlineMs: number | undefined;
-    for (const run of informers.runs.byIndex("awaitsSlot", keyOf(runtime))) {
-      const action = pendingAction(run, now);
-      if (action.kind === "place" && fitsInto(capacity, requestOf(run).requests)) waiting.push(requestOf(run));
-      if (action.kind === "sleep") {
-        nextDeadlineMs = Math.min(nextDeadlineMs ?? Number.POSITIVE_INFINITY, Math.ceil(action.until - now));
-      }
-    }
-    return { waiting, nextDeadlineMs };
+  /** Returns the number of Pods that the workspaces need before they are bound, or 0 if no workspace is waiting. */
+  function podsForWorkspaces(runtime: Runtime): number {
+    const workspaces = informers.workspaces.byIndex("runtime", keyOf(runtime));
+    return workspaces.some(isPending) ? Math.max(1, podsForJobs(runtime, workspaces)) : 0;
   }
 
-  const hasPendingWorkspace = (runtime: Runtime): boolean =>
-    informers.workspaces
-      .byIndex("runtime", keyOf(runtime))
-      .some(({ status }) => (status?.phase ?? "Pending") === "Pending");
-
-  return { poolPod, backlogOf, hasPendingWorkspace };
+  return { poolPod, backlogOf: (runtime: Runtime, now: number) => backlogs.of(runtime, now), podsForWorkspaces };
 }

@@ -1,11 +1,13 @@
 import { expect, test } from "vitest";
 import { annotations } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { type ReplicaSet, replicaSets } from "#kube/builtin.ts";
+import { isMarkedForRemoval, podCheckMs } from "#api/retirement.ts";
+import { maxGrowthWaitMs } from "#controllers/persistent-workspace/jobs.ts";
+import { pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { calmWorld } from "./calm-world.ts";
 import { explainFailure } from "./failure.ts";
 import { simulate } from "./simulate.ts";
-import { namespace, resourceOf } from "./world.ts";
+import { namespace, resourceOf, type World } from "./world.ts";
 
 const podStartMs = 3000;
 const fromZero = { autoscaling: { minReplicas: 0, maxReplicas: 10, idleTimeout: "10s" } };
@@ -74,6 +76,68 @@ test("a workflow starts a Pod, and the workspace of its finished job does not de
   expect(calm.world.object(workflowRuns, "ci")?.status?.phase).toBe("Succeeded");
   await calm.elapse(12_000);
   expect([calm.pods(), calm.world.objects(persistentWorkspaces)]).toEqual([[], []]);
+});
+
+/** Starts a workflow whose jobs all run at the same time, for five minutes each. */
+async function startJobs({ user }: World, count: number): Promise<void> {
+  const job = { "runs-on": "bash", steps: [{ name: "one", run: "sim lasts 300000" }] };
+  const jobs = Object.fromEntries(Array.from({ length: count }, (_, n) => [`job-${n}`, job]));
+  await user.of(workflowRuns).create({ metadata: { name: "ci", namespace }, spec: { jobs } });
+}
+
+const boundPods = (world: World) => world.objects(persistentWorkspaces).flatMap(({ status }) => status?.boundPod ?? []);
+
+test.each([0, 1])("parallel jobs grow a pool of %i Pods, and bind by hash to the grown pool", async (minReplicas) => {
+  using calm = await calmWorld({ autoscaling: { ...fromZero.autoscaling, minReplicas } }, podStartMs);
+  await calm.elapse(5000);
+  const before = calm.pods().map(({ metadata }) => metadata.name);
+  await startJobs(calm.world, 12);
+  await calm.elapse(2000);
+  expect(calm.pods()).toHaveLength(6);
+  // Jobs that fit on a ready Pod do not wait.
+  expect(boundPods(calm.world)).toEqual([...before, ...before]);
+  await calm.elapse(5000);
+  expect(boundPods(calm.world)).toHaveLength(12);
+  expect(new Set(boundPods(calm.world)).size).toBeGreaterThanOrEqual(4);
+});
+
+test("jobs do not wait for Pods beyond the maximum", async () => {
+  using calm = await calmWorld({ autoscaling: { minReplicas: 1, maxReplicas: 1 } }, podStartMs);
+  await startJobs(calm.world, 5);
+  await calm.elapse(5000);
+  expect(boundPods(calm.world)).toHaveLength(5);
+});
+
+test("jobs stop waiting for Pods that do not start in time", async () => {
+  using calm = await calmWorld({ autoscaling: { minReplicas: 1, maxReplicas: 10 } }, 200_000);
+  await calm.elapse(205_000);
+  await startJobs(calm.world, 5);
+  await calm.elapse(maxGrowthWaitMs - 5000);
+  expect(boundPods(calm.world)).toHaveLength(2);
+  await calm.elapse(10_000);
+  expect(boundPods(calm.world)).toHaveLength(5);
+});
+
+test("a Run that is assigned to a Pod during its removal runs once, on another Pod", async () => {
+  using calm = await calmWorld({ ...fromZero, drain: { timeout: "5s" } }, podStartMs);
+  const { world } = calm;
+  await calm.submit(10);
+  const isMarked = () => calm.pods().some(isMarkedForRemoval);
+  for (let n = 0; n < 100 && !isMarked(); n++) await calm.elapse(250);
+  await calm.elapse(podCheckMs);
+  const [doomed] = calm.pods();
+  if (doomed === undefined || !isMarked()) expect.fail("no Pod is marked for removal");
+
+  // This is the write of a scheduler whose cache does not show the mark.
+  const run = await calm.submit(60_000);
+  const { name: assignedPod, uid: assignedPodUID } = doomed.metadata;
+  const status = { phase: "Scheduled", assignmentEpoch: 1, assignedPod, assignedPodUID } as const;
+  await world.user.of(runs).patch(run.metadata, { status }, { subresource: "status" });
+  await calm.elapse(50);
+  await world.user.of(pods).delete(doomed.metadata);
+
+  await calm.elapse(100_000);
+  expect(world.object(runs, run.metadata.name)?.status).toMatchObject({ phase: "Succeeded", attempt: 1 });
 });
 
 test("a Run that is too large adds no Pod, and reports that it can never fit", async () => {

@@ -1,0 +1,98 @@
+/** Tracks the Runs that are waiting for a slot, so that the cost of a pass does not depend on their number. */
+import type { Run } from "#api/kinds/run.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
+import { keyOf } from "#api/meta.ts";
+import type { Amounts } from "#api/quantity.ts";
+import { capacityOf } from "#api/runtimes.ts";
+import { awaitsSlot } from "#controllers/informers.ts";
+import { DueSet } from "#controllers/scheduler/due-set.ts";
+import { pendingAction } from "#controllers/scheduler/policies/pending.ts";
+import { poolKey, workloadOf } from "#controllers/scheduler/workload.ts";
+import { fitsInto, type Request } from "./demand.ts";
+
+export interface Backlog {
+  /** The Runs that are ready to be scheduled, and that fit on an empty shared Pod. Iterate before the next change. */
+  readonly waiting: Iterable<Request>;
+  readonly count: number;
+  /** The milliseconds until the back-off of another Run ends. */
+  readonly nextDeadlineMs: number | undefined;
+}
+
+/** The Runs of one Runtime, by UID. */
+interface Queue {
+  /** The Runs that no pass has sorted into `bySize` yet, and the times at which they are due. */
+  readonly unsorted: Map<string, Run>;
+  readonly due: DueSet;
+  readonly bySize: Map<string, { readonly requests: Amounts; readonly runs: Map<string, Request> }>;
+  readonly sizeOf: Map<string, string>;
+}
+
+export class Backlogs {
+  readonly #queues = new Map<string, Queue>();
+
+  runChanged(old: Run | undefined, next: Run | undefined): void {
+    if (old !== undefined && awaitsSlot(old)) this.#remove(old);
+    if (next !== undefined && awaitsSlot(next)) this.#add(next);
+  }
+
+  of(runtime: Runtime, now: number): Backlog {
+    const queue = this.#queues.get(keyOf(runtime));
+    if (queue === undefined) return { waiting: [], count: 0, nextDeadlineMs: undefined };
+    for (let uid = queue.due.take(now); uid !== undefined; uid = queue.due.take(now)) sort(queue, uid, now);
+    const capacity = capacityOf(runtime.spec) ?? {};
+    const sizes = [...queue.bySize.values()].filter(({ requests }) => fitsInto(capacity, requests));
+    const due = queue.due.next();
+    return {
+      waiting: {
+        *[Symbol.iterator]() {
+          for (const { runs } of sizes) yield* runs.values();
+        },
+      },
+      count: sizes.reduce((sum, { runs }) => sum + runs.size, 0),
+      nextDeadlineMs: due === undefined ? undefined : Math.ceil(due - now),
+    };
+  }
+
+  #add(run: Run): void {
+    const key = poolKey(run.metadata.namespace, run.spec.runtime);
+    const queue = this.#queues.get(key) ?? {
+      unsorted: new Map(),
+      due: new DueSet(),
+      bySize: new Map(),
+      sizeOf: new Map(),
+    };
+    this.#queues.set(key, queue);
+    queue.unsorted.set(run.metadata.uid, run);
+    queue.due.set(run.metadata.uid, 0);
+  }
+
+  #remove({ metadata: { namespace, uid }, spec }: Run): void {
+    const key = poolKey(namespace, spec.runtime);
+    const queue = this.#queues.get(key);
+    if (queue === undefined) return;
+    const size = queue.sizeOf.get(uid) ?? "";
+    const runs = queue.bySize.get(size)?.runs;
+    for (const entries of [queue.unsorted, queue.due, queue.sizeOf, runs]) entries?.delete(uid);
+    if (runs?.size === 0) queue.bySize.delete(size);
+    if (queue.unsorted.size + queue.sizeOf.size === 0) this.#queues.delete(key);
+  }
+}
+
+function sort({ unsorted, due, bySize, sizeOf }: Queue, uid: string, now: number): void {
+  const run = unsorted.get(uid);
+  if (run === undefined) return;
+  const action = pendingAction(run, now);
+  if (action.kind === "sleep") {
+    due.set(uid, action.until);
+    return;
+  }
+  unsorted.delete(uid);
+  if (action.kind !== "place") return;
+  const { requests, labels, affinity } = workloadOf(run, 0);
+  const size = JSON.stringify(requests);
+  const group = bySize.get(size) ?? { requests, runs: new Map() };
+  bySize.set(size, group);
+  // Runs of one size share their `requests` object, so that packing can recognize them by identity.
+  group.runs.set(uid, { requests: group.requests, labels, affinity });
+  sizeOf.set(uid, size);
+}
