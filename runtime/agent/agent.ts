@@ -15,6 +15,7 @@ import { AttemptRunner, type RunnerContext } from "./attempts/attempt-runner.ts"
 import { fits } from "./attempts/capacity.ts";
 import { forgetAttempt, killAttempt } from "./attempts/execute.ts";
 import type { AgentDeps } from "./deps.ts";
+import { createRemovalCheck } from "./removal-check.ts";
 import { Semaphore } from "./semaphore.ts";
 import type { Service } from "./services/service.ts";
 import { isService } from "./services/services.ts";
@@ -119,6 +120,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     },
   });
   const ender = createBackgroundEnder(deps, workspaces);
+  const isBeingRemoved = createRemovalCheck(deps, life.signal);
   let caughtUp = false;
   /** Set while programs without a Run are being stopped. */
   let endingStrays: Promise<void> | undefined;
@@ -216,6 +218,11 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     // `close()` does not wait, so the next session can arrive in another slot while the previous one still holds its ports.
     if (isService(runner.run)) await Promise.all(runners.values().map(({ ending }) => ending));
     try {
+      // Autoscaling never removes an isolated Pod, or a Pod that has a workspace.
+      if (deps.oneRun === undefined && runner.workspace === undefined && (await isBeingRemoved())) {
+        runner.refuse(`Pod ${self.pod} is being removed`);
+        return;
+      }
       const { healthy, message, bootId } = await executor.health(life.signal);
       if (healthy) runner.admit(bootId);
       else runner.refuse(`the executor of Pod ${self.pod} is not healthy: ${message}`);

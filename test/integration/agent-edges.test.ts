@@ -535,13 +535,17 @@ test("a workspace is removed after its Runs' background processes, or immediatel
   await world.until(isGone);
 });
 
-test("an agent reads nothing from the API server for a Run, and writes twice", async () => {
+test("an agent writes twice for a Run, and reads only its Pod, once for Runs that arrive together", async () => {
   await start().until(() => world.agent?.ready === true);
   const asked: string[] = [];
   world.watcher = (point, when) => when === "before" && point.startsWith("api.") && asked.push(point);
   await world.createRun("a");
   await world.assign("a");
   await world.untilOver("a");
+  expect(asked.splice(0)).toEqual(["api.request GET", "api.request PUT", "api.request PUT"]);
+  await world.createRun("b");
+  await world.assign("b");
+  await world.untilOver("b");
   expect(asked).toEqual(["api.request PUT", "api.request PUT"]);
 });
 

@@ -1,0 +1,40 @@
+import { isMarkedForRemoval, podCheckMs } from "#api/retirement.ts";
+import { pods } from "#kube/builtin.ts";
+import { orNothing } from "#kube/or-nothing.ts";
+import { sleep } from "#kube/ports.ts";
+import type { AgentDeps } from "./deps.ts";
+
+const askAgainMs = 250;
+
+/**
+ * Returns a function that reports whether the controller is about to remove this Pod (see `api/retirement.ts`). Runs that arrive
+ * close together share one read. Like a claim, the read is retried until the API server responds.
+ */
+export function createRemovalCheck(
+  { client, clock, logger, self }: Pick<AgentDeps, "client" | "clock" | "logger" | "self">,
+  life: AbortSignal,
+): () => Promise<boolean> {
+  let last: { readonly begun: number; readonly isMarked: Promise<boolean> } | undefined;
+
+  async function read(): Promise<boolean> {
+    for (;;) {
+      try {
+        const pod = await orNothing(client.of(pods).get({ name: self.pod, namespace: self.namespace }, life));
+        return pod !== undefined && isMarkedForRemoval(pod);
+      } catch (error) {
+        life.throwIfAborted();
+        logger.warn("cannot read the Pod to confirm that it accepts Runs", { error });
+        await sleep(clock, askAgainMs, life);
+      }
+    }
+  }
+
+  return async () => {
+    const now = clock.monotonic();
+    if (last === undefined || now - last.begun >= podCheckMs) last = { begun: now, isMarked: read() };
+    const isMarked = await last.isMarked;
+    // The controller removes the mark as soon as it needs the Pod again.
+    if (isMarked) last = undefined;
+    return isMarked;
+  };
+}
