@@ -24,6 +24,7 @@ import { observe, observeOld, type Plan, type Seen } from "./observe.ts";
 import { type PoolSettings, podTemplate } from "./pod-template.ts";
 import { problemRetryMs } from "./problem.ts";
 import { observeReader, readerHash, readerTemplate } from "./reader.ts";
+import { observeStartup } from "./startup.ts";
 import { statusOf } from "./status.ts";
 import { poolUsage } from "./usage.ts";
 
@@ -131,12 +132,19 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     const evictionProblem = await change(runtime, template, hash, eviction, signal);
     const trouble = problem ?? evictionProblem;
     const runs = [seen.current, ...seen.old].flatMap((set) => set?.pods ?? []).flatMap((one) => one.runs);
+    const allPods = [seen.current, ...seen.old, ...isolated.sets].flatMap((set) => set?.pods ?? []);
+    const startup = observeStartup(
+      runtime,
+      allPods.map(({ pod }) => pod),
+      isolated.wasUsed,
+      clock.now(),
+    );
     const again = await writeStatus(key, runtime, {
-      ...statusOf(runtime, { ...seen, replicas }, clock.now(), trouble, isolated.sets),
+      ...statusOf(runtime, { ...seen, replicas, startup: startup.problem }, clock.now(), trouble, isolated.sets),
       usedSlots: runs.reduce((sum, { requests }) => sum + (requests.runs ?? 0), 0),
       waitingRuns: backlog.count,
     });
-    const deadlines = [...plans, apart, reader, eviction, backlog].map(({ nextDeadlineMs }) => nextDeadlineMs);
+    const deadlines = [...plans, apart, reader, eviction, backlog, startup].map(({ nextDeadlineMs }) => nextDeadlineMs);
     return next(...deadlines, again, trouble && problemRetryMs);
   }
 
