@@ -8,6 +8,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/processes.sh"
 . "$here/kernel-settings.sh"
 . "$here/leftovers.sh"
+. "$here/extra-nodes.sh"
 
 if foreign_cluster; then
   exec "$here/leave-foreign.sh"
@@ -25,13 +26,11 @@ demand_no_other_cluster
 
 # Stop the components that start containers, then the containers, then their infrastructure. Pods are not terminated gracefully,
 # because nothing waits for them.
+remove_extra_nodes
 for name in kubelet proxy scheduler controller-manager; do end $name; done
 for name in kubelet proxy scheduler controller-manager; do reap $name 3; done
 end apiserver
-if ctr_ version >/dev/null 2>&1; then
-  ctr_ tasks ls -q | xargs -r -P 8 -n 1 ctr -a "$containerd_socket" -n k8s.io tasks rm -f >/dev/null 2>&1
-  ctr_ containers ls -q | xargs -r ctr -a "$containerd_socket" -n k8s.io containers rm >/dev/null 2>&1
-fi
+! ctr_ version >/dev/null 2>&1 || remove_containers
 reap apiserver 2 # its graceful end waits for all watches
 for name in etcd containerd; do end $name; done
 for name in etcd containerd; do reap $name 5; done

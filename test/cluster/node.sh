@@ -1,4 +1,4 @@
-# Sets up the single node: network, containerd, kubelet and kube-proxy (sourced).
+# Sets up a node: network, containerd, kubelet and kube-proxy (sourced).
 
 # configuration FILE: writes standard input to FILE only if it differs, because kube-proxy exits when its configuration file is
 # written.
@@ -42,11 +42,17 @@ state = "$run/containerd"
       runtime_type = "io.containerd.runc.v2"
       [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
         SystemdCgroup = false
+    # gvisor.sh builds these programs and writes runsc.toml, only for the tests that need gVisor.
+    [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runsc]
+      runtime_type = "io.containerd.runsc.v1"
+      [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runsc.options]
+        TypeUrl = "io.containerd.runsc.v1.options"
+        ConfigPath = "$cache/runsc.toml"
   [plugins."io.containerd.grpc.v1.cri".cni]
     bin_dir = "/usr/lib/cni"
     conf_dir = "$state/etc/cni"
 EOF
-  start containerd containerd -c "$state/etc/containerd.toml"
+  PATH="$PATH:$bin" start containerd containerd -c "$state/etc/containerd.toml"
 }
 
 # Images are imported manually, so a threshold of 100 disables image garbage collection. A developer's disk may be fuller than a
@@ -64,6 +70,7 @@ authorization: {mode: Webhook}
 tlsCertFile: $pki/kubelet.crt
 tlsPrivateKeyFile: $pki/kubelet.key
 cgroupDriver: cgroupfs
+cgroupRoot: $cgroup_root
 failCgroupV1: false
 failSwapOn: false
 clusterDomain: cluster.local
@@ -83,6 +90,13 @@ maxOpenFiles: 20000
 EOF
   start kubelet "$bin/kubelet" --config="$state/etc/kubelet.yaml" --kubeconfig="$state/etc/kubelet.kubeconfig" \
     --root-dir="$state/kubelet" --cert-dir="$pki/kubelet" --hostname-override="$node" --node-ip="$node_ip" --v=1
+}
+
+# A previous run may have left a node that is marked ready in etcd, so check its heartbeat.
+node_ready() {
+  local condition='{range .status.conditions[?(@.type=="Ready")]}'
+  [ "$(kube get node "$node" -o jsonpath="$condition{.status}{end}")" = True ] &&
+    [ "$(date -d "$(kube get node "$node" -o jsonpath="$condition{.lastHeartbeatTime}{end}")" +%s)" -ge "$(stat -c %Y "$state/pid/kubelet")" ]
 }
 
 start_proxy() {

@@ -9,6 +9,7 @@ etcd_version=3.6.4
 coredns_version=1.12.4 # older ones do not compile with client-go 0.34
 helm_version=3.22.0
 cert_manager_version=1.11.5 # the last one whose Go module holds its programs
+kube_router_version=2.1.0 # enforces NetworkPolicies
 versitygw_version=1.8.0 # the S3 server of tests
 
 # Programs and images, shared by all checkouts on the machine.
@@ -24,7 +25,9 @@ run=/run/kruntimes-cluster # sockets: their paths have at most 107 bytes
 containerd_socket="$run/containerd.sock"
 
 node=node1
-node_bridge=krt-node # the node's address is on a bridge without ports: independent of the machine's network, reachable from Pods
+node_namespace= # the network namespace of an extra node (extra-nodes.sh)
+cgroup_root=/
+node_bridge=krt-node # the node's address is on a dedicated bridge: independent of the machine's network, reachable from Pods
 pod_bridge=krt-pods
 pod_network=krt-cluster # name of the CNI network; it marks its iptables rules
 node_ip=172.30.0.1

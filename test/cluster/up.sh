@@ -11,6 +11,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/node.sh"
 . "$here/images.sh"
 . "$here/leftovers.sh"
+. "$here/extra-nodes.sh"
 . "$here/preflight.sh"
 
 if foreign_cluster; then
@@ -29,7 +30,7 @@ flock 8 # two at a time would start everything twice
 forget_dead
 demand_no_other_cluster
 if ! any_alive; then # after a start of the machine, or when everything was killed
-  (set +eo pipefail; remove_leftovers)
+  (set +eo pipefail; remove_extra_nodes; remove_leftovers)
   rm -rf "$run"
   mkdir -p "$run"
 fi
@@ -47,13 +48,11 @@ until_ok 120 "the API server is ready" kube get --raw /readyz
 start_controllers
 start_kubelet
 start_proxy
-# A previous run may have left a node that is marked ready in etcd, so check its heartbeat.
-node_ready() {
-  local condition='{range .status.conditions[?(@.type=="Ready")]}'
-  [ "$(kube get node "$node" -o jsonpath="$condition{.status}{end}")" = True ] &&
-    [ "$(date -d "$(kube get node "$node" -o jsonpath="$condition{.lastHeartbeatTime}{end}")" +%s)" -ge "$(stat -c %Y "$state/pid/kubelet")" ]
-}
 until_ok 60 "the node is ready" node_ready
+# Remove the extra nodes of an interrupted test run, unless another checkout may be using them.
+if [ -e "$nodes_joined" ] && { [ -n "${KRUNTIMES_CLUSTER_IS_HELD:-}" ] || [ ! -e /run/netns/krt-node2 ]; }; then
+  KRUNTIMES_CLUSTER_IS_HELD=yes "$here/nodes.sh" leave
+fi
 until_ok 30 "service accounts are made" kube -n kube-system get serviceaccount default
 kube apply -f "$here/manifests/dns.yaml" >/dev/null
 kube delete -f "$here/manifests/probe.yaml" --ignore-not-found --now >/dev/null
