@@ -12,6 +12,8 @@ export interface Selector {
    * pairs can look up objects by any of these lists. If there are none, only {@link matches} can decide.
    */
   readonly lookups: readonly (readonly string[])[];
+  /** Set if the selector requires exactly one label with one value, which is the most common form. */
+  readonly onlyPair?: string | undefined;
   matches(labels: Labels): boolean;
 }
 
@@ -60,6 +62,7 @@ export function compileSelector(selector: LabelSelector): Selector {
   return {
     key: stableJson(selector),
     lookups,
+    onlyPair: requirements.length === 1 && lookups[0]?.length === 1 ? lookups[0][0] : undefined,
     matches: (labels) => requirements.every((holds) => holds(labels)),
   };
 }
