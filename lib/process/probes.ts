@@ -7,6 +7,10 @@ export interface Probed {
   readonly metrics: () => readonly Shown[];
 }
 
+/** Returns the response to a readiness probe. */
+export const readiness = (notReady: string | undefined) =>
+  notReady === undefined ? { status: 200, body: "ok\n" } : { status: 503, body: `not ready: ${notReady}\n` };
+
 /**
  * Returns the probe routes. `/healthz` reports that the process responds, `/readyz` that it is working or on standby, and
  * `/metrics` serves Prometheus. Readiness never queries the API server, so that an outage does not take down features that work
@@ -15,10 +19,7 @@ export interface Probed {
 export function probeRoutes(probed: Probed): Routes {
   return {
     "GET /healthz": () => ({ status: 200, body: "ok\n" }),
-    "GET /readyz": () => {
-      const why = probed.notReady();
-      return why === undefined ? { status: 200, body: "ok\n" } : { status: 503, body: `not ready: ${why}\n` };
-    },
+    "GET /readyz": () => readiness(probed.notReady()),
     async "GET /metrics"() {
       const { exposition, expositionType, processExposition } = await import("./registry.ts");
       const uptime = single(

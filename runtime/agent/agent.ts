@@ -55,6 +55,8 @@ export interface Agent {
   /** Stops immediately, as a crash would. Programs keep running. */
   stop(): void;
   readonly ready: boolean;
+  /** Resolves as soon as the agent has been ready once, or after `timeoutMs`. */
+  whenStarted(timeoutMs: number): Promise<void>;
   /** The session or function of a Run, by its UID. */
   service(runUid: string): Service | undefined;
   /** The number of active Runs in this Pod. */
@@ -126,6 +128,8 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
   let endingStrays: Promise<void> | undefined;
   let draining = false;
   let ready = false;
+  /** Aborted when the agent first becomes ready. */
+  const starting = new AbortController();
   let drained: (() => void) | undefined;
 
   runInformer.onChange((_, run) => {
@@ -348,6 +352,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
   function setReady(next: boolean): void {
     if (ready === next || life.signal.aborted) return;
     ready = next;
+    if (ready) starting.abort();
     onReady(next);
   }
 
@@ -355,6 +360,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     get ready() {
       return ready;
     },
+    whenStarted: (timeoutMs) => sleep(clock, timeoutMs, starting.signal),
     get activeRuns() {
       return runners.size;
     },

@@ -5,6 +5,8 @@ import { timestamp } from "#api/time.ts";
 import { listRuns } from "#files/runs.ts";
 import { sleep } from "#kube/ports.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
+import type { HttpRequest } from "#process/http-server.ts";
+import { agentRoutes } from "#runtime/agent/probes.ts";
 import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
 import { AgentWorld, pod } from "./support/agent-world.ts";
 
@@ -587,4 +589,24 @@ test("the program of a Run that was deleted while the agent was down holds its s
   world.start();
   expect(await world.untilOver("b")).toMatchObject({ phase: "Succeeded" });
   expect(beside).toEqual([0]);
+});
+
+test.each([
+  ["succeeds as soon as the agent is ready", true, 200],
+  ["fails if the executor does not start", false, 503],
+])("a readiness probe that arrives while the agent is starting %s", async (_, hasExecutor, want) => {
+  make();
+  if (!hasExecutor) world.executor.health = () => Promise.reject(new ExecutorUnavailableError("it is down"));
+  world.start();
+  const { agent } = world;
+  if (agent === undefined) expect.fail("there is no agent");
+  expect(agent.ready).toBe(false);
+  const drain = { request: async () => "", confirmed: undefined };
+  const probe = agentRoutes(agent, drain, { put: 0, open: 0, delete: 0, log: 0 })["GET /readyz"];
+  let status: number | undefined;
+  void Promise.resolve(probe?.({} as HttpRequest)).then((answer) => {
+    status = answer?.status;
+  });
+  await world.until(() => status !== undefined);
+  expect(status).toBe(want);
 });

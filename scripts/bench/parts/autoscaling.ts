@@ -1,6 +1,8 @@
 import { writeFile } from "node:fs/promises";
+import { podContainers } from "#api/pod-layout.ts";
 import { runs, runtimes } from "#api/resources.ts";
-import { pods } from "#kube/builtin.ts";
+import { isReady } from "#controllers/pods.ts";
+import { type Pod, pods } from "#kube/builtin.ts";
 import { createInformer } from "#kube/informer.ts";
 import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#kube/system.ts";
 import { until } from "#test/integration/support/until.ts";
@@ -12,6 +14,19 @@ import type { Site } from "../site.ts";
 import type { Table } from "../table.ts";
 
 const timeoutMs = 180_000;
+
+const stateOf = ({ status }: Pod, name: string) =>
+  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].find((one) => one.name === name)
+    ?.state;
+
+/** The stages of a Pod's start, as its status reports them. */
+const stages: Readonly<Record<string, (pod: Pod) => boolean>> = {
+  "Pod created": () => true,
+  "executor copied": (pod) => stateOf(pod, podContainers.injector)?.terminated !== undefined,
+  "agent started": (pod) => stateOf(pod, podContainers.agent)?.running !== undefined,
+  "executor started": (pod) => stateOf(pod, podContainers.runtime)?.running !== undefined,
+  "Pod ready": isReady,
+};
 
 /** Measures a Run on a Runtime that has no Pods. */
 export async function coldStart(site: Site, table: Table, repeats: number): Promise<void> {
@@ -28,11 +43,19 @@ export async function coldStart(site: Site, table: Table, repeats: number): Prom
     await using _pool = await poolOf(site, name, 2, 0);
     await client.of(runtimes).patch({ name, namespace }, { spec: { autoscaling: { maxReplicas: 1 } } });
     await until(client, runtimes, { name, namespace }, ({ status }) => status?.observedGeneration === 2, timeoutMs);
-    const requested = Promise.withResolvers<number>();
-    informer.onChange((old, next) => old === undefined && next !== undefined && requested.resolve(performance.now()));
+    const reached = new Map<string, number>();
     const begun = performance.now();
+    const stop = informer.onChange((_, pod) => {
+      for (const [stage, holds] of Object.entries(stages)) {
+        if (pod?.metadata.name.startsWith(name) && !reached.has(stage) && holds(pod))
+          reached.set(stage, performance.now() - begun);
+      }
+    });
     const seen = await stream.create({ runtime: name, source: { inline: "true" } });
-    table.add("from zero: Run created to Pod created, ms", (await requested.promise) - begun, { budget: "250" });
+    stop();
+    for (const [stage, ms] of reached) {
+      table.add(`from zero: Run created to ${stage}, ms`, ms, { budget: stage === "Pod created" ? "250" : undefined });
+    }
     table.add("from zero: Run created to Running, ms", timesTo("Running", [seen])[0] ?? Number.NaN, {
       // A local cluster can run only Runtime Pods, so it has no baseline.
       ...(site.kubeconfig === undefined && { floor: await barePodMs(site, `bare-${n}`), budget: "floor + 1000" }),
