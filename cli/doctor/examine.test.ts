@@ -111,3 +111,14 @@ test.each([
   const found = await findings({ ...roles, "/deployments": { items: [...installed("1.0.0").items, ...servers] } });
   expect(found).toEqual(names.map((name) => expect.stringContaining(`warning sessions: ${name} can run commands`)));
 });
+
+test("a missing RuntimeClass is reported even if the Runtime has no Pods", async () => {
+  const runtime = {
+    metadata: { namespace: "n", name: "untrusted" },
+    spec: { template: { spec: { runtimeClassName: "gvisor" } } },
+  };
+  const cluster = { "/runtimes": { metadata: {}, items: [runtime] } };
+  const missing = "BROKEN RuntimeClasses: RuntimeClass gvisor of Runtime n/untrusted does not exist";
+  expect(await findings(cluster)).toContain(missing);
+  expect(await findings({ ...cluster, "/runtimeclasses/gvisor": {} })).not.toContain(missing);
+});

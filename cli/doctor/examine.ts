@@ -2,7 +2,7 @@ import { StatusError } from "#kube/transport.ts";
 import { type CheckContext, type Finding, read } from "./finding.ts";
 import { apiServices, certificates, clocks, components, versions } from "./platform.ts";
 import { sessionRoles } from "./session-roles.ts";
-import { kinds, pools, storage, webhook } from "./work.ts";
+import { kinds, pools, runtimeClasses, storage, webhook } from "./work.ts";
 
 /** Yields all findings, with causes before their effects. If the cluster rejects one check, the other checks still run. */
 export async function* examine(context: CheckContext): AsyncGenerator<Finding & { readonly check: string }> {
@@ -18,6 +18,7 @@ export async function* examine(context: CheckContext): AsyncGenerator<Finding & 
       APIServices: apiServices,
       clocks,
       sessions: sessionRoles,
+      RuntimeClasses: runtimeClasses,
     }),
     webhook,
     storage,

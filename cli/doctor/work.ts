@@ -1,12 +1,12 @@
 /** Checks that the cluster can execute Runs. They also apply to a local cluster. */
 import { kinds as known } from "#api/crd/kinds.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import { apiVersion } from "#api/labels.ts";
+import { apiVersion, labels } from "#api/labels.ts";
 import { runs, runtimes } from "#api/resources.ts";
-import { conditionOf, secrets } from "#kube/builtin.ts";
+import { conditionOf, type PodSpec, pods, secrets } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { StatusError } from "#kube/transport.ts";
+import { isForbidden, StatusError } from "#kube/transport.ts";
 import { broken, type Check, type CheckContext, type Finding, fine, orFine, read, warning } from "./finding.ts";
 
 export const kinds: Check = async (context) => {
@@ -52,15 +52,60 @@ export const pools: Check = async (context) => {
         "Install the kruntimes-runtimes Helm chart. On a local cluster, run krt local up --runtimes bash.",
       ),
     ];
-  const findings = all.flatMap(({ metadata: { namespace, name }, status }) => {
-    const [available, degraded] = ["Available", "Degraded"].map((type) => conditionOf(status?.conditions, type));
-    const advice = `krt explain -n ${namespace} runtime ${name}`;
-    if (degraded?.status === "True") return [broken(`${namespace}/${name}: ${degraded.message}`, advice)];
-    return available?.status === "True"
-      ? []
-      : [warning(`${namespace}/${name}: ${available?.message ?? "the controller has not reconciled it yet"}`, advice)];
-  });
+  const findings: Finding[] = [];
+  for (const runtime of all) findings.push(...(await poolFindings(context, runtime)));
   return orFine(findings, `${all.length} available`);
+};
+
+async function poolFindings(context: CheckContext, { metadata: { namespace, name }, status }: Runtime) {
+  const [available, degraded] = ["Available", "Degraded"].map((type) => conditionOf(status?.conditions, type));
+  const advice = `krt explain -n ${namespace} runtime ${name}`;
+  if (degraded?.status === "True") {
+    const cause = degraded.reason === "PodsFailing" ? await sandboxError(context, namespace, name) : undefined;
+    return [broken(`${namespace}/${name}: ${degraded.message}`, cause ?? advice)];
+  }
+  return available?.status === "True"
+    ? []
+    : [warning(`${namespace}/${name}: ${available?.message ?? "the controller has not reconciled it yet"}`, advice)];
+}
+
+/** The kubelet reports a missing RuntimeClass handler or volume only in Events, which the controller cannot read. */
+async function sandboxError({ client }: CheckContext, namespace: string | undefined, runtime: string) {
+  const selection = { namespace, labelSelector: `${labels.runtime}=${runtime}` };
+  try {
+    const stuck = (await listAll(client.of(pods), selection)).items.find(
+      ({ status }) => conditionOf(status?.conditions, "PodReadyToStartContainers")?.status === "False",
+    );
+    if (stuck === undefined) return undefined;
+    const { items } = await client.transport.request<{ items: { message?: string }[] }>({
+      method: "GET",
+      path: `/api/v1/namespaces/${namespace}/events`,
+      query: { fieldSelector: `involvedObject.uid=${stuck.metadata.uid},type=Warning` },
+    });
+    const message = items.at(-1)?.message;
+    return message && `Fix the error that the kubelet reports: ${message}`;
+  } catch (error) {
+    if (isForbidden(error)) return undefined;
+    throw error;
+  }
+}
+
+/** Finds a missing RuntimeClass even if the Runtime has not needed a Pod yet. */
+export const runtimeClasses: Check = async (context) => {
+  const findings: Finding[] = [];
+  for (const { metadata, spec } of await allRuntimes(context)) {
+    const { runtimeClassName } = spec.template.spec as PodSpec;
+    if (!runtimeClassName) continue;
+    const path = `/apis/node.k8s.io/v1/runtimeclasses/${encodeURIComponent(String(runtimeClassName))}`;
+    if ((await orNothing(read(context, path))) !== undefined) continue;
+    findings.push(
+      broken(
+        `RuntimeClass ${runtimeClassName} of Runtime ${metadata.namespace}/${metadata.name} does not exist`,
+        "Create the RuntimeClass, or correct runtimeClassName in the Runtime's Pod template.",
+      ),
+    );
+  }
+  return findings;
 };
 
 export const storage: Check = async (context) => {
