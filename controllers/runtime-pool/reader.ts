@@ -19,9 +19,14 @@ export function observeReader({ metadata, spec }: Runtime, set: ReplicaSet | und
   return { changes: set === undefined ? [] : [{ kind: "remove", set }], nextDeadlineMs: undefined };
 }
 
-/** @param pool the pool's template, from which the reader inherits its placement and user */
+/**
+ * The reader has no RuntimeClass, because it runs no user code and port forwarding cannot reach a Pod in a sandbox such as gVisor.
+ * Kubernetes accepts `overhead` only with a RuntimeClass.
+ *
+ * @param pool the pool's template, from which the reader inherits its placement and user
+ */
 export function readerTemplate(pool: PodTemplateSpec): PodTemplateSpec {
-  const { initContainers = [], volumes = [], ...spec } = pool.spec;
+  const { initContainers = [], volumes = [], runtimeClassName: _class, overhead: _overhead, ...spec } = pool.spec;
   const containers = initContainers
     .filter(({ name }) => name === podContainers.agent)
     .map(({ restartPolicy: _policy, readinessProbe: _ready, livenessProbe: _live, ...agent }) => ({

@@ -12,7 +12,13 @@ import { isForbidden } from "#kube/transport.ts";
 import { storeDescriptors } from "#stores/descriptors.ts";
 
 /** The Pods that can read an artifact, or the reason why none can. */
-export type Readers = { readonly pods: readonly string[] } | { readonly problem: string };
+export type Readers =
+  | {
+      readonly pods: readonly string[];
+      /** The Pods have a RuntimeClass. If it is a sandbox such as gVisor, port forwarding cannot reach them. */
+      readonly mayBeSandboxed?: true;
+    }
+  | { readonly problem: string };
 
 /**
  * How long a reader Pod is requested for, and how long it has to start, in milliseconds. A longer download requests it again
@@ -24,12 +30,14 @@ const readerStartMs = 120_000;
 /**
  * Returns the Pods whose agents can read an artifact's store: the Pods of the Runtime that stored it, and of every other
  * Runtime in the namespace with the same store. If there are none, it requests a reader Pod from a Runtime.
+ *
+ * Pods with a RuntimeClass are returned only if there are no others, and never with `skipSandboxed`.
  */
 export async function readersOf(
   { client, clock }: { readonly client: Client; readonly clock: Clock },
   namespace: string,
   ref: ArtifactRef,
-  signal?: AbortSignal,
+  { signal, skipSandboxed = false }: { readonly signal?: AbortSignal | undefined; readonly skipSandboxed?: boolean },
 ): Promise<Readers> {
   const all = await listAll(client.of(runtimes), { namespace, signal });
   const candidates = all.items.filter((runtime) => hasStoreOf(runtime, ref)).map(({ metadata }) => metadata.name);
@@ -41,9 +49,11 @@ export async function readersOf(
   }
   const selection = { namespace, labelSelector: `${labels.runtime} in (${candidates.join(",")}),!${labels.isolation}` };
   const living = agentsAmong((await listAll(client.of(pods), { ...selection, signal })).items);
-  if (living.length > 0) return { pods: living.map(({ metadata }) => metadata.name) };
+  const namesOf = (some: readonly Pod[]) => some.map(({ metadata }) => metadata.name);
+  if (living.some(isOrdinary)) return { pods: namesOf(living.filter(isOrdinary)) };
+  if (living.length > 0 && !skipSandboxed) return { pods: namesOf(living), mayBeSandboxed: true };
 
-  const none = `no Pod of Runtime ${candidates.join(" or ")} is ready`;
+  const none = `no Pod of Runtime ${candidates.join(" or ")} ${living.length > 0 ? "supports port forwarding" : "is ready"}`;
   const late = new AbortController();
   const cancel = clock.after(readerStartMs, () => late.abort());
   try {
@@ -52,7 +62,7 @@ export async function readersOf(
     const until = signal === undefined ? late.signal : AbortSignal.any([signal, late.signal]);
     for await (const event of await client.of(pods).watch({ ...selection, signal: until })) {
       if (event.type !== "ADDED" && event.type !== "MODIFIED") continue;
-      if (agentsAmong([event.object]).length > 0) return { pods: [event.object.metadata.name] };
+      if (agentsAmong([event.object]).some(isOrdinary)) return { pods: [event.object.metadata.name] };
     }
   } catch (error) {
     if (isForbidden(error))
@@ -68,6 +78,8 @@ export async function readersOf(
     problem: `${none}, and the temporary Pod for the download did not start; see kubectl describe pods -n ${namespace} -l ${labels.runtime}=${name}`,
   };
 }
+
+const isOrdinary = ({ spec }: Pod) => !spec.runtimeClassName;
 
 /** Returns the Pods with a running agent, regardless of their other containers. Ready Pods come first. */
 export function agentsAmong(all: readonly Pod[]): Pod[] {

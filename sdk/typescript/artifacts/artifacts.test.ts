@@ -41,6 +41,7 @@ let listener: HttpListener;
 let artifacts: Artifacts;
 let entry: ArtifactEntry;
 let agents: Server[];
+let addPod: (name: string, spec?: object) => Promise<void>;
 /** How the agent of a Pod answers the nth request. */
 let respond: (socket: Socket, start: number, n: number, pod: string) => void;
 let asked: { pod: string; path: string; headers: string }[];
@@ -92,14 +93,14 @@ beforeEach(async () => {
   const [first] = artifacts.ofRun(stored);
   if (first === undefined) throw new Error("the Run has no artifact");
   entry = first;
-  await addPod(inside, "runtime-1");
-
-  async function addPod(to: Client, name: string): Promise<void> {
-    const made = await to.of(pods).create(readyPod(name));
-    await to.of(pods).update({ ...made, status: readyPod(name).status ?? {} }, "status");
+  addPod = async (name, spec = {}) => {
+    const pod = readyPod(name);
+    const made = await inside.of(pods).create({ ...pod, spec: { ...pod.spec, ...spec } });
+    await inside.of(pods).update({ ...made, status: readyPod(name).status ?? {} }, "status");
     await mkdir(layout.podDirectory(made.metadata.uid), { recursive: true });
     await agent(layout.artifactSocket(made.metadata.uid), name);
-  }
+  };
+  await addPod("runtime-1");
 });
 afterEach(async () => {
   await transport.close();
@@ -296,4 +297,22 @@ test("artifacts of jobs are listed with their jobs and names", () => {
     { job: "build", name: "dist.tgz", ref: entry.ref, holder },
     { job: "build", name: "docs", ref: entry.ref, holder },
   ]);
+});
+
+test("a Pod with a RuntimeClass is used only if there is no other Pod", async () => {
+  await addPod("a-sandbox", { runtimeClassName: "gvisor" });
+  await artifacts.download(entry, target());
+  await client.of(pods).delete({ name: "runtime-1", namespace });
+  await artifacts.download(entry, target(), { overwrite: true });
+  expect(asked.map(({ pod }) => pod)).toEqual(["runtime-1", "a-sandbox"]);
+});
+
+test("a temporary Pod is requested if port forwarding does not reach a Pod with a RuntimeClass", async () => {
+  await addPod("a-sandbox", { runtimeClassName: "gvisor" });
+  await client.of(pods).delete({ name: "runtime-1", namespace });
+  respond = (socket) => socket.destroy();
+  await expect(artifacts.download(entry, target())).rejects.toThrow(
+    "no Pod of Runtime bash supports port forwarding, and starting a temporary Pod",
+  );
+  expect(asked).toHaveLength(1);
 });

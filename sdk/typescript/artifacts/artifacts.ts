@@ -134,17 +134,22 @@ async function open(
   if (path === undefined)
     throw new ArtifactNotReadableError(`the reference to artifact ${ref.name} has no valid location`);
   const { readersOf } = await import("./artifact-pods.ts"); // imported lazily, because krt does not need the stores at startup
-  const readers = await readersOf({ client, clock }, holder.namespace, ref, signal);
-  if ("problem" in readers) throw new ArtifactNotReadableError(readers.problem);
-  const pod = readers.pods[tries % readers.pods.length] ?? "";
-  const connection = await forwardPort(
-    client.transport,
-    { namespace: holder.namespace, name: pod },
-    podPorts.artifacts,
-    signal,
-  );
   const headers = { "if-match": `"${ref.digest}"`, ...(start > 0 && { range: `bytes=${start}-` }) };
-  const answer = await getOver(connection, path, headers, signal);
+  const { namespace } = holder;
+  const request = async (skipSandboxed: boolean): Promise<{ readonly pod: string; readonly answer: HttpAnswer }> => {
+    const readers = await readersOf({ client, clock }, namespace, ref, { signal, skipSandboxed });
+    if ("problem" in readers) throw new ArtifactNotReadableError(readers.problem);
+    const pod = readers.pods[tries % readers.pods.length] ?? "";
+    try {
+      const connection = await forwardPort(client.transport, { namespace, name: pod }, podPorts.artifacts, signal);
+      return { pod, answer: await getOver(connection, path, headers, signal) };
+    } catch (error) {
+      // Only an attempt shows whether a RuntimeClass supports port forwarding.
+      if (readers.mayBeSandboxed && error instanceof TransportError && !signal?.aborted) return request(true);
+      throw error;
+    }
+  };
+  const { pod, answer } = await request(false);
   if (answer.code !== (start > 0 ? 206 : 200)) {
     throw await refusal(`artifact ${ref.name} from Pod ${pod}`, answer, clock.now());
   }
