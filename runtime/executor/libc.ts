@@ -52,6 +52,7 @@ const FD_CLOEXEC = 1;
 const F_GETFL = 3;
 const F_SETFL = 4;
 const WNOHANG = 1;
+const RLIMIT_RSS = 5;
 const RLIMIT_LOCKS = 10;
 const CLOCK_MONOTONIC = 1;
 const SIGKILL = 9;
@@ -92,7 +93,11 @@ async function load(): Promise<Libc> {
 
   // struct rlimit: the soft limit, then the hard limit.
   const ownLimit = new BigUint64Array(2);
-  library.func("int getrlimit(int, void *)")(RLIMIT_LOCKS, ownLimit);
+  const getLimit = library.func("int getrlimit(int, void *)");
+  // gVisor does not let a process set RLIMIT_LOCKS.
+  const canSetLocks = getLimit(RLIMIT_LOCKS, ownLimit) === 0 && setLimit(RLIMIT_LOCKS, ownLimit) === 0;
+  const tagLimit = canSetLocks ? RLIMIT_LOCKS : RLIMIT_RSS;
+  getLimit(tagLimit, ownLimit);
 
   const actions = Buffer.alloc(opaqueBytes);
   const attributes = Buffer.alloc(opaqueBytes);
@@ -147,11 +152,11 @@ async function load(): Promise<Libc> {
     closeOnExec: (fd) => fcntl(fd, F_SETFD, FD_CLOEXEC),
     withTag(tag, start) {
       // This fails under a lower hard limit. The process then has only the marks in its environment.
-      setLimit(RLIMIT_LOCKS, ownLimit.with(0, tag));
+      setLimit(tagLimit, ownLimit.with(0, tag));
       try {
         return start();
       } finally {
-        setLimit(RLIMIT_LOCKS, ownLimit);
+        setLimit(tagLimit, ownLimit);
       }
     },
     createKillTimer() {

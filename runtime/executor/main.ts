@@ -25,6 +25,8 @@ import { retainedBytes } from "#runtime/proto/limits.ts";
 export type ExecutorOptions = {
   /** The socket path, at most 107 bytes. Its directory must exist, and is also used for pipes. */
   readonly socketPath: string;
+  /** Whether to serve on an abstract socket too. Default: only where the agent needs it, which is under gVisor. */
+  readonly abstractSocket?: boolean;
   /** Environment of the container. Default: this process's own. */
   readonly containerEnv?: Readonly<Record<string, string | undefined>>;
   /** Retained output for each execution before its program is paused, in bytes. Default: the contract's 256 KiB. */
@@ -114,12 +116,15 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
       ...ofMemory,
     };
   };
-  const server = await serve({ socketPath, executions, health, log, clock }).catch(async (error) => {
+  const { abstractSocket } = options;
+  const server = await serve({ socketPath, abstractSocket, executions, health, log, clock }).catch(async (error) => {
     watchdog?.stop();
     await pipes.close();
     throw error;
   });
   log.info("serving", { socketPath, bootId, ...(withoutLibc !== undefined && { withoutLibc }) });
+  const { healthy, message } = health();
+  if (!healthy) log.warn("the Pod cannot become ready", { problem: message });
   return {
     bootId,
     stop(graceMs) {

@@ -9,7 +9,7 @@ export interface ProcessEntry {
   readonly session: number;
   /** Absent when it has none, has overwritten its environment, or belongs to another user. */
   readonly marks: Marks | undefined;
-  /** The soft RLIMIT_LOCKS (see `tags.ts`). Absent if it is unlimited, or if the process belongs to another user. */
+  /** The soft RLIMIT_LOCKS, or else RLIMIT_RSS (see `tags.ts`). Absent if both are unlimited, or if the process belongs to another user. */
   readonly tag?: bigint | undefined;
 }
 
@@ -82,7 +82,8 @@ function readProcess(pid: number): ProcessEntry | undefined {
 }
 
 function readTag(pid: number): bigint | undefined {
-  const [, limit] = /^Max file locks +(\d+)/m.exec(readProcFile(pid, "limits")?.toString("latin1") ?? "") ?? [];
+  const limits = readProcFile(pid, "limits")?.toString("latin1") ?? "";
+  const [, limit] = /^Max file locks +(\d+)/m.exec(limits) ?? /^Max resident set +(\d+)/m.exec(limits) ?? [];
   if (limit === undefined) return undefined;
   try {
     process.kill(pid, 0);

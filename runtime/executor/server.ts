@@ -1,12 +1,20 @@
 /** Adapter: the sockets of one executor. */
 import { chmodSync, lstatSync, unlinkSync } from "node:fs";
+import { dirname } from "node:path";
 import { runtimeService, type ServiceOptions } from "#runtime/executor/service.ts";
+import { hidesSockets, keyedSocket } from "#runtime/link/abstract-socket.ts";
 import { directPath, type Listening } from "#runtime/link/channel.ts";
 import { serveDirectly } from "#runtime/link/direct-server.ts";
 import { serveGrpc } from "#runtime/link/grpc-server.ts";
 
 /** The path of a Unix socket must fit in `sockaddr_un`, including its terminating zero byte. */
 const longestSocketPath = 107;
+
+export interface ServerOptions extends ServiceOptions {
+  readonly socketPath: string;
+  /** Whether to serve on an abstract socket too. Default: only if other containers cannot see the socket files. */
+  readonly abstractSocket?: boolean | undefined;
+}
 
 export interface ExecutorServer {
   /** Waits up to `ms` for calls in progress, then aborts them and removes the sockets. */
@@ -19,7 +27,7 @@ export interface ExecutorServer {
  *
  * @throws if the path is too long, is used by something that is not a socket, or cannot be bound.
  */
-export async function serve(options: ServiceOptions & { readonly socketPath: string }): Promise<ExecutorServer> {
+export async function serve(options: ServerOptions): Promise<ExecutorServer> {
   const { socketPath, clock, log } = options;
   const service = runtimeService(options);
   async function open(path: string, listen: typeof serveGrpc): Promise<Listening> {
@@ -33,6 +41,11 @@ export async function serve(options: ServiceOptions & { readonly socketPath: str
     all.push(await open(directPath(socketPath), serveDirectly));
   } catch (error) {
     log.warn("the direct socket is unavailable; the agent will use gRPC, which is slower", { error });
+  }
+  if (options.abstractSocket ?? hidesSockets(dirname(socketPath))) {
+    const { address, admit, publish } = keyedSocket(socketPath, clock);
+    all.push(await serveDirectly(address, service, admit));
+    publish();
   }
   return {
     async close(ms) {

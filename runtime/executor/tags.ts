@@ -4,6 +4,7 @@
  * Daemons such as nginx and Redis leave their session, outlive their parent, and overwrite their environment with a process
  * title. They keep their resource limits, however. Linux does not enforce RLIMIT_LOCKS, so each execution starts with a unique
  * value of that limit, its tag. The upper half of a tag identifies the executor, and the lower half is a serial number.
+ * Under gVisor, the tag is in RLIMIT_RSS, which is not enforced either.
  */
 import { hash } from "node:crypto";
 import type { Marks } from "#runtime/executor/environment.ts";

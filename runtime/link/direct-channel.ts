@@ -10,6 +10,7 @@
 import { createConnection, type Socket } from "node:net";
 import { status } from "@grpc/grpc-js";
 import type { Clock } from "#kube/ports.ts";
+import { connectWithKey } from "#runtime/link/abstract-socket.ts";
 import { type Channel, callError, directPath, type Failure } from "#runtime/link/channel.ts";
 import { carryFrames, type Send } from "#runtime/link/frame-socket.ts";
 import { codec } from "#runtime/proto/grpc.ts";
@@ -34,16 +35,17 @@ export function directChannel(socketPath: string, otherwise: Channel, clock: Clo
 
   function connection(): Promise<Connection | undefined> {
     if (isClosed) return Promise.resolve(undefined);
-    connecting ??= new Promise((resolve) => {
-      const socket = createConnection(directPath(socketPath));
-      const made = new Connection(socket);
-      socket.once("connect", () => resolve(made));
-      socket.once("close", () => {
-        connecting = undefined;
-        resolve(undefined);
-      });
-    });
+    connecting ??= connect();
     return connecting;
+  }
+
+  async function connect(): Promise<Connection | undefined> {
+    const socket = (await connectTo(directPath(socketPath))) ?? (await connectWithKey(socketPath, clock));
+    const forget = () => {
+      connecting = undefined;
+    };
+    if (socket === undefined || socket.destroyed) return void forget();
+    return new Connection(socket.once("close", forget));
   }
 
   return {
@@ -105,6 +107,13 @@ export function directChannel(socketPath: string, otherwise: Channel, clock: Clo
       otherwise.close();
     },
   };
+}
+
+/** Returns undefined if nothing listens on the path. */
+function connectTo(path: string): Promise<Socket | undefined> {
+  return new Promise((resolve) => {
+    const socket: Socket = createConnection(path, () => resolve(socket)).on("error", () => resolve(undefined));
+  });
 }
 
 const copyOf = (body: Buffer) => Buffer.from(new Uint8Array(body).buffer);

@@ -11,11 +11,19 @@ import { messageBytes } from "#runtime/proto/limits.ts";
 const { Watch, ...unary } = services.Runtime;
 const methods = new Map(Object.entries(unary).map(([name, method]) => [method.path as unknown, { name, ...method }]));
 
-/** @throws when the path cannot be bound */
-export async function serveDirectly(path: string, service: Service): Promise<Listening> {
+/**
+ * @param admit decides whether to serve a connection. By default, the permissions of the socket file decide.
+ * @throws when the path cannot be bound
+ */
+export async function serveDirectly(
+  path: string,
+  service: Service,
+  admit = (_socket: Socket, serve: () => void) => serve(),
+): Promise<Listening> {
   const connections = new Map<Socket, () => void>();
   const server = createServer((socket) => {
-    connections.set(socket, attend(socket, service));
+    connections.set(socket, () => socket.destroy());
+    admit(socket, () => connections.set(socket, attend(socket, service)));
     socket.on("close", () => connections.delete(socket));
   });
   await once(server.listen(path), "listening");

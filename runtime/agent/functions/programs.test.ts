@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { systemClock } from "#kube/system-clock.ts";
 import { CallFailedError } from "./call.ts";
 import { ShellLink } from "./shell-link.ts";
@@ -97,6 +97,21 @@ async function failure(work: Promise<unknown>): Promise<Pick<CallFailedError, "r
 }
 
 const json = { contentType: "application/json" };
+
+test.each([
+  ["python3", "worker.py", "abstract.py", "def handle(event):\n    return 42", ["abstract.handle"]],
+  [process.execPath, "worker.mjs", "abstract.mjs", "export const handle = () => 42", ["abstract.mjs", "handle"]],
+])("$1 connects through an abstract socket, as it must under gVisor", async (command, name, file, source, args) => {
+  const abstract = await listenForWorkers(join(directory, "unused"), maxAnswerBytes, systemClock, true);
+  onTestFinished(() => abstract.close());
+  await writeFile(join(directory, file), source);
+  const { connected } = abstract.expect(name, "secret");
+  const KRUNTIME_WORKER = JSON.stringify({ name, secret: "secret", maxAnswerBytes });
+  start(command, [program(name), abstract.path, ...args], { KRUNTIME_WORKER });
+  const worker = await connected;
+  await worker.ready();
+  expect(await call(worker)).toMatchObject({ text: "42" });
+});
 
 describe.each([
   {

@@ -2,7 +2,9 @@
 import { timingSafeEqual } from "node:crypto";
 import { chmod, rm } from "node:fs/promises";
 import { createServer, type Socket } from "node:net";
+import { dirname } from "node:path";
 import { type Clock, sleep } from "#kube/ports.ts";
+import { abstractName, hidesSockets } from "#runtime/link/abstract-socket.ts";
 import { WorkerLink } from "./worker-link.ts";
 
 /** A worker that is expected to connect. */
@@ -13,7 +15,7 @@ export interface ExpectedWorker {
 }
 
 export interface WorkerPort {
-  /** Path of the socket. */
+  /** The path of the socket, or `@` and the name of an abstract socket. */
   readonly path: string;
   /** @param secret the secret that the worker must present, because all programs in a Pod can reach the socket */
   expect(name: string, secret: string): ExpectedWorker;
@@ -25,8 +27,18 @@ const helloMs = 5000;
 /** The maximum number of connections that have not identified themselves yet. */
 const maxStrangers = 64;
 
-/** Listens on a unix socket that only its owner may use. */
-export async function listenForWorkers(path: string, maxAnswerBytes: number, clock: Clock): Promise<WorkerPort> {
+/**
+ * Listens on a Unix socket that only its owner may use.
+ *
+ * @param isAbstract whether to use an abstract socket instead, which only the secrets of the workers protect. Its name is random,
+ * so that no program can take the name while the agent restarts.
+ */
+export async function listenForWorkers(
+  path: string,
+  maxAnswerBytes: number,
+  clock: Clock,
+  isAbstract = hidesSockets(dirname(path)),
+): Promise<WorkerPort> {
   const expected = new Map<string, { readonly secret: string; readonly resolve: (link: WorkerLink) => void }>();
   const open = new Set<Socket>();
   let strangers = 0;
@@ -61,14 +73,15 @@ export async function listenForWorkers(path: string, maxAnswerBytes: number, clo
     known.resolve(link);
   }
 
-  await rm(path, { force: true });
+  const name = isAbstract ? abstractName() : undefined;
+  if (name === undefined) await rm(path, { force: true });
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
-    server.listen(path, resolve);
+    server.listen(name === undefined ? path : `\0${name}`, resolve);
   });
-  await chmod(path, 0o600);
+  if (name === undefined) await chmod(path, 0o600);
   return {
-    path,
+    path: name === undefined ? path : `@${name}`,
     expect(name, secret) {
       const { promise, resolve } = Promise.withResolvers<WorkerLink>();
       expected.set(name, { secret, resolve });

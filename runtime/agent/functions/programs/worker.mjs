@@ -32,7 +32,7 @@ const worker = JSON.parse(process.env.KRUNTIME_WORKER ?? "{}");
 delete process.env.KRUNTIME_WORKER;
 process.argv.length = 2;
 
-const socket = connect(path);
+const socket = connect(path.replace(/^@/, "\0")); // "@" marks an abstract socket
 await once(socket, "connect");
 socket.on("close", () => process.exit(0)); // the agent has left
 socket.on("error", () => {});

@@ -31,7 +31,7 @@ class Connection:
 
     def __init__(self, path):
         self.socket = socket.socket(socket.AF_UNIX)
-        self.socket.connect(path)
+        self.socket.connect("\0" + path[1:] if path.startswith("@") else path)  # "@" marks an abstract socket
         self.reader = self.socket.makefile("rb", 65536)
 
     def send(self, head, body=b""):

@@ -1,0 +1,92 @@
+/** Removing an executor's socket files gives the agent the view that it has under gVisor. */
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, renameSync, rmSync, statSync, symlinkSync } from "node:fs";
+import { createConnection, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { buffer } from "node:stream/consumers";
+import { status } from "@grpc/grpc-js";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { silentLogger } from "#kube/silent-logger.ts";
+import { systemClock } from "#kube/system-clock.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { startExecutor } from "#runtime/executor/main.ts";
+import { services } from "#runtime/proto/gen/schema.gen.ts";
+import { connectWithKey, keyedSocket, keyPath } from "./abstract-socket.ts";
+import { directPath } from "./channel.ts";
+import { directChannel } from "./direct-channel.ts";
+import { grpcChannel } from "./grpc-channel.ts";
+
+let directory = "";
+let socketPath = "";
+beforeEach(() => {
+  directory = mkdtempSync(`${tmpdir()}/abstract-`);
+  socketPath = `${directory}/s`;
+});
+afterEach(() => rmSync(directory, { recursive: true }));
+
+async function executor(options: { readonly abstractSocket?: true } = { abstractSocket: true }) {
+  const running = await startExecutor({ socketPath, interpreter: "bash", log: silentLogger, ...options });
+  onTestFinished(() => running.stop(0));
+  for (const path of [socketPath, directPath(socketPath)]) rmSync(path);
+  return running;
+}
+
+function health() {
+  const channel = directChannel(socketPath, grpcChannel(socketPath), systemClock);
+  onTestFinished(() => channel.close());
+  return () => channel.call(services.Runtime.Health, {}, 60_000);
+}
+
+async function listen(address: string, accept: Parameters<typeof createServer>[1]) {
+  const server = createServer({}, accept);
+  await once(server.listen(address), "listening");
+  onTestFinished(() => void server.close());
+  return server;
+}
+
+test("the agent reaches an executor whose socket files it cannot see, and then the next executor", async () => {
+  const ask = health();
+  await expect(ask()).rejects.toMatchObject({ code: status.UNAVAILABLE });
+  const first = await executor();
+  expect(await ask()).toMatchObject({ bootId: first.bootId });
+  expect(statSync(keyPath(socketPath)).mode & 0o777).toBe(0o640);
+  await first.stop(0);
+  const { bootId } = await executor();
+  await expect.poll(ask, { timeout: 30_000 }).toMatchObject({ bootId });
+});
+
+test("an executor on an ordinary volume has no abstract socket", async () => {
+  await executor({});
+  expect(existsSync(keyPath(socketPath))).toBe(false);
+});
+
+test("a client without the key receives nothing, and a silent client is disconnected", async () => {
+  const clock = new VirtualClock();
+  const { address, admit } = keyedSocket(socketPath, clock);
+  let served = 0;
+  const server = await listen(address, (socket) => admit(socket, () => served++));
+  expect(await buffer(createConnection(address).end(Buffer.alloc(32)))).toHaveLength(0);
+  const silent = buffer(createConnection(address));
+  await once(server, "connection");
+  await clock.advance(5000);
+  expect(await silent).toHaveLength(0);
+  expect(served).toBe(0);
+});
+
+test("the agent rejects a server that has the executor's address but not its key", async () => {
+  const { address, publish } = keyedSocket(socketPath, systemClock);
+  publish();
+  await listen(address, (socket) => socket.pipe(socket));
+  expect(await connectWithKey(socketPath, systemClock)).toBeUndefined();
+});
+
+test("the agent does not read the key through a link or from a pipe", async () => {
+  await executor();
+  renameSync(keyPath(socketPath), `${directory}/moved`);
+  symlinkSync(`${directory}/moved`, keyPath(socketPath));
+  expect(await connectWithKey(socketPath, systemClock)).toBeUndefined();
+  rmSync(keyPath(socketPath));
+  execFileSync("mkfifo", [keyPath(socketPath)]);
+  expect(await connectWithKey(socketPath, systemClock)).toBeUndefined();
+});
