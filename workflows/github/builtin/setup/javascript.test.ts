@@ -114,6 +114,15 @@ test("pnpm is installed in the version of package.json, and runs before Node.js 
   expect(job.run("echo $(< sub/calls)")).toBe('["install","--frozen-lockfile","--filter","a b"]');
 });
 
+test("the install scripts of packages find Node.js if the machine has none", async () => {
+  const registry = await TestRegistry.start();
+  const script = `require("child_process").execSync("node -p 6*7 > answer")`;
+  registry.publish("pnpm", "9.1.0", { "pnpm.cjs": script }, { bin: { pnpm: "pnpm.cjs" } });
+  const job = registry.job();
+  await job.uses(setupPnpm, { version: "9", run_install: "true" });
+  expect(job.run("echo $(< answer); command -v node || echo no node")).toBe("42\nno node");
+});
+
 test("a native pnpm is assembled from its two packages", async () => {
   const registry = await TestRegistry.start();
   const native = `@pnpm/exe.linux-${process.arch}`;

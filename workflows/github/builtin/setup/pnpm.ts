@@ -111,11 +111,17 @@ async function unpack(
   await checkExecutable(context, join(directory, "pnpm"));
 }
 
-/** Workflows usually set up pnpm before Node.js, and an image might have no Node.js until then. pnpm then runs on the runner's Node.js. */
+/**
+ * Workflows usually set up pnpm before Node.js, and an image might have no Node.js until then. pnpm and the install scripts of packages
+ * then run on the runner's Node.js, which comes last on their path.
+ */
 function writeLaunchers(context: BuiltInContext, { path }: Installation, bin: string): void {
   const quote = (text: string) => `'${text.replaceAll("'", "'\\''")}'`;
-  const ownNode = quote(context.env().RUNNER_NODE ?? "node");
-  const node = booleanInput(context, "standalone") ? ownNode : `"$(command -v node || echo ${ownNode})"`;
+  const ownNode = quote(context.env().RUNNER_NODE ?? process.execPath);
+  const node = booleanInput(context, "standalone") ? ownNode : "node";
+  const fallback = join(context.directories.job, "fallback-node");
+  mkdirSync(fallback, { recursive: true });
+  writeFileSync(join(fallback, "node"), `#!/bin/sh\nexec ${ownNode} "$@"\n`, { mode: 0o755 });
   const programs = basename(path) === "package.json" ? programsOf(path) : { pnpm: path };
   mkdirSync(bin, { recursive: true });
   for (const [name, program] of Object.entries(programs)) {
@@ -123,6 +129,8 @@ function writeLaunchers(context: BuiltInContext, { path }: Installation, bin: st
     if (launcher === program) continue; // An earlier step has set up the same version.
     rmSync(launcher, { force: true });
     const command = /\.[cm]?js$/.test(program) ? `${node} ${quote(program)}` : quote(program);
-    writeFileSync(launcher, `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o755 });
+    writeFileSync(launcher, `#!/bin/sh\nexport PATH="$PATH":${quote(fallback)}\nexec ${command} "$@"\n`, {
+      mode: 0o755,
+    });
   }
 }
