@@ -7,9 +7,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "launcher.h" // generated: NODE_ARGUMENTS, KEPT_VARIABLES, KEPT_PREFIX
+#include "launcher.h" // generated: NODE_ARGUMENTS, STEP_NODE_ARGUMENTS, KEPT_VARIABLES, KEPT_PREFIX
 
 static const char *const node_arguments[] = {NODE_ARGUMENTS};
+static const char *const step_node_arguments[] = {STEP_NODE_ARGUMENTS};
 static const char *const kept_variables[] = {KEPT_VARIABLES};
 #define COUNT(array) (sizeof(array) / sizeof(*(array)))
 
@@ -47,16 +48,19 @@ int main(int count, char **arguments) {
   self[length] = '\0';
   const char *here = dirname(self);
 
-  char **command = calloc(5 + COUNT(node_arguments) + (size_t)count, sizeof(char *));
+  // The step runner of GitHub workflows has a separate build, which starts faster.
+  int is_step = count > 1 && strcmp(arguments[1], "github-step") == 0;
+  const char *const *options = is_step ? step_node_arguments : node_arguments;
+  size_t option_count = is_step ? COUNT(step_node_arguments) : COUNT(node_arguments);
+
+  char **command = calloc(5 + option_count + (size_t)count, sizeof(char *));
   if (command == NULL) fail("kruntimes: memory");
   size_t next = 0;
   command[next++] = joined(here, "/lib/ld.so");
   command[next++] = "--library-path";
   command[next++] = joined(here, "/lib");
   command[next++] = joined(here, "/node");
-  for (size_t i = 0; i < COUNT(node_arguments); i++) command[next++] = (char *)node_arguments[i];
-  // The step runner of GitHub workflows has a separate build, which starts faster.
-  int is_step = count > 1 && strcmp(arguments[1], "github-step") == 0;
+  for (size_t i = 0; i < option_count; i++) command[next++] = (char *)options[i];
   command[next++] = joined(here, is_step ? "/app/github-step/main.cjs" : "/app/kruntimes.mjs");
   for (int i = 1; i < count; i++) command[next++] = arguments[i];
 

@@ -1,12 +1,13 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+import { launch, stepNodeArguments } from "#workflows/github/runner/launch.ts";
 import { buildApp } from "./build/app.ts";
 import { launcherHeader } from "./bundle.ts";
 
@@ -85,6 +86,44 @@ test("krt loads lazily, starting with no server code and only the command-line p
   const connected = loadedWith("/cli/system/connect.ts");
   expect(connected).toContain("undici");
   expect(servers.filter((name) => connected.has(name))).toEqual([]);
+});
+
+test("the Node.js of a step accepts the bytecode of the step runner", async () => {
+  const runner = join(directory, "app/github-step");
+  const files = (await readdir(runner)).flatMap((name) => /^(.*\.cjs)\..*\.bin$/.exec(name)?.[1] ?? []);
+  const program = `const { compile } = await import("#workflows/github/runner/system/code-cache.ts");
+    console.log(process.argv.slice(1).map((file) => compile(file).cachedDataRejected).join());`;
+  const args = [...stepNodeArguments, "-e", program, ...files.map((name) => join(runner, name))];
+  expect((await promisify(execFile)(process.execPath, args, { env: {} })).stdout).toBe("false,false\n");
+});
+
+test.each([
+  ["its bytecode", async () => {}],
+  ["bytecode that V8 rejects", (file: string) => writeFile(file, "bytecode of another Node.js")],
+  ["no bytecode", (file: string) => rm(file)],
+])("the bundled step runner runs a composite action with %s", async (_, change) => {
+  const home = await mkdtemp(join(directory, "step-"));
+  await cp(join(directory, "app/github-step"), join(home, "runner"), { recursive: true });
+  for (const name of await readdir(join(home, "runner")))
+    if (name.endsWith(".bin")) await change(join(home, "runner", name));
+  await mkdir(join(home, "action"));
+  await writeFile(join(home, "action/action.yml"), "runs: {using: composite, steps: [{shell: sh, run: expr 6 + 7}]}");
+  const { source } = launch({
+    version: 1,
+    task: { phase: "main", key: "step", step: { uses: "./action" } },
+    contexts: { github: {}, inputs: {}, vars: {}, needs: {}, matrix: null, strategy: {} },
+    literal: { matrix: [], inputs: [] },
+    env: [],
+    defaults: {},
+    jobStatus: "success",
+    steps: {},
+    secrets: {},
+    labels: [],
+  });
+  await writeFile(join(home, "script"), source.inline);
+  const program = { KRUNTIMES_NODE: process.execPath, KRUNTIMES_PROGRAM: join(home, "runner/main.cjs") };
+  const env = { PATH: process.env.PATH, HOME: home, ...program };
+  expect((await promisify(execFile)("sh", ["script"], { cwd: home, env })).stdout).toMatch(/^13$/m);
 });
 
 test("the launcher's lists are generated as C", () => {

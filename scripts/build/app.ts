@@ -9,6 +9,7 @@ import { embeddedModels } from "./models.ts";
 import { compiledPackages } from "./packages.ts";
 import { embeddedPage } from "./page.ts";
 import { appSbom } from "./sbom.ts";
+import { buildStepRunner } from "./step-runner.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
@@ -59,25 +60,6 @@ export async function buildApp(directory: string): Promise<readonly OutputChunk[
   await writeFile(join(directory, "LICENSES.txt"), await licences(packages));
   await writeFile(join(directory, "sbom.cdx.json"), JSON.stringify(await appSbom(root, packages), null, 1));
   return chunks;
-}
-
-/** The step runner loads faster from one CommonJS file. It uses no package that the other programs do not also contain. */
-async function buildStepRunner(directory: string): Promise<void> {
-  const build = await rolldown({
-    cwd: root,
-    input: { main: "bin/programs/github-step.ts" },
-    platform: "node",
-    onLog(level, log) {
-      if (level === "warn") throw new Error(`building the step runner: ${log.message}`);
-    },
-  });
-  await build.write({
-    dir: directory,
-    format: "cjs",
-    entryFileNames: "[name].cjs",
-    chunkFileNames: "[name]-[hash].cjs",
-  });
-  await build.close();
 }
 
 if (import.meta.main) await buildApp(resolve(process.argv[2] ?? "dist/app"));

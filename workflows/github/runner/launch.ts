@@ -5,6 +5,13 @@ import type { StepRequest } from "../contract.ts";
 /** The limit on `source.inline`. */
 const maxBytes = 256 * 1024;
 
+/** With these arguments, a short step ends before the first garbage collection, and Node.js starts fewer threads. */
+export const stepNodeArguments: readonly string[] = [
+  "--min-semi-space-size=4",
+  "--max-semi-space-size=4",
+  "--v8-pool-size=1",
+];
+
 /**
  * The injector copies kruntimes into every Pod that uses the built-in executor. A local cluster has no such volume, so it sets two
  * variables instead. The shell never reads past `exec`.
@@ -12,7 +19,7 @@ const maxBytes = 256 * 1024;
 const header = `#!/bin/sh
 program=\${KRUNTIMES_PROGRAM:-${podPaths.executor}/kruntimes}
 [ -f "$program" ] || { echo "::error::GitHub workflows require a Runtime with the built-in executor (server.type: Injected)"; exit 127; }
-exec \${KRUNTIMES_NODE:+"$KRUNTIMES_NODE"} "$program" github-step "$0"
+exec \${KRUNTIMES_NODE:+"$KRUNTIMES_NODE" ${stepNodeArguments.join(" ")}} "$program" github-step "$0"
 `;
 
 /**

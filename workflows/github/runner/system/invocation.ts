@@ -83,7 +83,7 @@ export class Invocation implements CommandEffects {
       input: options.input,
       signal: this.#deadline.signal,
       ownGroup: this.#deadline.hasTimeout,
-      ...(!options.capture && { pipes: `${this.directory}/pipe` }),
+      ...(!options.capture && { pipes: { spare: `${job.directories.job}/pipes`, temporary: this.directory } }),
       onOutput: (name, chunk) =>
         options.capture ? captured[name].add(chunk) : job.write(name, streams[name].push(chunk)),
     });

@@ -1,11 +1,12 @@
 /** Starts the programs of a step. */
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { accessSync, closeSync, constants, openSync, rmSync, statSync } from "node:fs";
+import { type ChildProcess, spawn } from "node:child_process";
+import { accessSync, closeSync, constants, statSync } from "node:fs";
 import { Socket } from "node:net";
 import { constants as os } from "node:os";
 import { resolve } from "node:path";
 import type { Readable } from "node:stream";
 import { StepError } from "../step-error.ts";
+import { openPipes, type PipeDirectories } from "./pipes.ts";
 
 export interface ProcessOptions {
   readonly cwd: string;
@@ -15,8 +16,8 @@ export interface ProcessOptions {
   readonly signal: AbortSignal;
   /** Starts the program in a new process group, so that `signal` also terminates its children. */
   readonly ownGroup: boolean;
-  /** A path prefix for named pipes. Without it, the program writes to sockets, which it cannot open as `/dev/stderr`. */
-  readonly pipes?: string;
+  /** The directories for named pipes. Without them, the program writes to sockets, which it cannot open as `/dev/stderr`. */
+  readonly pipes?: PipeDirectories;
   onOutput(stream: "stdout" | "stderr", chunk: Buffer): void;
 }
 
@@ -30,7 +31,9 @@ export function findProgram(name: string, path: string | undefined, cwd = "/"): 
   const candidates = name.includes("/")
     ? [name]
     : (path ?? "").split(":").map((directory) => `${directory || "."}/${name}`);
-  return candidates.map((candidate) => resolve(cwd, candidate)).find(isExecutable);
+  // Each step searches the path several times, and `resolve` is slow in a process that has just started.
+  const found = candidates.find((file) => isExecutable(file.startsWith("/") ? file : resolve(cwd, file)));
+  return found === undefined ? undefined : resolve(cwd, found);
 }
 
 function isExecutable(path: string): boolean {
@@ -56,23 +59,24 @@ export async function runProcess(program: string, args: readonly string[], optio
     return 127;
   }
   const pipes = options.pipes === undefined ? undefined : openPipes(options.pipes);
-  const outputs = pipes?.map(({ writeEnd }) => writeEnd) ?? (["pipe", "pipe"] as const);
+  const outputs = pipes?.ends.map(({ writeEnd }) => writeEnd) ?? (["pipe", "pipe"] as const);
   const child = spawn(path, args, {
     cwd,
     env,
     detached: ownGroup,
     stdio: [input === undefined ? "ignore" : "pipe", ...outputs],
   });
-  for (const { writeEnd } of pipes ?? []) closeSync(writeEnd);
+  for (const { writeEnd } of pipes?.ends ?? []) closeSync(writeEnd);
   // A program can exit without reading its input.
   child.stdin?.on("error", () => {}).end(input);
   const streams = (["stdout", "stderr"] as const).map((name, index) => {
-    const pipe = pipes?.[index];
+    const pipe = pipes?.ends[index];
     const stream = pipe === undefined ? child[name] : new Socket({ fd: pipe.readEnd, readable: true, writable: false });
     return (stream as Readable).on("data", (chunk: Buffer) => options.onOutput(name, chunk));
   });
   const code = await exitOf(child, options);
   await Promise.all(streams.map((stream, index) => drain(stream, index + 1, env)));
+  if (streams.every((stream) => stream.readableEnded)) pipes?.release();
   return code;
 }
 
@@ -118,18 +122,6 @@ async function drain(stream: Readable, target: number, env: ProcessOptions["env"
     .on("error", () => {})
     .unref();
   stream.destroy();
-}
-
-/** Node.js cannot create pipes. Returns `undefined` if the image has no `mkfifo`. */
-function openPipes(prefix: string): { readEnd: number; writeEnd: number }[] | undefined {
-  const paths = [`${prefix}-stdout`, `${prefix}-stderr`];
-  if (spawnSync("mkfifo", paths, { stdio: "ignore" }).status !== 0) return undefined;
-  return paths.map((path) => {
-    const readEnd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
-    const writeEnd = openSync(path, constants.O_WRONLY);
-    rmSync(path);
-    return { readEnd, writeEnd };
-  });
 }
 
 /** Linux limits each variable, including its name (execve(2)). */

@@ -38,6 +38,13 @@ describe("shells", () => {
     expect(await testJob().step({ run: "echo a > /dev/stderr" })).toMatchObject({ code: 0, log: "a\n" });
   });
 
+  test("the output of a background process does not reach the pipes of a later step", async () => {
+    const job = testJob();
+    await job.step({ run: "true" });
+    await job.step({ run: '(until [ -e go ]; do [ -d "$HOME" ]; sleep 0.02; done; echo; touch written) &' });
+    expect((await job.step({ run: "touch go; until [ -e written ]; do sleep 0.02; done; echo a" })).log).toBe("a\n");
+  });
+
   test("a background process keeps running and writing after its step", async () => {
     const job = testJob();
     await job.step({ run: '(until [ -e go ]; do [ -d "$HOME" ]; sleep 0.02; done; echo; touch survived) &' });
