@@ -121,6 +121,19 @@ test.each(levels)("with queue: max, every %s waits for its turn", async (_, __, 
   expect(times).toEqual(times.toSorted());
 });
 
+test("with queue: max, 100 members can wait, and the next member ends without starting", async () => {
+  const n = Array.from({ length: 102 }, (_, index) => index);
+  const { inTurn, all } = await world({
+    jobs: { a: waits("1m", { concurrency: { group: "g", queue: "max" }, strategy: { matrix: { n } } }) },
+  });
+  await inTurn("a");
+  const instances = Object.values((await all())[0]?.status?.jobs ?? {}).slice(1);
+  expect(instances.filter(({ phase }) => phase === "Suspended")).toHaveLength(1);
+  expect(instances.filter(({ reason }) => reason === "Superseded")).toMatchObject([
+    { message: expect.stringContaining("100 runs and jobs are already waiting") },
+  ]);
+});
+
 test("a superseded instance does not trigger fail-fast", async () => {
   const { inTurn, ends, all } = await world({
     jobs: { a: waits("1m", { concurrency: "g", strategy: { matrix: { n: [1, 2, 3] } } }) },
