@@ -25,6 +25,8 @@ export interface ProcessOptions {
 const killGraceMs = 1500;
 /** How long to wait for more output after a program has exited, if a background process still holds its pipes. */
 const lingerMs = 100;
+/** The output of a program stays in its pipes for up to this long after the program has started. */
+const shortProgramMs = 10;
 
 /** Returns the path of a program, as a shell would find it. */
 export function findProgram(name: string, path: string | undefined, cwd = "/"): string | undefined {
@@ -69,15 +71,32 @@ export async function runProcess(program: string, args: readonly string[], optio
   for (const { writeEnd } of pipes?.ends ?? []) closeSync(writeEnd);
   // A program can exit without reading its input.
   child.stdin?.on("error", () => {}).end(input);
+  const exit = exitOf(child, options);
+  // Setting up streams takes longer than a short script runs, so its output is read directly after it has exited.
+  if (pipes !== undefined && (await settlesWithin(exit, shortProgramMs)) && pipes.readToEnd(options.onOutput)) {
+    pipes.release();
+    return exit;
+  }
   const streams = (["stdout", "stderr"] as const).map((name, index) => {
     const pipe = pipes?.ends[index];
     const stream = pipe === undefined ? child[name] : new Socket({ fd: pipe.readEnd, readable: true, writable: false });
     return (stream as Readable).on("data", (chunk: Buffer) => options.onOutput(name, chunk));
   });
-  const code = await exitOf(child, options);
+  const code = await exit;
   await Promise.all(streams.map((stream, index) => drain(stream, index + 1, env)));
   if (streams.every((stream) => stream.readableEnded)) pipes?.release();
   return code;
+}
+
+function settlesWithin(promise: Promise<unknown>, ms: number): Promise<boolean> {
+  return new Promise((answer) => {
+    const timer = setTimeout(answer, ms, false);
+    const settle = () => {
+      clearTimeout(timer);
+      answer(true);
+    };
+    promise.then(settle, settle);
+  });
 }
 
 function exitOf(child: ChildProcess, { signal, ownGroup }: ProcessOptions): Promise<number> {
