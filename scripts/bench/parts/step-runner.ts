@@ -44,7 +44,7 @@ function scriptOf(step: GithubStep): string {
   }).source.inline;
 }
 
-/** Runs the compiled runner as a Pod does, without a compile cache. The floor is the start of Node.js with an empty program. */
+/** Runs the compiled runner as a Pod does, with the bytecode from the build. The floor is the start of Node.js with an empty program. */
 export async function stepRunner(table: Table, repeats: number): Promise<void> {
   await using directory = await mkdtempDisposable(join(tmpdir(), "krt-bench-"));
   const { path: root } = directory;
