@@ -17,6 +17,8 @@ export const labels = {
   function: "kruntimes.io/function",
   /** On a replica or a revision of a Function, the hash of its template. */
   functionRevision: "kruntimes.io/function-revision",
+  /** Set to `true` on a Runtime Pod that the Runtime's PodDisruptionBudget does not protect. */
+  evictable: "kruntimes.io/evictable",
   workflow: "workflows.kruntimes.io/workflow",
   workflowRun: "workflows.kruntimes.io/workflow-run",
   workflowRunUID: "workflows.kruntimes.io/workflow-run-uid",
@@ -48,6 +50,8 @@ export const annotations = {
   capacity: "kruntimes.io/capacity",
   /** On a Runtime Pod, the time at which it stopped accepting new work (RFC 3339). */
   draining: "kruntimes.io/draining",
+  /** Set to `true` on a Runtime Pod that is draining only because its node is cordoned. */
+  cordoned: "kruntimes.io/cordoned",
   /** On the Lease of a Runtime Pod, the address and certificate of its agent, as JSON. */
   endpoint: "kruntimes.io/endpoint",
   /** On a Runtime, the time (RFC 3339) until which it keeps a Pod that only reads its artifact store. */

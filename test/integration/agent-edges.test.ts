@@ -5,6 +5,8 @@ import { timestamp } from "#api/time.ts";
 import { listRuns } from "#files/runs.ts";
 import { sleep } from "#kube/ports.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
+import type { HttpRequest } from "#process/http-server.ts";
+import { agentRoutes } from "#runtime/agent/probes.ts";
 import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
 import { AgentWorld, pod } from "./support/agent-world.ts";
 
@@ -535,13 +537,17 @@ test("a workspace is removed after its Runs' background processes, or immediatel
   await world.until(isGone);
 });
 
-test("an agent reads nothing from the API server for a Run, and writes twice", async () => {
+test("an agent writes twice for a Run, and reads only its Pod, once for Runs that arrive together", async () => {
   await start().until(() => world.agent?.ready === true);
   const asked: string[] = [];
   world.watcher = (point, when) => when === "before" && point.startsWith("api.") && asked.push(point);
   await world.createRun("a");
   await world.assign("a");
   await world.untilOver("a");
+  expect(asked.splice(0)).toEqual(["api.request GET", "api.request PUT", "api.request PUT"]);
+  await world.createRun("b");
+  await world.assign("b");
+  await world.untilOver("b");
   expect(asked).toEqual(["api.request PUT", "api.request PUT"]);
 });
 
@@ -583,4 +589,24 @@ test("the program of a Run that was deleted while the agent was down holds its s
   world.start();
   expect(await world.untilOver("b")).toMatchObject({ phase: "Succeeded" });
   expect(beside).toEqual([0]);
+});
+
+test.each([
+  ["succeeds as soon as the agent is ready", true, 200],
+  ["fails if the executor does not start", false, 503],
+])("a readiness probe that arrives while the agent is starting %s", async (_, hasExecutor, want) => {
+  make();
+  if (!hasExecutor) world.executor.health = () => Promise.reject(new ExecutorUnavailableError("it is down"));
+  world.start();
+  const { agent } = world;
+  if (agent === undefined) expect.fail("there is no agent");
+  expect(agent.ready).toBe(false);
+  const drain = { request: async () => "", confirmed: undefined };
+  const probe = agentRoutes(agent, drain, { put: 0, open: 0, delete: 0, log: 0 })["GET /readyz"];
+  let status: number | undefined;
+  void Promise.resolve(probe?.({} as HttpRequest)).then((answer) => {
+    status = answer?.status;
+  });
+  await world.until(() => status !== undefined);
+  expect(status).toBe(want);
 });
