@@ -135,7 +135,7 @@ test("CRDs and policies are rendered in full, with the release's names filled in
   const objects = parseAllDocuments(stdout).map((document) => document.toJS());
   const named = (kind: string) =>
     objects.filter((object) => object?.kind === kind).map(({ metadata }) => metadata.name);
-  expect(named("CustomResourceDefinition")).toHaveLength(7);
+  expect(named("CustomResourceDefinition")).toHaveLength(8);
   expect(named("ValidatingAdmissionPolicy")).toEqual(named("ValidatingAdmissionPolicyBinding"));
   expect(stdout).toContain("'system:serviceaccount:platform:kruntimes-controller'");
   expect(stdout).not.toMatch(/KRUNTIMES_[A-Z]/);
