@@ -245,6 +245,14 @@ export interface NetworkPolicy extends KubeObject {
   };
 }
 
+export interface PodDisruptionBudget extends KubeObject {
+  spec: { selector: LabelSelector; maxUnavailable?: number | string };
+}
+
+export interface Node extends KubeObject {
+  spec?: { unschedulable?: boolean; taints?: { key: string; effect: string }[] };
+}
+
 function kind<T extends KubeObject>(
   group: string,
   version: string,
@@ -258,6 +266,7 @@ function kind<T extends KubeObject>(
 export const pods = kind<Pod>("", "v1", "Pod", "pods");
 export const replicaSets = kind<ReplicaSet>("apps", "v1", "ReplicaSet", "replicasets");
 export const namespaces = kind<Namespace>("", "v1", "Namespace", "namespaces", false);
+export const nodes = kind<Node>("", "v1", "Node", "nodes", false);
 export const secrets = kind<Secret>("", "v1", "Secret", "secrets");
 export const configMaps = kind<ConfigMap>("", "v1", "ConfigMap", "configmaps");
 export const events = kind<Event>("events.k8s.io", "v1", "Event", "events");
@@ -274,6 +283,12 @@ export const roleBindings = kind<RoleBinding>("rbac.authorization.k8s.io", "v1",
 export const clusterRoles = kind<KubeObject>("rbac.authorization.k8s.io", "v1", "ClusterRole", "clusterroles", false);
 export const services = kind<Service>("", "v1", "Service", "services");
 export const networkPolicies = kind<NetworkPolicy>("networking.k8s.io", "v1", "NetworkPolicy", "networkpolicies");
+export const podDisruptionBudgets = kind<PodDisruptionBudget>(
+  "policy",
+  "v1",
+  "PodDisruptionBudget",
+  "poddisruptionbudgets",
+);
 
 /** Returns the `apiVersion` of a kind, which is `v1` or `GROUP/VERSION`. */
 export function apiVersionOf(resource: Pick<ResourceType<KubeObject>, "group" | "version">): string {

@@ -67,15 +67,28 @@ export function controllerPolicies(controller: string): readonly AdmissionPolicy
   const kind = "request.resource.resource";
   const same = (path: string) =>
     `has(object.${path}) == has(oldObject.${path}) && (!has(object.${path}) || object.${path} == oldObject.${path})`;
-  const notes = (object: string) => orEmpty(`${object}.metadata.annotations`, "{}");
-  const managed = [annotations.draining, annotations.deletionCost, annotations.safeToEvict, annotations.doNotDisrupt];
-  const keeps = (left: string, right: string) =>
-    `${notes(left)}.all(k, k in [${managed.map(quoted).join(", ")}] || (k in ${notes(right)} && ${notes(left)}[k] == ${notes(right)}[k]))`;
+  const managed = [
+    annotations.draining,
+    annotations.cordoned,
+    annotations.deletionCost,
+    annotations.safeToEvict,
+    annotations.doNotDisrupt,
+  ];
+  const changesOnly = (field: string, keys: readonly string[]) => {
+    const [after, before] = ["object", "oldObject"].map((object) => orEmpty(`${object}.metadata.${field}`, "{}"));
+    return [
+      [after, before],
+      [before, after],
+    ].map(
+      ([left, right]) =>
+        `${left}.all(k, k in [${keys.map(quoted).join(", ")}] || (k in ${right} && ${left}[k] == ${right}[k]))`,
+    );
+  };
   return [
     {
       name: "controller-objects",
       description:
-        "The controller can only write ReplicaSets, ServiceAccounts, RoleBindings and NetworkPolicies that belong to a Runtime.",
+        "The controller can only write ReplicaSets, ServiceAccounts, RoleBindings, NetworkPolicies and PodDisruptionBudgets that belong to a Runtime.",
       rules: [
         {
           apiGroups: ["apps"],
@@ -94,6 +107,12 @@ export function controllerPolicies(controller: string): readonly AdmissionPolicy
           apiVersions: ["v1"],
           operations: ["CREATE", "UPDATE", "DELETE"],
           resources: ["networkpolicies"],
+        },
+        {
+          apiGroups: ["policy"],
+          apiVersions: ["v1"],
+          operations: ["CREATE", "UPDATE", "DELETE"],
+          resources: ["poddisruptionbudgets"],
         },
         {
           apiGroups: ["rbac.authorization.k8s.io"],
@@ -131,6 +150,11 @@ export function controllerPolicies(controller: string): readonly AdmissionPolicy
           reason: "Forbidden",
         },
         {
+          expression: `${kind} != 'poddisruptionbudgets' || ${isDeleted} || (size(variables.owners) == 1 && has(object.spec.selector) && ${pooled("object.spec.selector.matchLabels")})`,
+          messageExpression: "'the controller may only write PodDisruptionBudgets that select the Pods of a Runtime'",
+          reason: "Forbidden",
+        },
+        {
           expression: `${kind} != 'rolebindings' || ${isDeleted} || (has(object.subjects) && size(object.subjects) == 1 && object.subjects[0].kind == 'ServiceAccount' && object.subjects[0].name == object.metadata.name && object.subjects[0].namespace == request.namespace)`,
           messageExpression: "'the controller may only bind the ServiceAccount of a Runtime'",
           reason: "Forbidden",
@@ -140,7 +164,7 @@ export function controllerPolicies(controller: string): readonly AdmissionPolicy
     },
     {
       name: "controller-pods",
-      description: "The controller can only change four annotations on Pods, and only on Runtime Pods.",
+      description: "The controller can only change the marks for draining and eviction, and only on Runtime Pods.",
       rules: [{ apiGroups: [""], apiVersions: ["v1"], operations: ["UPDATE"], resources: ["pods"] }],
       matchConditions,
       variables: [],
@@ -152,11 +176,13 @@ export function controllerPolicies(controller: string): readonly AdmissionPolicy
         },
         {
           expression: [
-            ...["spec", "metadata.labels", "metadata.ownerReferences", "metadata.finalizers"].map(same),
-            keeps("object", "oldObject"),
-            keeps("oldObject", "object"),
+            ...["spec", "metadata.ownerReferences", "metadata.finalizers"].map(same),
+            ...changesOnly("annotations", managed),
+            ...changesOnly("labels", [labels.evictable]),
           ].join(" && "),
-          messageExpression: quoted(`the controller may change only the annotations ${managed.join(", ")}`),
+          messageExpression: quoted(
+            `the controller may change only the annotations ${managed.join(", ")} and the label ${labels.evictable}`,
+          ),
           reason: "Forbidden",
         },
       ],

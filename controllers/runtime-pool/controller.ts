@@ -15,11 +15,13 @@ import { type Controller, createController } from "#kube/controller.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import { autoscale, type SeenScaled } from "./autoscale.ts";
 import type { Backlog } from "./backlog.ts";
+import { observeCordons, type PlacedSet, placementOf, splitCordoned, withCordoned } from "./cordon.ts";
 import { poolEffects } from "./effects.ts";
 import { eventsOf } from "./events.ts";
 import { observeEviction } from "./eviction.ts";
 import { createIdentityKeeper } from "./identity-keeper.ts";
 import { isolatedTemplate, observeIsolated, type SeenIsolated } from "./isolated.ts";
+import { watchNodes } from "./node-watch.ts";
 import { observe, observeOld, type Plan, type Seen } from "./observe.ts";
 import { type PoolSettings, podTemplate } from "./pod-template.ts";
 import { problemRetryMs } from "./problem.ts";
@@ -58,6 +60,7 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
 
   const wake = (key: string) => controller.enqueue(key);
   const identities = settings.cluster && createIdentityKeeper(deps, settings.cluster, wake);
+  const nodes = settings.cluster && watchNodes(deps, informers, wake);
   informers.runtimes.onChange((old, next) => {
     const object = next ?? old;
     const isStatusUpdate = old !== undefined && old.metadata.generation === next?.metadata.generation;
@@ -80,7 +83,14 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     for (const memory of [unneededSince, worklessSince]) memory.get(pool)?.delete(run?.status?.assignedPodUID ?? "");
     wakeLater(run);
   });
-  informers.workspaces.onChange((old, next) => wakeLater(next ?? old));
+  informers.workspaces.onChange((old, next) => {
+    wakeLater(next ?? old);
+    // An eviction would destroy the new workspace, so protect its Pod without the usual delay.
+    const pod = informers.pods.get(`${next?.metadata.namespace}/${next?.status?.boundPod}`);
+    if (old?.status?.boundPod === undefined && pod?.metadata.labels?.[labels.evictable] !== undefined) {
+      wake(`${next?.metadata.namespace}/${next?.spec.runtime}`);
+    }
+  });
 
   function templateOf(runtime: Runtime) {
     const known = templates.get(runtime);
@@ -107,6 +117,7 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
   }
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    await nodes?.whenSynced(signal);
     const runtime = informers.runtimes.get(key);
     if (runtime === undefined || runtime.metadata.deletionTimestamp !== undefined) {
       for (const memory of [countWritten, unneededSince, worklessSince]) memory.delete(key);
@@ -116,9 +127,11 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
       return done;
     }
     const { template, hash } = templateOf(runtime);
-    const seen = gather(runtime, hash);
+    const { split, ...seen } = gather(runtime, hash);
     const backlog = usage.backlogOf(runtime, clock.now());
-    const { replicas, plans } = planShared(runtime, seen, backlog);
+    const { replicas, plans: shared } = planShared(runtime, seen, backlog);
+    const [sizing, ...others] = shared;
+    const plans = split && sizing ? [withCordoned(sizing, split, clock.now()), ...others] : shared;
     const isolated = gatherIsolated(runtime, hash);
     const apart = observeIsolated(isolated, clock.now());
     const reader = observeReader(runtime, setsOf(runtime).find(isReader), clock.now());
@@ -131,7 +144,7 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     // Busy Pods need protection even while the pool has a problem.
     const evictionProblem = await change(runtime, template, hash, eviction, signal);
     const trouble = problem ?? evictionProblem;
-    const runs = [seen.current, ...seen.old].flatMap((set) => set?.pods ?? []).flatMap((one) => one.runs);
+    const runs = [split?.actual, ...seen.old].flatMap((set) => set?.pods ?? []).flatMap((one) => one.runs);
     const allPods = [seen.current, ...seen.old, ...isolated.sets].flatMap((set) => set?.pods ?? []);
     const startup = observeStartup(
       runtime,
@@ -139,8 +152,12 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
       isolated.wasUsed,
       clock.now(),
     );
+    const cordoned = split ? [{ set: split.actual.set, pods: split.cordoned }] : [];
     const again = await writeStatus(key, runtime, {
-      ...statusOf(runtime, { ...seen, replicas, startup: startup.problem }, clock.now(), trouble, isolated.sets),
+      ...statusOf(runtime, { ...seen, replicas, startup: startup.problem }, clock.now(), trouble, [
+        ...isolated.sets,
+        ...cordoned,
+      ]),
       usedSlots: runs.reduce((sum, { requests }) => sum + (requests.runs ?? 0), 0),
       waitingRuns: backlog.count,
     });
@@ -161,8 +178,11 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     };
   }
 
-  function withPods(set: ReplicaSet) {
-    return { set, pods: informers.pods.byIndex("owner", set.metadata.uid).map(usage.poolPod) };
+  function withPods(set: ReplicaSet): PlacedSet {
+    // Spreading the object would evaluate its getters.
+    const placed = (pod: Pod) =>
+      Object.assign(usage.poolPod(pod), { placement: placementOf(pod, set, nodes?.get(pod.spec.nodeName ?? "")) });
+    return { set, pods: informers.pods.byIndex("owner", set.metadata.uid).map(placed) };
   }
 
   function setsOf({ metadata }: Runtime): ReplicaSet[] {
@@ -178,10 +198,12 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     const sets = setsOf(runtime).filter((set) => !isReader(set) && !isIsolated(set));
     const isCurrent = (set: ReplicaSet) => set.metadata.labels?.[labels.templateHash] === hash;
     const current = sets.find(isCurrent);
+    const split = current && splitCordoned(withPods(current));
     return {
+      split,
       replicas: replicasOf(runtime.spec),
       drainTimeoutMs: drainTimeoutOf(runtime.spec),
-      current: current && withPods(current),
+      current: split?.open,
       old: sets.filter((set) => !isCurrent(set)).map(withPods),
     };
   }
@@ -206,10 +228,12 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
   function planEviction(runtime: Runtime): Plan {
     const key = keyOf(runtime);
     const pods = setsOf(runtime).flatMap((set) => (isReader(set) ? [] : withPods(set).pods));
-    const userKeys = Object.keys((runtime.spec.template.metadata as PodTemplateSpec["metadata"])?.annotations ?? {});
-    const plan = observeEviction({ pods, userKeys, idleSince: worklessSince.get(key) ?? new Map() }, clock.now());
+    const userAnnotations = (runtime.spec.template.metadata as PodTemplateSpec["metadata"])?.annotations ?? {};
+    const drainTimeoutMs = drainTimeoutOf(runtime.spec);
+    const idleSince = worklessSince.get(key) ?? new Map();
+    const plan = observeEviction({ pods, userAnnotations, drainTimeoutMs, idleSince }, clock.now());
     worklessSince.set(key, new Map(plan.idleSince));
-    return plan;
+    return { ...plan, changes: [...observeCordons(pods, clock.now()).changes, ...plan.changes] };
   }
 
   /** Writes the status if it changed. Returns when to retry a count update that was deferred. */
@@ -236,7 +260,7 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
   return {
     ...controller,
     start(signal) {
-      identities?.start(signal ?? new AbortController().signal);
+      for (const one of [identities, nodes]) one?.start(signal ?? new AbortController().signal);
       controller.start(signal);
     },
   };

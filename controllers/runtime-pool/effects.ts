@@ -4,6 +4,7 @@ import { annotations, labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { replicaSetName } from "#api/names.ts";
 import { runs, runtimes } from "#api/resources.ts";
+import { leavingCost } from "#api/retirement.ts";
 import { timestamp } from "#api/time.ts";
 import { type ControllerDeps, controllerOf, type Informers } from "#controllers/informers.ts";
 import {
@@ -17,10 +18,13 @@ import {
 import { isTerminating } from "#kube/events.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { isAlreadyExists, isConflict, isNotFound } from "#kube/transport.ts";
-import { leavingCost, type Plan, type PoolChange } from "./observe.ts";
+import type { Marks, Plan, PoolChange } from "./observe.ts";
 import { type Problem, refusal } from "./problem.ts";
 
 const unfinished = ["Succeeded", "Failed", "Timeout", "Cancelled"].map((phase) => `status.phase!=${phase}`);
+
+const has = (existing: Marks = {}, wanted: Marks = {}) =>
+  Object.entries(wanted).every(([key, value]) => existing[key] === (value ?? undefined));
 
 /** Performs the writes for pools, which change ReplicaSets and the annotations on their Pods. */
 export function poolEffects({ client, clock, random }: ControllerDeps, informers: Informers) {
@@ -64,7 +68,7 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
           [annotations.deletionCost]: leavingCost,
         });
       case "annotate":
-        return annotate(change.pod, change.annotations);
+        return annotate(change.pod, change.annotations, change.labels);
       case "shrink":
         if (change.onlyIfIdle) await confirmIdle(runtime, change.pods);
         for (const pod of change.pods) await annotate(pod, { [annotations.deletionCost]: leavingCost });
@@ -114,11 +118,10 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
     }
   }
 
-  /** Sets annotations on exactly this Pod. A null value removes an annotation. */
-  async function annotate(pod: Pod, change: Readonly<Record<string, string | null>>): Promise<void> {
-    const { annotations: old = {}, uid } = pod.metadata;
-    if (Object.entries(change).every(([key, value]) => old[key] === (value ?? undefined))) return;
-    const patch = { metadata: { uid, annotations: change } };
+  /** Sets annotations and labels on exactly this Pod. */
+  async function annotate(pod: Pod, notes: Marks, newLabels?: Marks): Promise<void> {
+    if (has(pod.metadata.annotations, notes) && has(pod.metadata.labels, newLabels)) return;
+    const patch = { metadata: { uid: pod.metadata.uid, annotations: notes, ...(newLabels && { labels: newLabels }) } };
     try {
       informers.pods.noteWrite(await podClient.patch(pod.metadata, patch));
     } catch (error) {

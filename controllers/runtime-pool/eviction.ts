@@ -1,7 +1,9 @@
-/** Tells cluster-autoscaler and Karpenter which Pods they may evict in order to remove a node. */
-import { annotations } from "#api/labels.ts";
-import type { IdleSince, ScaledPod } from "./autoscale.ts";
-import { isGone, type Plan, type PoolChange } from "./observe.ts";
+/** Determines which Pods `kubectl drain`, cluster-autoscaler and Karpenter may evict in order to remove a node. */
+import { annotations, labels } from "#api/labels.ts";
+import { settleMs } from "#api/retirement.ts";
+import type { IdleSince } from "./autoscale.ts";
+import type { PlacedPod } from "./cordon.ts";
+import { drainingSince, isGone, isIdle, type Plan, type PoolChange } from "./observe.ts";
 
 /** How long a Pod must be idle before it can be evicted. The delay avoids two writes for each short Run. */
 export const evictableAfterMs = 30_000;
@@ -9,19 +11,30 @@ export const evictableAfterMs = 30_000;
 /** Limits the writes in one pass, so that they do not delay scaling. */
 const maxChanges = 16;
 
+/** The pause before the next batch of writes. A large pool would otherwise wait much longer for its next pass. */
+const moreChangesMs = 50;
+
 const blocked = { [annotations.safeToEvict]: "false", [annotations.doNotDisrupt]: "true" };
 // Without an explicit "true", cluster-autoscaler does not evict a Pod that has an emptyDir volume.
 const allowed = { [annotations.safeToEvict]: "true", [annotations.doNotDisrupt]: null };
 
 export interface SeenEviction {
-  readonly pods: readonly ScaledPod[];
-  /** The annotation keys that the Runtime's template sets. The controller leaves them alone. */
-  readonly userKeys: readonly string[];
+  readonly pods: readonly PlacedPod[];
+  /** The annotations that the Runtime's template sets. The controller leaves them alone. */
+  readonly userAnnotations: Readonly<Record<string, string>>;
+  readonly drainTimeoutMs: number;
   /** The result of the previous pass. */
   readonly idleSince: IdleSince;
 }
 
-/** Blocks the eviction of Pods that have work, and allows the eviction of Pods that have been idle for a while. */
+/**
+ * Blocks or allows the eviction of each Pod, with annotations for the autoscalers and a label for the PodDisruptionBudget.
+ *
+ * - E1: Block the eviction of a Pod that has work, and allow it when the Pod has been idle for a while.
+ * - E2: On a cordoned node, allow it as soon as the work has finished, or when the drain timeout has passed.
+ * - E3: Allow it immediately if the Pod is pinned to a cordoned node, because that Pod continues to accept work.
+ * - E4: If the template declares the Pods safe to evict, the PodDisruptionBudget never protects them.
+ */
 export function observeEviction(seen: SeenEviction, now: number): Plan & { readonly idleSince: IdleSince } {
   const idleSince = new Map<string, number>();
   const deadlines: number[] = [];
@@ -29,26 +42,50 @@ export function observeEviction(seen: SeenEviction, now: number): Plan & { reado
   const releases: PoolChange[] = [];
   for (const one of seen.pods) {
     if (isGone(one)) continue;
-    const { pod } = one;
-    const hasWork = one.activeRuns > 0 || one.hasLiveWorkspace;
-    const differences = Object.entries(hasWork ? blocked : allowed).filter(
-      ([key, value]) => !seen.userKeys.includes(key) && pod.metadata.annotations?.[key] !== (value ?? undefined),
-    );
-    if (differences.length === 0) continue;
-    const change = { kind: "annotate", pod, annotations: Object.fromEntries(differences) } as const;
-    if (hasWork) {
-      blocks.push(change);
+    const { uid } = one.pod.metadata;
+    const hasWork = one.placement === "open" ? one.activeRuns > 0 || one.hasLiveWorkspace : !isIdle(one);
+    const release = markAs(true, one, seen);
+    const block = hasWork ? markAs(false, one, seen) : exempt(one, seen);
+    if (!hasWork && release === undefined) continue;
+    if (!hasWork) idleSince.set(uid, seen.idleSince.get(uid) ?? now);
+    const due = releaseTime(one, idleSince.get(uid), seen.drainTimeoutMs, now);
+    if (due !== undefined && now >= due) {
+      if (release !== undefined) releases.push(release);
       continue;
     }
-    const since = seen.idleSince.get(pod.metadata.uid) ?? now;
-    idleSince.set(pod.metadata.uid, since);
-    if (now >= since + evictableAfterMs) releases.push(change);
-    else deadlines.push(since + evictableAfterMs - now);
+    if (block !== undefined) blocks.push(block);
+    if (due !== undefined) deadlines.push(due - now);
   }
+  if (blocks.length + releases.length > maxChanges) deadlines.push(moreChangesMs);
   return {
-    // Each write changes a Pod, which triggers a pass for the remaining changes.
     changes: [...blocks, ...releases].slice(0, maxChanges),
     idleSince,
     nextDeadlineMs: deadlines.length === 0 ? undefined : Math.min(...deadlines),
   };
+}
+
+/** Returns when the Pod may be evicted if nothing changes, or undefined if it must wait for its work. */
+function releaseTime(one: PlacedPod, idleSince: number | undefined, timeoutMs: number, now: number) {
+  if (one.placement === "pinned") return now;
+  if (one.placement === "open") return idleSince === undefined ? undefined : idleSince + evictableAfterMs;
+  // An assignment that was in flight when the Pod was marked may still arrive.
+  return (drainingSince(one) ?? now) + (idleSince === undefined ? timeoutMs : Math.min(settleMs, timeoutMs));
+}
+
+const isExempt = ({ userAnnotations }: SeenEviction) => userAnnotations[annotations.safeToEvict] === "true";
+
+/** Labels a new Pod of an exempt template, without waiting for the idle time. */
+function exempt({ pod }: PlacedPod, seen: SeenEviction): PoolChange | undefined {
+  if (!isExempt(seen) || pod.metadata.labels?.[labels.evictable] !== undefined) return undefined;
+  return { kind: "annotate", pod, annotations: {}, labels: { [labels.evictable]: "true" } };
+}
+
+/** Returns the change that gives the Pod the marks, or undefined if it already has them. */
+function markAs(isEvictable: boolean, { pod }: PlacedPod, seen: SeenEviction): PoolChange | undefined {
+  const differences = Object.entries(isEvictable ? allowed : blocked).filter(
+    ([key, value]) => !(key in seen.userAnnotations) && pod.metadata.annotations?.[key] !== (value ?? undefined),
+  );
+  const label = isEvictable || isExempt(seen) ? "true" : null;
+  if (differences.length === 0 && pod.metadata.labels?.[labels.evictable] === (label ?? undefined)) return undefined;
+  return { kind: "annotate", pod, annotations: Object.fromEntries(differences), labels: { [labels.evictable]: label } };
 }

@@ -2,7 +2,7 @@ import { afterEach, expect, test } from "vitest";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
-import { clusterRoles, networkPolicies, roleBindings, serviceAccounts } from "#kube/builtin.ts";
+import { clusterRoles, networkPolicies, podDisruptionBudgets, roleBindings, serviceAccounts } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { ResourceType } from "#kube/resource.ts";
@@ -13,7 +13,12 @@ import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { contains, createIdentityKeeper } from "./identity-keeper.ts";
 
-const kinds: readonly ResourceType<KubeObject>[] = [serviceAccounts, roleBindings, networkPolicies];
+const kinds: readonly ResourceType<KubeObject>[] = [
+  serviceAccounts,
+  roleBindings,
+  networkPolicies,
+  podDisruptionBudgets,
+];
 const life = new AbortController();
 afterEach(() => {
   expect.hasAssertions();
@@ -154,7 +159,7 @@ test("an identity is removed only when Kubernetes has found its Runtime deleted"
   const { ensure, release, disown, present, woken } = await arrange();
   await ensure();
   await release();
-  expect(await present()).toHaveLength(3);
+  expect(await present()).toHaveLength(4);
   woken.length = 0;
   await disown();
   expect(woken).toContain("n/bash");
@@ -178,7 +183,7 @@ test("without the role the Runtime is the only owner, as in the first release, u
     client.of(clusterRoles).delete({ name: "kruntimes-agent" }),
   );
   await ensure();
-  expect((await present()).map(({ ownerReferences }) => ownerReferences?.length)).toEqual([1, 1, 1]);
+  expect((await present()).map(({ ownerReferences }) => ownerReferences?.length)).toEqual([1, 1, 1, 1]);
   woken.length = 0;
   const role = await client.of(clusterRoles).create({ metadata: { name: "kruntimes-agent" } });
   await clock.elapse(100);

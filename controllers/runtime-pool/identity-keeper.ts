@@ -3,13 +3,21 @@ import { labels } from "#api/labels.ts";
 import type { KubeObject, New } from "#api/meta.ts";
 import { keyOf } from "#api/meta.ts";
 import { type ControllerDeps, controllerOf } from "#controllers/informers.ts";
-import { clusterRoles, networkPolicies, roleBindings, serviceAccounts } from "#kube/builtin.ts";
+import { clusterRoles, networkPolicies, podDisruptionBudgets, roleBindings, serviceAccounts } from "#kube/builtin.ts";
 import { isTerminating } from "#kube/events.ts";
 import { createInformer } from "#kube/informer.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
-import { heldBy, identityName, isLeftOver, networkPolicyOf, roleBindingOf, serviceAccountOf } from "./identity.ts";
+import {
+  disruptionBudgetOf,
+  heldBy,
+  identityName,
+  isLeftOver,
+  networkPolicyOf,
+  roleBindingOf,
+  serviceAccountOf,
+} from "./identity.ts";
 import type { ClusterSettings } from "./on-cluster.ts";
 import { type Problem, refusal } from "./problem.ts";
 import { staleAnnotations } from "./service-account-annotations.ts";
@@ -40,6 +48,7 @@ export function createIdentityKeeper(
     part(serviceAccounts, serviceAccountOf),
     part(roleBindings, (runtime) => roleBindingOf(runtime, agentRole)),
     part(networkPolicies, (runtime) => networkPolicyOf(runtime, installation)),
+    part(podDisruptionBudgets, disruptionBudgetOf),
   ];
   roles.onChange((old, next) => {
     if (old?.metadata.uid !== next?.metadata.uid) for (const one of parts) one.wakeAll();

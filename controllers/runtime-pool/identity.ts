@@ -9,9 +9,11 @@ import {
   clusterRoles,
   controllerReference,
   type NetworkPolicy,
+  type PodDisruptionBudget,
   type RoleBinding,
   type ServiceAccount,
 } from "#kube/builtin.ts";
+import { readerHash } from "./reader.ts";
 import { serviceAccountAnnotations } from "./service-account-annotations.ts";
 
 /** Returns the name of the supporting objects that a Runtime's Pods need. */
@@ -98,3 +100,24 @@ const fromCallers = ({ namespace }: Installation) => ({
     podSelector: { matchLabels: { [labels.name]: "kruntimes", [labels.component]: component } },
   })),
 });
+
+/**
+ * Blocks the eviction of a pool's Pods until the controller labels them as evictable (`eviction.ts`). A new Pod is therefore
+ * protected before it gets its first work.
+ */
+export function disruptionBudgetOf(runtime: Runtime): New<PodDisruptionBudget> {
+  return {
+    metadata: metadataOf(runtime),
+    spec: {
+      maxUnavailable: 0,
+      selector: {
+        matchLabels: { [labels.runtime]: runtime.metadata.name },
+        matchExpressions: [
+          { key: labels.evictable, operator: "DoesNotExist" },
+          { key: labels.templateHash, operator: "Exists" },
+          { key: labels.templateHash, operator: "NotIn", values: [readerHash] },
+        ],
+      },
+    },
+  };
+}

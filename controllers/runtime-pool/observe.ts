@@ -1,10 +1,8 @@
 import { annotations } from "#api/labels.ts";
+import { leavingCost } from "#api/retirement.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded, isDeleting, isReady as isPodReady } from "#controllers/pods.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
-
-/** A ReplicaSet deletes Pods with this deletion cost first. All other Pods have a cost of 0. */
-export const leavingCost = "-1000";
 
 /** A Pod of the pool and what it holds. */
 export interface PoolPod {
@@ -24,6 +22,9 @@ export interface Seen {
   readonly old: readonly { readonly set: ReplicaSet; readonly pods: readonly PoolPod[] }[];
 }
 
+/** Annotations or labels to set. A null value removes the key. */
+export type Marks = Readonly<Record<string, string | null>>;
+
 /** One change to the pool. Each change is idempotent, and is recomputed from the observed state. */
 export type PoolChange =
   | { readonly kind: "create"; readonly replicas: number }
@@ -32,8 +33,7 @@ export type PoolChange =
   | { readonly kind: "undrain"; readonly pod: Pod }
   /** Marks an idle Pod as draining, and as the Pod that its ReplicaSet deletes first. */
   | { readonly kind: "retire"; readonly pod: Pod }
-  /** A null value removes an annotation. */
-  | { readonly kind: "annotate"; readonly pod: Pod; readonly annotations: Readonly<Record<string, string | null>> }
+  | { readonly kind: "annotate"; readonly pod: Pod; readonly annotations: Marks; readonly labels?: Marks }
   /** Scales the ReplicaSet down by exactly these Pods. */
   | {
       readonly kind: "shrink";
@@ -57,7 +57,7 @@ const isReady = ({ pod }: PoolPod) => isPodReady(pod);
 export const isLeaving = ({ pod }: PoolPod) => pod.metadata.annotations?.[annotations.deletionCost] === leavingCost;
 export const drainingSince = ({ pod }: PoolPod) => parseTime(pod.metadata.annotations?.[annotations.draining]);
 export const takesWork = (one: PoolPod) => isReady(one) && drainingSince(one) === undefined;
-const isIdle = (one: PoolPod) => one.activeRuns === 0 && !one.holdsWorkspace;
+export const isIdle = (one: PoolPod) => one.activeRuns === 0 && !one.holdsWorkspace;
 
 /**
  * Determines the changes that the pool needs.
@@ -143,7 +143,7 @@ function shapeCurrent(
  * Returns the Pods of a ReplicaSet that will remain unless something else changes. Pods in excess of its replica count have
  * already been removed by a scale-down. They look alive until they are deleted, and must not be counted twice.
  */
-function livingOf(set: ReplicaSet, pods: readonly PoolPod[]): PoolPod[] {
+export function livingOf<P extends PoolPod>(set: ReplicaSet, pods: readonly P[]): P[] {
   const existing = pods.filter((one) => !isGone(one));
   let doomed = Math.max(0, existing.length - (set.spec.replicas ?? 1));
   return existing.filter((one) => !isLeaving(one) || doomed-- <= 0);

@@ -1,5 +1,8 @@
 /** Helpers that act inside the containers of a Runtime Pod. */
 import { expect } from "vitest";
+import type { Runtime } from "#api/kinds/runtime.ts";
+import { annotations } from "#api/labels.ts";
+import type { New } from "#api/meta.ts";
 import { attempt, kubectl, type Outcome } from "./support.ts";
 
 export interface PodRef {
@@ -64,6 +67,12 @@ export const evict = (namespace: string, pod: string) =>
   attempt("kubectl", ["create", "--raw", `/api/v1/namespaces/${namespace}/pods/${pod}/eviction`, "-f", "-"], {
     input: JSON.stringify({ apiVersion: "policy/v1", kind: "Eviction", metadata: { name: pod, namespace } }),
   });
+
+/** Exempts a Runtime's Pods from its PodDisruptionBudget, so that a test can evict them while they are busy. */
+export function safeToEvict(runtime: New<Runtime>): New<Runtime> {
+  const template = { ...runtime.spec.template, metadata: { annotations: { [annotations.safeToEvict]: "true" } } };
+  return { ...runtime, spec: { ...runtime.spec, template } };
+}
 
 /** A script line that blocks until {@link letGo} is called. */
 export const held = "until [ -e /tmp/released ]; do sleep 0.1; done";

@@ -3,7 +3,7 @@
 import { beforeAll, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
-import { crash, evict, held, letGo } from "./inside.ts";
+import { crash, evict, held, letGo, safeToEvict } from "./inside.ts";
 import { bashRun, bashRuntime, finished, installPlatform, podsOf, readyRuntime } from "./platform.ts";
 import { adminClient, kubectl, testNamespace, until } from "./support.ts";
 
@@ -103,7 +103,7 @@ test("when a Pod vanishes, its Runs move to another Pod or fail as PodDeleted, a
 test("an evicted Pod can finish its Runs, and Runs that outlast the drain end as PodEvicted", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("evict");
-  const [pod] = await readyRuntime(client, bashRuntime(namespace.name, { drain: { timeout: "8s" } }));
+  const [pod] = await readyRuntime(client, safeToEvict(bashRuntime(namespace.name, { drain: { timeout: "8s" } })));
   const name = pod?.metadata.name ?? "";
   const short = await client.of(runs).create(bashRun(namespace.name, "short", held));
   const long = await client.of(runs).create(bashRun(namespace.name, "long", "sleep 600"));
@@ -112,7 +112,7 @@ test("an evicted Pod can finish its Runs, and Runs that outlast the drain end as
     .of(runs)
     .create(bashRun(namespace.name, "again", 'test "$KRUNTIME_ATTEMPT" = 2 || sleep 600', { retryPolicy }));
   await Promise.all([short, long, again].map(({ metadata }) => running(client, metadata)));
-  expect((await evict(namespace.name, name)).code).toBe(0);
+  await expect.poll(async () => (await evict(namespace.name, name)).code, { timeout: 30_000 }).toBe(0);
   await letGo({ namespace: namespace.name, name });
   expect((await finished(client, short)).status).toMatchObject({ phase: "Succeeded", attempt: 1, assignedPod: name });
   const ended = (await finished(client, long)).status;

@@ -71,6 +71,8 @@ const table: Record<string, Permissions> = {
       "pods [get list watch patch]",
       "serviceaccounts [list watch create patch delete]",
       "networkpolicies.networking.k8s.io [list watch create patch delete]",
+      "poddisruptionbudgets.policy [list watch create patch delete]",
+      "nodes [list watch]",
       "rolebindings.rbac.authorization.k8s.io [list watch create patch delete]",
       `clusterroles.rbac.authorization.k8s.io [${release}-agent] [bind list watch]`,
       "namespaces [kube-system] [get]",

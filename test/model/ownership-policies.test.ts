@@ -118,6 +118,17 @@ const ofRuntimes: Record<string, { write: Write; refused: boolean }> = {
     write: { resource: "serviceaccounts", operation: "UPDATE", object: held([role]), oldObject: held([role]) },
     refused: true,
   },
+  "a PodDisruptionBudget for the Pods of the Runtime": {
+    write: {
+      resource: "poddisruptionbudgets",
+      object: owned(runtime, { spec: { selector: { matchLabels: { "kruntimes.io/runtime": "bash" } } } }),
+    },
+    refused: false,
+  },
+  "a PodDisruptionBudget for all Pods": {
+    write: { resource: "poddisruptionbudgets", object: owned(runtime, { spec: { selector: {} } }) },
+    refused: true,
+  },
   "a NetworkPolicy for all Pods": {
     write: { resource: "networkpolicies", object: owned(runtime, { spec: { podSelector: {} } }) },
     refused: true,
@@ -138,6 +149,17 @@ const draining = { "kruntimes.io/draining": "now", note: "a" };
 const marks: Record<string, { object: object; oldObject: object; refused: boolean }> = {
   "a mark on a Pod of a pool": { object: pod(draining), oldObject: pod({ note: "a" }), refused: false },
   "its removal": { object: pod({ note: "a" }), oldObject: pod(draining), refused: false },
+  "the label that allows eviction": {
+    object: pod({}, { "kruntimes.io/runtime": "bash", "kruntimes.io/evictable": "true" }),
+    oldObject: pod({}),
+    refused: false,
+  },
+  "another label": {
+    object: pod({}, { "kruntimes.io/runtime": "bash", app: "db" }),
+    oldObject: pod({}),
+    refused: true,
+  },
+  "the loss of another label": { object: pod({}, {}), oldObject: pod({}), refused: true },
   "another annotation": { object: pod({ note: "b" }), oldObject: pod({ note: "a" }), refused: true },
   "the loss of another annotation": { object: pod({}), oldObject: pod({ note: "a" }), refused: true },
   "another image": { object: pod({}, undefined, "b"), oldObject: pod({}), refused: true },

@@ -25,20 +25,25 @@ const components: Record<string, Component> = {
     elsewhere: {
       ...events,
       ...Object.fromEntries(
-        ["serviceaccounts", "networkpolicies.networking.k8s.io", "rolebindings.rbac.authorization.k8s.io"].flatMap(
-          (one) => [
-            [`list ${one}`, "identity of Pods on a cluster (identity-keeper.ts)"],
-            [`watch ${one}`, "the same"],
-            [`create ${one}`, "the same"],
-            [`patch ${one}`, "the same"],
-            [`delete ${one}`, "the same"],
-          ],
-        ),
+        [
+          "serviceaccounts",
+          "networkpolicies.networking.k8s.io",
+          "poddisruptionbudgets.policy",
+          "rolebindings.rbac.authorization.k8s.io",
+        ].flatMap((one) => [
+          [`list ${one}`, "identity of Pods on a cluster (identity-keeper.ts)"],
+          [`watch ${one}`, "the same"],
+          [`create ${one}`, "the same"],
+          [`patch ${one}`, "the same"],
+          [`delete ${one}`, "the same"],
+        ]),
       ),
       "list clusterroles.rbac.authorization.k8s.io": "the role of agents holds their identities (identity-keeper.ts)",
       "watch clusterroles.rbac.authorization.k8s.io": "the same",
       "bind clusterroles.rbac.authorization.k8s.io": "to bind agents to their role",
       "get replicasets.apps": "whose it is when its name is taken, which few worlds see (runtime-pool/effects.ts)",
+      "list nodes": "to find cordoned nodes on a cluster (runtime-pool/cordon.ts)",
+      "watch nodes": "the same",
       "get namespaces": "the identity of the cluster (main.ts)",
       "update actions.kruntimes.io/status": "nobody in the simulation makes an Action",
       "update runtimes.kruntimes.io/finalizers": "admission: to be named as an owner that blocks",

@@ -71,7 +71,11 @@ export function faultsOf(client: Client, { namespace, store, isLong }: Target): 
     "executor killed": async () => crashContainer(await worker(), "runtime"),
     "Pod deleted at once": async () =>
       kubectl(["delete", "pod", "-n", namespace, (await worker()).name, "--grace-period=1", "--wait=false"]),
-    "Pod evicted": async () => expect(await evict(namespace, (await worker()).name)).toMatchObject({ code: 0 }),
+    "Pod evicted": () =>
+      vi.waitFor(async () => expect(await evict(namespace, (await worker()).name)).toMatchObject({ code: 0 }), {
+        timeout: 60_000,
+        interval: 500,
+      }),
     "memory used up": () =>
       withRun("tail /dev/zero", async (run) =>
         expect((await finished(client, run)).status?.reason).toBe("OutOfMemory"),

@@ -54,7 +54,8 @@ function witnessedRuntime(namespace: string) {
   return bashRuntime(namespace, {
     replicas: 2,
     capacity: { resources: { runs: 8 } },
-    template: { spec },
+    // One of the faults evicts a busy Pod, which the PodDisruptionBudget would prevent.
+    template: { metadata: { annotations: { "cluster-autoscaler.kubernetes.io/safe-to-evict": "true" } }, spec },
     artifactStore,
     drain: { timeout: "5s" },
   });

@@ -303,7 +303,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: KRUNTIMES_NAME-controller-objects
   annotations:
-    kruntimes.io/description: The controller can only write ReplicaSets, ServiceAccounts, RoleBindings and NetworkPolicies that belong to a Runtime.
+    kruntimes.io/description: The controller can only write ReplicaSets, ServiceAccounts, RoleBindings, NetworkPolicies and PodDisruptionBudgets that belong to a Runtime.
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -339,6 +339,16 @@ spec:
         resources:
           - networkpolicies
       - apiGroups:
+          - policy
+        apiVersions:
+          - v1
+        operations:
+          - CREATE
+          - UPDATE
+          - DELETE
+        resources:
+          - poddisruptionbudgets
+      - apiGroups:
           - rbac.authorization.k8s.io
         apiVersions:
           - v1
@@ -373,6 +383,9 @@ spec:
     - expression: request.resource.resource != 'networkpolicies' || request.operation == 'DELETE' || (size(variables.owners) == 1 && has(object.spec.podSelector.matchLabels) && 'kruntimes.io/runtime' in object.spec.podSelector.matchLabels && object.spec.podSelector.matchLabels['kruntimes.io/runtime'] == variables.owners[0].name)
       messageExpression: "'the controller may only write NetworkPolicies that select the Pods of a Runtime'"
       reason: Forbidden
+    - expression: request.resource.resource != 'poddisruptionbudgets' || request.operation == 'DELETE' || (size(variables.owners) == 1 && has(object.spec.selector) && has(object.spec.selector.matchLabels) && 'kruntimes.io/runtime' in object.spec.selector.matchLabels && object.spec.selector.matchLabels['kruntimes.io/runtime'] == variables.owners[0].name)
+      messageExpression: "'the controller may only write PodDisruptionBudgets that select the Pods of a Runtime'"
+      reason: Forbidden
     - expression: request.resource.resource != 'rolebindings' || request.operation == 'DELETE' || (has(object.subjects) && size(object.subjects) == 1 && object.subjects[0].kind == 'ServiceAccount' && object.subjects[0].name == object.metadata.name && object.subjects[0].namespace == request.namespace)
       messageExpression: "'the controller may only bind the ServiceAccount of a Runtime'"
       reason: Forbidden
@@ -391,7 +404,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: KRUNTIMES_NAME-controller-pods
   annotations:
-    kruntimes.io/description: The controller can only change four annotations on Pods, and only on Runtime Pods.
+    kruntimes.io/description: The controller can only change the marks for draining and eviction, and only on Runtime Pods.
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -411,8 +424,8 @@ spec:
     - expression: has(oldObject.metadata.labels) && 'kruntimes.io/runtime' in oldObject.metadata.labels
       messageExpression: "'the controller may only annotate Runtime Pods'"
       reason: Forbidden
-    - expression: "has(object.spec) == has(oldObject.spec) && (!has(object.spec) || object.spec == oldObject.spec) && has(object.metadata.labels) == has(oldObject.metadata.labels) && (!has(object.metadata.labels) || object.metadata.labels == oldObject.metadata.labels) && has(object.metadata.ownerReferences) == has(oldObject.metadata.ownerReferences) && (!has(object.metadata.ownerReferences) || object.metadata.ownerReferences == oldObject.metadata.ownerReferences) && has(object.metadata.finalizers) == has(oldObject.metadata.finalizers) && (!has(object.metadata.finalizers) || object.metadata.finalizers == oldObject.metadata.finalizers) && (has(object.metadata.annotations) ? object.metadata.annotations : {}).all(k, k in ['kruntimes.io/draining', 'controller.kubernetes.io/pod-deletion-cost', 'cluster-autoscaler.kubernetes.io/safe-to-evict', 'karpenter.sh/do-not-disrupt'] || (k in (has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}) && (has(object.metadata.annotations) ? object.metadata.annotations : {})[k] == (has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {})[k])) && (has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}).all(k, k in ['kruntimes.io/draining', 'controller.kubernetes.io/pod-deletion-cost', 'cluster-autoscaler.kubernetes.io/safe-to-evict', 'karpenter.sh/do-not-disrupt'] || (k in (has(object.metadata.annotations) ? object.metadata.annotations : {}) && (has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {})[k] == (has(object.metadata.annotations) ? object.metadata.annotations : {})[k]))"
-      messageExpression: "'the controller may change only the annotations kruntimes.io/draining, controller.kubernetes.io/pod-deletion-cost, cluster-autoscaler.kubernetes.io/safe-to-evict, karpenter.sh/do-not-disrupt'"
+    - expression: "has(object.spec) == has(oldObject.spec) && (!has(object.spec) || object.spec == oldObject.spec) && has(object.metadata.ownerReferences) == has(oldObject.metadata.ownerReferences) && (!has(object.metadata.ownerReferences) || object.metadata.ownerReferences == oldObject.metadata.ownerReferences) && has(object.metadata.finalizers) == has(oldObject.metadata.finalizers) && (!has(object.metadata.finalizers) || object.metadata.finalizers == oldObject.metadata.finalizers) && (has(object.metadata.annotations) ? object.metadata.annotations : {}).all(k, k in ['kruntimes.io/draining', 'kruntimes.io/cordoned', 'controller.kubernetes.io/pod-deletion-cost', 'cluster-autoscaler.kubernetes.io/safe-to-evict', 'karpenter.sh/do-not-disrupt'] || (k in (has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}) && (has(object.metadata.annotations) ? object.metadata.annotations : {})[k] == (has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {})[k])) && (has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}).all(k, k in ['kruntimes.io/draining', 'kruntimes.io/cordoned', 'controller.kubernetes.io/pod-deletion-cost', 'cluster-autoscaler.kubernetes.io/safe-to-evict', 'karpenter.sh/do-not-disrupt'] || (k in (has(object.metadata.annotations) ? object.metadata.annotations : {}) && (has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {})[k] == (has(object.metadata.annotations) ? object.metadata.annotations : {})[k])) && (has(object.metadata.labels) ? object.metadata.labels : {}).all(k, k in ['kruntimes.io/evictable'] || (k in (has(oldObject.metadata.labels) ? oldObject.metadata.labels : {}) && (has(object.metadata.labels) ? object.metadata.labels : {})[k] == (has(oldObject.metadata.labels) ? oldObject.metadata.labels : {})[k])) && (has(oldObject.metadata.labels) ? oldObject.metadata.labels : {}).all(k, k in ['kruntimes.io/evictable'] || (k in (has(object.metadata.labels) ? object.metadata.labels : {}) && (has(oldObject.metadata.labels) ? oldObject.metadata.labels : {})[k] == (has(object.metadata.labels) ? object.metadata.labels : {})[k]))"
+      messageExpression: "'the controller may change only the annotations kruntimes.io/draining, kruntimes.io/cordoned, controller.kubernetes.io/pod-deletion-cost, cluster-autoscaler.kubernetes.io/safe-to-evict, karpenter.sh/do-not-disrupt and the label kruntimes.io/evictable'"
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

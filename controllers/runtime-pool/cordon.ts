@@ -1,0 +1,116 @@
+/** Moves a pool's work away from nodes that are about to be drained. */
+import { annotations } from "#api/labels.ts";
+import { settleMs } from "#api/retirement.ts";
+import { timestamp } from "#api/time.ts";
+import { isReady } from "#controllers/pods.ts";
+import type { Node, Pod, ReplicaSet } from "#kube/builtin.ts";
+import type { ScaledPod } from "./autoscale.ts";
+import { drainingSince, isGone, isLeaving, livingOf, type Plan, type PoolChange } from "./observe.ts";
+
+const unschedulable = "node.kubernetes.io/unschedulable";
+
+/** cluster-autoscaler and Karpenter taint a node instead of cordoning it. */
+const drainTaints = [unschedulable, "ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted"];
+
+/** Returns the keys of the taints that announce a drain of the node. */
+export function drainTaintsOf(node: Node | undefined): string[] {
+  const { unschedulable: isCordoned, taints = [] } = node?.spec ?? {};
+  // Kubernetes adds and removes the taint of a cordoned node slightly later than the field changes.
+  return drainTaints.filter((key) => (key === unschedulable ? isCordoned : taints.some((one) => one.key === key)));
+}
+
+/**
+ * The state of a Pod's node. A Pod is `pinned` if its node is cordoned, but a replacement could start on the same node. Replacing
+ * such Pods would never end.
+ */
+export type Placement = "open" | "cordoned" | "pinned";
+
+export function placementOf(pod: Pod, set: ReplicaSet, node: Node | undefined): Placement {
+  const taints = drainTaintsOf(node);
+  if (taints.length === 0) return "open";
+  const tolerates = (taint: string) =>
+    (pod.spec.tolerations ?? []).some(
+      ({ key, effect }) => (key || taint) === taint && (!effect || effect === "NoSchedule"),
+    );
+  return set.spec.template.spec.nodeName || taints.every(tolerates) ? "pinned" : "cordoned";
+}
+
+export interface PlacedPod extends ScaledPod {
+  readonly placement: Placement;
+}
+
+export interface PlacedSet {
+  readonly set: ReplicaSet;
+  readonly pods: readonly PlacedPod[];
+}
+
+const isMarked = ({ pod }: PlacedPod) => pod.metadata.annotations?.[annotations.cordoned] !== undefined;
+
+/** Stops new work on the Pods of cordoned nodes, and reverts that when a node is uncordoned. */
+export function observeCordons(pods: readonly PlacedPod[], now: number): Pick<Plan, "changes"> {
+  const changes = pods.flatMap((one): PoolChange[] => {
+    const { pod, placement } = one;
+    if (isGone(one)) return [];
+    if (placement === "cordoned" && drainingSince(one) === undefined) {
+      const marks = { [annotations.draining]: timestamp(now), [annotations.cordoned]: "true" };
+      return [{ kind: "annotate", pod, annotations: marks }];
+    }
+    if (placement === "cordoned" || !isMarked(one)) return [];
+    const marks = { [annotations.draining]: null, [annotations.cordoned]: null, [annotations.deletionCost]: null };
+    return [{ kind: "annotate", pod, annotations: marks }];
+  });
+  return { changes };
+}
+
+/** The current ReplicaSet, divided into the Pods that count as replicas and the Pods on cordoned nodes. */
+export interface Split {
+  readonly actual: PlacedSet;
+  /** The ReplicaSet as if the cordoned Pods had never existed. A planner that sees it therefore replaces them. */
+  readonly open: PlacedSet;
+  readonly cordoned: readonly PlacedPod[];
+}
+
+export function splitCordoned(actual: PlacedSet): Split {
+  const { set, pods } = actual;
+  const isAside = (one: PlacedPod) => one.placement === "cordoned" || isMarked(one);
+  const cordoned = livingOf(set, pods).filter(isAside);
+  const without = (count: number) => Math.max(0, count - cordoned.length);
+  const smaller = {
+    ...set,
+    spec: { ...set.spec, replicas: without(set.spec.replicas ?? 1) },
+    ...(set.status && { status: { ...set.status, replicas: without(set.status.replicas ?? 0) } }),
+  };
+  return { actual, open: { set: smaller, pods: pods.filter((one) => !isAside(one)) }, cordoned };
+}
+
+const isEmpty = (one: PlacedPod) => one.activeRuns === 0 && !one.hasLiveWorkspace;
+
+/**
+ * Applies a plan for {@link Split.open} to the actual ReplicaSet.
+ *
+ * - C1: The cordoned Pods are kept in addition to the planned replicas. Only an eviction takes work away from them.
+ * - C2: Do not scale down while a cordoned Pod has work and is not ready, because the ReplicaSet would delete that Pod first.
+ * - C3: Remove the empty cordoned Pods when all other Pods are ready, because a node may stay cordoned without being drained.
+ */
+export function withCordoned(plan: Plan, { actual, open, cordoned }: Split, now: number): Plan {
+  if (cordoned.length === 0) return plan;
+  const { set } = actual;
+  const mayShrink = cordoned.every((one) => isReady(one.pod) || isEmpty(one));
+  const changes = plan.changes.flatMap((change): PoolChange[] => {
+    if ((change.kind !== "grow" && change.kind !== "shrink") || change.set !== open.set) return [change];
+    return change.kind === "grow" || mayShrink ? [{ ...change, set, replicas: change.replicas + cordoned.length }] : [];
+  });
+
+  const replicas = set.spec.replicas ?? 1;
+  const others = open.pods.filter((one) => !isGone(one));
+  const isSteady =
+    plan.changes.length === 0 &&
+    actual.pods.filter((one) => !isGone(one)).length === replicas &&
+    others.every((one) => isReady(one.pod) && !isLeaving(one));
+  const empty = cordoned.filter(isEmpty);
+  if (!isSteady || !mayShrink || empty.length === 0) return { ...plan, changes };
+  const left = Math.max(...empty.map((one) => (drainingSince(one) ?? now) + settleMs - now));
+  if (left > 0) return { changes, nextDeadlineMs: Math.min(left, plan.nextDeadlineMs ?? left) };
+  const pods = empty.map(({ pod }) => pod);
+  return { ...plan, changes: [{ kind: "shrink", set, replicas: replicas - pods.length, pods, onlyIfIdle: true }] };
+}

@@ -1,0 +1,22 @@
+import { jsonEqual } from "#api/json.ts";
+import { labels } from "#api/labels.ts";
+import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { type Node, nodes } from "#kube/builtin.ts";
+import { createInformer, type Informer } from "#kube/informer.ts";
+import { drainTaintsOf } from "./cordon.ts";
+
+/** @param wake called with the key of each Runtime that has a Pod on a node that is cordoned or uncordoned */
+export function watchNodes(deps: ControllerDeps, { pods }: Informers, wake: (runtime: string) => void): Informer<Node> {
+  const informer = createInformer(deps.client, nodes, { ...deps, transform: onlySpec });
+  informer.onChange((old, next) => {
+    if (jsonEqual(drainTaintsOf(old), drainTaintsOf(next))) return;
+    const name = (next ?? old)?.metadata.name;
+    for (const { metadata, spec } of pods.values()) {
+      if (spec.nodeName === name) wake(`${metadata.namespace}/${metadata.labels?.[labels.runtime]}`);
+    }
+  });
+  return informer;
+}
+
+/** The status, with its list of images, is the bulk of a Node. */
+const onlySpec = ({ metadata, spec }: Node): Node => ({ metadata, ...(spec && { spec }) });
