@@ -27,6 +27,12 @@ const bodyBudgetBytes = 16 * 1024 * 1024;
 /** Twice what three API servers need with their default of 200 concurrent writes each. */
 const connections = 1200;
 
+/**
+ * An API server keeps using its open connections after the Pod has left the Service. It does not retry a review whose connection
+ * closes, and rejects the user's request instead.
+ */
+const retireMs = 5000;
+
 const certificateUse: CertificateUse = { of: "the admission webhook", without: "nothing can be created" };
 
 /** `kruntimes webhook`: rejects invalid objects before they are stored. All replicas are active. */
@@ -86,6 +92,7 @@ export async function main(args: readonly string[]): Promise<void> {
   void warnOfExpiry(certificateUse, () => expiryOf(pair), self, { recorder, clock, signal: shutdown });
 
   await untilAborted(shutdown);
+  await reviews.retire(retireMs);
   await Promise.all([reviews.close(), probes.close(), recorder.close()]);
   process.exit(0);
 }

@@ -6,7 +6,7 @@ import { afterEach, expect, test } from "vitest";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { type Certificate, makeCertificate } from "#kube/testing/certificates.ts";
 import { eventually } from "#kube/testing/eventually.ts";
-import { type HttpServer, type Routes, type ServeOptions, serveHttp } from "./http-server.ts";
+import { type HttpServer, type RetiringServer, type Routes, type ServeOptions, serveHttp } from "./http-server.ts";
 
 const servers: HttpServer[] = [];
 const sockets: Socket[] = [];
@@ -15,7 +15,7 @@ afterEach(async () => {
   await Promise.all(servers.splice(0).map((server) => server.close()));
 });
 
-async function serve(routes: Routes, options: Partial<ServeOptions> = {}): Promise<HttpServer> {
+async function serve(routes: Routes, options: Partial<ServeOptions> = {}): Promise<RetiringServer> {
   const server = await serveHttp({ routes, logger: silentLogger, port: 0, host: "127.0.0.1", ...options });
   servers.push(server);
   return server;
@@ -133,6 +133,23 @@ test("at the limit, closes a new connection immediately, and closes idle ones to
   await occupy(2);
   await occupy(3);
   expect(await ask("/healthz").answered).toBe("closed");
+});
+
+test("a retiring server responds on an idle connection once more, and asks the client to close it", async () => {
+  const server = await serve({ "GET /healthz": () => ({ status: 200, body: "ok" }) });
+  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  const ask = () =>
+    new Promise((resolve, reject) => {
+      const sent = httpRequest(url(server, "/healthz"), { agent }, (response) => {
+        response.resume().on("close", () => resolve([sent.reusedSocket, response.headers.connection]));
+      });
+      sent.on("error", reject).end();
+    });
+  expect(await ask()).toEqual([false, "keep-alive"]);
+  const retired = server.retire(600_000);
+  await setImmediate();
+  expect(await ask()).toEqual([true, "close"]);
+  await retired;
 });
 
 test("keeps idle connections longer than an API server does", async () => {

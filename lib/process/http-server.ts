@@ -1,6 +1,8 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createTlsServer, type Server as TlsServer } from "node:https";
+import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
 import { clip } from "#api/text.ts";
 import type { Logger } from "#kube/ports.ts";
 import { contextOf, type HttpServer, type KeyPair, serving } from "#process/server-lifecycle.ts";
@@ -63,8 +65,16 @@ class RefusedBody extends Error {
 /** A response is aborted if the client reads nothing for this many milliseconds. */
 const slowestReaderMs = 30_000;
 
+export interface RetiringServer extends HttpServer {
+  /**
+   * Asks clients to close each connection after its next response, and waits up to `timeoutMs` for that. Call it before `close`,
+   * which closes idle connections even if a client is about to send a request on them.
+   */
+  retire(timeoutMs: number): Promise<void>;
+}
+
 /** Starts a small HTTP server for probes, metrics and admission reviews. It matches exact paths and buffers whole bodies. */
-export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
+export async function serveHttp(options: ServeOptions): Promise<RetiringServer> {
   const { routes, logger, tls, maxBodyBytes = 0 } = options;
   const bodyBudget = new ByteBudget(options.bodyBudgetBytes ?? 2 * maxBodyBytes);
   let closing = false;
@@ -116,7 +126,15 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
       }),
   });
   server.on("error", (error) => logger.error("the HTTP server failed", { error }));
-  return served;
+  const countConnections = promisify(server.getConnections.bind(server));
+  return {
+    ...served,
+    async retire(timeoutMs) {
+      closing = true;
+      const timeout = AbortSignal.timeout(timeoutMs);
+      while (!timeout.aborted && (await countConnections()) > 0) await sleep(50);
+    },
+  };
 }
 
 const demandOf = ({ clientCa }: KeyPair) =>
