@@ -71,8 +71,17 @@ runtimes:
     serviceAccount:
       # Annotations for the ServiceAccount, for example `{ eks.amazonaws.com/role-arn: ARN }`.
       annotations: {}
-    # How long a Pod that is being replaced can continue its work.
+    # How long a Pod can continue its work when it is being replaced or its node is being drained.
     drainTimeout: 5m
+    # A NetworkPolicy that blocks outgoing traffic from the Pods, except to the destinations that you list. If you list nothing,
+    # outgoing traffic is not restricted.
+    egress:
+      # Addresses of the API server, for example `[10.0.0.10/32]`. Required if you restrict outgoing traffic.
+      apiServerCIDRs: []
+      # Ports of the API server. Defaults to 443 and 6443.
+      apiServerPorts: []
+      # Other permitted traffic, as a list of NetworkPolicyEgressRules. DNS is blocked unless you allow it here.
+      allow: []
     # Environment variables for the container that executes Runs.
     env: []
     # Node selector for the Pods.

@@ -114,6 +114,7 @@ const renderings: Record<string, { chart: Chart; values: object }> = {
           nodeSelector: { disk: "ssd" },
           secrets: ["db"],
           configMaps: ["app"],
+          egress: { apiServerCIDRs: ["10.0.0.10/32"], allow: [{ ports: [{ port: 53, protocol: "UDP" }] }] },
         },
         python: { enabled: false },
         node: { image: { repository: "node", tag: "24-slim" }, interpreter: "node", runs: 8 },
@@ -210,6 +211,19 @@ const refusals: Record<string, { chart: Chart; values: object; message: string; 
     chart: "kruntimes",
     values: { scheduler: { replica: 2 } },
     message: "at '/scheduler': additional properties 'replica' not allowed",
+  },
+  "an egress policy without the API server": {
+    chart: "kruntimes-runtimes",
+    values: { runtimes: { bash: { egress: { allow: [{ ports: [{ port: 53 }] }] } } } },
+    message: "runtimes.bash.egress.apiServerCIDRs is empty",
+  },
+  "an egress policy that blocks the bucket": {
+    chart: "kruntimes-runtimes",
+    values: {
+      artifacts: { enabled: true, s3: { bucket: "artifacts" } },
+      runtimes: { bash: { egress: { apiServerCIDRs: ["10.0.0.10/32"] } } },
+    },
+    message: "runtimes.bash.egress.allow is empty",
   },
   "no replicas": {
     chart: "kruntimes",
