@@ -1,0 +1,141 @@
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { RunSpec } from "#api/kinds/run.ts";
+import { runs, runtimes } from "#api/resources.ts";
+import { isTerminal } from "#api/runs.ts";
+import { secrets } from "#kube/builtin.ts";
+import { type Cluster, connect } from "#sdk/index.ts";
+import { packFolder } from "#sdk/source/pack-folder.ts";
+import { folderOf } from "../support/folders.ts";
+import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
+import { startPackageIndex } from "./support/package-index.ts";
+
+const password = "hunter2hunter2";
+let server: TestCluster;
+let cluster: Cluster;
+let index: Awaited<ReturnType<typeof startPackageIndex>>;
+beforeAll(async () => {
+  [server, index] = await Promise.all([TestCluster.start(), startPackageIndex()]);
+  const { artifactStore: _, ...spec } = bashRuntime().spec;
+  await server.create(secrets, { metadata: { name: "index", namespace }, stringData: { password } });
+  const capacity = { resources: { runs: 16 } };
+  await server.create(runtimes, { ...bashRuntime(), spec: { ...spec, secrets: ["index"], capacity } });
+  cluster = await connect({ kubeconfig: server.cluster.kubeconfig });
+});
+afterAll(async () => {
+  index.close();
+  await cluster.close();
+  await server.stop();
+});
+
+type Settings = Partial<NonNullable<NonNullable<RunSpec["mode"]>["function"]>>;
+
+async function create(name: string, files: Record<string, string>, settings: Settings = {}, env: RunSpec["env"] = []) {
+  const archive = Buffer.from((await packFolder(await folderOf(files))).archive).toString("base64");
+  const mode = { function: { handler: "app.handle", installDependencies: true, ...settings } };
+  const spec = { runtime: "bash", source: { archive }, mode, env: [...index.env, ...env] };
+  await server.create(runs, { metadata: { name, namespace }, spec });
+}
+
+/** Creates a function, and returns its status when it has loaded or failed. */
+async function load(...args: Parameters<typeof create>) {
+  await create(...args);
+  const { status } = await server.until(runs, args[0], ({ status }) => status?.phase === "Ready" || isTerminal(status?.phase));
+  return status;
+}
+
+async function result(...args: Parameters<typeof create>): Promise<unknown> {
+  const status = await load(...args);
+  expect(status?.phase, status?.message).toBe("Ready");
+  return cluster.callFunction(args[0]);
+}
+
+async function logAfterEnd(name: string): Promise<string> {
+  await server.client.of(runs).patch({ name, namespace }, { spec: { termination: { mode: "Immediate" } } });
+  return JSON.stringify(await server.logOf(name));
+}
+
+const python = {
+  "app.py": "from lib.version import version\ndef handle(): return version",
+  "lib/version.py": "from greeting import version",
+};
+const node = {
+  "app.ts": 'import { version } from "./lib/version.ts";\nexport const handle = (): string => version;',
+  "lib/version.ts": 'export { version } from "greeting";',
+  "package.json": '{"type": "module", "dependencies": {"greeting": "*"}}',
+};
+
+test("pip installs requirements.txt once for the Pod, and not again for a new worker or a later Run", async () => {
+  const files = { ...python, "requirements.txt": "greeting<2" };
+  expect(await result("pip", files, { workerCalls: 1 })).toBe("1.0.0");
+  const requests = index.requests.length;
+  expect(await cluster.callFunction("pip")).toBe("1.0.0");
+  expect(await logAfterEnd("pip")).toMatch(/Installing the dependencies in requirements.txt.*Successfully installed greeting-1.0.0/);
+  expect(await result("pip-again", files)).toBe("1.0.0");
+  expect(await logAfterEnd("pip-again")).toContain("already installed on this Pod");
+  expect(index.requests).toHaveLength(requests);
+});
+
+test("pip installs the dependencies of pyproject.toml in their locked versions, and child processes find them", async () => {
+  const files = {
+    "app.py": `import subprocess, sys
+def handle(): return subprocess.check_output([sys.executable, "-c", "import greeting; print(greeting.version, end='')"], text=True)`,
+    "pyproject.toml": '[project]\nname = "app"\nversion = "0"\ndependencies = ["greeting"]',
+    "uv.lock": '[[package]]\nname = "app"\nversion = "0"\n[[package]]\nname = "greeting"\nversion = "1.0.0"',
+  };
+  expect(await result("pyproject", files)).toBe("1.0.0");
+});
+
+test("npm installs package.json for a TypeScript handler, including a package in the folder", async () => {
+  const files = {
+    ...node,
+    "app.ts": 'import { version } from "./lib/version.ts";\nimport own from "own";\nexport const handle = () => [version, own];',
+    "package.json": '{"type": "module", "dependencies": {"greeting": "*", "own": "file:own"}}',
+    "own/package.json": '{"name": "own", "version": "1.0.0"}',
+    "own/index.js": 'module.exports = "own";',
+  };
+  expect(await result("npm", files)).toEqual(["2.0.0", "own"]);
+  await logAfterEnd("npm");
+  expect(await result("npm-again", files)).toEqual(["2.0.0", "own"]);
+});
+
+test.each(["package-lock.json", "yarn.lock"])("npm installs the versions in %s", async (lock) => {
+  const { tarball: resolved, integrity } = index.distOf("1.0.0");
+  const packages = {
+    "": { dependencies: { greeting: "*" } },
+    "node_modules/greeting": { version: "1.0.0", resolved, integrity },
+  };
+  const text =
+    lock === "yarn.lock"
+      ? `# yarn lockfile v1\n\ngreeting@*:\n  version "1.0.0"\n  resolved "${resolved}"\n  integrity ${integrity}\n`
+      : JSON.stringify({ lockfileVersion: 3, packages });
+  expect(await result(lock.replace(".", "-"), { ...node, [lock]: text })).toBe("1.0.0");
+});
+
+test("a Run installs nothing unless it sets installDependencies", async () => {
+  const files = { "app.py": "def handle(): return 1", "requirements.txt": "missing" };
+  expect(await result("as-before", files, { installDependencies: undefined } as unknown as Settings)).toBe(1);
+});
+
+test("a failed installation reports its reason, advice and the installer's output, without Secrets", async () => {
+  const env = [{ name: "NAME", valueFrom: { secretKeyRef: { name: "index", key: "password" } } }];
+  const status = await load("missing", { ...python, "requirements.txt": `\${NAME}==1` }, {}, env);
+  expect(status).toMatchObject({ phase: "Failed", reason: "InstallFailed" });
+  expect(status?.message).toMatch(/requirements.txt: pip failed with exit code 1; check.*No matching distribution found for \*\*\*/s);
+  expect(JSON.stringify([status, await server.logOf("missing")])).not.toContain(password);
+});
+
+test("an image without the installer is reported as such", async () => {
+  const path = await folderOf({ cp: '#!/bin/sh\nexec /bin/cp "$@"' });
+  const status = await load("no-npm", node, {}, [{ name: "PATH", value: path }]);
+  expect(status).toMatchObject({ reason: "InstallFailed", message: expect.stringContaining("does not have npm") });
+});
+
+test("an installation ends at its time limit, or when the Run is cancelled", async () => {
+  const files = { ...python, "requirements.txt": "slow" };
+  await create("cancelled", files);
+  await expect.poll(() => index.requests, { timeout: 60_000 }).toContain("/simple/slow/");
+  await logAfterEnd("cancelled");
+  expect((await server.finished("cancelled")).status?.phase).toBe("Cancelled");
+  const status = await load("late", files, { installTimeout: "200ms" });
+  expect(status).toMatchObject({ reason: "InstallFailed", message: expect.stringContaining("took longer than 200ms") });
+});

@@ -1,0 +1,72 @@
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { zipSync } from "fflate";
+import { tarGz } from "#runtime/artifacts/testing/archives.ts";
+
+const versions = ["1.0.0", "2.0.0"];
+
+function wheel(version: string): Uint8Array {
+  const info = `greeting-${version}.dist-info`;
+  const files = {
+    "greeting.py": `version = "${version}"\n`,
+    [`${info}/METADATA`]: `Metadata-Version: 2.1\nName: greeting\nVersion: ${version}\n`,
+    [`${info}/WHEEL`]: "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
+    [`${info}/RECORD`]: "",
+  };
+  return zipSync(Object.fromEntries(Object.entries(files).map(([path, text]) => [path, Buffer.from(text)])));
+}
+
+const tarball = (version: string): Buffer =>
+  tarGz(
+    { path: "package/package.json", content: JSON.stringify({ name: "greeting", version }) },
+    { path: "package/index.js", content: `exports.version = "${version}";` },
+  );
+
+/**
+ * Starts an index for pip and a registry for npm. Both have versions 1.0.0 and 2.0.0 of the package `greeting`, which exports
+ * `version`. A request for the package `slow` gets no response.
+ */
+export async function startPackageIndex() {
+  const requests: string[] = [];
+  const pages = new Map<string, readonly [type: string, body: string | Uint8Array]>();
+  const server = createServer(({ url = "" }, response) => {
+    requests.push(url);
+    if (url.includes("slow")) return;
+    const [type, body] = pages.get(url) ?? ["text/plain", ""];
+    response.writeHead(pages.has(url) ? 200 : 404, { "content-type": type }).end(body);
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const wheelPath = (version: string) => `/greeting-${version}-py3-none-any.whl`;
+  const distOf = (version: string) => ({
+    tarball: `${url}/greeting/-/greeting-${version}.tgz`,
+    integrity: `sha512-${createHash("sha512").update(tarball(version)).digest("base64")}`,
+  });
+  for (const version of versions) {
+    pages.set(wheelPath(version), ["application/octet-stream", wheel(version)]);
+    pages.set(new URL(distOf(version).tarball).pathname, ["application/octet-stream", tarball(version)]);
+  }
+  const links = versions.map((version) => `<a href="${wheelPath(version)}">${wheelPath(version).slice(1)}</a>`);
+  pages.set("/simple/greeting/", ["text/html", `<!DOCTYPE html>${links.join("")}`]);
+  const published = versions.map((version) => [version, { name: "greeting", version, dist: distOf(version) }]);
+  const document = { name: "greeting", "dist-tags": { latest: "2.0.0" }, versions: Object.fromEntries(published) };
+  pages.set("/greeting", ["application/json", JSON.stringify(document)]);
+  const variables = {
+    PIP_CONFIG_FILE: "/dev/null",
+    PIP_INDEX_URL: `${url}/simple`,
+    PIP_EXTRA_INDEX_URL: "",
+    npm_config_registry: url,
+    NPM_CONFIG_REGISTRY: url,
+    no_proxy: "127.0.0.1",
+    NO_PROXY: "127.0.0.1",
+  };
+  return {
+    requests,
+    distOf,
+    /** The variables of a Run that uses only this index. */
+    env: Object.entries(variables).map(([name, value]) => ({ name, value })),
+    close: () => server.close().closeAllConnections(),
+  };
+}

@@ -1,0 +1,41 @@
+import { expect, test } from "vitest";
+import { sha256 } from "#api/hash.ts";
+import { functions, runs } from "#api/resources.ts";
+import { timestamp } from "#api/time.ts";
+import { uploadPartBytes } from "#api/upload-api.ts";
+import { silentLogger as logger } from "#kube/silent-logger.ts";
+import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
+import { receiveUpload, uploadTarget } from "#stores/uploads.ts";
+import { AgentWorld } from "./support/agent-world.ts";
+
+const hour = 3_600_000;
+const namespace = "default";
+const refOf = (text: string) => ({ digest: `sha256:${sha256(text)}`, sizeBytes: text.length });
+
+test("an upload is kept while a Run or a revision of a Function refers to it, and for an hour after its last use", async () => {
+  const world = new AgentWorld();
+  const { client, clock, store } = world;
+  const entryOf = (text: string) => uploadTarget(store, refOf(text).digest).runUid;
+  async function leftAfterSweep(): Promise<Set<string>> {
+    await sweepArtifacts({ client, clock, store, namespace, logger }, hour, new AbortController().signal);
+    return new Set(await Array.fromAsync(store.list(), ({ runUid }) => runUid));
+  }
+  for (const text of ["run", "template", "revision", "reused", "unused"]) {
+    await receiveUpload(store, { ...refOf(text), part: { offset: 0, data: btoa(text) } });
+  }
+  const part = { offset: 0, data: Buffer.alloc(uploadPartBytes).toString("base64") };
+  await receiveUpload(store, { ...refOf("abandoned"), sizeBytes: 2 * uploadPartBytes, part });
+  await world.createRun("run", { source: { upload: refOf("run") } });
+  const spec = { runtime: "bash", source: { upload: refOf("template") }, mode: { function: { handler: "a.b" } } };
+  const made = await client.of(functions).create({ metadata: { name: "f", namespace }, spec: { template: { spec } } });
+  const revision = { number: 1, hash: "h", name: "f-h", creationTime: timestamp(0), upload: refOf("revision").digest };
+  await client.of(functions).update({ ...made, status: { phase: "Pending", revisions: [revision] } }, "status");
+  clock.advance(2 * hour);
+  await receiveUpload(store, refOf("reused"));
+  expect(await leftAfterSweep()).toEqual(new Set(["run", "template", "revision", "reused"].map(entryOf)));
+
+  await client.of(runs).delete({ name: "run", namespace });
+  await client.of(functions).delete({ name: "f", namespace });
+  clock.advance(2 * hour);
+  expect(await leftAfterSweep()).toEqual(new Set());
+});
