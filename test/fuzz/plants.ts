@@ -14,6 +14,7 @@ import { decodeCursor } from "#extension-api/logs/cursor.ts";
 import { parseLogQuery } from "#extension-api/logs/query.ts";
 import { loadClusterAccess } from "#kube/kubeconfig.ts";
 import { lifecycle } from "#machines/index.ts";
+import { planInstall } from "#runtime/agent/dependencies/plan.ts";
 import { unpackTarGz } from "#runtime/artifacts/unpack.ts";
 import { parseOutputs } from "#runtime/outputs/parse.ts";
 import { createCodec } from "#runtime/proto/codec.ts";
@@ -30,6 +31,7 @@ import { amounts } from "./targets/amounts.ts";
 import { archiveFiles } from "./targets/archives.ts";
 import { bodies } from "./targets/bodies.ts";
 import { cursors, logQueries } from "./targets/cursors.ts";
+import { dependencyFiles } from "./targets/dependency-files.ts";
 import { expressions } from "./targets/expressions.ts";
 import { gatewayRequests } from "./targets/gateway.ts";
 import { githubFiles } from "./targets/github-files.ts";
@@ -102,6 +104,10 @@ export const plants: Readonly<Record<string, Target>> = {
     if (!parsed.ok) return parsed;
     const trimmed = Object.entries(parsed.outputs).map(([key, value]) => [key, `${value} `] as const);
     return { ok: true, outputs: Object.fromEntries(trimmed) };
+  }),
+  "package.json is assumed to be valid": dependencyFiles((language, files, directory) => {
+    JSON.parse(files["package.json"] ?? "{}");
+    return planInstall(language, files, directory);
   }),
   "errors have no place": expressions({
     ...language,

@@ -4,6 +4,7 @@ import { amounts } from "./targets/amounts.ts";
 import { archiveFiles } from "./targets/archives.ts";
 import { bodies } from "./targets/bodies.ts";
 import { cursors, logQueries } from "./targets/cursors.ts";
+import { dependencyFiles } from "./targets/dependency-files.ts";
 import { expressions } from "./targets/expressions.ts";
 import { gatewayRequests } from "./targets/gateway.ts";
 import { githubFiles } from "./targets/github-files.ts";
@@ -41,6 +42,7 @@ export const targets: readonly Target[] = [
   githubFiles(),
   scripts(),
   archiveFiles(),
+  dependencyFiles(),
   recordLines(),
   printedOutput(),
   cursors(),

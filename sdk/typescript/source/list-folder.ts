@@ -60,7 +60,7 @@ export async function listFolder(directory: string): Promise<{ files: SourceFile
       const path = prefix + name;
       const file = join(here, name);
       const own = await lstat(file);
-      const reason = (await whyNever(file)) ?? whyIgnored(rules, own.isDirectory() ? `${path}/` : path);
+      const reason = (await whyNever(file, !own.isFile())) ?? whyIgnored(rules, own.isDirectory() ? `${path}/` : path);
       if (reason !== undefined) {
         leftOut.push({ path, reason });
         continue;
@@ -112,8 +112,8 @@ async function follow(root: string, link: string, path: string): Promise<string>
   return real;
 }
 
-async function whyNever(file: string): Promise<string | undefined> {
-  if (await exists(join(file, "pyvenv.cfg"))) return "virtual environment";
+async function whyNever(file: string, mayBeDirectory = true): Promise<string | undefined> {
+  if (mayBeDirectory && await exists(join(file, "pyvenv.cfg"))) return "virtual environment";
   return neverIncluded.find(([pattern]) => pattern.test(basename(file)))?.[1];
 }
 
