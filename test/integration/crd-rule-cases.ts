@@ -55,6 +55,12 @@ const runCases: Record<string, RuleCase> = {
     { source: git, mode: { task: { entrypoint: "../x" } } },
     by("spec.mode.task.entrypoint", /should match/),
   ),
+  "a folder with an entrypoint": run({ source: { archive: "YQ==" }, mode: { task: { entrypoint: "a" } } }),
+  "an archive and git": run({ source: { archive: "YQ==", ...git } }, by("spec.source", /only one of/)),
+  "an upload and a script": run(
+    { source: { upload: { digest: `sha256:${"0".repeat(64)}`, sizeBytes: 1 }, inline: "true" } },
+    by("spec.source", /only one of/),
+  ),
   "inline and git": run({ source: { inline: "true", ...git } }, by("spec.source", /mutually exclusive/)),
   "a commit without repository": run(
     { source: { inline: "x", commitSHA: "a" } },

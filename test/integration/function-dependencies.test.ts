@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { runs, runtimes } from "#api/resources.ts";
@@ -7,31 +8,48 @@ import { type Cluster, connect } from "#sdk/index.ts";
 import { packFolder } from "#sdk/source/pack-folder.ts";
 import { folderOf } from "../support/folders.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
+import { type GitServer, startGitServer } from "./support/git-server.ts";
 import { startPackageIndex } from "./support/package-index.ts";
 
 const password = "hunter2hunter2";
 let server: TestCluster;
 let cluster: Cluster;
+let git: GitServer;
 let index: Awaited<ReturnType<typeof startPackageIndex>>;
 beforeAll(async () => {
   [server, index] = await Promise.all([TestCluster.start(), startPackageIndex()]);
   const { artifactStore: _, ...spec } = bashRuntime().spec;
   await server.create(secrets, { metadata: { name: "index", namespace }, stringData: { password } });
+  const login = { username: "ci", password: "a-token" };
+  const commits = ["old", "new"].map((age) => ({
+    "app.mjs": 'import age from "own";\nexport const handle = () => age;',
+    "package.json": '{"dependencies": {"own": "file:."}, "name": "own", "version": "1.0.0", "main": "own.js"}',
+    "own.js": `module.exports = "${age}";`,
+  }));
+  git = await startGitServer({ login, commits });
+  await server.create(secrets, { metadata: { name: "git", namespace }, stringData: { ...login, "ca.crt": git.ca } });
   const capacity = { resources: { runs: 16 } };
-  await server.create(runtimes, { ...bashRuntime(), spec: { ...spec, secrets: ["index"], capacity } });
+  await server.create(runtimes, { ...bashRuntime(), spec: { ...spec, secrets: ["index", "git"], capacity } });
   cluster = await connect({ kubeconfig: server.cluster.kubeconfig });
 });
 afterAll(async () => {
   index.close();
+  await git[Symbol.asyncDispose]();
   await cluster.close();
   await server.stop();
 });
 
-type Settings = Partial<NonNullable<NonNullable<RunSpec["mode"]>["function"]>>;
+interface Settings {
+  readonly installDependencies?: boolean;
+  readonly installTimeout?: string;
+  readonly workerCalls?: number;
+}
 
-async function create(name: string, files: Record<string, string>, settings: Settings = {}, env: RunSpec["env"] = []) {
+const install = { installDependencies: true };
+
+async function create(name: string, files: Record<string, string>, settings: Settings = install, env: RunSpec["env"] = []) {
   const archive = Buffer.from((await packFolder(await folderOf(files))).archive).toString("base64");
-  const mode = { function: { handler: "app.handle", installDependencies: true, ...settings } };
+  const mode = { function: { handler: "app.handle", ...settings } };
   const spec = { runtime: "bash", source: { archive }, mode, env: [...index.env, ...env] };
   await server.create(runs, { metadata: { name, namespace }, spec });
 }
@@ -39,7 +57,11 @@ async function create(name: string, files: Record<string, string>, settings: Set
 /** Creates a function, and returns its status when it has loaded or failed. */
 async function load(...args: Parameters<typeof create>) {
   await create(...args);
-  const { status } = await server.until(runs, args[0], ({ status }) => status?.phase === "Ready" || isTerminal(status?.phase));
+  return loaded(args[0]);
+}
+
+async function loaded(name: string) {
+  const { status } = await server.until(runs, name, ({ status }) => status?.phase === "Ready" || isTerminal(status?.phase));
   return status;
 }
 
@@ -66,7 +88,7 @@ const node = {
 
 test("pip installs requirements.txt once for the Pod, and not again for a new worker or a later Run", async () => {
   const files = { ...python, "requirements.txt": "greeting<2" };
-  expect(await result("pip", files, { workerCalls: 1 })).toBe("1.0.0");
+  expect(await result("pip", files, { ...install, workerCalls: 1 })).toBe("1.0.0");
   const requests = index.requests.length;
   expect(await cluster.callFunction("pip")).toBe("1.0.0");
   expect(await logAfterEnd("pip")).toMatch(/Installing the dependencies in requirements.txt.*Successfully installed greeting-1.0.0/);
@@ -111,14 +133,25 @@ test.each(["package-lock.json", "yarn.lock"])("npm installs the versions in %s",
   expect(await result(lock.replace(".", "-"), { ...node, [lock]: text })).toBe("1.0.0");
 });
 
+test("a branch is installed again after it has moved, even if package.json is unchanged", async () => {
+  const source = { repoURL: git.url, credentialsSecretName: "git" };
+  const mode = { function: { handler: "app.handle", installDependencies: true } };
+  for (const [at, age] of ["old", "new"].entries()) {
+    execFileSync("git", ["update-ref", "refs/heads/main", git.commits[at] ?? ""], { cwd: git.repository });
+    await server.create(runs, { metadata: { name: age, namespace }, spec: { runtime: "bash", source, mode, env: index.env } });
+    expect(await loaded(age)).toMatchObject({ phase: "Ready" });
+    expect(await cluster.callFunction(age)).toBe(age);
+  }
+});
+
 test("a Run installs nothing unless it sets installDependencies", async () => {
   const files = { "app.py": "def handle(): return 1", "requirements.txt": "missing" };
-  expect(await result("as-before", files, { installDependencies: undefined } as unknown as Settings)).toBe(1);
+  expect(await result("as-before", files, {})).toBe(1);
 });
 
 test("a failed installation reports its reason, advice and the installer's output, without Secrets", async () => {
   const env = [{ name: "NAME", valueFrom: { secretKeyRef: { name: "index", key: "password" } } }];
-  const status = await load("missing", { ...python, "requirements.txt": `\${NAME}==1` }, {}, env);
+  const status = await load("missing", { ...python, "requirements.txt": `\${NAME}==1` }, install, env);
   expect(status).toMatchObject({ phase: "Failed", reason: "InstallFailed" });
   expect(status?.message).toMatch(/requirements.txt: pip failed with exit code 1; check.*No matching distribution found for \*\*\*/s);
   expect(JSON.stringify([status, await server.logOf("missing")])).not.toContain(password);
@@ -126,7 +159,7 @@ test("a failed installation reports its reason, advice and the installer's outpu
 
 test("an image without the installer is reported as such", async () => {
   const path = await folderOf({ cp: '#!/bin/sh\nexec /bin/cp "$@"' });
-  const status = await load("no-npm", node, {}, [{ name: "PATH", value: path }]);
+  const status = await load("no-npm", node, install, [{ name: "PATH", value: path }]);
   expect(status).toMatchObject({ reason: "InstallFailed", message: expect.stringContaining("does not have npm") });
 });
 
@@ -136,6 +169,6 @@ test("an installation ends at its time limit, or when the Run is cancelled", asy
   await expect.poll(() => index.requests, { timeout: 60_000 }).toContain("/simple/slow/");
   await logAfterEnd("cancelled");
   expect((await server.finished("cancelled")).status?.phase).toBe("Cancelled");
-  const status = await load("late", files, { installTimeout: "200ms" });
+  const status = await load("late", files, { ...install, installTimeout: "200ms" });
   expect(status).toMatchObject({ reason: "InstallFailed", message: expect.stringContaining("took longer than 200ms") });
 });
