@@ -68,7 +68,9 @@ test("another namespace on the same volume cannot detect or read an upload, and 
   const [mine, theirs] = [storeOf("a", volume), storeOf("b", volume)];
   await sendAll(mine);
   expect(await isStored(theirs)).toBe(false);
-  await expect(theirs.open(mine.locate(uploadTarget(mine, ref.digest)))).rejects.toThrow("another cluster or namespace");
+  await expect(theirs.open(mine.locate(uploadTarget(mine, ref.digest)))).rejects.toThrow(
+    "another cluster or namespace",
+  );
   await sendAll(theirs);
   await theirs.delete(uploadTarget(theirs, ref.digest).runUid);
   expect(await isStored(mine)).toBe(true);

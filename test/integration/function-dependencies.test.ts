@@ -47,7 +47,12 @@ interface Settings {
 
 const install = { installDependencies: true };
 
-async function create(name: string, files: Record<string, string>, settings: Settings = install, env: RunSpec["env"] = []) {
+async function create(
+  name: string,
+  files: Record<string, string>,
+  settings: Settings = install,
+  env: RunSpec["env"] = [],
+) {
   const archive = Buffer.from((await packFolder(await folderOf(files))).archive).toString("base64");
   const mode = { function: { handler: "app.handle", ...settings } };
   const spec = { runtime: "bash", source: { archive }, mode, env: [...index.env, ...env] };
@@ -61,7 +66,11 @@ async function load(...args: Parameters<typeof create>) {
 }
 
 async function loaded(name: string) {
-  const { status } = await server.until(runs, name, ({ status }) => status?.phase === "Ready" || isTerminal(status?.phase));
+  const { status } = await server.until(
+    runs,
+    name,
+    ({ status }) => status?.phase === "Ready" || isTerminal(status?.phase),
+  );
   return status;
 }
 
@@ -91,7 +100,9 @@ test("pip installs requirements.txt once for the Pod, and not again for a new wo
   expect(await result("pip", files, { ...install, workerCalls: 1 })).toBe("1.0.0");
   const requests = index.requests.length;
   expect(await cluster.callFunction("pip")).toBe("1.0.0");
-  expect(await logAfterEnd("pip")).toMatch(/Installing the dependencies in requirements.txt.*Successfully installed greeting-1.0.0/);
+  expect(await logAfterEnd("pip")).toMatch(
+    /Installing the dependencies in requirements.txt.*Successfully installed greeting-1.0.0/,
+  );
   expect(await result("pip-again", files)).toBe("1.0.0");
   expect(await logAfterEnd("pip-again")).toContain("already installed on this Pod");
   expect(index.requests).toHaveLength(requests);
@@ -110,7 +121,8 @@ def handle(): return subprocess.check_output([sys.executable, "-c", "import gree
 test("npm installs package.json for a TypeScript handler, including a package in the folder", async () => {
   const files = {
     ...node,
-    "app.ts": 'import { version } from "./lib/version.ts";\nimport own from "own";\nexport const handle = () => [version, own];',
+    "app.ts":
+      'import { version } from "./lib/version.ts";\nimport own from "own";\nexport const handle = () => [version, own];',
     "package.json": '{"type": "module", "dependencies": {"greeting": "*", "own": "file:own"}}',
     "own/package.json": '{"name": "own", "version": "1.0.0"}',
     "own/index.js": 'module.exports = "own";',
@@ -138,7 +150,10 @@ test("a branch is installed again after it has moved, even if package.json is un
   const mode = { function: { handler: "app.handle", installDependencies: true } };
   for (const [at, age] of ["old", "new"].entries()) {
     execFileSync("git", ["update-ref", "refs/heads/main", git.commits[at] ?? ""], { cwd: git.repository });
-    await server.create(runs, { metadata: { name: age, namespace }, spec: { runtime: "bash", source, mode, env: index.env } });
+    await server.create(runs, {
+      metadata: { name: age, namespace },
+      spec: { runtime: "bash", source, mode, env: index.env },
+    });
     expect(await loaded(age)).toMatchObject({ phase: "Ready" });
     expect(await cluster.callFunction(age)).toBe(age);
   }
@@ -153,7 +168,9 @@ test("a failed installation reports its reason, advice and the installer's outpu
   const env = [{ name: "NAME", valueFrom: { secretKeyRef: { name: "index", key: "password" } } }];
   const status = await load("missing", { ...python, "requirements.txt": `\${NAME}==1` }, install, env);
   expect(status).toMatchObject({ phase: "Failed", reason: "InstallFailed" });
-  expect(status?.message).toMatch(/requirements.txt: pip failed with exit code 1; check.*No matching distribution found for \*\*\*/s);
+  expect(status?.message).toMatch(
+    /requirements.txt: pip failed with exit code 1; check.*No matching distribution found for \*\*\*/s,
+  );
   expect(JSON.stringify([status, await server.logOf("missing")])).not.toContain(password);
 });
 

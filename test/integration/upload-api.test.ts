@@ -6,16 +6,16 @@ import { sha256 } from "#api/hash.ts";
 import { labels } from "#api/labels.ts";
 import { runtimes } from "#api/resources.ts";
 import { maxUploadRequestBytes, uploadPath } from "#api/upload-api.ts";
+import { serveApi } from "#extension-api/server/https-server.ts";
+import { addUploadRoutes } from "#extension-api/uploads/routes.ts";
 import { pods } from "#kube/builtin.ts";
 import { silentLogger as logger } from "#kube/silent-logger.ts";
 import { systemClock as clock } from "#kube/system.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { serveServices } from "#runtime/agent/services/service-port.ts";
+import { frontProxy, requestHeaders } from "../support/extension-server.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 import { bashRuntime, namespace } from "./support/cluster.ts";
-import { frontProxy, requestHeaders } from "../support/extension-server.ts";
-import { serveApi } from "#extension-api/server/https-server.ts";
-import { addUploadRoutes } from "#extension-api/uploads/routes.ts";
 
 const body = JSON.stringify({ digest: `sha256:${sha256("a")}`, sizeBytes: 1, part: { offset: 0, data: btoa("a") } });
 

@@ -40,7 +40,11 @@ async function throughGateway(runtime: string, token?: string): Promise<SendUplo
 async function runFolder(name: string, sizeBytes: number, send: SendUpload) {
   const data = randomBytes(sizeBytes);
   const script = '#!/bin/bash\necho "sum=$(./bin/sum < data.bin)" >> "$KRUNTIME_OUTPUTS"';
-  const folder = await folderOf({ "main.sh": script, "bin/sum": "#!/bin/sh\nsha256sum | cut -c1-64", "data.bin": data });
+  const folder = await folderOf({
+    "main.sh": script,
+    "bin/sum": "#!/bin/sh\nsha256sum | cut -c1-64",
+    "data.bin": data,
+  });
   const source = await sourceOf(await packFolder(folder), send);
   const spec = { runtime: "bash", source, mode: { task: { entrypoint: "main.sh" } } };
   await server.create(runs, { metadata: { name, namespace }, spec });
@@ -71,7 +75,9 @@ test("an upload to a Runtime without Pods starts a temporary Pod", async () => {
 test("an upload is rejected with advice, or with the field that is wrong", async () => {
   const ref = { digest: `sha256:${"0".repeat(64)}`, sizeBytes: 1 };
   const send = await throughGateway("bash");
-  await expect(throughApi("no-store")(ref)).rejects.toThrow("has no artifact store, so it cannot accept an upload; set");
+  await expect(throughApi("no-store")(ref)).rejects.toThrow(
+    "has no artifact store, so it cannot accept an upload; set",
+  );
   await expect(throughApi("missing")(ref)).rejects.toMatchObject({ code: 404 });
   await expect((await throughGateway("bash", "wrong"))(ref)).rejects.toMatchObject({ code: 401 });
   await expect(send({ ...ref, sizeBytes: maxUploadBytes + 1 })).rejects.toThrow("sizeBytes is not valid");

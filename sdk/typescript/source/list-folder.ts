@@ -113,7 +113,7 @@ async function follow(root: string, link: string, path: string): Promise<string>
 }
 
 async function whyNever(file: string, mayBeDirectory = true): Promise<string | undefined> {
-  if (mayBeDirectory && await exists(join(file, "pyvenv.cfg"))) return "virtual environment";
+  if (mayBeDirectory && (await exists(join(file, "pyvenv.cfg")))) return "virtual environment";
   return neverIncluded.find(([pattern]) => pattern.test(basename(file)))?.[1];
 }
 

@@ -31,7 +31,15 @@ test("only paths, contents and executable bits affect the archive", async () => 
 });
 
 test("Git data, installed packages, virtual environments and .env files are left out and reported", async () => {
-  const files = empty("app.py", "env/app.py", ".git/HEAD", "web/node_modules/a", "py311/pyvenv.cfg", ".env", "a/.env.prod");
+  const files = empty(
+    "app.py",
+    "env/app.py",
+    ".git/HEAD",
+    "web/node_modules/a",
+    "py311/pyvenv.cfg",
+    ".env",
+    "a/.env.prod",
+  );
   const packed = await packFolder(await folderOf({ ...files, ".gitignore": "!.env\n" }));
   expect(packed.files).toEqual([".gitignore", "app.py", "env/app.py"]);
   expect(describeLeftOut(packed)).toBe(
@@ -47,7 +55,9 @@ test.each(["", "api", "api/v1"])("the folder %j of a repository has the files th
     ...empty("api/local", "api/a.tmp", "api/v1/local", "api/v1/secret", "api/v1/cache/a", "api/v1/cache/keep"),
   });
   execFileSync("git", ["init", "-q", root]);
-  const listed = execFileSync("git", ["ls-files", "-o", "--exclude-per-directory=.gitignore"], { cwd: `${root}/${folder}` });
+  const listed = execFileSync("git", ["ls-files", "-o", "--exclude-per-directory=.gitignore"], {
+    cwd: `${root}/${folder}`,
+  });
   const { files } = await packFolder(`${root}/${folder}`);
   expect(files.toSorted()).toEqual(String(listed).trim().split("\n").sort());
 });
