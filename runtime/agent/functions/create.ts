@@ -1,4 +1,5 @@
 import { parseDuration } from "#api/duration.ts";
+import { defaultCallMs } from "#api/gateway-api.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { wholeNumber } from "#api/quantity.ts";
 import type { RunFailureReason } from "#api/reasons.ts";
@@ -20,7 +21,6 @@ export const maxAnswerBytes = 1024 * 1024;
 const defaultParallelism = 4;
 const defaultQueueSize = 64;
 const defaultInstallMs = 600_000;
-const defaultCallMs = 30_000;
 
 type FunctionMode = NonNullable<NonNullable<Run["spec"]["mode"]>["function"]>;
 
