@@ -7,7 +7,9 @@ const sources = { client: "aio", session: "aio_session" };
 
 const words: readonly (readonly [RegExp, string])[] = [
   [/from asyncio import TimeoutError as WaitTimeout\n|\b(WaitTimeout|Awaitable), /g, ""],
-  [/from asyncio import sleep/, "from time import sleep"],
+  [/from asyncio import sleep(, to_thread)?/, "from time import sleep"],
+  [/\bto_thread\((\w+), /g, "$1("],
+  [/\basync_source_of\b/g, "source_of"],
   [/\bAwaitable\[(\w+)\]/g, "$1"],
   [/\bwebsockets\.asyncio\b/g, "websockets.sync"],
   [/\baio_session\b/, "session"],

@@ -1,8 +1,11 @@
-"""Calls the function greet. Deploy it first with `krt function deploy greet.py`."""
+"""Deploys greet.py as a function with two replicas, and calls it."""
+
+from pathlib import Path
 
 from kruntimes import CallError, connect
 
 with connect() as cluster:
+    cluster.deploy_function("greet", Path(__file__).parent / "greet.py", replicas=2)
     try:
         print(cluster.call("greet", {"name": "Ada"}))
     except CallError as error:

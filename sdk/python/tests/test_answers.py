@@ -34,7 +34,7 @@ def serving(*answers: Answer) -> Iterator[tuple[Cluster, list[str]]]:
         Thread(target=http.serve_forever, args=[0.01]).start()
         server = Server(url=f"http://127.0.0.1:{http.server_port}", verify=True, headers=dict)
         try:
-            with Cluster(Endpoints(gateway=server, api=server, namespace="functions"), retry_timeout=0) as cluster:
+            with Cluster(Endpoints(known_gateway=server, api=server, namespace="functions"), retry_timeout=0) as cluster:
                 yield cluster, asked
         finally:
             http.shutdown()

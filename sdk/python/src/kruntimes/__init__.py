@@ -1,4 +1,4 @@
-"""Run tasks, call functions and open sessions on warm Pods in Kubernetes.
+"""Run tasks, deploy and call functions, and open sessions on warm Pods in Kubernetes.
 
 Start with `from kruntimes import connect`.
 """
@@ -8,6 +8,7 @@ from .aio_session import AsyncSession
 from .client import Cluster, connect
 from .errors import (
     CallError,
+    FunctionNotReadyError,
     KruntimesError,
     NotConfiguredError,
     OperationError,
@@ -17,7 +18,7 @@ from .errors import (
     TaskFailedError,
     UnreachableError,
 )
-from .models import Artifact, CommandResult, LogLine, Task
+from .models import Artifact, CommandResult, Function, LogLine, Revision, Task
 from .session import Session
 
 __all__ = [
@@ -27,10 +28,13 @@ __all__ = [
     "CallError",
     "Cluster",
     "CommandResult",
+    "Function",
+    "FunctionNotReadyError",
     "KruntimesError",
     "LogLine",
     "NotConfiguredError",
     "OperationError",
+    "Revision",
     "Session",
     "SessionEndedError",
     "SessionOpenTimeoutError",

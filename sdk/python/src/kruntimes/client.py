@@ -7,19 +7,23 @@ import json
 import os
 import uuid
 from time import sleep
+from time import monotonic
 from collections.abc import Iterator, Callable, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from types import TracebackType
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 import httpx
 
 from . import endpoints, framing, requests
 from .session import Session
-from .errors import KruntimesError, NotConfiguredError, TaskFailedError, UnreachableError
-from .models import LogLine, Task, task_of
+from .code import read_code, settings_of
+from .errors import KruntimesError, NotConfiguredError, StatusError, TaskFailedError, UnreachableError
+from .functions import ApiServerFunctions, GatewayFunctions, Steps, scaling_of
+from .models import Function, LogLine, Task, task_of
 from .opening import Opening, warn_waiting
 from .retries import FIRST_CONTACT_TIMEOUT, RETRY_TIMEOUT, Backoff, is_retryable
+from .source import PackedFolder, source_of
 
 T = TypeVar("T")
 
@@ -35,6 +39,8 @@ IDLE_TIMEOUT = httpx.Timeout(10, read=45, pool=None)
 """For requests that can be retried: a connection that is silent for this long counts as broken."""
 BROKEN_CONNECTION = (httpx.ReadError, httpx.ReadTimeout, httpx.WriteError, httpx.RemoteProtocolError)
 """Errors that can happen only after a connection was established."""
+AVOID_GATEWAY = 300
+"""How many seconds calls avoid a gateway that could not be used."""
 
 
 class Cluster:
@@ -50,10 +56,12 @@ class Cluster:
         self._target = target
         self._retry_timeout = retry_timeout
         self._has_connected = False
-        self._gateway = httpx.Client(base_url=target.gateway.url, verify=target.gateway.verify, timeout=TIMEOUT)
-        self._api = (
-            httpx.Client(base_url=target.api.url, verify=target.api.verify, timeout=TIMEOUT) if target.api else None
+        self._avoid_gateway_until = 0.0
+        self._gateway, self._api = (
+            httpx.Client(base_url=server.url, verify=server.verify, timeout=TIMEOUT) if server else None
+            for server in (target.known_gateway, target.api)
         )
+        self._functions = (GatewayFunctions if target.api is None else ApiServerFunctions)(target.namespace)
 
     @property
     def namespace(self) -> str:
@@ -146,16 +154,99 @@ class Cluster:
             raise
         return Session(opening.name, self._target, self._json)
 
+    def deploy_function(
+        self,
+        name: str,
+        source: str | os.PathLike[str],
+        *,
+        handler: str = "handle",
+        runtime: str | None = None,
+        ref: str | None = None,
+        git_secret: str | None = None,
+        env: Mapping[str, str] | None = None,
+        parallelism: int | None = None,
+        call_timeout: str | None = None,
+        replicas: int | None = None,
+        min_replicas: int | None = None,
+        max_replicas: int | None = None,
+        timeout: float | None = None,
+    ) -> Function:
+        """Deploys a file, a folder or the URL of a Git repository, and waits until the new code receives all calls.
+
+        `handler` is `FUNCTION` or `FILE.FUNCTION`. The default file of a folder is `main`, `index`, `handler` or
+        `app`, and its extension selects the default `runtime`. A Git repository requires `runtime`. `ref` is its
+        branch, tag or commit, and `git_secret` names a Secret with its credentials. `parallelism` limits the
+        concurrent calls of each replica, and `call_timeout` is a duration such as `"2m"`. The function keeps its
+        number of replicas unless you set it, as in `scale_function`.
+
+        Raises `FunctionNotReadyError` if the code cannot be loaded, or after `timeout` seconds. The previous
+        revision then keeps serving.
+        """
+        scaling = scaling_of(replicas, min_replicas, max_replicas)
+        code = read_code(source, handler, runtime, ref, git_secret)
+        spec = {**settings_of(code, env, parallelism, call_timeout), "source": code.source}
+        if isinstance(code.source, PackedFolder):
+            spec["source"] = source_of(
+                code.source, lambda body: self._perform(self._functions.upload(code.runtime, body))
+            )
+        return self._perform(self._functions.deploy(name, spec, scaling, timeout))
+
+    def get_function(self, name: str) -> Function:
+        """Returns the current state of a Function, with its revision history."""
+        return self._perform(self._functions.get(name))
+
+    def list_functions(self) -> list[Function]:
+        """Lists the Functions in the namespace."""
+        return self._perform(self._functions.list_all())
+
+    def scale_function(
+        self,
+        name: str,
+        *,
+        replicas: int | None = None,
+        min_replicas: int | None = None,
+        max_replicas: int | None = None,
+        timeout: float | None = None,
+    ) -> Function:
+        """Sets a fixed number of `replicas` or a range for autoscaling, and waits until the replicas are ready.
+
+        With `min_replicas=0`, an idle function has no replicas, and the next call waits for one. Raises
+        `FunctionNotReadyError` if the replicas fail, or after `timeout` seconds.
+        """
+        scaling = scaling_of(replicas, min_replicas, max_replicas)
+        return self._perform(self._functions.scale(name, scaling, timeout))
+
+    def rollback_function(self, name: str, *, revision: int | None = None, timeout: float | None = None) -> Function:
+        """Deploys an earlier revision again, and waits until it receives all calls.
+
+        The default is the newest earlier revision that was deployed successfully. Raises `FunctionNotReadyError` if
+        that revision can no longer be loaded, or after `timeout` seconds.
+        """
+        return self._perform(self._functions.rollback(name, revision, timeout))
+
+    def delete_function(self, name: str) -> None:
+        """Deletes a function. Calls that are in progress finish first."""
+        self._perform(self._functions.delete(name))
+
+    def call_function(self, name: str, value: Any = None, *, content_type: str | None = None) -> Any:
+        """The same as `call`, under the name that the TypeScript SDK uses."""
+        return self.call(name, value, content_type=content_type)
+
+    def stream_function(self, name: str, value: Any = None, *, content_type: str | None = None) -> Iterator[Any]:
+        """The same as `stream`, under the name that the TypeScript SDK uses."""
+        return self.stream(name, value, content_type=content_type)
+
     def call(self, function: str, value: Any = None, *, content_type: str | None = None) -> Any:
         """Calls a function and returns its response.
 
         A `bytes` value is sent unchanged, and any other value is sent as JSON. A JSON response is parsed, a text
         response is returned as a string, and any other response is returned as bytes. If the handler yields JSON
-        values, the result is a list.
+        values, the result is a list. With a kubeconfig, the call goes through the gateway if the client can reach it,
+        and otherwise through the API server.
 
         Raises `CallError` if the call fails.
         """
-        with self._send(requests.call(self.namespace, function, value, content_type)) as answer:
+        with self._call(function, value, content_type) as answer:
             body = unframed(answer)
             body.read()
             return requests.answer_of(body)
@@ -165,7 +256,7 @@ class Cluster:
 
         Bytes and text arrive in chunks of any size. If you stop iterating, the call is cancelled.
         """
-        with self._send(requests.call(self.namespace, function, value, content_type)) as answer:
+        with self._call(function, value, content_type) as answer:
             for item in items_of(unframed(answer)):
                 yield item
 
@@ -174,15 +265,34 @@ class Cluster:
 
         By default, it follows the log until the task ends. With `follow=False`, it yields only the existing
         lines. If the connection breaks after the log has started, the log resumes at the same position. Bytes
-        that are not valid UTF-8 are replaced with U+FFFD.
+        that are not valid UTF-8 are replaced with U+FFFD. The log of a Function merges the logs of its replicas,
+        and ends when the Function is deleted.
         """
-        if self._api is None or self._target.api is None:
+        if not isinstance(self._functions, ApiServerFunctions):
             raise NotConfiguredError(NO_LOGS)
+        try:
+            for line in self._run_logs(name, follow):
+                yield line
+            return
+        except StatusError as error:
+            cursors: dict[str, str] = {}
+            lines = self._perform(self._functions.read_logs(name, cursors)) if error.code == 404 else None
+            if lines is None:
+                raise
+        while lines is not None:
+            for line in lines:
+                yield line
+            if not follow:
+                return
+            sleep(0.5)
+            lines = self._perform(self._functions.read_logs(name, cursors))
+
+    def _run_logs(self, name: str, follow: bool) -> Iterator[LogLine]:
         cursor, failures, has_begun = "start", 0, False
         while True:
             request = requests.logs(self.namespace, name, follow, cursor)
             try:
-                with self._send(request, self._api, self._target.api) as answer:
+                with self._send(request) as answer:
                     has_begun, is_whole = True, True
                     for page in pages_of(answer, follow):
                         for line in filter(None, map(requests.log_line, page["items"])):
@@ -228,9 +338,9 @@ class Cluster:
 
     def close(self) -> None:
         """Closes the client's HTTP connections."""
-        self._gateway.close()
-        if self._api is not None:
-            self._api.close()
+        for client in (self._gateway, self._api):
+            if client is not None:
+                client.close()
 
     def __enter__(self) -> Cluster:
         return self
@@ -239,6 +349,40 @@ class Cluster:
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
         self.close()
+
+    def _perform(self, steps: Steps[T]) -> T:
+        try:
+            step = next(steps)
+            while True:
+                if not isinstance(step, requests.Request):
+                    sleep(step)
+                    step = next(steps)
+                    continue
+                try:
+                    response = self._json(step)
+                except StatusError as error:
+                    step = steps.throw(error)
+                else:
+                    step = steps.send(response)
+        except StopIteration as end:
+            return cast(T, end.value)
+
+    @contextmanager
+    def _call(self, function: str, value: Any, content_type: str | None) -> Iterator[httpx.Response]:
+        request = requests.call(self.namespace, function, value, content_type)
+        if self._api is None or (self._gateway is not None and monotonic() >= self._avoid_gateway_until):
+            has_started = False
+            try:
+                with self._send(request) as answer:
+                    has_started = True
+                    yield answer
+                return
+            except KruntimesError as error:
+                if self._api is None or has_started or not was_not_sent(error):
+                    raise
+                self._avoid_gateway_until = monotonic() + AVOID_GATEWAY
+        with self._send(requests.through_api_server(request, self.namespace, function)) as answer:
+            yield answer
 
     def _json(self, request: requests.Request) -> Any:
         return self._retry(self._json_once, request)
@@ -255,7 +399,10 @@ class Cluster:
             try:
                 return attempt(request)
             except KruntimesError as error:
-                timeout = self._retry_timeout if self._has_connected else min(self._retry_timeout, FIRST_CONTACT_TIMEOUT)
+                if request.is_for_api_server and isinstance(error, StatusError) and error.reason == "NoAgent":
+                    raise  # the upload has to request a Pod first
+                is_known = self._has_connected or request.is_for_api_server
+                timeout = self._retry_timeout if is_known else min(self._retry_timeout, FIRST_CONTACT_TIMEOUT)
                 pause = backoff.pause_after(error, timeout)
                 if pause is None:
                     raise
@@ -263,17 +410,14 @@ class Cluster:
             request = request.without_wait()
 
     @contextmanager
-    def _send(
-        self,
-        request: requests.Request,
-        client: httpx.Client | None = None,
-        server: endpoints.Server | None = None,
-        timeout: httpx.Timeout = TIMEOUT,
-    ) -> Iterator[httpx.Response]:
-        at = server or self._target.gateway
+    def _send(self, request: requests.Request, timeout: httpx.Timeout = TIMEOUT) -> Iterator[httpx.Response]:
+        to_gateway = not request.is_for_api_server
+        client, at = (self._gateway, self._target.gateway) if to_gateway else (self._api, self._target.api)
+        if client is None or at is None:
+            raise NotConfiguredError(NO_LOGS)
         headers = {**request.headers, **at.headers()}
         try:
-            with (client or self._gateway).stream(
+            with client.stream(
                 request.method,
                 request.path,
                 params=dict(request.params),
@@ -281,14 +425,21 @@ class Cluster:
                 content=request.content,
                 timeout=timeout,
             ) as answer:
-                self._has_connected |= client is None
+                self._has_connected |= to_gateway
                 if requests.failed(answer):
                     answer.read()
                     raise requests.failure(answer)
                 yield answer
         except httpx.TransportError as error:
-            self._has_connected |= client is None and isinstance(error, BROKEN_CONNECTION)
+            self._has_connected |= to_gateway and isinstance(error, BROKEN_CONNECTION)
             raise UnreachableError(f"could not reach {at.url}: {error}") from error
+
+
+def was_not_sent(error: KruntimesError) -> bool:
+    """Whether a call provably did not start. The gateway rejects some credentials that the API server accepts."""
+    if isinstance(error, StatusError):
+        return error.code == 401
+    return isinstance(error.__cause__, (httpx.ConnectError, httpx.ConnectTimeout))
 
 
 def unframed(answer: httpx.Response) -> httpx.Response:

@@ -26,11 +26,17 @@ class Server:
 
 @dataclass(frozen=True)
 class Endpoints:
-    """The gateway of a cluster, its API server if known, and the default namespace."""
+    """The gateway and the API server of a cluster, of which at least one is known, and the default namespace."""
 
-    gateway: Server
+    known_gateway: Server | None
     api: Server | None
     namespace: str
+
+    @property
+    def gateway(self) -> Server:
+        if self.known_gateway is None:
+            raise NotConfiguredError("the cluster has no Runtime Gateway: install the Helm chart with gateway.enabled=true")
+        return self.known_gateway
 
 
 def find(
@@ -89,23 +95,22 @@ def _by_kubeconfig(kubeconfig: str | None, context: str | None, namespace: str |
     )
 
 
-def _advertised(api: Server, settings: object) -> Server:
-    """Returns the gateway whose address the cluster publishes."""
+def _advertised(api: Server, settings: object) -> Server | None:
+    """Returns the gateway whose address the cluster publishes, if there is one."""
     path = "/api/v1/namespaces/kube-public/configmaps/kruntimes-gateway"
     try:
         answer = httpx.get(f"{api.url}{path}", headers=dict(api.headers()), verify=api.verify)
     except httpx.TransportError as error:
         raise NotConfiguredError(f"the cluster at {api.url} cannot be reached: {error}; is it running?") from error
-    if answer.status_code not in (200, 404):
+    # The Role that lets users read the address exists only while the gateway is enabled.
+    if answer.status_code not in (200, 403, 404):
         raise NotConfiguredError(
             f"could not read the gateway address from the cluster at {api.url} (HTTP {answer.status_code}): "
             "log in again, or pass gateway= and token="
         )
     data = answer.json().get("data")
     if not data or "url" not in data:
-        raise NotConfiguredError(
-            f"the cluster at {api.url} has no Runtime Gateway: install the Helm chart with gateway.enabled=true"
-        )
+        return None
     trust = _trusting(None, settings, data.get("ca.crt"))
     if data.get("trustSystemCAs") == "true":
         trust.load_default_certs()

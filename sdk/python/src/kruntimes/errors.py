@@ -42,6 +42,18 @@ class CallError(StatusError):
         return f"{self.args[0]}\n{self.trace}" if self.trace else str(self.args[0])
 
 
+class FunctionNotReadyError(KruntimesError):
+    """A function did not become ready, usually because its handler could not be loaded. The message has the details."""
+
+    def __init__(self, name: str, why: str, run: str | None = None, serving_revision: int | None = None) -> None:
+        serving = "" if serving_revision is None else f"\nRevision {serving_revision} is still serving calls."
+        super().__init__(f"function {name} is not ready: {why}{serving}")
+        self.run = run
+        """The name of the Run that failed. Its log may have more details."""
+        self.serving_revision = serving_revision
+        """The number of the earlier revision that still serves the calls, if there is one."""
+
+
 class TaskFailedError(KruntimesError):
     """A task finished without succeeding."""
 
@@ -83,6 +95,7 @@ class OperationError(_SessionError):
 
 _call_reasons = frozenset(
     ["HandlerFailed", "InvalidInput", "CallTimeout", "WorkerLost", "AnswerTooLarge", "TooManyCalls", "Finalizing"]
+    + ["NoReplicaReady"]
 )
 
 

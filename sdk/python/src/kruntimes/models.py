@@ -61,6 +61,69 @@ class LogLine:
     """The timestamp of the line."""
 
 
+@dataclass(frozen=True)
+class Revision:
+    """A version of a function's code and settings."""
+
+    number: int
+    """The number that you pass to `rollback_function`."""
+    deployed: bool
+    """Whether a rollout of the revision has completed."""
+    creation_time: str
+    """The time at which the rollout began."""
+    failure: str | None = None
+    """Why a replica of the revision failed recently."""
+
+
+@dataclass(frozen=True)
+class Function:
+    """A snapshot of a Function. It does not update when the Function changes."""
+
+    name: str
+    """The name that you pass to `call`."""
+    runtime: str
+    """The Runtime that executes the replicas."""
+    phase: str
+    """The phase of the latest rollout: `Pending`, `Progressing`, `Deployed` or `Failed`."""
+    ready_replicas: int
+    """The number of replicas that accept calls."""
+    min_replicas: int
+    """The minimum number of replicas. Without autoscaling, it is equal to the maximum."""
+    max_replicas: int
+    """The maximum number of replicas."""
+    revision: int | None = None
+    """The number of the latest revision."""
+    deployed_revision: int | None = None
+    """The number of the last revision whose rollout completed."""
+    revisions: tuple[Revision, ...] = ()
+    """The revisions that are kept, oldest first."""
+    reason: str | None = None
+    """A machine-readable reason for the current state."""
+    message: str | None = None
+    """A human-readable explanation of the current state."""
+
+
+def function_of(value: dict[str, Any]) -> Function:
+    spec, status = value["spec"], value.get("status", {})
+    replicas, autoscaling = spec.get("replicas", 1), spec.get("autoscaling", {})
+    return Function(
+        name=value["metadata"]["name"],
+        runtime=spec["template"]["spec"]["runtime"],
+        phase=status.get("phase", "Pending"),
+        ready_replicas=status.get("readyReplicas", 0),
+        min_replicas=autoscaling.get("minReplicas", replicas),
+        max_replicas=autoscaling.get("maxReplicas", replicas),
+        revision=status.get("revision"),
+        deployed_revision=status.get("deployedRevision"),
+        revisions=tuple(
+            Revision(one["number"], one.get("deployed", False), one["creationTime"], one.get("failure", {}).get("message"))
+            for one in status.get("revisions", [])
+        ),
+        reason=status.get("reason"),
+        message=status.get("message"),
+    )
+
+
 def task_of(value: dict[str, Any]) -> Task:
     artifacts = tuple(
         Artifact(one["name"], one["type"], one["sizeBytes"], one["digest"]) for one in value.get("artifacts", [])

@@ -29,6 +29,10 @@ class Request:
     headers: Mapping[str, str] = field(default_factory=dict)
     content: bytes = b""
 
+    @property
+    def is_for_api_server(self) -> bool:
+        return self.path.startswith("/apis/")
+
     def waiting(self, wait: str) -> Request:
         return replace(self, params={**self.params, "wait": wait})
 
@@ -100,6 +104,12 @@ def call(namespace: str, function: str, value: Any, content_type: str | None) ->
     kind = content_type or ("application/octet-stream" if is_bytes else "application/json")
     path = f"/v1/namespaces/{quote(namespace, safe='')}/functions/{quote(function, safe='')}/call"
     return Request("POST", path, headers={"content-type": kind, framing.HEADER: framing.VERSION}, content=content)
+
+
+def through_api_server(request: Request, namespace: str, function: str) -> Request:
+    """Returns the same call for the aggregated API."""
+    run = f"namespaces/{quote(namespace, safe='')}/runs/{quote(function, safe='')}"
+    return replace(request, path=f"/apis/functions.kruntimes.io/v1alpha1/{run}/proxy/call")
 
 
 def logs(namespace: str, name: str, follow: bool, cursor: str) -> Request:

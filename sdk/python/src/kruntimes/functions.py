@@ -1,0 +1,311 @@
+"""Manages Functions, without I/O. The synchronous and the asynchronous client share this.
+
+Each operation is a generator that yields requests and pauses. The client sends back the parsed response to a request,
+or throws its `StatusError` into the generator.
+"""
+
+from __future__ import annotations
+
+import json
+from abc import ABC, abstractmethod
+from collections.abc import Generator, Mapping
+from datetime import datetime, timedelta, timezone
+from time import monotonic
+from typing import Any, TypeVar
+from urllib.parse import quote
+
+from . import requests
+from .errors import FunctionNotReadyError, StatusError
+from .models import Function, LogLine, function_of
+from .requests import Request
+
+T = TypeVar("T")
+Object = dict[str, Any]
+Steps = Generator[Request | float, Any, T]
+"""An operation. A number is a pause in seconds."""
+
+POLL = 0.2
+UPLOAD_POD_TIMEOUT = 120
+"""How many seconds an upload waits for a Pod of a Runtime that has scaled to zero."""
+
+
+def scaling_of(replicas: int | None, min_replicas: int | None, max_replicas: int | None) -> Object:
+    if replicas is not None and (min_replicas is not None or max_replicas is not None):
+        raise ValueError("replicas cannot be combined with min_replicas or max_replicas; set a fixed number or a range")
+    given = {"replicas": replicas, "minReplicas": min_replicas, "maxReplicas": max_replicas}
+    return {key: value for key, value in given.items() if value is not None}
+
+
+class Functions(ABC):
+    """The operations on the Functions of a namespace. A subclass has the requests for one kind of server."""
+
+    def __init__(self, namespace: str) -> None:
+        self._namespace = namespace
+
+    def deploy(self, name: str, spec: Object, scaling: Object, timeout: float | None) -> Steps[Function]:
+        deployed = yield from self._rollout((yield from self._apply(name, spec, scaling)), timeout)
+        yield from self._replace_run(name)
+        return deployed
+
+    def scale(self, name: str, scaling: Object, timeout: float | None) -> Steps[Function]:
+        if not scaling:
+            raise ValueError("to scale a function, pass replicas=, min_replicas= or max_replicas=")
+        return (yield from self._rollout((yield from self._scale(name, scaling)), timeout))
+
+    def rollback(self, name: str, number: int | None, timeout: float | None) -> Steps[Function]:
+        status = (yield self._get(name)).get("status", {})
+        revisions = status.get("revisions", [])
+        if number is None:
+            found = [one for one in revisions if one.get("deployed") and one["number"] != status["revision"]]
+        else:
+            found = [one for one in revisions if one["number"] == number]
+        if not found:
+            wanted = "earlier revision that was deployed" if number is None else f"revision {number}"
+            kept = ", ".join(str(one["number"]) for one in revisions) or "none"
+            raise StatusError(409, "NoSuchRevision", f"function {name} has no {wanted}; available revisions: {kept}")
+        return (yield from self._rollout((yield from self._restore(name, found[-1])), timeout))
+
+    def get(self, name: str) -> Steps[Function]:
+        return function_of((yield self._get(name)))
+
+    def list_all(self) -> Steps[list[Function]]:
+        return [function_of(one) for one in (yield Request("GET", self._list_path()))["items"]]
+
+    def _rollout(self, applied: Object, timeout: float | None) -> Steps[Function]:
+        name, started = applied["metadata"]["name"], monotonic()
+        while True:
+            current = yield self._get(name)
+            if current["spec"]["template"] != applied["spec"]["template"]:
+                raise FunctionNotReadyError(name, "another deployment replaced this one before it finished")
+            status = current.get("status", {})
+            holds = {one["type"] for one in status.get("conditions", []) if one["status"] == "True"}
+            if status.get("observedGeneration", 0) >= current["metadata"]["generation"]:
+                found = function_of(current)
+                if "Ready" in holds and found.ready_replicas <= found.max_replicas:
+                    return found
+                if status["phase"] == "Failed" or (status["phase"], found.reason) == ("Deployed", "ReplicasFailing"):
+                    raise _failure(name, status, "Available" in holds)
+            if timeout is not None and monotonic() - started >= timeout:
+                waiting = status.get("message", "it has not finished")
+                raise FunctionNotReadyError(name, f"the rollout continues after {timeout} seconds: {waiting}")
+            yield min(2.0, max(POLL, (monotonic() - started) / 10))
+
+    @abstractmethod
+    def delete(self, name: str) -> Steps[None]: ...
+
+    @abstractmethod
+    def upload(self, runtime: str, body: Object) -> Steps[Object]: ...
+
+    @abstractmethod
+    def _get(self, name: str) -> Request: ...
+
+    @abstractmethod
+    def _list_path(self) -> str: ...
+
+    @abstractmethod
+    def _apply(self, name: str, spec: Object, scaling: Object) -> Steps[Object]: ...
+
+    @abstractmethod
+    def _scale(self, name: str, scaling: Object) -> Steps[Object]: ...
+
+    @abstractmethod
+    def _restore(self, name: str, revision: Object) -> Steps[Object]: ...
+
+    @abstractmethod
+    def _replace_run(self, name: str) -> Steps[bool]:
+        """Drains and deletes the function Run of the same name, which receives the calls until then."""
+
+
+class GatewayFunctions(Functions):
+    def delete(self, name: str) -> Steps[None]:
+        yield Request("DELETE", self._path("functions", name))
+
+    def upload(self, runtime: str, body: Object) -> Steps[Object]:
+        return _send("POST", self._path("runtimes", runtime, "upload"), body)
+
+    def _get(self, name: str) -> Request:
+        return Request("GET", self._path("functions", name))
+
+    def _list_path(self) -> str:
+        return self._path("function-resources")
+
+    def _apply(self, name: str, spec: Object, scaling: Object) -> Steps[Object]:
+        return _send("PUT", self._path("functions", name), {"spec": spec, **scaling})
+
+    def _scale(self, name: str, scaling: Object) -> Steps[Object]:
+        return _send("PATCH", self._path("functions", name), scaling)
+
+    def _restore(self, name: str, revision: Object) -> Steps[Object]:
+        return _send("POST", self._path("functions", name, "rollback"), {"revision": revision["number"]})
+
+    def _replace_run(self, name: str) -> Steps[bool]:
+        return bool((yield from _send("POST", self._path("functions", name, "replace-run"), {}))["replaced"])
+
+    def _path(self, *parts: str) -> str:
+        return _join("/v1", self._namespace, *parts)
+
+
+class ApiServerFunctions(Functions):
+    def delete(self, name: str) -> Steps[None]:
+        found = yield from _if_visible(self._get(name))
+        if found is not None:
+            yield from self._delete("functions", found)
+        if not (yield from self._replace_run(name)) and found is None:
+            yield self._get(name)  # reports why the Function could not be read
+
+    def upload(self, runtime: str, body: Object) -> Steps[Object]:
+        path = _join("/apis/uploads.kruntimes.io/v1alpha1", self._namespace, "runtimes", runtime, "upload")
+        started = monotonic()
+        while True:
+            try:
+                return (yield from _send("POST", path, body))
+            except StatusError as error:
+                if error.reason != "NoAgent" or monotonic() - started >= UPLOAD_POD_TIMEOUT:
+                    raise
+            # The Runtime has scaled to zero, and this annotation requests a temporary Pod.
+            until = (datetime.now(timezone.utc) + timedelta(minutes=10)).strftime("%Y-%m-%dT%H:%M:%SZ")
+            patch = {"metadata": {"annotations": {"kruntimes.io/read-until": until}}}
+            yield from _send("PATCH", self._path("runtimes", runtime), patch, "application/merge-patch+json")
+            yield 1.0
+
+    def read_logs(self, name: str, cursors: dict[str, str]) -> Steps[list[LogLine] | None]:
+        """Returns the lines of all replicas after `cursors`, and advances `cursors`. None if there is no such Function."""
+        if len(name) > 63:
+            return None
+        listed = yield from _if_visible(Request("GET", self._path("runs"), {"labelSelector": f"kruntimes.io/function={name}"}))
+        replicas = [run["metadata"]["name"] for run in (listed or {}).get("items", []) if _is_replica(run, name)]
+        if not replicas and (yield from _if_visible(self._get(name))) is None:
+            return None
+        lines: list[LogLine] = []
+        for replica in replicas:
+            try:
+                while (page := (yield requests.logs(self._namespace, replica, False, cursors.get(replica, "start"))))["items"]:
+                    lines += filter(None, map(requests.log_line, page["items"]))
+                    cursors[replica] = page["cursor"]
+            except StatusError as error:
+                # The log of one replica can disappear with its Run or its Pod.
+                if error.code not in (404, 409, 410):
+                    raise
+        return sorted(lines, key=lambda line: line.time or "")
+
+    def _get(self, name: str) -> Request:
+        return Request("GET", self._path("functions", name))
+
+    def _list_path(self) -> str:
+        return self._path("functions")
+
+    def _apply(self, name: str, spec: Object, scaling: Object) -> Steps[Object]:
+        # Replicas would wait indefinitely for a Runtime that does not exist.
+        yield from _unless((403,), Request("GET", self._path("runtimes", spec["runtime"])))
+        run = yield from _if_visible(Request("GET", self._path("runs", name)))
+        if run is not None and "function" not in run["spec"].get("mode", {}):
+            raise StatusError(409, "Conflict", f'Run "{name}" already exists and is not a function')
+        while True:
+            before = yield from _unless((404,), self._get(name))
+            if before is None:
+                fields = {key: value for key, value in _scaled({}, scaling).items() if value is not None}
+                created = {"metadata": {"name": name}, "spec": {"template": {"spec": spec}, **fields}}
+                typed = {"apiVersion": "kruntimes.io/v1alpha1", "kind": "Function", **created}
+                try:
+                    return (yield from _send("POST", self._path("functions"), typed))
+                except StatusError as error:
+                    if error.reason != "AlreadyExists":
+                        raise
+            elif "deletionTimestamp" not in before["metadata"]:
+                return (yield from self._patch(name, {"template/spec": spec, **_scaled(before["spec"], scaling)}))
+            yield POLL
+
+    def _scale(self, name: str, scaling: Object) -> Steps[Object]:
+        return (yield from self._patch(name, _scaled((yield self._get(name))["spec"], scaling)))
+
+    def _restore(self, name: str, revision: Object) -> Steps[Object]:
+        stored = yield Request("GET", _join("/apis/apps/v1", self._namespace, "controllerrevisions", revision["name"]))
+        return (yield from self._patch(name, {"template": stored["data"]}))
+
+    def _replace_run(self, name: str) -> Steps[bool]:
+        path = self._path("runs", name)
+        run = yield from _if_visible(Request("GET", path))
+        if run is None or "function" not in run["spec"].get("mode", {}):
+            return False
+        current: Object | None = run
+        if run["status"]["phase"] == "Ready" and "termination" not in run["spec"]:
+            drain = {"metadata": {"uid": run["metadata"]["uid"]}, "spec": {"termination": {"mode": "Drain"}}}
+            yield from _send("PATCH", path, drain, "application/merge-patch+json")
+        while current is not None and current["status"]["phase"] in ("Ready", "Finalizing"):
+            yield POLL
+            current = yield from self._reread("runs", run)
+        yield from self._delete("runs", run)
+        return True
+
+    def _delete(self, plural: str, found: Object) -> Steps[None]:
+        options = {"preconditions": {"uid": found["metadata"]["uid"]}}
+        yield from _unless((404, 409), _json("DELETE", self._path(plural, found["metadata"]["name"]), options))
+        while (yield from self._reread(plural, found)) is not None:
+            yield POLL
+
+    def _reread(self, plural: str, found: Object) -> Steps[Object | None]:
+        current = yield from _unless((404,), Request("GET", self._path(plural, found["metadata"]["name"])))
+        return current if current is not None and current["metadata"]["uid"] == found["metadata"]["uid"] else None
+
+    def _patch(self, name: str, fields: Object) -> Steps[Object]:
+        """Replaces fields of the spec, and removes those whose value is None."""
+        operations = [{"op": "add", "path": f"/spec/{path}", "value": value} for path, value in fields.items()]
+        # A field can be removed only if it exists, which adding it ensures.
+        operations += [{"op": "remove", "path": f"/spec/{path}"} for path, value in fields.items() if value is None]
+        return _send("PATCH", self._path("functions", name), operations, "application/json-patch+json")
+
+    def _path(self, *parts: str) -> str:
+        return _join("/apis/kruntimes.io/v1alpha1", self._namespace, *parts)
+
+
+def _scaled(spec: Mapping[str, Any], scaling: Object) -> Object:
+    """Returns the fields of the spec that change. A bound that is omitted moves only as far as the other one requires."""
+    if not scaling:
+        return {}
+    if "replicas" in scaling:
+        return {"replicas": scaling["replicas"], "autoscaling": None}
+    before = {"minReplicas": spec.get("replicas", 1), "maxReplicas": spec.get("replicas", 1), **spec.get("autoscaling", {})}
+    most = scaling.get("maxReplicas", max(before["maxReplicas"], scaling.get("minReplicas", 0), 1))
+    least = scaling.get("minReplicas", min(before["minReplicas"], most))
+    return {"replicas": 1, "autoscaling": {**before, "minReplicas": least, "maxReplicas": most}}
+
+
+def _failure(name: str, status: Object, is_available: bool) -> FunctionNotReadyError:
+    latest: Object = next((one for one in status.get("revisions", []) if one["number"] == status["revision"]), {})
+    failure = latest.get("failure", {})
+    deployed = status.get("deployedRevision")
+    serving = deployed if deployed and is_available and deployed != status["revision"] else None
+    return FunctionNotReadyError(name, failure.get("message") or status.get("message", ""), failure.get("run"), serving)
+
+
+def _is_replica(run: Object, name: str) -> bool:
+    owners = run["metadata"].get("ownerReferences", [])
+    return any(one.get("controller") and (one["kind"], one["name"]) == ("Function", name) for one in owners)
+
+
+def _join(root: str, namespace: str, *parts: str) -> str:
+    return "/".join([root, "namespaces", *(quote(part, safe="") for part in (namespace, *parts))])
+
+
+def _json(method: str, path: str, body: object, content_type: str = "application/json") -> Request:
+    return Request(method, path, headers={"content-type": content_type}, content=json.dumps(body).encode())
+
+
+def _send(method: str, path: str, body: object, content_type: str = "application/json") -> Steps[Object]:
+    response: Object = yield _json(method, path, body, content_type)
+    return response
+
+
+def _unless(codes: tuple[int, ...], request: Request) -> Steps[Object | None]:
+    """Returns None if the request fails with one of these status codes."""
+    try:
+        response: Object = yield request
+    except StatusError as error:
+        if error.code in codes:
+            return None
+        raise
+    return response
+
+
+def _if_visible(request: Request) -> Steps[Object | None]:
+    return _unless((403, 404), request)

@@ -1,0 +1,79 @@
+"""Deploys and manages functions on the cluster that `npm run test:python` starts."""
+
+import asyncio
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from kruntimes import Cluster, FunctionNotReadyError, NotConfiguredError, StatusError, connect_async
+from kruntimes.endpoints import find
+from kruntimes.functions import _json
+
+
+@pytest.fixture(params=["kubeconfig", "gateway"])
+def cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
+    """A client that knows only one of the two servers."""
+    both = find(None, None, None, None, None, None)
+    with Cluster(replace(both, known_gateway=None) if request.param == "kubeconfig" else replace(both, api=None)) as opened:
+        yield opened
+
+
+def handler(directory: Path, body: str) -> Path:
+    path = directory / "main.py"
+    path.write_text(f"def handle(event){body}\n")
+    return path
+
+
+def test_a_function_is_updated_rolled_back_scaled_and_deleted(cluster: Cluster, tmp_path: Path) -> None:
+    cluster.deploy_function("life", handler(tmp_path, ": return 1"), min_replicas=1, max_replicas=3)
+    updated = cluster.deploy_function("life", handler(tmp_path, ": return 2"))
+    assert (updated.revision, updated.max_replicas, cluster.call_function("life")) == (2, 3, 2)
+    with pytest.raises(FunctionNotReadyError, match="SyntaxError") as caught:
+        cluster.deploy_function("life", handler(tmp_path, " return 3"))
+    assert (caught.value.serving_revision, cluster.call("life")) == (2, 2)
+    cluster.rollback_function("life", revision=1)
+    assert cluster.call("life") == 1
+    with pytest.raises(StatusError, match="has no revision 9"):
+        cluster.rollback_function("life", revision=9)
+    scaled = cluster.scale_function("life", replicas=2)
+    assert (scaled.ready_replicas, scaled.max_replicas) == (2, 2)
+    assert "life" in [one.name for one in cluster.list_functions()]
+    cluster.delete_function("life")
+    with pytest.raises(StatusError, match="not found"):
+        cluster.delete_function("life")
+
+
+def test_a_folder_replaces_a_function_run(cluster: Cluster, tmp_path: Path) -> None:
+    source = {"inlinePath": "a.py", "inline": "def handle(event): return 'run'"}
+    spec = {"runtime": "python", "source": source, "mode": {"function": {"handler": "a.handle"}}}
+    run = {"apiVersion": "kruntimes.io/v1alpha1", "kind": "Run", "metadata": {"name": "moved"}, "spec": spec}
+    with Cluster(find(None, None, None, None, None, None)) as admin:
+        admin._json(_json("POST", "/apis/kruntimes.io/v1alpha1/namespaces/default/runs", run))
+    (tmp_path / "other.py").write_text("VALUE = 'folder'\n")
+    handler(tmp_path, ": return __import__('other').VALUE")
+    cluster.deploy_function("moved", tmp_path)
+    assert cluster.call("moved") == "folder"
+    cluster.delete_function("moved")
+
+
+def test_the_asynchronous_client_deploys_a_folder_and_reads_its_log(tmp_path: Path) -> None:
+    handler(tmp_path, ": print('called', event)")
+
+    async def work() -> None:
+        async with connect_async() as cluster:
+            await cluster.deploy_function("logged", tmp_path, replicas=2)
+            await cluster.call_function("logged", 7)
+            async for line in cluster.logs("logged"):
+                if line.message == "called 7":
+                    await cluster.delete_function("logged")
+
+    asyncio.run(asyncio.wait_for(work(), 60))
+
+
+def test_a_call_avoids_a_gateway_that_cannot_be_reached() -> None:
+    both = find(None, None, None, None, None, None)
+    with Cluster(replace(both, known_gateway=replace(both.gateway, url="https://localhost:1"))) as cluster:
+        assert list(cluster.stream_function("count", 2)) == [{"n": 0}, {"n": 1}]
+    with Cluster(replace(both, known_gateway=None)) as cluster, pytest.raises(NotConfiguredError, match="gateway.enabled"):
+        cluster.run("bash", "true")
