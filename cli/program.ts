@@ -72,7 +72,7 @@ const elsewhere: Readonly<Record<string, string>> = {
   watch: "Use `krt workflow watch NAME`, `krt logs -f NAME` or `krt wait NAME`.",
   call: "Use `krt function call NAME`.",
   invoke: "Use `krt function call NAME`.",
-  deploy: "Use `krt function deploy FILE`.",
+  deploy: "Use `krt function deploy FILE|DIR`.",
   events: "Use `krt describe NAME` to see the Events of a Run.",
   lint: "Use `krt workflow lint FILE`.",
   ui: "Use `krt console`.",

@@ -13,6 +13,7 @@ export const watchable = [
   "workflowactions",
   "workflows",
   "runs",
+  "functions",
   "runtimes",
   "persistentworkspaces",
   "pods",
@@ -38,6 +39,8 @@ export interface LogTopic {
   readonly namespace: string;
   readonly name: string;
   readonly attempt?: number;
+  /** Selects the recent records of all replicas of the Function with this name. Such a log cannot be resumed. */
+  readonly ofFunction?: true;
   /** The position from which to resume. */
   readonly cursor?: string;
 }
@@ -167,6 +170,12 @@ export interface RunPermissions {
   readonly connect: boolean;
   /** Call a function. */
   readonly call: boolean;
+}
+
+/** What the user may do with one Function. This is the response of `GET /api/rights/NAMESPACE/functions/NAME`. */
+export interface FunctionPermissions {
+  readonly call: boolean;
+  readonly rollback: boolean;
 }
 
 /** The body of `POST /api/calls/NAMESPACE/FUNCTION`. */

@@ -1,7 +1,7 @@
 import { causeIn } from "#api/causes.ts";
 import { errorMessage } from "#api/error-message.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { ownResources, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { functions, ownResources, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { namespaces } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isNotFound, StatusError, TransportError } from "#kube/transport.ts";
@@ -134,6 +134,7 @@ function alreadyExists(error: StatusError, { namespace }: ErrorContext): CliErro
 /** The command that lists each kind. */
 const lists: Readonly<Record<string, string>> = {
   Run: "list",
+  Function: "function list",
   Runtime: "runtime list",
   Workflow: "workflow list --templates",
   WorkflowRun: "workflow list",
@@ -178,6 +179,7 @@ const namesakes: Readonly<Record<string, readonly (readonly [ResourceType<KubeOb
         workflowRuns,
         (name) => `Use \`krt workflow get ${name}\` for its status, or \`krt logs workflowrun/${name}\` for its logs.`,
       ],
+      [functions, (name) => `Use \`krt describe function/${name}\` for its status and its replicas.`],
     ],
     WorkflowRun: [
       [workflows, (name) => `Use \`krt workflow list --workflow ${name}\` to list its runs.`],

@@ -1,11 +1,20 @@
 import type { KubeObject } from "#api/meta.ts";
-import { persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import {
+  functions,
+  persistentWorkspaces,
+  runs,
+  runtimes,
+  workflowActions,
+  workflowRuns,
+  workflows,
+} from "#api/resources.ts";
 import type { ResourceType } from "#kube/resource.ts";
 
 /** The kinds that commands accept, with their short names. */
 const called: readonly (readonly [resource: ResourceType<KubeObject>, short: string])[] = [
   [runs, "rn"],
   [runtimes, "rt"],
+  [functions, "fn"],
   [workflows, "wf"],
   [workflowRuns, "wfr"],
   [persistentWorkspaces, "pw"],

@@ -1,4 +1,5 @@
 import { runs } from "#api/resources.ts";
+import { cancelFunction, functionInsteadOfRun } from "#sdk/functions/run-handle.ts";
 import { cancelRun, hasEnded } from "#sdk/runs/runs.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { forEachName } from "../cluster/for-each-name.ts";
@@ -22,7 +23,10 @@ export const addCancel: AddCommand = (parent, env, end) => {
     .option("--message <text>", "reason for the cancellation, recorded in the Run")
     .action(async (names: string[], flags: Flags) => {
       const cancelOne = (cluster: ClusterContext) => async (name: string) => {
-        const run = await cancelRun(name, flags.message, cluster);
+        const run = await cancelRun(name, flags.message, cluster).catch(async (error: unknown) =>
+          cancelFunction(await functionInsteadOfRun(name, error, cluster), flags.message, cluster),
+        );
+        if (run === undefined) return void env.out.write(`Function ${name} deleted\n`);
         env.out.write(
           hasEnded(run)
             ? `Run ${name} has already finished: it ${endOf(run)}\n`

@@ -1,7 +1,9 @@
-import { runs } from "#api/resources.ts";
+import { functions, runs } from "#api/resources.ts";
 import { listAll } from "#kube/client.ts";
+import { functionInsteadOfRun } from "#sdk/functions/run-handle.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { forEachName } from "../cluster/for-each-name.ts";
+import { bareName } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import type { ExitCode } from "../exit-codes.ts";
@@ -18,7 +20,7 @@ export const addDelete: AddCommand = (parent, env, end) => {
     .command("delete")
     .summary("delete Runs")
     .description("Deletes Runs by name, label, phase or Runtime. A Run that is still running is stopped first.")
-    .argument("[NAME...]", "names of Runs")
+    .argument("[NAME...]", "names of Runs or Functions")
     .option("-l, --selector <labels>", "delete the Runs that match this label selector")
     .option("--phase <phases>", "delete the Runs in these phases, e.g. Succeeded")
     .option("-r, --runtime <name>", "delete the Runs that use this Runtime")
@@ -58,8 +60,22 @@ async function chosen(
 function deleteRuns(names: readonly string[], cluster: ClusterContext): Promise<ExitCode> {
   const { client, namespace, env } = cluster;
   return forEachName(runs, names, cluster, async (name) => {
-    await client.of(runs).delete({ name, namespace });
-    env.out.write(`Run ${name} deleted\n`);
+    const deleteFunction = (named: string) =>
+      client
+        .of(functions)
+        .delete({ name: named, namespace })
+        .then(() => `Function ${named}`);
+    const functionName = bareName(functions, name);
+    const deleted = await (functionName !== name
+      ? deleteFunction(functionName)
+      : client
+          .of(runs)
+          .delete({ name, namespace })
+          .then(
+            () => `Run ${name}`,
+            (error: unknown) => functionInsteadOfRun(name, error, cluster).then(() => deleteFunction(name)),
+          ));
+    env.out.write(`${deleted} deleted\n`);
     return undefined;
   });
 }

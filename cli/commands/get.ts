@@ -1,6 +1,8 @@
 import type { KubeObject } from "#api/meta.ts";
-import { runs } from "#api/resources.ts";
+import { functions, runs } from "#api/resources.ts";
 import type { ResourceType } from "#kube/resource.ts";
+import { isNotFound } from "#kube/transport.ts";
+import { findFunction } from "#sdk/functions/manage.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { forEachName } from "../cluster/for-each-name.ts";
 import { resourceCalled } from "../cluster/object-name.ts";
@@ -21,7 +23,7 @@ export const addGet: AddCommand = (parent, env, end) => {
     .command("get")
     .summary("show Runs by name")
     .description(
-      "Shows Runs by name, as a table or in another output format. To show objects of other kinds, specify the kind as you would in kubectl, e.g. workflowrun/NAME or runtimes.",
+      "Shows Runs by name, as a table or in another output format. To show objects of other kinds, specify the kind as you would in kubectl, e.g. workflowrun/NAME, function/NAME or runtimes.",
     )
     .argument("<NAME...>", "names of Runs")
     .option("-o, --output <format>", formatHelp)
@@ -48,11 +50,27 @@ async function getAny(words: readonly string[], format: Format, cluster: Cluster
       .get({ name: first, namespace })
       .catch(() => undefined))
   ) {
-    return getNamed(runs, words, format, cluster);
+    return getNamed<KubeObject>((await areFunctions(words, cluster)) ? functions : runs, words, format, cluster);
   }
   if (names.length > 0) return getNamed(resource, names, format, cluster);
   await showList(resource, { format, allNamespaces: false }, cluster);
   return exitCodes.succeeded;
+}
+
+/** `krt get NAME` shows a Function if no Run has its name. */
+async function areFunctions(names: readonly string[], cluster: ClusterContext): Promise<boolean> {
+  const { client, namespace } = cluster;
+  for (const name of names) {
+    const found = await client
+      .of(runs)
+      .get({ name, namespace })
+      .then(
+        () => undefined,
+        (error: unknown) => (isNotFound(error) ? findFunction(name, cluster) : undefined),
+      );
+    if (found === undefined) return false;
+  }
+  return true;
 }
 
 /** Shows the named objects, and reports each name that is not found. */

@@ -1,17 +1,19 @@
 import { Option } from "commander";
 import { runs } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
+import { isFunctionName } from "#sdk/logs/function-log.ts";
 import { fromStart, type RunLogOptions } from "#sdk/logs/logs.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { ItemWriter } from "../cluster/item-writer.ts";
 import { kindCalled } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { whyNotStarted } from "../cluster/run-end.ts";
-import { readLog } from "../cluster/run-logs.ts";
+import { isMissing, readLog } from "../cluster/run-logs.ts";
 import { showWorkflowLogs } from "../cluster/workflow-logs.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { showFunctionLogs } from "../functions/logs.ts";
 import { type AddCommand, duration, wholeNumber, withExamples } from "./command.ts";
 
 interface Flags extends ClusterFlags {
@@ -25,17 +27,18 @@ interface Flags extends ClusterFlags {
   readonly failed?: true;
 }
 
-/** `krt logs NAME | workflowrun/NAME` */
+/** `krt logs NAME | function/NAME | workflowrun/NAME` */
 export const addLogs: AddCommand = (parent, env, end) => {
   const command = parent
     .command("logs")
-    .summary("show the logs of a Run or a workflow")
+    .summary("show the logs of a Run, a Function or a workflow")
     .description(
       "Shows the logs of a Run, keeping standard output and standard error separate. For a WorkflowRun, shows the logs of " +
-        "all steps in all job attempts, and prefixes each line with its job and step.",
+        "all steps in all job attempts, and prefixes each line with its job and step. For function/NAME, merges the logs " +
+        "of the replicas, and prefixes each line with its replica.",
     )
-    .argument("<NAME>", "name of a Run, or workflowrun/NAME")
-    .option("-f, --follow", "stream the logs until the run finishes")
+    .argument("<NAME>", "name of a Run or a Function, function/NAME, or workflowrun/NAME")
+    .option("-f, --follow", "stream the logs until the run finishes or the Function is deleted")
     .option(
       "--tail <lines>",
       "only show this many of the most recent lines, up to 500 (default: all)",
@@ -53,17 +56,13 @@ export const addLogs: AddCommand = (parent, env, end) => {
       const { kind, name: object } = parseTarget(name, job !== undefined || failed === true);
       const code = await inCluster(flags, env, async (cluster) => {
         if (kind === "WorkflowRun") return showWorkflowLogs(object, options, { timestamps, job, failed }, cluster);
-        const isExplained = flags.follow === true && (await explainNotStarted(object, true, cluster));
-        let isEmpty = true;
-        {
-          using writer = new ItemWriter(env, timestamps);
-          for await (const items of await readLog(object, options, cluster, env.interrupted)) {
-            if (env.interrupted.aborted) break;
-            isEmpty = false;
-            for (const item of items) writer.write(item);
-          }
+        if (kind === "Function") await showFunctionLogs(object, options, { timestamps, prefix: true }, cluster);
+        else {
+          await showRunLogs(object, options, timestamps, cluster).catch(async (error: unknown) => {
+            if (!isMissing(error) || !(await isFunctionName(object, cluster))) throw error;
+            await showFunctionLogs(object, options, { timestamps, prefix: false }, cluster);
+          });
         }
-        if (isEmpty && !isExplained) await explainNotStarted(object, false, cluster);
         return exitCodes.succeeded;
       });
       end(env.interrupted.aborted ? exitCodes.interrupted : code);
@@ -71,10 +70,31 @@ export const addLogs: AddCommand = (parent, env, end) => {
   withExamples(withClusterOptions(command), env, "logs", [
     ["Show the whole log and stream new lines", "logs hello -f"],
     ["Show the last 20 lines of the second attempt", "logs hello --attempt 2 --tail 20"],
+    ["Stream the logs of all replicas of a Function", "logs -f function/greet"],
     ["Show the failed steps of one job", "logs release-x7k2p --job test --failed"],
     ["Stream the logs of all steps in a workflow", "logs -f workflowrun/release-x7k2p"],
   ]);
 };
+
+async function showRunLogs(
+  name: string,
+  options: RunLogOptions,
+  timestamps: boolean,
+  cluster: ClusterContext,
+): Promise<void> {
+  const { env } = cluster;
+  const isExplained = options.follow === true && (await explainNotStarted(name, true, cluster));
+  let isEmpty = true;
+  {
+    using writer = new ItemWriter(env, timestamps);
+    for await (const items of await readLog(name, options, cluster, env.interrupted)) {
+      if (env.interrupted.aborted) break;
+      isEmpty = false;
+      for (const item of items) writer.write(item);
+    }
+  }
+  if (isEmpty && !isExplained) await explainNotStarted(name, false, cluster);
+}
 
 /** Explains an empty log if the Run's program has not started. Returns whether it printed an explanation. */
 async function explainNotStarted(
@@ -105,15 +125,17 @@ function optionsOf({ follow, tail, attempt, since, sinceTime }: Flags, { clock }
 function parseTarget(
   text: string,
   isOfWorkflow: boolean,
-): { readonly kind: "Run" | "WorkflowRun"; readonly name: string } {
+): { readonly kind: "Run" | "Function" | "WorkflowRun"; readonly name: string } {
   const slash = text.indexOf("/");
   if (slash < 0) return { kind: isOfWorkflow ? "WorkflowRun" : "Run", name: text };
   const kind = kindCalled(text.slice(0, slash));
   const name = text.slice(slash + 1);
-  if (kind === "Run" && isOfWorkflow)
+  if ((kind === "Run" || kind === "Function") && isOfWorkflow)
     throw new CliError("--job and --failed apply only to workflows", {
       advice: "Specify the workflow as workflowrun/NAME.",
     });
-  if ((kind === "Run" || kind === "WorkflowRun") && name !== "") return { kind, name };
-  throw new CliError(`"${text}" does not refer to a Run or a WorkflowRun`, { advice: "Use NAME or workflowrun/NAME." });
+  if ((kind === "Run" || kind === "Function" || kind === "WorkflowRun") && name !== "") return { kind, name };
+  throw new CliError(`"${text}" does not refer to a Run, a Function or a WorkflowRun`, {
+    advice: "Use NAME, function/NAME or workflowrun/NAME.",
+  });
 }

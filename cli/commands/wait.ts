@@ -1,7 +1,7 @@
 import { formatDuration } from "#api/duration.ts";
 import { runs } from "#api/resources.ts";
 import { DeletedError } from "#kube/watch-object.ts";
-import { waitForRun } from "#sdk/runs/runs.ts";
+import { runOrFunctionHandle } from "#sdk/functions/run-handle.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { forEachName } from "../cluster/for-each-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
@@ -41,10 +41,13 @@ async function waitForRuns(
   const signal = AbortSignal.any([late.signal, env.interrupted]);
   try {
     return await forEachName(runs, names, cluster, async (name) => {
-      const run = await waitForRun(name, { signal }, cluster).catch((error: unknown) => {
-        if (!(error instanceof DeletedError)) throw error;
-        throw new CliError(error.message, { exitCode: exitCodes.failed, advice: "A deleted Run has no result." });
-      });
+      const run = await runOrFunctionHandle(name, cluster)
+        .wait({ signal })
+        .catch((error: unknown) => {
+          if (signal.aborted) return undefined;
+          if (!(error instanceof DeletedError)) throw error;
+          throw new CliError(error.message, { exitCode: exitCodes.failed, advice: "A deleted Run has no result." });
+        });
       if (run === undefined && env.interrupted.aborted) return exitCodes.interrupted;
       if (run === undefined) {
         throw new CliError(`Run ${name} did not finish within ${formatDuration(timeoutMs ?? 0)}`, {
@@ -52,11 +55,11 @@ async function waitForRuns(
           exitCode: exitCodes.timeout,
         });
       }
-      if (run.status?.phase === "Succeeded") {
+      if (run.status.phase === "Succeeded") {
         env.out.write(`Run ${name} ${endOf(run)}\n`);
         return undefined;
       }
-      const advice = adviceFor(run.status?.reason);
+      const advice = adviceFor(run.status.reason);
       throw new CliError(`Run ${name} ${endOf(run)}`, {
         exitCode: exitCodes.failed,
         ...(advice === undefined ? {} : { advice }),

@@ -1,7 +1,8 @@
+import { replicaSelector } from "#api/functions.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
-import { persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
+import { functions, persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
@@ -18,12 +19,13 @@ import { wrapLine } from "./wrap.ts";
 const kinds = [
   runs,
   workflowRuns,
+  functions,
   runtimes,
   persistentWorkspaces,
   workflowActions,
 ] as readonly ResourceType<Explained>[];
 
-/** The maximum number of pending Runs to explain for a workflow. More would repeat the same information. */
+/** The maximum number of pending Runs to explain for a workflow or a Function. More would repeat the same information. */
 const maxRuns = 3;
 
 /** @throws CliError if the word is not a kind that can be explained */
@@ -86,10 +88,11 @@ async function causes(kind: string, object: Explained, context: ClientContext): 
       )
     ).flat();
   };
-  if (kind === workflowRuns.kind) {
+  if (kind === workflowRuns.kind || kind === functions.kind) {
+    const { name, uid } = object.metadata;
     const selection = {
       namespace,
-      labelSelector: `${labels.workflowRunUID}=${object.metadata.uid}`,
+      labelSelector: kind === functions.kind ? replicaSelector(name) : `${labels.workflowRunUID}=${uid}`,
       fieldSelector: "status.phase=Pending",
       limit: maxRuns,
     };

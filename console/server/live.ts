@@ -3,7 +3,10 @@ import { type LogItem, logsGroup, startCursor } from "#api/log-api.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import type { Cancel, Clock, Logger, Random } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import type { ClientContext } from "#sdk/context.ts";
+import { readFunctionLog } from "#sdk/logs/function-log.ts";
 import { createLogs } from "#sdk/logs/logs.ts";
+import { replicaPrefixer } from "#sdk/logs/merge.ts";
 import {
   type Ask,
   heartbeatId,
@@ -129,12 +132,22 @@ export class Live {
   async #log(id: number, topic: LogTopic, signal: AbortSignal): Promise<void> {
     const { caller, clock, random } = this.#deps;
     const { client } = caller;
-    const { namespace, name, attempt, cursor = startCursor } = topic;
-    const permission = { verb: "get", group: logsGroup, resource: "runs", subresource: "log", namespace, name };
+    const { namespace, name, attempt, ofFunction, cursor = startCursor } = topic;
+    // The names of a Function's replicas change.
+    const permission = {
+      verb: "get",
+      group: logsGroup,
+      resource: "runs",
+      subresource: "log",
+      namespace,
+      ...(!ofFunction && { name }),
+    };
     const cancelReview = reviewPeriodically({ client, clock }, [permission], ({ status }) => this.#fail(id, status));
     signal.addEventListener("abort", cancelReview, { once: true });
     const logs = createLogs({ transport: client.transport, clock, random });
-    const stream = await logs.getLogs(namespace, name, { follow: true, attempt, cursor }).stream(signal);
+    const stream = ofFunction
+      ? functionLog(name, { client, namespace, clock, random }, signal)
+      : await logs.getLogs(namespace, name, { follow: true, attempt, cursor }).stream(signal);
     let batch: LogItem[] = [];
     let cancel: Cancel | undefined;
     const flush = async () => {
@@ -162,6 +175,12 @@ export class Live {
   #sendMessage(message: ServerMessage): void {
     void this.#page.send(JSON.stringify(message));
   }
+}
+
+async function* functionLog(name: string, context: ClientContext, signal: AbortSignal): AsyncGenerator<LogItem> {
+  const withPrefix = replicaPrefixer();
+  for await (const items of readFunctionLog(name, { follow: true, tailLines: 500 }, context, signal))
+    yield* items.flatMap(withPrefix);
 }
 
 /** Converts an error to a Status. */

@@ -12,7 +12,7 @@ import type { Introduction } from "./session-routes.ts";
 export interface OwnConsoleOptions extends Introduction {
   /** A client with the permissions of the user who starts the console. */
   readonly client: Client;
-  /** Returns the cluster's gateway, with the same user's credentials. Without it, the console cannot call functions. */
+  /** Returns the cluster's gateway, with the same user's credentials. It is used if the API server does not serve function calls. */
   readonly gateway?: () => Promise<Gateway>;
   readonly clock: Clock;
   readonly random: Random;

@@ -1,7 +1,16 @@
+import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import {
+  functions,
+  persistentWorkspaces,
+  runs,
+  runtimes,
+  workflowActions,
+  workflowRuns,
+  workflows,
+} from "#api/resources.ts";
 import { events, pods } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import type { Selection, Watchable } from "../protocol.ts";
@@ -12,6 +21,7 @@ const resources: Readonly<Record<Watchable, ResourceType<KubeObject>>> = {
   workflowactions: workflowActions,
   workflows,
   runs,
+  functions,
   runtimes,
   persistentworkspaces: persistentWorkspaces,
   pods,
@@ -45,6 +55,11 @@ export function shown(resource: Watchable, object: KubeObject): KubeObject {
     const { source: _source, env: _env, artifactInputs: _inputs, ...restOfSpec } = spec;
     const { outputs: _outputs, artifactRefs: _refs, ...restOfStatus } = status ?? { phase: "Pending" as const };
     return { ...object, metadata, spec: restOfSpec, status: restOfStatus } as KubeObject;
+  }
+  if (resource === "functions") {
+    const { spec } = object as FunctionResource;
+    const { runtime, mode } = spec.template.spec;
+    return { ...object, metadata, spec: { ...spec, template: { spec: { runtime, mode } } } } as KubeObject;
   }
   return object;
 }

@@ -11,6 +11,7 @@ import type { Assets } from "./assets.ts";
 import { callerResolver } from "./authentication.ts";
 import type { Authenticator } from "./authenticator.ts";
 import { ClusterProbe } from "./cluster-probe.ts";
+import { addFunctionRoutes } from "./function-routes.ts";
 import { Live, statusOf } from "./live.ts";
 import { LoginCookies } from "./login-cookies.ts";
 import { addObjectRoutes } from "./object-routes.ts";
@@ -113,6 +114,7 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
   addActionRoutes(app, callerOf, options);
   addStartRoutes(app, callerOf);
   addWorkflowRoutes(app, callerOf, clock);
+  addFunctionRoutes(app, callerOf);
   addRunRoutes(app, callerOf, options);
   addArtifactRoutes(app, callerOf, { ...options, limits });
   addReportRoutes(app, callerOf, { ...options, limits });

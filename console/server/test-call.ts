@@ -1,9 +1,11 @@
 import { errorMessage } from "#api/error-message.ts";
 import type { Clock } from "#kube/ports.ts";
-import { StatusError, TransportError } from "#kube/transport.ts";
+import { StatusError } from "#kube/transport.ts";
 import { IncompleteAnswerError } from "#sdk/functions/answer-body.ts";
-import { type CallAnswer, callFunction } from "#sdk/functions/functions.ts";
+import { CallsNotServedError, throughApiServer } from "#sdk/functions/call-routes.ts";
+import { type CallAnswer, type CallRoute, callFunction } from "#sdk/functions/functions.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
+import { NotConnectedError } from "#sdk/gateway/gateway.ts";
 import type { TestCall, TestCallResult } from "../protocol.ts";
 import type { ClusterAccess } from "./authenticator.ts";
 
@@ -18,13 +20,13 @@ class CallLimitError extends Error {
 }
 
 interface Deps {
-  readonly caller: Pick<ClusterAccess, "withGateway">;
+  readonly caller: Pick<ClusterAccess, "client" | "withGateway">;
   readonly clock: Clock;
   readonly signal: AbortSignal;
 }
 
 /**
- * Calls a function through the gateway. The function's status, headers and body are only returned as data, so a function cannot
+ * Calls a function through the API server, or else through the gateway. The function's status, headers and body are only returned as data, so a function cannot
  * make the console respond with its own content, cookies or status.
  */
 export async function testCall(
@@ -42,16 +44,19 @@ export async function testCall(
   const chunks: Uint8Array[] = [];
   let answer: CallAnswer | undefined;
   let failure: TestCallResult["failure"];
+  const callThrough = async (route: CallRoute) => {
+    answer = await callFunction(route, target, Buffer.from(body), options);
+    let remaining = maxResponseBytes;
+    for await (const chunk of answer.body) {
+      chunks.push(Buffer.from(chunk.subarray(0, remaining)));
+      remaining -= chunk.byteLength;
+      if (remaining < 0) throw new CallLimitError("only the first 256 KiB of the response were read");
+    }
+  };
   try {
-    await caller.withGateway(async (gateway) => {
-      answer = await callFunction(gateway, target, Buffer.from(body), options);
-      let remaining = maxResponseBytes;
-      for await (const chunk of answer.body) {
-        chunks.push(Buffer.from(chunk.subarray(0, remaining)));
-        remaining -= chunk.byteLength;
-        if (remaining < 0) throw new CallLimitError("only the first 256 KiB of the response were read");
-      }
-    });
+    await callThrough(throughApiServer(caller.client.transport, clock)).catch((error: unknown) =>
+      error instanceof CallsNotServedError ? caller.withGateway(callThrough) : Promise.reject(error),
+    );
   } catch (error) {
     failure = failureOf(error);
   } finally {
@@ -91,7 +96,7 @@ function adviceFor(error: unknown): string | undefined {
     return "Ask your cluster administrator to set the Helm values gateway.enabled and gateway.advertise to true.";
   }
   if (error instanceof IncompleteAnswerError) return "Check the function's log.";
-  if (error instanceof TransportError) {
+  if (error instanceof NotConnectedError) {
     return "Check that the console can reach this address and trusts its certificate. The Helm values gateway.url and gateway.tls.caBundle configure both.";
   }
   if (error instanceof StatusError && error.code === 401) {

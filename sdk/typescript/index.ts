@@ -3,6 +3,7 @@
 
 export type { Task } from "#api/gateway-api.ts";
 export type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+export type { FunctionResource, FunctionRevision, FunctionSpec, FunctionStatus } from "#api/kinds/function.ts";
 export type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 export type { Run, RunPhase, RunSpec, RunStatus } from "#api/kinds/run.ts";
 export type { Runtime } from "#api/kinds/runtime.ts";
@@ -13,6 +14,7 @@ export type { LogItem } from "#api/log-api.ts";
 export type { KubeList, KubeObject, ObjectMeta, WatchEvent } from "#api/meta.ts";
 export {
   actions,
+  functions,
   persistentWorkspaces,
   runs,
   runtimes,
@@ -37,7 +39,13 @@ export type {
   OutputItem,
   WaitOptions,
 } from "#sdk/cluster/handle.ts";
-export { type CallOptions, FunctionNotReadyError } from "#sdk/functions/functions.ts";
+export type { FunctionClient, RollbackOptions } from "#sdk/functions/client.ts";
+export { type FunctionCode, FunctionCodeError } from "#sdk/functions/code.ts";
+export type { DeployOptions } from "#sdk/functions/deploy.ts";
+export type { CallOptions } from "#sdk/functions/functions.ts";
+export type { RolloutOptions } from "#sdk/functions/manage.ts";
+export { FunctionNotReadyError } from "#sdk/functions/rollout.ts";
+export type { Scaling } from "#sdk/functions/scaling.ts";
 export { FunctionAnswerError } from "#sdk/functions/values.ts";
 export { NoGatewayError } from "#sdk/gateway/address.ts";
 export { connectGateway, type GatewayClient, type GatewayOptions } from "#sdk/gateway/connect.ts";

@@ -297,7 +297,7 @@ test("logs --since and --since-time omit older lines", async () => {
   expect((await krt("logs", "talks", "--since", "1h", "--since-time", "2099-01-01T00:00:00Z")).code).toBe(2);
   expect(await krt("logs", "pod/talks")).toMatchObject({
     code: 2,
-    err: 'krt: "pod/talks" does not refer to a Run or a WorkflowRun\n     Use NAME or workflowrun/NAME.\n',
+    err: 'krt: "pod/talks" does not refer to a Run, a Function or a WorkflowRun\n     Use NAME, function/NAME or workflowrun/NAME.\n',
   });
 });
 

@@ -1,4 +1,4 @@
-import { readFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
 import { secrets } from "#kube/builtin.ts";
@@ -35,10 +35,12 @@ const deploy = (name: string, inline: string, callTimeout = "30s") =>
 test("the manual's example works as described", async () => {
   const [, program = ""] =
     /```js\nimport \{ connect \} from "kruntimes";\n(.*?)```/s.exec(await readFile("docs/functions.md", "utf8")) ?? [];
+  const file = `${server.directory}/greet.py`;
+  await writeFile(file, "def handle(event): return {'hello': event['name']}");
   const printed: unknown[] = [];
   const opened = { ...cluster, [Symbol.asyncDispose]: async () => {} };
   const AsyncFunction = Object.getPrototypeOf(async () => {}).constructor;
-  await new AsyncFunction("connect", "console", program)(async () => opened, {
+  await new AsyncFunction("connect", "console", program.replace("greet.py", file))(async () => opened, {
     log: (value: unknown) => printed.push(value),
   });
   expect(printed).toEqual([{ hello: "Ada" }]);

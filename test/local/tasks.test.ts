@@ -107,7 +107,7 @@ test("the install page builds every Dockerfile and pushes every image that it bu
 
 test.each([
   ["session", "written by the first command"],
-  ["function", '{"words":3}'],
+  ["function", '{"words":3}...\n...{"top":"two"}'],
 ])("the commands in the comment of the %s example work", async (name, expectedOutput) => {
   const manifest = await readFile(join(root, "examples", name, "run.yaml"), "utf8");
   const script = [...manifest.matchAll(/^# {3}(.+)$/gm)].map(([, command]) => command).join("\n");

@@ -18,14 +18,14 @@ const gatherMs = 100;
 
 const nothing: Log = { content: new LogDocument(), version: 0, ended: false };
 
-/** Follows a Run's log from its first line. */
+/** Follows a Run's log from its first line, or the recent log of a Function. */
 export function useLog(topic: LogTopic | undefined): Log {
   const key = JSON.stringify(topic);
   const [state, setState] = useState<{ readonly key: string | undefined; readonly log: Log }>({ key, log: nothing });
   useEffect(() => {
     if (key === undefined) return;
     const asked = JSON.parse(key) as LogTopic;
-    const content = new LogDocument();
+    let content = new LogDocument();
     let cursor: string | undefined;
     let version = 0;
     let last: Pick<ServerMessage, "end" | "error"> = {};
@@ -39,7 +39,9 @@ export function useLog(topic: LogTopic | undefined): Log {
     const leave = follow({
       ask: () => ({ log: { ...asked, ...(cursor !== undefined && { cursor }) } }),
       again() {
-        if (last.error === undefined) return;
+        // The server sends the recent records of a Function again.
+        if (asked.ofFunction) content = new LogDocument();
+        else if (last.error === undefined) return;
         last = {};
         publish();
       },
@@ -47,7 +49,7 @@ export function useLog(topic: LogTopic | undefined): Log {
         const { log = [] } = serverMessage;
         for (const record of log) content.read(record);
         if (serverMessage.end) content.finish();
-        cursor = log.at(-1)?.cursor ?? cursor;
+        if (!asked.ofFunction) cursor = log.at(-1)?.cursor ?? cursor;
         last = serverMessage;
         // Show the first lines immediately. Later lines are batched, because nobody reads as fast as a program prints.
         if (version === 0) publish();

@@ -1,4 +1,6 @@
+import { useEffect } from "preact/hooks";
 import { useLocation } from "preact-iso";
+import { controllingFunction } from "#api/functions.ts";
 import { timelineOf } from "#api/history/timeline.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
@@ -6,6 +8,7 @@ import { isTerminal } from "#api/runs.ts";
 import type { RunPermissions } from "#console/protocol.ts";
 import { pathTo } from "../browser/api.ts";
 import { useFetched } from "../live/fetched.ts";
+import { useObject } from "../live/objects.ts";
 import { objectPath, runPath, withQuery } from "../model/paths.ts";
 import { CancelRun } from "../parts/cancel-run.tsx";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
@@ -25,10 +28,16 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
   const permissionsPath = pathTo("rights", namespace, "runs", name);
   const may = useFetched<RunPermissions>([permissionsPath]).get(permissionsPath)?.value;
   return (
-    <ObjectPage<Run> resource="runs" namespace={namespace} name={name}>
+    <ObjectPage<Run>
+      resource="runs"
+      namespace={namespace}
+      name={name}
+      whenGone={<ToFunction namespace={namespace} name={name} />}
+    >
       {(run) => {
         const { metadata, spec, status } = run;
         const owner = metadata.labels?.[labels.workflowRun];
+        const functionName = controllingFunction(run)?.name;
         const state = status?.phase ?? "Pending";
         return (
           <>
@@ -51,12 +60,17 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
                   of <a href={runPath(namespace, owner, metadata.labels?.[labels.job])}>{owner}</a>
                 </span>
               )}
+              {functionName !== undefined && (
+                <span>
+                  replica of <a href={objectPath("functions", namespace, functionName)}>{functionName}</a>
+                </span>
+              )}
               <span>
                 created <Ago time={metadata.creationTimestamp} />
               </span>
             </p>
             <Why of={status} />
-            {may !== undefined && <Tools key={metadata.uid} run={run} may={may} />}
+            {may !== undefined && functionName === undefined && <Tools key={metadata.uid} run={run} may={may} />}
             <Outputs of={status?.outputs} />
             <Artifacts
               resource="runs"
@@ -87,6 +101,16 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
       }}
     </ObjectPage>
   );
+}
+
+/** Keeps a link to a function Run working after a Function has replaced that Run. */
+function ToFunction({ namespace, name }: { readonly namespace: string; readonly name: string }) {
+  const { route } = useLocation();
+  const exists = useObject({ resource: "functions", namespace, name }).object !== undefined;
+  useEffect(() => {
+    if (exists) route(objectPath("functions", namespace, name), true);
+  }, [exists]);
+  return null;
 }
 
 /** The terminal and files of a session, or the test call of a function. */

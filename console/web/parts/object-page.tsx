@@ -11,11 +11,13 @@ interface Props<T extends KubeObject> {
   readonly resource: Watchable & keyof typeof views;
   readonly namespace: string;
   readonly name: string;
+  /** Rendered in addition to the message that the object was not found. */
+  readonly whenGone?: ComponentChildren;
   readonly children: (object: T) => ComponentChildren;
 }
 
 /** Shows the live page of one object, or explains why it is unavailable. */
-export function ObjectPage<T extends KubeObject>({ resource, namespace, name, children }: Props<T>) {
+export function ObjectPage<T extends KubeObject>({ resource, namespace, name, whenGone, children }: Props<T>) {
   useTitle(`${name} · ${namespace}`);
   const { object, gone, error } = useObject<T>({ resource, namespace, name });
   return (
@@ -25,6 +27,7 @@ export function ObjectPage<T extends KubeObject>({ resource, namespace, name, ch
           {views[resource]} of {namespace}
         </a>
       </p>
+      {gone && whenGone}
       {error !== undefined && <ErrorMessage error={error} />}
       {object !== undefined
         ? children(object)

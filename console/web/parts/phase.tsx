@@ -60,7 +60,8 @@ export function PhaseSign({ phase, silent = false }: { readonly phase: string; r
 /** The sign and the name of a phase. During an outage, a phase that may have changed since is marked as the last known phase. */
 export function Phase({ phase }: { readonly phase: string }) {
   const look = lookOf(phase);
-  const isFinal = (look === "good" && phase !== "Ready") || look === "bad" || look === "left";
+  const isFinal =
+    (look === "good" && !["Ready", "Deployed", "Serving"].includes(phase)) || look === "bad" || look === "left";
   if (outage.value !== undefined && !isFinal) {
     return (
       <span class="phase waiting">

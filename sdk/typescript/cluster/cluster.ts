@@ -5,8 +5,9 @@ import type { ResourceClient, ResourceType } from "#kube/resource.ts";
 import { systemClock } from "#kube/system-clock.ts";
 import { systemRandom } from "#kube/system-random.ts";
 import type { ClientContext } from "#sdk/context.ts";
-import { type CallOptions, deployFunction, FunctionNotReadyError } from "#sdk/functions/functions.ts";
-import { callWithValue, streamValues } from "#sdk/functions/values.ts";
+import { preferGateway } from "#sdk/functions/call-routes.ts";
+import { apiServerBackend, type FunctionClient, functionClient } from "#sdk/functions/client.ts";
+import { runOrFunctionHandle } from "#sdk/functions/run-handle.ts";
 import { executedRun } from "#sdk/runs/handle.ts";
 import { createRun } from "#sdk/runs/runs.ts";
 import { type OpenSessionOptions, openSession } from "#sdk/sessions/open.ts";
@@ -23,7 +24,7 @@ export interface ConnectOptions extends ClusterChoice {
 }
 
 /** A client for a cluster that runs kruntimes. Requests use the permissions of the kubeconfig user. */
-export interface Cluster extends AsyncDisposable {
+export interface Cluster extends FunctionClient, AsyncDisposable {
   /** The URL of the API server. */
   readonly server: string;
   /** The namespace in which the client creates and reads objects. */
@@ -34,7 +35,12 @@ export interface Cluster extends AsyncDisposable {
    * @throws StatusError with code 404 if the Runtime does not exist, or with code 422 if fields are invalid
    */
   createRun(spec: RunSpec, options?: CreateOptions): Promise<Handle<Run>>;
-  /** Returns a handle for an existing Run. This method does not send a request. */
+  /**
+   * Returns a handle for an existing Run. This method does not send a request.
+   *
+   * You can also pass the name of a Function. Then `get` returns one of its replicas, `logs` merges the logs of all replicas, and
+   * `cancel` deletes the Function.
+   */
   run(name: string): Handle<Run>;
   /**
    * Opens a session, which is a sandbox on a warm Pod, and waits until it is ready. Declare it with `await using` to close it
@@ -52,24 +58,6 @@ export interface Cluster extends AsyncDisposable {
    * @throws SessionEndedError if the session has ended
    */
   session(name: string): Promise<Session>;
-  /**
-   * Deploys a function, and waits until it accepts calls. An existing function with the same name is replaced.
-   *
-   * @throws FunctionNotReadyError if the handler cannot be loaded
-   * @throws StatusError if the API server rejects the request
-   */
-  deployFunction(name: string, spec: RunSpec, signal?: AbortSignal): Promise<void>;
-  /**
-   * Calls a function through the cluster's gateway. Bytes are sent unchanged, and any other input is sent as JSON.
-   *
-   * @returns the parsed value for a JSON response, a string for text, an array if the handler yields JSON values, or else bytes
-   * @throws StatusError if the call fails, with a `reason` such as `HandlerFailed`, `CallTimeout` or `TooManyCalls`
-   * @throws FunctionAnswerError if the handler responds with an HTTP status of 400 or higher
-   * @throws NoGatewayError if the cluster has no gateway
-   */
-  callFunction(name: string, input?: unknown, options?: CallOptions): Promise<unknown>;
-  /** Calls a streaming function, and yields each item as it arrives. If you stop iterating, the call is cancelled. */
-  streamFunction(name: string, input?: unknown, options?: CallOptions): AsyncGenerator<unknown>;
   /**
    * Creates a WorkflowRun, either from a Workflow (`workflowRef`) or with inline jobs.
    *
@@ -98,6 +86,7 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
     clock: systemClock,
     random: systemRandom,
   };
+  const calls = preferGateway({ transport: client.transport, gateway: () => connection.gateway(), clock: systemClock });
   return {
     server,
     namespace: context.namespace,
@@ -106,18 +95,10 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
       const { metadata } = await createRun({ metadata: metadataOf("run-", options), spec }, context);
       return createHandle(executedRun, metadata.name, context, options.signal);
     },
-    run: (name) => createHandle(executedRun, name, context),
+    run: (name) => runOrFunctionHandle(name, context),
     openSession: (options) => openSession(options, context),
     session: (name) => joinSession(createHandle(executedRun, name, context), context),
-    async deployFunction(name, spec, signal) {
-      const { status } = await deployFunction({ metadata: { name }, spec }, context, signal);
-      if (status?.phase !== "Ready") throw new FunctionNotReadyError(name, status?.message);
-    },
-    callFunction: async (name, input, options) =>
-      callWithValue(await connection.gateway(), { namespace: context.namespace, name }, input, options),
-    async *streamFunction(name, input, options) {
-      yield* streamValues(await connection.gateway(), { namespace: context.namespace, name }, input, options);
-    },
+    ...functionClient(apiServerBackend(context), calls, context.namespace),
     async createWorkflowRun(spec, options = {}) {
       options.signal?.throwIfAborted();
       const prefix = `${spec.workflowRef?.name ?? "workflow"}-`;

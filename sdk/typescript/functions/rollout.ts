@@ -1,4 +1,5 @@
 /** Interprets the status of a Function for a client that waits for a rollout. */
+import { scalingOf } from "#api/functions.ts";
 import { jsonEqual } from "#api/json.ts";
 import type { FunctionResource, FunctionRevision } from "#api/kinds/function.ts";
 
@@ -35,11 +36,8 @@ export const latestRevision = ({ status }: FunctionResource): FunctionRevision |
 export function isSettled(current: FunctionResource): boolean {
   const { metadata, status } = current;
   if ((status?.observedGeneration ?? 0) < (metadata.generation ?? 1)) return false;
-  return (
-    holds(current, "Ready") ||
-    status?.phase === "Failed" ||
-    (status?.phase === "Deployed" && holds(current, "Degraded"))
-  );
+  if (holds(current, "Ready")) return (status?.readyReplicas ?? 0) <= scalingOf(current.spec).maxReplicas;
+  return status?.phase === "Failed" || (status?.phase === "Deployed" && status.reason === "ReplicasFailing");
 }
 
 /** Whether someone has deployed other code since `applied` was stored. */

@@ -1,8 +1,7 @@
 /** Function calls that send and return JavaScript values instead of bytes. */
 import { types } from "node:util";
 import { charsetOf, encodingOf } from "#api/charset.ts";
-import type { Gateway } from "#sdk/gateway/gateway.ts";
-import { type CallAnswer, type CallOptions, callFunction } from "./functions.ts";
+import { type CallAnswer, type CallOptions, type CallRoute, type CallTarget, callFunction } from "./functions.ts";
 
 /** The function's handler responded with an HTTP status of 400 or higher. */
 export class FunctionAnswerError extends Error {
@@ -44,18 +43,13 @@ function jsonOf(input: unknown): Buffer {
   return Buffer.from(text);
 }
 
-async function send(gateway: Pick<Gateway, "send">, target: Target, input: unknown, options: CallOptions) {
+async function send(route: CallRoute, target: CallTarget, input: unknown, options: CallOptions) {
   const bytes = await bytesOf(input);
   const bytesType = (input instanceof Blob && input.type) || "application/octet-stream";
   const { contentType = bytes === undefined ? "application/json" : bytesType } = options;
-  const answer = await callFunction(gateway, target, bytes ?? jsonOf(input), { ...options, contentType });
+  const answer = await callFunction(route, target, bytes ?? jsonOf(input), { ...options, contentType });
   if (answer.code >= 400) throw new FunctionAnswerError(target.name, answer.code, await readValue(answer));
   return answer;
-}
-
-interface Target {
-  readonly namespace: string;
-  readonly name: string;
 }
 
 /**
@@ -65,12 +59,12 @@ interface Target {
  * @throws StatusError if the call fails (HandlerFailed, CallTimeout, TooManyCalls and others), FunctionAnswerError
  */
 export async function callWithValue(
-  gateway: Pick<Gateway, "send">,
-  target: Target,
+  route: CallRoute,
+  target: CallTarget,
   input: unknown,
   options: CallOptions = {},
 ): Promise<unknown> {
-  return readValue(await send(gateway, target, input, options));
+  return readValue(await send(route, target, input, options));
 }
 
 /**
@@ -80,12 +74,12 @@ export async function callWithValue(
  * @throws the same errors as {@link callWithValue}
  */
 export async function* streamValues(
-  gateway: Pick<Gateway, "send">,
-  target: Target,
+  route: CallRoute,
+  target: CallTarget,
   input: unknown,
   options: CallOptions = {},
 ): AsyncGenerator<unknown> {
-  const answer = await send(gateway, target, input, options);
+  const answer = await send(route, target, input, options);
   const type = mediaType(answer);
   if (type === "application/json") {
     const value = await readValue(answer);

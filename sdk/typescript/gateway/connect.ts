@@ -7,13 +7,14 @@ import { failure, StatusError } from "#kube/transport.ts";
 import { Download } from "#sdk/artifacts/download.ts";
 import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
 import type { Cluster } from "#sdk/cluster/cluster.ts";
-import { callWithValue, streamValues } from "#sdk/functions/values.ts";
+import { type FunctionClient, functionClient } from "#sdk/functions/client.ts";
 import { ConnectedSession } from "#sdk/sessions/connected.ts";
 import { SessionConnection } from "#sdk/sessions/connection.ts";
 import { SessionEndedError } from "#sdk/sessions/errors.ts";
 import { type OpenSessionOptions, sessionRun } from "#sdk/sessions/open.ts";
 import { checkOpeningOptions, finishOpening, type SessionStatus } from "#sdk/sessions/opening.ts";
 import type { Sandbox } from "#sdk/sessions/sandbox.ts";
+import { gatewayBackend } from "./function-api.ts";
 import { Gateway, type GatewayAddress } from "./gateway.ts";
 import { TaskApi } from "./task-api.ts";
 
@@ -34,7 +35,7 @@ export interface GatewayOptions extends GatewayAddress {
  * A client that uses only the Runtime Gateway. If the gateway rejects a request, the client throws a StatusError. The gateway
  * does not serve logs; use `connect()` to read them.
  */
-export interface GatewayClient extends Pick<Cluster, "callFunction" | "streamFunction" | "close">, AsyncDisposable {
+export interface GatewayClient extends FunctionClient, Pick<Cluster, "close">, AsyncDisposable {
   /**
    * Runs a task and waits for it to finish. A task that fails does not throw, so check its `phase`.
    *
@@ -142,8 +143,7 @@ export function connectGateway(options: GatewayOptions): GatewayClient {
         clock,
       );
     },
-    callFunction: (name, input, options) => callWithValue(gateway, { namespace, name }, input, options),
-    streamFunction: (name, input, options) => streamValues(gateway, { namespace, name }, input, options),
+    ...functionClient(gatewayBackend(gateway, tasks, namespace), gateway, namespace),
     close: () => gateway.close(),
     [Symbol.asyncDispose]: () => gateway.close(),
   };

@@ -5,7 +5,7 @@ import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
 import { statusError } from "#kube/http-status.ts";
 import type { Credentials } from "#kube/http-transport.ts";
 import type { Clock } from "#kube/ports.ts";
-import { StatusError, TransportError } from "#kube/transport.ts";
+import { type RawResponse, StatusError, TransportError } from "#kube/transport.ts";
 
 /** The URL of a gateway, and the CA that verifies its certificate. */
 export interface GatewayAddress {
@@ -16,7 +16,7 @@ export interface GatewayAddress {
 }
 
 export interface GatewayRequest {
-  readonly method: "GET" | "POST" | "DELETE";
+  readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
@@ -32,12 +32,30 @@ export interface GatewayAnswer {
   readonly body: AsyncIterable<Uint8Array>;
 }
 
+/** No connection to the gateway could be established, so the request was not sent. */
+export class NotConnectedError extends TransportError {}
+
+/**
+ * Returns a response of a function, whatever its status, or a successful response of a server.
+ *
+ * @throws StatusError for any other response
+ */
+export async function answerOf(what: string, response: RawResponse, now: number): Promise<GatewayAnswer> {
+  const { statusCode: code, headers, body } = response;
+  // A response without a call ID comes from kruntimes or a proxy.
+  const isAnswer = code < 300 || headers[callIdHeader] !== undefined;
+  if (isAnswer && headers[failureHeader] === undefined) return { code, headers, body };
+  const text = await body.text().catch(() => ""); // the status code is enough if the connection breaks
+  throw statusError(what, code, text, headers["retry-after"]?.toString(), now);
+}
+
 /** Sends requests with a cluster user's credentials. */
 export class Gateway {
   readonly #credentials: (renew: boolean) => Promise<Credentials>;
   readonly #clock: Clock;
   readonly #pool: Pool;
   readonly #closing = new AbortController();
+  readonly #connectErrors = new WeakSet<Error>();
   #hasConnected = false;
   readonly url: string;
 
@@ -50,13 +68,19 @@ export class Gateway {
       pipelining: 1,
       // Load balancers drop idle connections silently, and a function call that is sent into one cannot be repeated.
       keepAliveMaxTimeout: 25_000,
-      connect(options, done) {
+      connect: (options, done) => {
+        const fail = (error: Error) => {
+          this.#connectErrors.add(error);
+          done(error, null);
+        };
         // A kubeconfig may have a certificate in place of a token.
         credentials(false)
           .then(({ tls: { cert, key } = {} }) =>
-            buildConnector({ timeout: 10_000, allowH2: false, ca, cert, key })(options, done),
+            buildConnector({ timeout: 10_000, allowH2: false, ca, cert, key })(options, (error, socket) =>
+              error === null ? done(null, socket) : fail(error),
+            ),
           )
-          .catch((error: Error) => done(error, null));
+          .catch(fail);
       },
     }).once("connect", () => {
       this.#hasConnected = true;
@@ -100,15 +124,10 @@ export class Gateway {
       });
     } catch (error) {
       signal?.throwIfAborted();
-      throw new TransportError(`could not reach the gateway at ${this.url}`, { cause: error });
+      const Failure = error instanceof Error && this.#connectErrors.has(error) ? NotConnectedError : TransportError;
+      throw new Failure(`could not reach the gateway at ${this.url}`, { cause: error });
     }
-    // A function may respond with any status. A response without a call ID comes from the gateway or a proxy.
-    const isAnswer = answer.statusCode < 300 || answer.headers[callIdHeader] !== undefined;
-    if (isAnswer && answer.headers[failureHeader] === undefined)
-      return { code: answer.statusCode, headers: answer.headers, body: answer.body };
-    const retryAfter = answer.headers["retry-after"];
-    const text = await answer.body.text().catch(() => ""); // the status code is enough if the connection breaks
-    throw statusError(`${method} ${path}`, answer.statusCode, text, retryAfter?.toString(), this.#clock.now());
+    return answerOf(`${method} ${path}`, answer, this.#clock.now());
   }
 
   close(): Promise<void> {

@@ -22,7 +22,7 @@ export interface TaskApiDeps {
   readonly random: Random;
 }
 
-/** The gateway's requests for tasks and sessions. Unlike function calls, all of them are safe to repeat, and are retried. */
+/** The gateway's requests for tasks, sessions and Functions. Unlike function calls, all of them are safe to repeat, and are retried. */
 export class TaskApi {
   readonly #deps: TaskApiDeps;
 
@@ -34,8 +34,15 @@ export class TaskApi {
   readonly at = (parts: TemplateStringsArray, ...names: string[]): string =>
     `/v1/namespaces/${encodeURIComponent(this.#deps.namespace)}${String.raw(parts, ...names.map(encodeURIComponent))}`;
 
-  ask(request: GatewayRequest & { readonly method: "GET" | "DELETE" }): Promise<Task> {
-    return this.#retry(() => this.#json(request), request.signal);
+  ask<T = Task>(request: GatewayRequest): Promise<T> {
+    return this.#retry(() => this.#json<T>(request), request.signal);
+  }
+
+  /** Returns an object when the gateway's wait for it ends. */
+  poll<T = Task>(path: string, signal: AbortSignal | undefined, isUrgent: boolean): Promise<T> {
+    // A retry does not wait, so it also succeeds behind a proxy whose timeout is shorter than the poll.
+    const pathAfter = (failures: number) => (failures === 0 ? `${path}?wait=${isUrgent ? 1 : pollSeconds}s` : path);
+    return this.#retry((failures) => this.#json<T>({ method: "GET", path: pathAfter(failures), signal }), signal);
   }
 
   /**
@@ -50,14 +57,7 @@ export class TaskApi {
     isUrgent = () => false,
   ): Promise<Task> {
     for (;;) {
-      // A retry does not wait, so it also succeeds behind a proxy whose timeout is shorter than the poll.
-      const poll = (failures: number) =>
-        this.#json({
-          method: "GET",
-          path: failures === 0 ? `${path}?wait=${isUrgent() ? 1 : pollSeconds}s` : path,
-          signal,
-        });
-      const task = await this.#retry(poll, signal);
+      const task = await this.poll(path, signal, isUrgent());
       if (task.done || holds(task)) return task;
     }
   }
@@ -108,8 +108,8 @@ export class TaskApi {
     });
   }
 
-  #json(request: GatewayRequest): Promise<Task> {
-    return json(this.#bytes(request)) as Promise<Task>;
+  #json<T = Task>(request: GatewayRequest): Promise<T> {
+    return json(this.#bytes(request)) as Promise<T>;
   }
 
   async *#bytes(request: GatewayRequest): AsyncGenerator<Uint8Array> {

@@ -150,7 +150,12 @@ const workflows: readonly BlockTest[] = [
 
 const functions: readonly BlockTest[] = [
   { page: "docs/functions.md", contains: "krt function deploy greet.py", output: '{"hello":"Ada"}' },
-  { page: "docs/functions.md", contains: "deployFunction", script: program, output: "{ hello: 'Ada' }" },
+  {
+    page: "docs/functions.md",
+    contains: "deployFunction",
+    script: (block) => `${save("greet.py", "def handle(event): return {'hello': event['name']}")}${program(block)}`,
+    output: "{ hello: 'Ada' }",
+  },
   {
     page: "docs/gateway.md",
     contains: "connectGateway",
@@ -164,7 +169,7 @@ const functions: readonly BlockTest[] = [
       kubectl -n kube-public get configmap kruntimes-gateway -o jsonpath='{.data.ca\\.crt}' > ca.crt
       export TOKEN=$(cat "$XDG_STATE_HOME/krt/token") NODE_EXTRA_CA_CERTS=ca.crt
       ${program(block)}
-      kubectl delete run greet`,
+      krt function delete greet`,
     output: "{ hello: 'Ada' }...Linux...",
   },
   {
@@ -181,7 +186,7 @@ const functions: readonly BlockTest[] = [
     page: "docs/functions.md",
     contains,
     output,
-    script: (block: string) => `${deployAndCall(file)(block)}\nkubectl delete run ${file.split(".")[0]}`,
+    script: (block: string) => `${deployAndCall(file)(block)}\nkrt function delete ${file.split(".")[0]}`,
   })),
   {
     page: "docs/functions.md",
@@ -190,7 +195,7 @@ const functions: readonly BlockTest[] = [
     script: (block) => {
       const server = `net.createServer((s) => s.on("data", () => s.write("+PONG\\r\\n"))).listen(0, "127.0.0.1", function () { console.log("PORT =", this.address().port) })`;
       const use = `${save("handler", block)}cat server.log handler > ping.py; krt function deploy ping.py
-        krt function call ping '{}'; krt function call ping '{}'; kubectl delete run ping`;
+        krt function call ping '{}'; krt function call ping '{}'; krt function delete ping`;
       return serving(`node -e '${server}'`, "PORT", use);
     },
     output: '"+PONG""+PONG"...',

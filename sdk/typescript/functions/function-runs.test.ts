@@ -3,7 +3,7 @@ import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
-import { deployFunction } from "./functions.ts";
+import { deployFunctionRun } from "./function-runs.ts";
 
 const namespace = "default";
 const metadata = { name: "greet", namespace };
@@ -21,7 +21,7 @@ async function move(...phases: string[]): Promise<void> {
     await plane.client.of(runs).patch(metadata, { status: { phase } }, { subresource: "status" });
 }
 const deploy = (change: Partial<RunSpec> = {}, signal?: AbortSignal) =>
-  deployFunction(
+  deployFunctionRun(
     { metadata, spec: { ...spec, ...change } },
     { ...plane, namespace, random: seededRandom(1) },
     signal,

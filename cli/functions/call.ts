@@ -1,0 +1,116 @@
+import { errorMessage } from "#api/error-message.ts";
+import { StatusError } from "#kube/transport.ts";
+import { IncompleteAnswerError } from "#sdk/functions/answer-body.ts";
+import { preferApiServer } from "#sdk/functions/call-routes.ts";
+import { callFunction } from "#sdk/functions/functions.ts";
+import { NoGatewayError } from "#sdk/gateway/address.ts";
+import { type ClusterContext, inCluster } from "../cluster/context.ts";
+import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
+import { type AddCommand, withExamples } from "../commands/command.ts";
+import { CliError } from "../errors.ts";
+import { type ExitCode, exitCodes } from "../exit-codes.ts";
+
+interface CallFlags extends ClusterFlags {
+  readonly file?: string;
+  readonly type: string;
+}
+
+/** `krt function call` */
+export const addCall: AddCommand = (parent, env, end) => {
+  const command = parent
+    .command("call")
+    .summary("call a function and print its response")
+    .description(
+      "Calls a function through the API server and prints its response. If the handler yields values, each value is printed as it arrives.",
+    )
+    .argument("<NAME>", "name of the function")
+    .argument("[INPUT]", "input for the handler, as JSON (default: no input)")
+    .option("--file <file>", "read the input from this file, or from standard input if the file is -")
+    .option("--type <content type>", "content type of the input", "application/json")
+    .action(async (name: string, input: string | undefined, flags: CallFlags) => {
+      if (input !== undefined && flags.file !== undefined) {
+        throw new CliError("the INPUT argument cannot be combined with --file", {
+          advice: "Pass the input in only one of these ways.",
+        });
+      }
+      const body = await inputOf(input, flags, env);
+      end(await inCluster(flags, env, (cluster) => call(name, body, flags.type, cluster)));
+    });
+  withExamples(withClusterOptions(command), env, "function call", [
+    ["Call a function with JSON input", `function call greet '{"name": "Ada"}'`],
+    [
+      "Call a function with a file that is not JSON",
+      "function call thumbnail --file photo.png --type image/png > small.png",
+    ],
+  ]);
+};
+
+async function inputOf(
+  text: string | undefined,
+  { file }: CallFlags,
+  { files }: Pick<ClusterContext["env"], "files">,
+): Promise<Uint8Array> {
+  if (file === undefined) return Buffer.from(text ?? "");
+  try {
+    return file === "-" ? await files.readInput() : await files.read(file);
+  } catch (error) {
+    const why = errorMessage(error);
+    throw new CliError(`cannot read ${file}: ${why}`, { cause: error });
+  }
+}
+
+async function call(name: string, body: Uint8Array, contentType: string, cluster: ClusterContext): Promise<ExitCode> {
+  const { env, namespace, client, clock, gateway } = cluster;
+  const route = preferApiServer({ transport: client.transport, gateway, clock });
+  try {
+    const answer = await callFunction(route, { namespace, name }, body, {
+      contentType,
+      signal: env.interrupted,
+    });
+    let last: number | undefined;
+    for await (const chunk of answer.body) {
+      env.out.write(chunk);
+      last = chunk.at(-1);
+    }
+    if (env.out.isTerminal && last !== undefined && last !== 0x0a) env.out.write("\n");
+    return answer.code < 400 ? exitCodes.succeeded : exitCodes.failed;
+  } catch (error) {
+    throw callError(name, error, env.invokedAs);
+  }
+}
+
+/** Converts a failed call into a CliError. Returns errors from the cluster unchanged. */
+function callError(name: string, error: unknown, invokedAs: string): unknown {
+  if (error instanceof NoGatewayError) {
+    const advice =
+      "Upgrade kruntimes and set the Helm value runExtensionAPI.enabled=true, or set gateway.enabled=true.";
+    return new CliError(error.message, { advice, exitCode: exitCodes.refused, cause: error });
+  }
+  if (error instanceof IncompleteAnswerError) {
+    const advice = `The handler failed or the connection was lost. Check the logs with \`${invokedAs} logs ${name}\`.`;
+    return new CliError(error.message, { advice, exitCode: exitCodes.failed, cause: error });
+  }
+  if (!(error instanceof StatusError)) return error;
+  const advice = adviceFor[error.reason ?? ""]?.(name, invokedAs);
+  if (advice === undefined) return error;
+  const trace = error.status.details?.causes?.find(({ reason }) => reason === "Trace")?.message;
+  const exitCode = error.reason === "CallTimeout" ? exitCodes.timeout : exitCodes.failed;
+  return new CliError(`function ${name}: ${error.reason}: ${error.message}`, {
+    advice,
+    exitCode,
+    cause: error,
+    ...(trace !== undefined && { details: trace.split("\n") }),
+  });
+}
+
+const adviceFor: Readonly<Record<string, (name: string, invokedAs: string) => string>> = {
+  HandlerFailed: (name, invokedAs) => `To see the function's output, run \`${invokedAs} logs ${name}\`.`,
+  InvalidInput: () => "Pass valid JSON, or specify the content type with --type.",
+  CallTimeout: () => "Deploy the function with a longer --call-timeout, or use a Run for long-running work.",
+  WorkerLost: (name, invokedAs) =>
+    `The function's process exited during the call. Check the logs with \`${invokedAs} logs ${name}\`.`,
+  TooManyCalls: () => "Try again in a moment, or deploy the function with more --replicas or a higher --parallelism.",
+  NoReplicaReady: (name, invokedAs) => `To find out why, run \`${invokedAs} explain function ${name}\`.`,
+  AnswerTooLarge: () =>
+    "Have the function yield its response in chunks, or use a Run and store the result as an artifact.",
+};

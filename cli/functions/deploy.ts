@@ -1,0 +1,145 @@
+import { basename, resolve } from "node:path";
+import { formatDuration } from "#api/duration.ts";
+import type { RunSpec } from "#api/kinds/run.ts";
+import { type CodeReader, FunctionCodeError, isRepository, specOfCode } from "#sdk/functions/code.ts";
+import { deployFunction } from "#sdk/functions/deploy.ts";
+import { hasScaling, type Scaling } from "#sdk/functions/scaling.ts";
+import { sourceOf } from "#sdk/source/source.ts";
+import { uploadThroughApi } from "#sdk/source/upload.ts";
+import { size } from "#sdk/text.ts";
+import { type ClusterContext, inCluster } from "../cluster/context.ts";
+import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "../commands/command.ts";
+import { CliError } from "../errors.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { followRollout, type RolloutFlags, replicaCount, withRolloutOptions, withScalingOptions } from "./rollout.ts";
+
+interface Flags extends RolloutFlags, Scaling {
+  readonly handler: string;
+  readonly name?: string;
+  readonly runtime?: string;
+  readonly ref?: string;
+  readonly gitSecret?: string;
+  readonly env?: Readonly<Record<string, string>>;
+  readonly parallelism?: number;
+  readonly callTimeout?: number;
+  readonly idleTimeout?: number;
+}
+
+/** `krt function deploy` */
+export const addDeploy: AddCommand = (parent, env, end) => {
+  const command = parent
+    .command("deploy")
+    .summary("deploy a function")
+    .description(
+      "Loads a function from a file (.py, .mjs, .js, .ts or .sh), a folder or a Git repository into warm Pods, and waits until it " +
+        "receives all calls. The previous revision serves until then, and keeps serving if the new code fails to load. The " +
+        "function keeps its number of replicas unless you set it. A new function has one replica.",
+    )
+    .argument("<FILE|DIR|URL>", "file, folder or Git repository that contains the handler")
+    .option(
+      "--handler <function>",
+      "function to call, as FUNCTION or FILE.FUNCTION; the default file of a folder is main, index, handler or app",
+      "handle",
+    )
+    .option("--name <name>", "name of the deployed function (default: the name of the file, folder or repository)")
+    .option("-r, --runtime <name>", "Runtime to use (default: python, node or bash, depending on the file extension)")
+    .option("--ref <ref>", "branch, tag or commit of the Git repository (default: its default branch)")
+    .option("--git-secret <name>", "Secret with the credentials for the Git repository")
+    .option("--env <name=value>", "set an environment variable for the function (repeatable)", pairs)
+    .option(
+      "--parallelism <number>",
+      "maximum number of concurrent calls for each replica, each in a separate process (default: 4)",
+      wholeNumber(1, 64),
+    )
+    .option("--call-timeout <duration>", "time limit for each call (default: 30s)", duration)
+    .option(
+      "--idle-timeout <duration>",
+      "deploy a single Run that ends after this long without a call; to scale to zero instead, use --min-replicas 0",
+      duration,
+    )
+    .action(async (from: string, flags: Flags) => {
+      if (flags.idleTimeout !== undefined && hasScaling(flags)) {
+        throw new CliError("--idle-timeout cannot be combined with a number of replicas", {
+          advice: "To remove the replicas of an idle function, use only --min-replicas 0.",
+        });
+      }
+      await inCluster(flags, env, (cluster) => deploy(from, flags, cluster));
+      end(exitCodes.succeeded);
+    });
+  withExamples(withRolloutOptions(withScalingOptions(command)), env, "function deploy", [
+    ["Deploy the function handle() from greet.py", "function deploy greet.py"],
+    [
+      "Deploy another handler and set an environment variable",
+      "function deploy greet.py --handler hello --env NAME=Ada",
+    ],
+    ["Deploy a folder with its dependencies on two replicas", "function deploy ./thumbnails --replicas 2"],
+    [
+      "Deploy a tag of a Git repository, and scale to zero",
+      "function deploy https://example.com/team/greet.git --ref v1.2.0 --runtime python --min-replicas 0",
+    ],
+  ]);
+};
+
+async function deploy(from: string, flags: Flags, cluster: ClusterContext): Promise<void> {
+  const { env } = cluster;
+  const spec = await specOf(from, flags, cluster);
+  const name = flags.name ?? defaultName(from, spec);
+  const deployed = await followRollout(name, flags, cluster, (options) =>
+    deployFunction(name, spec, { ...flags, ...options }, cluster),
+  );
+  if ("function" in deployed) {
+    if (deployed.replacedRun) env.err.write(`Deleted Run ${name}, which the Function replaces.\n`);
+    env.err.write(`Deployed revision ${deployed.function.status?.revision} on ${replicaCount(deployed.function)}.\n`);
+  } else {
+    env.err.write(
+      `Warning: deployed a single Run, because ${deployed.singleRunBecause}. The Run is not replaced if its Pod is lost.\n`,
+    );
+  }
+  env.out.write(`Function ${name} is ready. To call it, run \`${env.invokedAs} function call ${name}\`.\n`);
+}
+
+async function specOf(from: string, flags: Flags, cluster: ClusterContext): Promise<RunSpec> {
+  const { handler, runtime, ref, gitSecret, env, parallelism, idleTimeout } = flags;
+  const callTimeout = flags.callTimeout === undefined ? undefined : formatDuration(flags.callTimeout);
+  const code = { from, handler, runtime, ref, gitSecret, env, parallelism, callTimeout };
+  const spec = await specOfCode(code, codeReader(cluster)).catch((error: unknown) => {
+    if (!(error instanceof FunctionCodeError)) throw error;
+    throw new CliError(error.problem, {
+      advice: `${error.advice} See ${cluster.env.invokedAs} function deploy --help.`,
+    });
+  });
+  if (idleTimeout === undefined || spec.mode?.function === undefined) return spec;
+  return { ...spec, mode: { function: { ...spec.mode.function, idleTimeoutSeconds: Math.ceil(idleTimeout / 1000) } } };
+}
+
+function codeReader(cluster: ClusterContext): CodeReader {
+  const { files, err, interrupted } = cluster.env;
+  return {
+    async read(path) {
+      // Reading the path as a file reports why it cannot be listed.
+      const isFolder = (await files.list(path).catch(() => undefined)) !== undefined;
+      if (!isFolder) return (await import("../manifests/read-text.ts")).readScript(path, files);
+      const { describeLeftOut, packFolder, SourceFolderError } = await import("#sdk/source/pack-folder.ts");
+      const folder = await packFolder(path).catch((error: unknown) => {
+        throw error instanceof SourceFolderError ? new CliError(error.message, { cause: error }) : error;
+      });
+      const count = `${folder.files.length} file${folder.files.length === 1 ? "" : "s"}`;
+      err.write(
+        `${[`Packed ${count} (${size(folder.archive.length)})`, describeLeftOut(folder)].filter(Boolean).join("; ")}\n`,
+      );
+      return folder;
+    },
+    store: (folder, runtime) => sourceOf(folder, uploadThroughApi(cluster, runtime), { signal: interrupted }),
+  };
+}
+
+/** @throws CliError if the name of the file, folder or repository has no character that a name can have */
+function defaultName(from: string, { source }: RunSpec): string {
+  const last = isRepository(from) ? from.replace(/\/+$/, "").replace(/^.*[/:]|\.git$/g, "") : basename(resolve(from));
+  const name = (source?.inline === undefined ? last : last.replace(/\.\w+$/, ""))
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/g, "-")
+    .replaceAll(/^-+|-+$/g, "");
+  if (name !== "") return name;
+  throw new CliError(`cannot derive the name of the function from ${from}`, { advice: "Set a name with --name." });
+}

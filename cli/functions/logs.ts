@@ -1,0 +1,21 @@
+import { readFunctionLog } from "#sdk/logs/function-log.ts";
+import type { RunLogOptions } from "#sdk/logs/logs.ts";
+import { replicaPrefixer } from "#sdk/logs/merge.ts";
+import type { ClusterContext } from "../cluster/context.ts";
+import { ItemWriter } from "../cluster/item-writer.ts";
+
+/** Prints the merged logs of a Function's replicas. */
+export async function showFunctionLogs(
+  name: string,
+  options: RunLogOptions,
+  { timestamps, prefix }: { readonly timestamps: boolean; readonly prefix: boolean },
+  cluster: ClusterContext,
+): Promise<void> {
+  const { env } = cluster;
+  const withPrefix = replicaPrefixer();
+  using writer = new ItemWriter(env, timestamps);
+  for await (const items of readFunctionLog(name, options, cluster, env.interrupted)) {
+    if (env.interrupted.aborted) return;
+    for (const item of prefix ? items.flatMap(withPrefix) : items) writer.write(item);
+  }
+}

@@ -1,0 +1,127 @@
+/** What the commands that start a rollout have in common: their flags, their progress and their errors. */
+import { type Command, Option } from "commander";
+import { formatDuration } from "#api/duration.ts";
+import type { FunctionResource } from "#api/kinds/function.ts";
+import { DeletedError } from "#kube/watch-object.ts";
+import type { RolloutOptions } from "#sdk/functions/manage.ts";
+import { FunctionNotReadyError } from "#sdk/functions/rollout.ts";
+import { LineReader } from "#sdk/logs/line-reader.ts";
+import { createLogs } from "#sdk/logs/logs.ts";
+import { printable } from "#sdk/text.ts";
+import type { ClusterContext } from "../cluster/context.ts";
+import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
+import { duration, wholeNumber } from "../commands/command.ts";
+import { CliError } from "../errors.ts";
+import { exitCodes } from "../exit-codes.ts";
+
+export interface RolloutFlags extends ClusterFlags {
+  readonly timeout?: number;
+}
+
+/** How many of the last log lines of a failed replica are shown. */
+const tailLines = 20;
+
+/** A rollout that is waiting for the same reason for this long gets a progress message. */
+const quietMs = 2000;
+
+export const withRolloutOptions = (command: Command): Command =>
+  withClusterOptions(
+    command.option("--timeout <duration>", "how long to wait for the replicas (default: no limit)", duration),
+  );
+
+export const withScalingOptions = (command: Command): Command =>
+  command
+    .addOption(
+      new Option("--replicas <number>", "fixed number of replicas, which turns autoscaling off")
+        .argParser(wholeNumber(0, 100))
+        .conflicts(["minReplicas", "maxReplicas"]),
+    )
+    .option(
+      "--min-replicas <number>",
+      "minimum for autoscaling; with 0, an idle function has no replicas",
+      wholeNumber(0, 100),
+    )
+    .option("--max-replicas <number>", "maximum for autoscaling", wholeNumber(1, 100));
+
+export function replicaCount({ status }: FunctionResource): string {
+  const count = status?.readyReplicas ?? 0;
+  return `${count} replica${count === 1 ? "" : "s"}`;
+}
+
+/** Runs `work`, reports what the rollout is waiting for, and explains a failure. @throws CliError */
+export async function followRollout<T>(
+  name: string,
+  { timeout }: RolloutFlags,
+  cluster: ClusterContext,
+  work: (options: RolloutOptions) => Promise<T>,
+): Promise<T> {
+  const { env, clock } = cluster;
+  const late = new AbortController();
+  const cancelTimeout = timeout === undefined ? undefined : clock.after(timeout, () => late.abort());
+  let waitingFor: string | undefined;
+  let cancelReport: (() => void) | undefined;
+  const onChange = ({ metadata, status }: FunctionResource) => {
+    const next = status?.observedGeneration === metadata.generation ? status?.message?.split("\n")[0] : undefined;
+    if (next === waitingFor) return;
+    waitingFor = next;
+    cancelReport?.();
+    if (next)
+      cancelReport = clock.after(quietMs, () => env.err.write(`Waiting for function ${name}: ${printable(next)}\n`));
+  };
+  try {
+    return await work({ signal: AbortSignal.any([env.interrupted, late.signal]), onChange });
+  } catch (error) {
+    cancelReport?.();
+    if (error instanceof FunctionNotReadyError) throw await notReady(name, error, cluster);
+    if (error instanceof DeletedError) throw new CliError(error.message, { exitCode: exitCodes.failed, cause: error });
+    if (!late.signal.aborted) throw error;
+    throw new CliError(`function ${name} was not ready within ${formatDuration(timeout ?? 0)}`, {
+      details: waitingFor ? [waitingFor] : [],
+      advice: `The rollout continues. To see what it is waiting for, run \`${env.invokedAs} explain function ${name}\`.`,
+      exitCode: exitCodes.timeout,
+    });
+  } finally {
+    cancelReport?.();
+    cancelTimeout?.();
+  }
+}
+
+async function notReady(name: string, error: FunctionNotReadyError, cluster: ClusterContext): Promise<CliError> {
+  const { why, run, servingRevision } = error;
+  const [first = "", ...cause] = why.trimEnd().split("\n");
+  // The cause often quotes the log.
+  const log = run === undefined ? [] : (await logTail(run, cluster)).filter((line) => !why.includes(line.trim()));
+  const serving = servingRevision === undefined ? "" : `Revision ${servingRevision} is still serving calls. `;
+  const next =
+    run === undefined
+      ? `To see its state, run \`${cluster.env.invokedAs} describe function/${name}\`.`
+      : "Correct the code and deploy it again.";
+  return new CliError(`function ${name} is not ready: ${first}`, {
+    details: [...cause, ...(log.length === 0 ? [] : [`Log of Run ${run}:`, ...log.map((line) => `  ${line}`)])].map(
+      printable,
+    ),
+    advice: serving + next,
+    exitCode: exitCodes.failed,
+    cause: error,
+  });
+}
+
+/** The log only adds to the cause, so a log that cannot be read is left out. */
+async function logTail(run: string, cluster: ClusterContext): Promise<string[]> {
+  const logs = createLogs({ ...cluster, transport: cluster.client.transport });
+  const reader = new LineReader();
+  const lines: string[] = [];
+  try {
+    // Following waits for the last lines, which can reach the log after the Run has ended.
+    for await (const item of await logs
+      .getLogs(cluster.namespace, run, { tailLines, follow: true })
+      .stream(cluster.env.interrupted)) {
+      if (item.stream === "system") continue;
+      const { number, text } = reader.read(item);
+      lines[number - 1] = text;
+    }
+  } catch {
+    return [];
+  }
+  return lines.slice(-tailLines);
+}

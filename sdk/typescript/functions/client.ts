@@ -1,0 +1,119 @@
+/** The methods for functions, which are the same with a kubeconfig and through the gateway. */
+import type { FunctionResource } from "#api/kinds/function.ts";
+import type { RunSpec } from "#api/kinds/run.ts";
+import { functions } from "#api/resources.ts";
+import { listAll } from "#kube/client.ts";
+import type { ClientContext } from "#sdk/context.ts";
+import { sourceOf } from "#sdk/source/source.ts";
+import { type SendUpload, uploadThroughApi } from "#sdk/source/upload.ts";
+import { type FunctionCode, specOfCode } from "./code.ts";
+import { type DeployOptions, deployFunction } from "./deploy.ts";
+import type { CallOptions, CallRoute } from "./functions.ts";
+import { awaitRollout, deleteFunction, type RolloutOptions, rollbackFunction, scaleFunction } from "./manage.ts";
+import type { Scaling } from "./scaling.ts";
+import { callWithValue, streamValues } from "./values.ts";
+
+/** Options for {@link FunctionClient.rollbackFunction}. */
+export interface RollbackOptions extends RolloutOptions {
+  /** The number of the revision to restore. Default: the newest earlier revision that was deployed successfully. */
+  readonly revision?: number | undefined;
+}
+
+/** Deploys, calls and manages functions. A request that the cluster rejects throws a StatusError. */
+export interface FunctionClient {
+  /**
+   * Deploys a file, a folder, a Git repository or the spec of a Run, and waits until the new code receives all calls. The previous
+   * revision serves until then, and keeps serving if the new code cannot be loaded.
+   *
+   * @param options the options, or only the signal
+   * @throws FunctionNotReadyError if the handler cannot be loaded, or its dependencies cannot be installed
+   * @throws FunctionCodeError if the handler's file or its language cannot be determined
+   */
+  deployFunction(name: string, code: FunctionCode | RunSpec, options?: DeployOptions | AbortSignal): Promise<void>;
+  /**
+   * Calls a function. Bytes are sent unchanged, and any other input is sent as JSON. With a kubeconfig, the call goes through the
+   * gateway if the client can reach it, and otherwise through the API server.
+   *
+   * @returns the parsed value for a JSON response, a string for text, an array if the handler yields JSON values, or else bytes
+   * @throws StatusError if the call fails, with a `reason` such as `HandlerFailed`, `CallTimeout` or `TooManyCalls`
+   * @throws FunctionAnswerError if the handler responds with an HTTP status of 400 or higher
+   * @throws NoGatewayError if the cluster has neither a gateway nor the extension API
+   */
+  callFunction(name: string, input?: unknown, options?: CallOptions): Promise<unknown>;
+  /** Calls a streaming function, and yields each item as it arrives. If you stop iterating, the call is cancelled. */
+  streamFunction(name: string, input?: unknown, options?: CallOptions): AsyncGenerator<unknown>;
+  /** Returns a Function. Its `status` has the number of ready replicas and the revision history. */
+  getFunction(name: string): Promise<FunctionResource>;
+  /** Lists the Functions in the namespace. */
+  listFunctions(): Promise<FunctionResource[]>;
+  /**
+   * Changes the number of replicas, and waits until they are ready.
+   *
+   * @throws FunctionNotReadyError if the replicas of the latest revision fail
+   */
+  scaleFunction(name: string, options: DeployOptions): Promise<FunctionResource>;
+  /**
+   * Deploys the code and the settings of an earlier revision again, and waits until they receive all calls.
+   *
+   * @throws FunctionNotReadyError if that revision can no longer be loaded
+   */
+  rollbackFunction(name: string, options?: RollbackOptions): Promise<FunctionResource>;
+  /** Deletes a function. Calls that are in progress finish first. */
+  deleteFunction(name: string): Promise<void>;
+}
+
+/** The requests that differ between the API server and the gateway. */
+export interface FunctionBackend extends Pick<FunctionClient, "getFunction" | "listFunctions" | "deleteFunction"> {
+  deploy(name: string, spec: RunSpec, options: DeployOptions): Promise<unknown>;
+  scale(name: string, scaling: Scaling): Promise<FunctionResource>;
+  rollback(name: string, revision: number | undefined): Promise<FunctionResource>;
+  awaitRollout(applied: FunctionResource, options: RolloutOptions): Promise<FunctionResource>;
+  upload(runtime: string): SendUpload;
+}
+
+export function functionClient(backend: FunctionBackend, route: CallRoute, namespace: string): FunctionClient {
+  const { getFunction, listFunctions, deleteFunction } = backend;
+  return {
+    getFunction,
+    listFunctions,
+    deleteFunction,
+    async deployFunction(name, code, given = {}) {
+      const options = given instanceof AbortSignal ? { signal: given } : given;
+      const { signal } = options;
+      signal?.throwIfAborted();
+      const spec =
+        "from" in code
+          ? await specOfCode(code, {
+              read: async (path) => (await import("./code-files.ts")).readCode(path),
+              store: (folder, runtime) => sourceOf(folder, backend.upload(runtime), { ...(signal && { signal }) }),
+            })
+          : withRunDefaults(code);
+      await backend.deploy(name, spec, options);
+    },
+    callFunction: (name, input, options) => callWithValue(route, { namespace, name }, input, options),
+    streamFunction: (name, input, options) => streamValues(route, { namespace, name }, input, options),
+    scaleFunction: async (name, options) => backend.awaitRollout(await backend.scale(name, options), options),
+    rollbackFunction: async (name, options = {}) =>
+      backend.awaitRollout(await backend.rollback(name, options.revision), options),
+  };
+}
+
+/** Unlike a Function, a Run installs no dependencies by default. A spec must mean the same whichever of the two is created. */
+function withRunDefaults(spec: RunSpec): RunSpec {
+  if (spec.mode?.function === undefined || spec.source?.repoURL === undefined) return spec;
+  return { ...spec, mode: { ...spec.mode, function: { installDependencies: false, ...spec.mode.function } } };
+}
+
+export function apiServerBackend(context: ClientContext): FunctionBackend {
+  const { client, namespace } = context;
+  return {
+    deploy: (name, spec, options) => deployFunction(name, spec, options, context),
+    scale: (name, scaling) => scaleFunction(name, scaling, context),
+    rollback: (name, revision) => rollbackFunction(name, revision, context),
+    awaitRollout: (applied, options) => awaitRollout(applied, context, options),
+    upload: (runtime) => uploadThroughApi(context, runtime),
+    getFunction: (name) => client.of(functions).get({ name, namespace }),
+    listFunctions: async () => [...(await listAll(client.of(functions), { namespace })).items],
+    deleteFunction: (name) => deleteFunction(name, context),
+  };
+}

@@ -1,0 +1,27 @@
+/** Words for the state of a Function, which `krt` and the console share. */
+import { scalingOf } from "#api/functions.ts";
+import type { FunctionResource, FunctionRevision } from "#api/kinds/function.ts";
+import type { Run } from "#api/kinds/run.ts";
+import { labels } from "#api/labels.ts";
+
+export type RevisionState = "Serving" | "Progressing" | "Failed" | "Superseded" | "Abandoned";
+
+export function revisionState(
+  { status }: FunctionResource,
+  { number, deployed, failure }: FunctionRevision,
+): RevisionState {
+  if (number === status?.deployedRevision) return "Serving";
+  if (number === status?.revision) return status.phase === "Failed" ? "Failed" : "Progressing";
+  if (deployed) return "Superseded";
+  return failure === undefined ? "Abandoned" : "Failed";
+}
+
+/** Returns the number of the revision that a replica runs, if that revision is still kept. */
+export const revisionOf = ({ status }: FunctionResource, { metadata }: Run): number | undefined =>
+  status?.revisions?.find(({ hash }) => hash === metadata.labels?.[labels.functionRevision])?.number;
+
+/** Describes the range for autoscaling, if the Function has one. */
+export function scalingRange({ spec }: FunctionResource): string | undefined {
+  const { minReplicas, maxReplicas } = scalingOf(spec);
+  return spec.autoscaling && `scales from ${minReplicas} to ${maxReplicas} replicas`;
+}

@@ -1,0 +1,61 @@
+import { rollbackTarget } from "#api/functions.ts";
+import type { FunctionResource } from "#api/kinds/function.ts";
+import type { FunctionBackend } from "#sdk/functions/client.ts";
+import { isSettled, isSuperseded, requireRolledOut } from "#sdk/functions/rollout.ts";
+import type { Scaling } from "#sdk/functions/scaling.ts";
+import { uploadThroughGateway } from "#sdk/source/upload.ts";
+import type { Gateway, GatewayRequest } from "./gateway.ts";
+import type { TaskApi } from "./task-api.ts";
+
+const scalingIn = ({ replicas, minReplicas, maxReplicas }: Scaling): Scaling => ({
+  replicas,
+  minReplicas,
+  maxReplicas,
+});
+
+/** Manages Functions through the gateway. */
+export function gatewayBackend(gateway: Gateway, api: TaskApi, namespace: string): FunctionBackend {
+  const { at } = api;
+  const write = (method: GatewayRequest["method"], path: string, body: object, signal?: AbortSignal) =>
+    api.ask<FunctionResource>({
+      method,
+      path,
+      signal,
+      headers: { "content-type": "application/json" },
+      body: Buffer.from(JSON.stringify(body)),
+    });
+  const getFunction = (name: string) => api.ask<FunctionResource>({ method: "GET", path: at`/functions/${name}` });
+
+  const awaitRollout: FunctionBackend["awaitRollout"] = async (applied, { signal, onChange }) => {
+    const { name } = applied.metadata;
+    for (;;) {
+      const current = await api.poll<FunctionResource>(at`/functions/${name}`, signal, onChange !== undefined);
+      onChange?.(current);
+      if (!isSettled(current) && !isSuperseded(applied, current)) continue;
+      requireRolledOut(applied, current);
+      return current;
+    }
+  };
+
+  return {
+    getFunction,
+    awaitRollout,
+    async deploy(name, spec, options) {
+      await awaitRollout(
+        await write("PUT", at`/functions/${name}`, { spec, ...scalingIn(options) }, options.signal),
+        options,
+      );
+      await write("POST", at`/functions/${name}/replace-run`, {}, options.signal);
+    },
+    scale: (name, scaling) => write("PATCH", at`/functions/${name}`, scalingIn(scaling)),
+    async rollback(name, revision) {
+      // With a number, a request that is repeated after a lost response cannot roll back a second time.
+      const number = revision ?? rollbackTarget(await getFunction(name))?.number;
+      return write("POST", at`/functions/${name}/rollback`, { revision: number });
+    },
+    upload: (runtime) => uploadThroughGateway(gateway, namespace, runtime),
+    listFunctions: async () =>
+      (await api.ask<{ items: FunctionResource[] }>({ method: "GET", path: at`/function-resources` })).items,
+    deleteFunction: async (name) => void (await api.ask({ method: "DELETE", path: at`/functions/${name}` })),
+  };
+}

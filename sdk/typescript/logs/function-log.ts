@@ -1,0 +1,145 @@
+/** Merges the logs of the replicas of a Function. */
+import { EventEmitter, on } from "node:events";
+import { replicaSelector } from "#api/functions.ts";
+import type { LogItem } from "#api/log-api.ts";
+import { functions, runs } from "#api/resources.ts";
+import { timestamp } from "#api/time.ts";
+import { createInformer } from "#kube/informer.ts";
+import { silentLogger } from "#kube/silent-logger.ts";
+import { StatusError } from "#kube/transport.ts";
+import type { ClientContext } from "#sdk/context.ts";
+import { findFunction, functionDeleted, ifVisible } from "#sdk/functions/manage.ts";
+import { isReplicaNamed, listReplicas } from "#sdk/functions/replicas.ts";
+import { createLogs, fromStart, type RunLogOptions } from "./logs.ts";
+import { mergeByTime, type ReplicaLogItem } from "./merge.ts";
+
+type Batch = readonly ReplicaLogItem[];
+
+/** Whether a Function has this name. A user who cannot read Functions recognizes one by its replicas. */
+export async function isFunctionName(
+  name: string,
+  scope: Pick<ClientContext, "client" | "namespace">,
+): Promise<boolean> {
+  if ((await findFunction(name, scope)) !== undefined) return true;
+  // A longer name is not a valid label value.
+  return name.length <= 63 && Boolean((await ifVisible(listReplicas(name, scope)))?.length);
+}
+
+/**
+ * Yields the existing records of all replicas in the order of their times. With `follow`, it then yields the new records of these
+ * replicas and their replacements, until the Function is deleted or the signal is aborted.
+ *
+ * @throws StatusError 404 if there is no such Function
+ */
+export async function* readFunctionLog(
+  name: string,
+  options: RunLogOptions,
+  context: ClientContext,
+  signal?: AbortSignal,
+): AsyncGenerator<Batch> {
+  const { client, namespace, clock } = context;
+  const logs = createLogs({ ...context, transport: client.transport });
+  const replicas = (await listReplicas(name, context)).map(({ metadata }) => metadata.name);
+  if (replicas.length === 0) await client.of(functions).get({ name, namespace });
+  /** The position after the records that were read, or null if the rest of the log is unavailable. */
+  const cursors = new Map<string, string | null>();
+
+  /** One replica's log can disappear with its Run or its Pod. That must not end the logs of the others. */
+  async function* tolerant(replica: string, batches: AsyncIterable<readonly LogItem[]>): AsyncGenerator<Batch> {
+    try {
+      for await (const items of batches) yield items.map((item) => ({ ...item, replica }));
+    } catch (error) {
+      if (!(error instanceof StatusError) || error.code < 404 || error.code === 429) throw error;
+      cursors.set(replica, null);
+      if (error.code === 404) return;
+      yield [{ replica, attempt: 1, time: timestamp(clock.now()), stream: "system", message: error.message }];
+    }
+  }
+
+  async function* existing(replica: string): AsyncGenerator<readonly LogItem[]> {
+    for (let { cursor } = options; ; ) {
+      const page = await logs
+        .getLogs(namespace, replica, { ...options, cursor })
+        .do(signal)
+        .snapshot();
+      cursors.set(replica, page.cursor);
+      if (page.items.length > 0) yield page.items;
+      if (page.items.length === 0 || cursor === undefined) return;
+      cursor = page.cursor;
+    }
+  }
+
+  const merged = mergeByTime(replicas.map((replica) => tolerant(replica, existing(replica))));
+  if (options.cursor !== undefined) yield* merged;
+  else yield (await Array.fromAsync(merged)).flat().slice(-(options.tailLines ?? 100));
+  if (!options.follow) return;
+
+  yield* followReplicas(name, context, signal, (replica, stop) =>
+    tolerant(
+      replica,
+      (async function* () {
+        const cursor = cursors.get(replica);
+        if (cursor === null) return;
+        yield* await logs
+          .getLogs(namespace, replica, { ...options, cursor: cursor ?? fromStart })
+          .batches(stop, "last");
+      })(),
+    ),
+  );
+}
+
+/** Reads the log of each replica that exists or appears. Each log is read only as fast as the caller takes the batches. */
+async function* followReplicas(
+  name: string,
+  context: ClientContext,
+  signal: AbortSignal | undefined,
+  open: (replica: string, stop: AbortSignal) => AsyncGenerator<Batch>,
+): AsyncGenerator<Batch> {
+  const ending = new AbortController();
+  const stop = AbortSignal.any([ending.signal, ...(signal ? [signal] : [])]);
+  if (stop.aborted) return;
+  const events = new EventEmitter<{
+    next: [log?: AsyncGenerator<Batch>, result?: IteratorResult<Batch>];
+    error: [unknown];
+  }>();
+  const arrivals = on(events, "next", { signal: stop });
+  const fail = (error: unknown) => void (stop.aborted || events.emit("error", error));
+  const pull = (log: AsyncGenerator<Batch>) => void log.next().then((result) => events.emit("next", log, result), fail);
+  let reading = 0;
+  let isDeleted = false;
+
+  const informer = createInformer(context.client, runs, {
+    ...context,
+    logger: silentLogger,
+    labelSelector: replicaSelector(name),
+  });
+  informer.onChange((old, run) => {
+    if (old !== undefined || run === undefined || !isReplicaNamed(run, name)) return;
+    reading++;
+    pull(open(run.metadata.name, stop));
+  });
+  informer.start(stop);
+  findFunction(name, context)
+    .then(async (found) => {
+      if (found === undefined) return;
+      await functionDeleted(found, context, stop);
+      isDeleted = true;
+      events.emit("next");
+    })
+    .catch(fail);
+  try {
+    for await (const [log, result] of arrivals) {
+      if (result?.done) reading--;
+      else if (result !== undefined) {
+        yield result.value;
+        pull(log);
+      }
+      if (isDeleted && reading === 0) return;
+    }
+  } catch (error) {
+    if (!stop.aborted) throw error;
+  } finally {
+    ending.abort();
+    await informer.stopped();
+  }
+}

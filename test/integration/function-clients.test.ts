@@ -1,0 +1,277 @@
+/** `krt` and the TypeScript SDK with Functions, and with programs and Roles from before that kind existed. */
+import { randomBytes } from "node:crypto";
+import { mkdir, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { gatewayAddress } from "#api/gateway-api.ts";
+import type { RunSpec } from "#api/kinds/run.ts";
+import { functions, runs, runtimes } from "#api/resources.ts";
+import type { Environment } from "#cli/environment.ts";
+import { systemConnect } from "#cli/system/connect.ts";
+import { Capture } from "#cli/testing/capture.ts";
+import { configMaps, persistentVolumeClaims } from "#kube/builtin.ts";
+import { createClient } from "#kube/client.ts";
+import { systemClock } from "#kube/system.ts";
+import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
+import { preferApiServer, preferGateway } from "#sdk/functions/call-routes.ts";
+import { callWithValue } from "#sdk/functions/values.ts";
+import { NoGatewayError } from "#sdk/gateway/address.ts";
+import { Gateway } from "#sdk/gateway/gateway.ts";
+import { type Cluster, connect, connectGateway, type FunctionClient, type GatewayClient } from "#sdk/index.ts";
+import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
+import { krtHere } from "./support/krt-in-process.ts";
+
+let server: TestCluster;
+let cluster: Cluster;
+let gateway: GatewayClient;
+beforeAll(async () => {
+  server = await TestCluster.start();
+  await server.create(persistentVolumeClaims, claim);
+  await server.create(runtimes, bashRuntime({ capacity: { resources: { runs: 32 } } }, "python"));
+  cluster = await connect({ kubeconfig: server.cluster.kubeconfig });
+  const { data } = await server.client.of(configMaps).get(gatewayAddress);
+  gateway = connectGateway({ url: data?.url ?? "", ca: data?.["ca.crt"], token: await server.token() });
+});
+afterAll(async () => {
+  await Promise.all([cluster.close(), gateway.close()]);
+  await server.stop();
+});
+
+const krt = (args: string, change?: Partial<Environment>) =>
+  krtHere(server.cluster.kubeconfig, args.split(" "), change);
+const eventually = <T>(read: () => T | Promise<T>) => expect.poll(read, { timeout: 60_000 });
+const specOf = (inline: string): RunSpec => ({
+  runtime: "python",
+  source: { inlinePath: "v.py", inline },
+  mode: { function: { handler: "v.handle" } },
+});
+const returning = (value: number) => `def handle(event): print("version ${value}"); return ${value}`;
+const typo = "def handle(event) return 3";
+
+async function save(path: string, content: string | Uint8Array): Promise<string> {
+  const file = join(server.directory, "code", path);
+  await mkdir(dirname(file), { recursive: true });
+  await writeFile(file, content);
+  return file;
+}
+
+/** Calls a function continuously while `change` runs, and returns the distinct responses and errors. */
+async function responsesDuring(
+  client: FunctionClient,
+  name: string,
+  change: () => Promise<unknown>,
+  count = 3,
+): Promise<unknown[]> {
+  const seen = new Set<unknown>();
+  const call = async () => seen.add(await client.callFunction(name).catch(String));
+  let isOver = false;
+  await call();
+  const callers = Array.from({ length: count }, async () => {
+    while (!isOver) await call();
+    await call();
+  });
+  await change().finally(() => {
+    isOver = true;
+  });
+  await Promise.all(callers);
+  return [...seen];
+}
+
+describe.each([
+  ["a kubeconfig", "direct", (): FunctionClient => cluster],
+  ["the gateway", "remote", (): FunctionClient => gateway],
+])("the SDK with %s", (_, prefix, clientOf) => {
+  test("no call fails while a Run is replaced, new code is deployed, a deployment fails, or it is rolled back", async () => {
+    const [client, name] = [clientOf(), `${prefix}-live`];
+    await server.create(runs, { metadata: { name, namespace }, spec: specOf(returning(0)) });
+    await server.until(runs, name, ({ status }) => status?.phase === "Ready");
+    const deploy = (inline: string) => client.deployFunction(name, specOf(inline));
+    expect(await responsesDuring(client, name, () => deploy(returning(1)))).toEqual([0, 1]);
+    await expect(server.get(runs, name)).rejects.toMatchObject({ code: 404 });
+    expect(await responsesDuring(client, name, () => deploy(returning(2)))).toEqual([1, 2]);
+    const notReady = {
+      name: "FunctionNotReadyError",
+      servingRevision: 2,
+      message: expect.stringContaining("SyntaxError"),
+    };
+    expect(await responsesDuring(client, name, () => expect(deploy(typo)).rejects.toMatchObject(notReady))).toEqual([
+      2,
+    ]);
+    expect(await responsesDuring(client, name, () => client.rollbackFunction(name, { revision: 1 }))).toEqual([2, 1]);
+    await client.deleteFunction(name);
+  });
+
+  test("a large folder is deployed, scaled, listed and deleted", async () => {
+    const [client, name] = [clientOf(), `${prefix}-folder`];
+    await save(`${name}/data.bin`, randomBytes(300_000));
+    const from = dirname(
+      await save(`${name}/main.py`, "import os\ndef handle(event): return os.path.getsize('data.bin')"),
+    );
+    await client.deployFunction(name, { from }, { minReplicas: 1, maxReplicas: 3 });
+    expect(await client.callFunction(name)).toBe(300_000);
+    const { spec, status } = await client.scaleFunction(name, { replicas: 2 });
+    expect([spec.autoscaling, status?.readyReplicas]).toEqual([undefined, 2]);
+    expect((await client.listFunctions()).map(({ metadata }) => metadata.name)).toContain(name);
+    await expect(client.rollbackFunction(name)).rejects.toThrow("has no earlier revision that was deployed");
+    await expect(client.scaleFunction(name, { replicas: -1 })).rejects.toThrow("replicas");
+    await expect(client.deployFunction(name, Object.assign(specOf("x"), { tiemout: "1s" }))).rejects.toThrow("tiemout");
+    await client.deleteFunction(name);
+    await expect(client.getFunction(name)).rejects.toMatchObject({ code: 404 });
+  });
+});
+
+test("a call uses the API server if the gateway is missing or unreachable, and the gateway on an older platform", async () => {
+  await cluster.deployFunction(
+    "routed",
+    specOf("def handle(event, context): return context.response('mine', status=event)"),
+  );
+  const connection = await systemConnect({ file: server.cluster.kubeconfig });
+  const unreachable = new Gateway({ url: "https://localhost:1" }, async () => ({ headers: {} }), systemClock);
+  onTestFinished(async () => void (await Promise.all([connection.close(), unreachable.close()])));
+  const { transport } = server;
+  const older = {
+    ...transport,
+    exchange: (request) => transport.exchange?.({ ...request, path: request.path.replace("functions.", "missing.") }),
+  } as typeof transport;
+  const noGateway = () => Promise.reject(new NoGatewayError("no gateway"));
+  const target = { namespace, name: "routed" };
+  for (const route of [
+    preferGateway({ transport, clock: systemClock, gateway: noGateway }),
+    preferGateway({ transport, clock: systemClock, gateway: async () => unreachable }),
+    preferApiServer({ transport, clock: systemClock, gateway: noGateway }),
+    preferApiServer({ transport: older, clock: systemClock, gateway: connection.gateway }),
+  ]) {
+    expect(await callWithValue(route, target, 200)).toBe("mine");
+    await expect(callWithValue(route, target, 404)).rejects.toMatchObject({ name: "FunctionAnswerError", code: 404 });
+    await expect(callWithValue(route, { namespace, name: "nothing" }, 1)).rejects.toThrow('"nothing" not found');
+  }
+  const neither = preferGateway({ transport: older, clock: systemClock, gateway: noGateway });
+  await expect(callWithValue(neither, target, 200)).rejects.toThrow(NoGatewayError);
+});
+
+describe("krt", () => {
+  test("a failed deployment shows its cause and its log, and the history leads back to working code", async () => {
+    const file = await save("greet.py", returning(1));
+    expect(await krt(`function deploy ${file} --replicas 2`)).toMatchObject({
+      code: 0,
+      out: expect.stringContaining("greet is ready"),
+    });
+    await save("greet.py", "print('connecting to the database')\nraise OSError('refused')");
+    const failed = await krt(`function deploy ${file}`);
+    expect(failed.code).toBe(1);
+    expect(failed.err).toMatch(/OSError: refused.*connecting to the database.*Revision 1 is still serving calls/s);
+    expect((await krt("function call greet")).out).toBe("1");
+    expect((await krt("function history greet")).out).toMatch(/^1 +Serving .*\n2 +Failed .*OSError/m);
+    for (const command of ["explain function greet", "describe function/greet", "describe greet"]) {
+      expect((await krt(command)).out, command).toContain("OSError: refused");
+    }
+    expect(await krt("function rollback greet")).toMatchObject({ code: 0 });
+    for (const command of ["function list", "get greet", "get fn/greet", "get functions"]) {
+      expect((await krt(command)).out, command).toMatch(/^greet +python +Deployed +2 /m);
+    }
+    expect((await krt("function scale greet --replicas 1")).out).toBe("Function greet has 1 replica.\n");
+    expect((await krt("function delete greet")).out).toBe("Function greet deleted\n");
+  });
+
+  test("the followed log of a folder's function continues across a rollout, and ends with the Function", async () => {
+    const folder = dirname(await save("logged/main.py", returning(1)));
+    await krt(`function deploy ${folder}`);
+    await krt("function call logged");
+    const out = new Capture();
+    const following = krt("logs -f function/logged", { out });
+    await eventually(() => out.text).toContain("version 1");
+    expect((await krt("logs logged")).out).toBe("version 1\n");
+    await save("logged/main.py", returning(2));
+    await krt(`function deploy ${folder}`);
+    await krt("function call logged");
+    await eventually(() => out.text).toContain("version 2");
+    await krt("delete logged");
+    expect((await following).code).toBe(0);
+    expect(out.text).toMatch(/^\[(logged-\S+)\] version 1\n\[(?!\1\])logged-\S+\] version 2\n$/);
+  });
+
+  test("a rollout that cannot start ends at --timeout, and reports what it is waiting for", async () => {
+    await server.create(runtimes, bashRuntime({ replicas: 0 }, "empty"));
+    const ended = await krt(`function deploy ${await save("stuck.py", returning(1))} --runtime empty --timeout 1s`);
+    expect(ended).toMatchObject({ code: 3, err: expect.stringContaining("krt explain function stuck") });
+    await eventually(async () => (await krt("explain function stuck")).out).toContain("Runtime empty");
+  });
+});
+
+describe("programs from before the Function kind", () => {
+  test("cluster.run(NAME) reads, follows, cancels and waits for a deployed function", async () => {
+    await cluster.deployFunction("old", specOf(returning(1)), new AbortController().signal);
+    expect((await cluster.run("old").get()).status?.phase).toBe("Ready");
+    await cluster.callFunction("old");
+    for await (const { message } of cluster.run("old").logs()) if (message === "version 1") break;
+    const waiting = cluster.run("old").wait();
+    await cluster.run("old").cancel();
+    expect([(await waiting).status.phase, (await cluster.run("old").wait()).status.phase]).toEqual([
+      "Cancelled",
+      "Cancelled",
+    ]);
+    await cluster.deployFunction("old", specOf(returning(2)));
+    expect([await cluster.callFunction("old"), (await cluster.run("old").get()).status?.phase]).toEqual([2, "Ready"]);
+  });
+
+  test("cluster.run(NAME) reports the failure of a function that never loaded", async () => {
+    await expect(cluster.deployFunction("never", specOf(typo))).rejects.toThrow("SyntaxError");
+    expect((await cluster.run("never").wait()).status).toMatchObject({
+      phase: "Failed",
+      message: expect.stringContaining("SyntaxError"),
+    });
+    await cluster.deleteFunction("never");
+  });
+
+  test("a Function replaces a Run that has the only slot of its Runtime", async () => {
+    await server.create(runtimes, bashRuntime({ capacity: { resources: { runs: 1 } } }, "tiny"));
+    await server.create(runs, {
+      metadata: { name: "tight", namespace },
+      spec: { ...specOf(returning(1)), runtime: "tiny" },
+    });
+    await server.until(runs, "tight", ({ status }) => status?.phase === "Ready");
+    const deploy = () => cluster.deployFunction("tight", { ...specOf(returning(2)), runtime: "tiny" });
+    expect(await responsesDuring(cluster, "tight", deploy, 1)).toEqual([1, 2]);
+  });
+
+  test("a spec that only a Run supports is deployed as a Run, also over a Function", async () => {
+    await cluster.deployFunction("limited", specOf(returning(1)));
+    await expect(cluster.deployFunction("limited", { ...specOf(returning(2)), timeout: "soon" })).rejects.toThrow(
+      "timeout",
+    );
+    expect(await cluster.callFunction("limited")).toBe(1);
+    await cluster.deployFunction("limited", { ...specOf(returning(2)), timeout: "1h" });
+    expect([await cluster.callFunction("limited"), (await server.get(runs, "limited")).spec.timeout]).toEqual([
+      2,
+      "1h",
+    ]);
+    await expect(server.get(functions, "limited")).rejects.toMatchObject({ code: 404 });
+  });
+
+  test.each([
+    [
+      "a Role that covers only runs",
+      "role",
+      failure(403, "Forbidden", "functions is forbidden", { kind: "functions" }),
+    ],
+    ["a cluster without the kind", "crd", failure(404, "NotFound", "the server could not find the requested resource")],
+  ])("krt deploys, calls, lists and deletes a function with %s", async (_, name, status) => {
+    const connect: Environment["connect"] = async () => {
+      const connection = await systemConnect({ file: server.cluster.kubeconfig });
+      const { transport } = connection.client;
+      const request = <T>(one: ApiRequest) =>
+        /\/functions(\/|$)/.test(one.path) ? Promise.reject(new StatusError(status)) : transport.request<T>(one);
+      return { ...connection, client: createClient({ ...transport, request }) };
+    };
+    const run = (args: string) => krt(args, { connect });
+    for (const version of [1, 2]) {
+      const deployed = await run(`function deploy ${await save(`${name}.py`, returning(version))}`);
+      expect(deployed).toMatchObject({ code: 0, err: expect.stringContaining("deployed a single Run") });
+      expect((await run(`function call ${name}`)).out).toBe(String(version));
+    }
+    await eventually(async () => (await run(`logs ${name}`)).out).toBe("version 2\n");
+    expect((await run("function list -o name")).out).toContain(`run.kruntimes.io/${name}\n`);
+    expect((await run(`function deploy ${await save(`${name}.py`, returning(3))} --replicas 2`)).code).toBe(5);
+    expect((await run(`function delete ${name}`)).code).toBe(0);
+  });
+});
