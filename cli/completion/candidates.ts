@@ -1,6 +1,6 @@
 import type { KubeList, KubeObject } from "#api/meta.ts";
 import { reasons } from "#api/reasons.ts";
-import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { functions, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { runPhases } from "#api/run-phases.ts";
 import { workflowRunPhases } from "#api/workflow-phases.ts";
 import { namespaces, pods } from "#kube/builtin.ts";
@@ -23,6 +23,7 @@ const accept = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io
 const objects: Partial<Record<WordKind, readonly ResourceType<KubeObject>[]>> = {
   run: [runs],
   session: [runs],
+  function: [functions],
   workflow: [workflows],
   workflowRun: [workflowRuns],
   runOrWorkflowRun: [runs, workflowRuns],

@@ -5,6 +5,7 @@ import type { ClusterFlags } from "../cluster/options.ts";
 export type WordKind =
   | "run"
   | "session"
+  | "function"
   | "workflow"
   | "workflowRun"
   | "runOrWorkflowRun"
@@ -36,8 +37,11 @@ export const argumentKinds: Readonly<Record<string, readonly WordKind[]>> = {
   "session list": ["session"],
   "session close": ["session"],
   "function deploy": ["file"],
-  "function call": ["free", "free"],
-  "function delete": ["free"],
+  "function call": ["function", "free"],
+  "function scale": ["function"],
+  "function history": ["function"],
+  "function rollback": ["function"],
+  "function delete": ["function"],
   "workflow run": ["workflow"],
   "workflow get": ["workflowRun"],
   "workflow watch": ["workflowRun"],

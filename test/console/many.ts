@@ -92,8 +92,10 @@ function guarded(transport: Transport, token: string, tokens: Tokens): Transport
     }
     return allowed;
   };
+  // Without `exchange`, function calls go through the gateway, which checks the token itself.
+  const { exchange: _, ...rest } = transport;
   return {
-    ...transport,
+    ...rest,
     async request<T>(request: ApiRequest): Promise<T> {
       const allowed = check(request);
       if (request.path.endsWith("/selfsubjectreviews"))

@@ -16,6 +16,7 @@ const looks: Readonly<Record<string, Look>> = {
   Finalizing: "running",
   Suspended: "paused",
   Stopping: "ending",
+  Terminating: "ending",
   Succeeded: "good",
   Bound: "good",
   Progressing: "running",

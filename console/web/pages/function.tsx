@@ -71,7 +71,7 @@ export function FunctionPage({ namespace, name }: { readonly namespace: string; 
               namespace={namespace}
               name={name}
               version={metadata.resourceVersion}
-              charts={[]}
+              charts={[["Function", { chart: "function", state: phaseOf(current) }]]}
               commands={[
                 `krt logs function/${name} -n ${namespace} --follow`,
                 `krt describe function/${name} -n ${namespace}`,

@@ -30,7 +30,7 @@ export function Functions({ namespace }: { readonly namespace?: string }) {
       resource="functions"
       namespace={namespace}
       columns={columns}
-      phases={["Pending", "Progressing", "Deployed", "Failed"]}
+      phases={["Pending", "Progressing", "Deployed", "Failed", "Terminating"]}
       phaseOf={phaseOf}
       wordsOf={({ spec, status }) => [spec.template.spec.runtime, status?.reason]}
       empty={

@@ -49,7 +49,7 @@ export function Revisions({ of, mayRollBack }: { readonly of: FunctionResource; 
     ...(mayRollBack ? [rollback] : []),
   ];
   return (
-    <section aria-label="Revisions" ref={section} tabIndex={-1}>
+    <section class="tool" aria-label="Revisions" ref={section} tabIndex={-1}>
       <h2>Revisions</h2>
       <Rows
         columns={columns}

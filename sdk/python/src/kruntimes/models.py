@@ -84,7 +84,7 @@ class Function:
     runtime: str
     """The Runtime that executes the replicas."""
     phase: str
-    """The phase of the latest rollout: `Pending`, `Progressing`, `Deployed` or `Failed`."""
+    """The phase of the latest rollout: `Pending`, `Progressing`, `Deployed`, `Failed` or `Terminating`."""
     ready_replicas: int
     """The number of replicas that accept calls."""
     min_replicas: int
