@@ -2,7 +2,7 @@
 import { aggregatedCallPath } from "#api/function-api.ts";
 import { failureHeader } from "#api/gateway-api.ts";
 import type { Clock } from "#kube/ports.ts";
-import { isForbidden, isNotFound, StatusError, type Transport } from "#kube/transport.ts";
+import { StatusError, type Transport } from "#kube/transport.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
 import { answerOf, NotConnectedError } from "#sdk/gateway/gateway.ts";
 import type { CallRoute } from "./functions.ts";
@@ -22,6 +22,9 @@ export interface CallRouteDeps {
 /** How long calls avoid a gateway that could not be used. */
 const avoidGatewayMs = 300_000;
 
+/** How an API server responds to a path that nothing serves. The local cluster uses 405. */
+const unservedCodes = [403, 404, 405];
+
 const isUnauthorized = (error: unknown): boolean => error instanceof StatusError && error.code === 401;
 
 /** Calls through the aggregated API. A call throws {@link CallsNotServedError} if the cluster does not have that API. */
@@ -33,7 +36,8 @@ export function throughApiServer(transport: Transport, clock: Clock): CallRoute 
         if (transport.exchange === undefined) throw new CallsNotServedError("this connection cannot carry calls");
         const response = await transport.exchange({ ...request, path, renew });
         return answerOf(`${request.method} ${path}`, response, clock.now()).catch((cause: unknown) => {
-          const isMissing = response.headers[failureHeader] === undefined && (isNotFound(cause) || isForbidden(cause));
+          const isMissing =
+            response.headers[failureHeader] === undefined && unservedCodes.includes(response.statusCode);
           throw isMissing ? new CallsNotServedError("the API server does not serve function calls", { cause }) : cause;
         });
       }
