@@ -10,21 +10,23 @@ interface Request {
   readonly user?: string;
   readonly kind?: string;
   readonly old?: object;
+  /** The specs before and after an update. */
+  readonly specs?: readonly [object, object];
   readonly route?: keyof typeof routes;
 }
 
 /** Returns the metadata after the webhook's patch, and the webhook's warnings. */
 function admit(
   metadata: object | null,
-  { user = "alice", kind = "Run", old, route = "POST /submitter" }: Request = {},
+  { user = "alice", kind = "Run", old, specs, route = "POST /submitter" }: Request = {},
 ) {
   const request = {
     uid: "u",
     kind: { group: "kruntimes.io", kind },
     operation: old ? "UPDATE" : "CREATE",
     userInfo: { username: user },
-    object: { metadata },
-    oldObject: old && { metadata: old },
+    object: { metadata, spec: specs?.[1] },
+    oldObject: old && { metadata: old, spec: specs?.[0] },
   };
   const { body } = routes[route]({
     body: JSON.stringify({ apiVersion: "admission.k8s.io/v1", kind: "AdmissionReview", request }),
@@ -35,7 +37,7 @@ function admit(
   return { ...Object(applyJsonPatch({ metadata }, operations)), warnings };
 }
 
-test.each(["Run", "WorkflowRun"])("a new %s records the user who created it", (kind) => {
+test.each(["Run", "Function", "WorkflowRun"])("a new %s records the user who created it", (kind) => {
   expect(admit({}, { kind })).toEqual({ metadata: { annotations: { [submitter]: "alice" } } });
 });
 
@@ -68,4 +70,11 @@ test("an update cannot remove, change or add the annotations", () => {
 test("other kinds and objects without metadata are not changed", () => {
   expect(admit({}, { kind: "Runtime" })).toEqual({ metadata: {} });
   expect(admit(null)).toEqual({ metadata: null });
+});
+
+test("the user who changes the spec of a Function becomes its submitter", () => {
+  const old = { annotations: { [submitter]: "bob" } };
+  const update = (replicas: number) => admit(old, { kind: "Function", old, specs: [{ replicas: 1 }, { replicas }] });
+  expect(update(1)).toEqual({ metadata: old });
+  expect(update(2)).toEqual({ metadata: { annotations: { [submitter]: "alice" } } });
 });

@@ -169,9 +169,9 @@ test("columns and selectors read fields that exist", () => {
   }
 });
 
-test("only a Runtime can be scaled", () => {
+test("only Runtimes and Functions can be scaled", () => {
   const scaled = every.filter(([, entry]) => customResourceDefinition(entry).spec.versions[0].subresources.scale);
-  expect(scaled.map(([kind]) => kind)).toEqual(["Runtime"]);
+  expect(scaled.map(([kind]) => kind)).toEqual(["Runtime", "Function"]);
 });
 
 test("a transition rule is added to the status rules", () => {

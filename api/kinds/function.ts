@@ -23,7 +23,7 @@ const maxOldRevisions = 20;
 const rejectedFields = {
   workspace: "a Function cannot use a workspace; remove the field, or create a Run",
   timeout: "replicas run until they are replaced; to limit each call, set mode.function.callTimeout",
-  termination: "the controller terminates replicas; to stop all of them, set spec.replicas to 0",
+  termination: "the controller terminates replicas; set spec.replicas to 0 to stop all of them",
   retryPolicy: "the controller replaces replicas that fail; remove the field",
   ttlSecondsAfterFinished: "the controller deletes replicas that have finished; remove the field",
 } as const;

@@ -1,4 +1,5 @@
 import type { Installation } from "#agent-link/port.ts";
+import { errorMessage } from "#api/error-message.ts";
 import { callsInFlight, demandRef, demandValidMs } from "#api/function-demand.ts";
 import { controllingFunction, scalingOf } from "#api/functions.ts";
 import { jsonEqual } from "#api/json.ts";
@@ -7,11 +8,9 @@ import { functionFinalizer, labels } from "#api/labels.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { replicaIndex } from "#api/names.ts";
 import { functions } from "#api/resources.ts";
-import { parseTime } from "#api/time.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
-import { isIsolated } from "#controllers/pods.ts";
 import { recordEvent } from "#controllers/status-events.ts";
-import { conditionOf, configMaps } from "#kube/builtin.ts";
+import { configMaps } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { drive, type Step } from "#kube/drive.ts";
 import { createInformer } from "#kube/informer.ts";
@@ -27,6 +26,7 @@ import { plan, type ReplicaChange } from "./plan.ts";
 import { keepsReplicas, type Replica, replicaOf } from "./replicas.ts";
 import { report } from "./report.ts";
 import { pruneRevisions, saveRevision, templateHash } from "./revisions.ts";
+import { isRuntimeStuck, openPods } from "./runtime-slots.ts";
 import { latestRevision, type Rejection, type Seen } from "./seen.ts";
 
 type Effect = FunctionEffect | ReplicaChange | { readonly type: "pruneRevisions"; readonly status: FunctionStatus };
@@ -113,39 +113,17 @@ export function createFunctionController(
       .filter((run) => run.metadata.namespace === namespace && controllingFunction(run)?.uid === uid)
       .map((run) => replicaOf(run, informers.pods.get(`${namespace}/${run.status?.assignedPod}`)))
       .sort((a, b) => a.index - b.index);
-    const runtime = `${namespace}/${owner.spec.template.spec.runtime}`;
-    const pods = informers.pods
-      .byIndex("runtime", runtime)
-      .filter((pod) => keepsReplicas(pod) && !isIsolated(pod))
-      .map(({ metadata, status }) => ({
-        uid: metadata.uid,
-        readySince: parseTime(conditionOf(status?.conditions, "Ready")?.lastTransitionTime ?? undefined) ?? 0,
-      }));
     // The counter in the status passes a rejected name when the rejection is recorded.
     if (replicaIndex(rejections.get(uid)?.run ?? "") <= (owner.status?.createdReplicas ?? 0)) rejections.delete(uid);
-    const isRuntimeStuck = (): boolean => isStuck(runtime);
     return {
       owner,
       hash,
       replicas,
-      pods,
-      isRuntimeStuck,
+      openPods: () => openPods(informers, owner),
+      isRuntimeStuck: () => isRuntimeStuck(informers, owner),
       rejection: rejections.get(uid),
       ...scale(owner, hash, replicas),
     };
-  }
-
-  /** Tasks end and free their slots, but functions and sessions, which are the only Runs that become Ready, do not. */
-  function isStuck(runtime: string): boolean {
-    const { readyReplicas = 0, desiredReplicas = 0 } = informers.runtimes.get(runtime)?.status ?? {};
-    const active = informers.pods
-      .byIndex("runtime", runtime)
-      .flatMap((pod) => informers.runs.byIndex("pod", keyOf(pod)));
-    return (
-      readyReplicas >= desiredReplicas &&
-      active.every((run) => run.status?.phase === "Ready") &&
-      informers.runs.byIndex("awaitsSlot", runtime).every((run) => controllingFunction(run) !== undefined)
-    );
   }
 
   function scale(
@@ -190,7 +168,13 @@ export function createFunctionController(
   async function persist({ owner }: Seen, status: FunctionStatus): Promise<void> {
     const latest = latestRevision(status);
     // The template is stored first, so that the status never lists a revision that cannot be restored.
-    if (latest !== undefined && latest.number !== owner.status?.revision) await saveRevision(client, owner, latest);
+    if (latest !== undefined && latest.number !== owner.status?.revision) {
+      await saveRevision(client, owner, latest).catch((error: unknown) => {
+        const message = `could not store revision ${latest.number}: ${errorMessage(error)}`;
+        recordEvent(deps.recorder, functions, owner, { type: "Warning", reason: "FailedCreate", message });
+        throw error;
+      });
+    }
     const written = await client.of(functions).update({ ...owner, status }, "status");
     informers.functions.noteWrite(written, owner.metadata.resourceVersion);
     for (const event of functionEvents(owner.status, status)) recordEvent(deps.recorder, functions, owner, event);

@@ -119,10 +119,10 @@ function byPreference(replicas: readonly Replica[]): Replica[] {
 /** Returns a replica that shares its Pod, and was created before an unused Pod became ready. */
 function crowdedReplica(seen: Seen): Replica | undefined {
   const byPod = Map.groupBy(readyReplicas(seen, seen.hash), podOf);
-  const newestUnused = Math.max(...seen.pods.filter(({ uid }) => !byPod.has(uid)).map(({ readySince }) => readySince));
-  return [...byPod.values()].find(
-    (together) => together.length > 1 && together.every((replica) => createdAt(replica) <= newestUnused),
-  )?.[0];
+  const shared = [...byPod.values()].filter((together) => together.length > 1);
+  const unused = shared.length === 0 ? [] : seen.openPods().filter(({ uid }) => !byPod.has(uid));
+  const newest = Math.max(...unused.map(({ readySince }) => readySince));
+  return shared.find((together) => together.every((replica) => createdAt(replica) <= newest))?.[0];
 }
 
 function whyRetired({ hash, isLeaving }: Replica, seen: Seen, { phase, revision }: FunctionStatus): string {

@@ -9,6 +9,12 @@ export interface Rejection {
   readonly message: string;
 }
 
+/** A Pod of the Runtime that could take another replica. */
+export interface OpenPod {
+  readonly uid: string;
+  readonly readySince: number;
+}
+
 /** Everything that the decisions about one Function depend on. */
 export interface Seen {
   readonly owner: FunctionResource;
@@ -18,9 +24,8 @@ export interface Seen {
   readonly replicas: readonly Replica[];
   /** The number of replicas that the spec and the calls in flight ask for. */
   readonly desired: number;
-  /** The Runtime's shared Pods that accept Runs, with the time at which each became ready. */
-  readonly pods: readonly { readonly uid: string; readonly readySince: number }[];
-  /** Whether only a replica can free a slot, and only replicas are waiting for one. It is evaluated on demand. */
+  /** These two examine all Pods of the Runtime, so they are evaluated only when a decision needs them. */
+  openPods(): readonly OpenPod[];
   isRuntimeStuck(): boolean;
   readonly rejection: Rejection | undefined;
 }

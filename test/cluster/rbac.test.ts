@@ -39,7 +39,7 @@ interface Permissions {
   readonly inKubeSystem?: readonly string[];
 }
 
-const written = ["actions", "persistentworkspaces", "runs", "runtimes", "workflowactions", "workflowruns", "workflows"];
+const written = ["actions", "functions", "persistentworkspaces", "runs", "runtimes", "workflowactions", "workflowruns", "workflows"];
 
 /** All permissions of each component's ServiceAccount. None can read a Secret or exec into a Pod. */
 const table: Record<string, Permissions> = {
@@ -62,12 +62,13 @@ const table: Record<string, Permissions> = {
       ...["runs", "persistentworkspaces", "workflowruns"].map(
         (plural) => `${plural}.kruntimes.io [get list watch create patch delete]`,
       ),
+      "functions.kruntimes.io [list watch patch]",
       "workflowactions.kruntimes.io [get list watch delete]",
       ...written.map((plural) => `${plural}.kruntimes.io/status [update]`),
       "runtimes.kruntimes.io/finalizers [update]",
       "workflowruns.kruntimes.io/finalizers [update]",
       "replicasets.apps [get list watch create update delete]",
-      "controllerrevisions.apps [get create]",
+      "controllerrevisions.apps [get list create delete]",
       "pods [get list watch patch]",
       "serviceaccounts [list watch create patch delete]",
       "networkpolicies.networking.k8s.io [list watch create patch delete]",
@@ -78,11 +79,11 @@ const table: Record<string, Permissions> = {
       "namespaces [kube-system] [get]",
       "events.events.k8s.io [create patch]",
     ],
-    atHome: lease("controller"),
+    atHome: [...lease("controller"), `configmaps [${release}-function-demand] ${follow}`],
   },
   webhook: {
     everywhere: [
-      ...["runtimes", "persistentworkspaces", "workflowruns", "workflows", "actions"].map(
+      ...["runs", "runtimes", "functions", "persistentworkspaces", "workflowruns", "workflows", "actions"].map(
         (plural) => `${plural}.kruntimes.io [get]`,
       ),
       "controllerrevisions.apps [get]",
@@ -92,8 +93,21 @@ const table: Record<string, Permissions> = {
     atHome: ["events.events.k8s.io [create patch]"],
   },
   "run-extension-api": {
-    everywhere: [`runs.kruntimes.io ${read}`, "pods [get list]", "pods/log [get]", "leases.coordination.k8s.io [get]"],
-    atHome: [`configmaps [${release}-run-extension-api-keys] [get patch]`, "events.events.k8s.io [create patch]"],
+    everywhere: [
+      `runs.kruntimes.io ${read}`,
+      `functions.kruntimes.io ${read}`,
+      "runtimes.kruntimes.io [get]",
+      "pods [get list]",
+      "pods/log [get]",
+      "leases.coordination.k8s.io [get]",
+      "subjectaccessreviews.authorization.k8s.io [create]",
+    ],
+    atHome: [
+      ...["run-extension-api-keys", "function-demand", "function-metrics"].map(
+        (name) => `configmaps [${release}-${name}] [get patch]`,
+      ),
+      "events.events.k8s.io [create patch]",
+    ],
     // This built-in Kubernetes role lets an extension API authenticate the API server.
     inKubeSystem: [`configmaps [extension-apiserver-authentication] ${read}`],
   },
@@ -121,6 +135,7 @@ test("an agent has permissions only in its namespace, and cannot access Secrets 
     [
       `runs.kruntimes.io ${read}`,
       "workflowruns.kruntimes.io [get list]",
+      "functions.kruntimes.io [list]",
       "persistentworkspaces.kruntimes.io [get list watch patch act-as-agent]",
       "runs.kruntimes.io/status [update]",
       "pods [get]",

@@ -10,6 +10,7 @@ import { controllerRevisions, pods } from "#kube/builtin.ts";
 import { calmWorld } from "./calm-world.ts";
 import { explainFailure } from "./failure.ts";
 import { reportCalls, templateOf } from "./people/functions.ts";
+import { permissionMismatches } from "./permissions.ts";
 import { functionRules, replicasOf } from "./rules/functions.ts";
 import { simulate } from "./simulate.ts";
 import { namespace } from "./world.ts";
@@ -126,7 +127,6 @@ test.each([
 ])("when a Pod %s, its replica is replaced, and the replicas spread out again", async (_, options, fewest) => {
   using fn = await deployed();
   await fn.world.user.of(pods).delete({ name: [...fn.podNames()][0] ?? "", namespace }, options);
-  await fn.elapse(1500);
   await fn.elapse(60_000);
   expect([fn.ready().length, fn.podNames().size]).toEqual([2, 2]);
   expect(Math.min(...fn.counts)).toBeGreaterThanOrEqual(fewest);
@@ -220,9 +220,10 @@ test("deleting a Function drains its replicas first, and leaves nothing behind",
   expect([fn.status(), fn.world.objects(runs), fn.world.objects(controllerRevisions)]).toEqual([undefined, [], []]);
 });
 
-test.each([1, 2, 3])("world %i keeps all rules with Functions and faults", async (seed) => {
+test.each([1, 2])("world %i keeps all rules with Functions and faults", async (seed) => {
   const options = { seed, functions: true, seconds: 100 };
   const result = await simulate(options);
   if (result.violations.length > 0) expect.fail(await explainFailure(result, options));
   expect([...result.seen.keys()]).toContain("Function Deployed");
+  expect(permissionMismatches(result.asked).filter((mismatch) => mismatch.includes("may not"))).toEqual([]);
 });

@@ -3,7 +3,8 @@ import { chartPermissions } from "#test/support/chart-permissions.ts";
 
 interface Component {
   readonly kind: string;
-  readonly file: string;
+  /** The chart templates that grant its permissions. */
+  readonly files: readonly string[];
   /** Permissions that no simulation uses, with their purpose. */
   readonly elsewhere: Readonly<Record<string, string>>;
 }
@@ -13,7 +14,7 @@ const events = { "create events.events.k8s.io": "Events", "patch events.events.k
 const components: Record<string, Component> = {
   scheduler: {
     kind: "scheduler",
-    file: "scheduler",
+    files: ["rbac/scheduler.yaml"],
     elsewhere: {
       ...events,
       "get runtimes.kruntimes.io": "whether one has just listed what a Run refers to (late-listing.ts)",
@@ -21,7 +22,7 @@ const components: Record<string, Component> = {
   },
   controller: {
     kind: "controllers",
-    file: "controller",
+    files: ["rbac/controller.yaml", "function-reports.yaml"],
     elsewhere: {
       ...events,
       ...Object.fromEntries(
@@ -44,6 +45,10 @@ const components: Record<string, Component> = {
       "get replicasets.apps": "whose it is when its name is taken, which few worlds see (runtime-pool/effects.ts)",
       "list nodes": "to find cordoned nodes on a cluster (runtime-pool/cordon.ts)",
       "watch nodes": "the same",
+      "patch functions.kruntimes.io": "Functions, which have separate worlds (functions.test.ts)",
+      "update functions.kruntimes.io/status": "the same",
+      "list controllerrevisions.apps": "the same",
+      "delete controllerrevisions.apps": "the same",
       "get namespaces": "the identity of the cluster (main.ts)",
       "update actions.kruntimes.io/status": "nobody in the simulation makes an Action",
       "update runtimes.kruntimes.io/finalizers": "admission: to be named as an owner that blocks",
@@ -52,9 +57,10 @@ const components: Record<string, Component> = {
   },
   agent: {
     kind: "agent",
-    file: "agent",
+    files: ["rbac/agent.yaml"],
     elsewhere: {
       "get workflowruns.kruntimes.io": "who downloads an artifact of a WorkflowRun (artifact-server.ts)",
+      "list functions.kruntimes.io": "which uploads are still referenced",
       "get pods": "whether the Pod is being deleted (drain.ts)",
       "get namespaces": "whether the namespace is (drain.ts)",
       "act-as-agent persistentworkspaces.kruntimes.io": "a mark for the admission policies",
@@ -64,9 +70,9 @@ const components: Record<string, Component> = {
 
 /** Lists the missing and unused permissions of the chart's components, based on all their API requests. */
 export function permissionMismatches(asked: ReadonlySet<string>): string[] {
-  return Object.entries(components).flatMap(([name, { kind, file, elsewhere }]) => {
+  return Object.entries(components).flatMap(([name, { kind, files, elsewhere }]) => {
     const used = [...asked].filter((one) => one.startsWith(`${kind} `)).map((one) => one.slice(kind.length + 1));
-    const permissions = chartPermissions(`rbac/${file}.yaml`);
+    const permissions = files.flatMap(chartPermissions);
     const lacks = used.filter((permission) => !permissions.includes(permission));
     const unused = permissions.filter((permission) => !used.includes(permission) && !(permission in elsewhere));
     const gone = Object.keys(elsewhere).filter((permission) => !permissions.includes(permission));

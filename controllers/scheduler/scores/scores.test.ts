@@ -78,3 +78,13 @@ const cases: Record<string, { score: Score; world: SmallWorld; run: Workload; wa
 test.each(Object.entries(cases))("%s", (_, { score, world, run, want }) => {
   expect(score.score(run, world.pod("p"), world.snapshot(run))).toBeCloseTo(want, 10);
 });
+
+test("a preferred anti-affinity for nodes also avoids the other Pods on the node of a matching Run", () => {
+  const nodes = { p: "one", q: "one", r: "two" };
+  const world = new SmallWorld(...Object.entries(nodes).map(([name, node]) => ({ ...makeView(name), node })));
+  const runAffinityTerm = { labelSelector: { matchLabels: x.labels }, topologyKey: "kubernetes.io/hostname" } as const;
+  const runAntiAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, runAffinityTerm }] };
+  const run = makeWorkload("a", { spec: { affinity: { runAntiAffinity } } });
+  const snapshot = world.put("p", makeWorkload("b", x)).snapshot(run);
+  expect(Object.keys(nodes).map((name) => preferredAffinity.score(run, world.pod(name), snapshot))).toEqual([0, 0, 1]);
+});

@@ -1,6 +1,6 @@
 {{- define "kruntimes.controller.rules" -}}
 - apiGroups: [kruntimes.io]
-  resources: [runs, runtimes, functions, persistentworkspaces, workflows, workflowruns, workflowactions]
+  resources: [runs, runtimes, persistentworkspaces, workflows, workflowruns, workflowactions]
   verbs: [get, list, watch]
 - apiGroups: [kruntimes.io]
   resources: [actions]
@@ -9,10 +9,10 @@
 - apiGroups: [kruntimes.io]
   resources: [runs, persistentworkspaces, workflowruns]
   verbs: [create, patch, delete]
-# To add and remove the finalizer.
+# patch adds and removes the finalizer.
 - apiGroups: [kruntimes.io]
   resources: [functions]
-  verbs: [patch]
+  verbs: [list, watch, patch]
 - apiGroups: [kruntimes.io]
   resources: [workflowactions]
   verbs: [delete]

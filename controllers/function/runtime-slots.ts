@@ -1,0 +1,44 @@
+/** Reads from the caches where a Function's Runtime has free slots. The scheduler still decides where each replica runs. */
+import { controllingFunction, isReplicaOf } from "#api/functions.ts";
+import type { FunctionResource } from "#api/kinds/function.ts";
+import { keyOf } from "#api/meta.ts";
+import { capacityOf } from "#api/runtimes.ts";
+import { parseTime } from "#api/time.ts";
+import type { Informers } from "#controllers/informers.ts";
+import { isIsolated } from "#controllers/pods.ts";
+import { conditionOf } from "#kube/builtin.ts";
+import { keepsReplicas } from "./replicas.ts";
+import type { OpenPod } from "./seen.ts";
+
+type Caches = Pick<Informers, "pods" | "runs" | "runtimes">;
+
+const runtimeKey = ({ metadata, spec }: FunctionResource): string =>
+  `${metadata.namespace}/${spec.template.spec.runtime}`;
+
+/** Returns the shared Pods that other Runs have not filled. A replica that is moving to a Pod must not make that Pod look full. */
+export function openPods({ pods, runs, runtimes }: Caches, owner: FunctionResource): OpenPod[] {
+  const slots = capacityOf(runtimes.get(runtimeKey(owner))?.spec ?? {})?.runs ?? 0;
+  return pods
+    .byIndex("runtime", runtimeKey(owner))
+    .filter((pod) => keepsReplicas(pod) && !isIsolated(pod))
+    .filter((pod) => runs.byIndex("pod", keyOf(pod)).filter((run) => !isReplicaOf(run, owner)).length < slots)
+    .map(({ metadata, status }) => ({
+      uid: metadata.uid,
+      readySince: parseTime(conditionOf(status?.conditions, "Ready")?.lastTransitionTime ?? undefined) ?? 0,
+    }));
+}
+
+/**
+ * Whether a full Runtime stays full, and a freed slot would go to a replica. Tasks end and free their slots, but functions and
+ * sessions, which are the only Runs that become Ready, do not.
+ */
+export function isRuntimeStuck({ pods, runs, runtimes }: Caches, owner: FunctionResource): boolean {
+  const key = runtimeKey(owner);
+  const { readyReplicas = 0, desiredReplicas = 0 } = runtimes.get(key)?.status ?? {};
+  const active = pods.byIndex("runtime", key).flatMap((pod) => runs.byIndex("pod", keyOf(pod)));
+  return (
+    readyReplicas >= desiredReplicas &&
+    active.every((run) => run.status?.phase === "Ready") &&
+    runs.byIndex("awaitsSlot", key).every((run) => controllingFunction(run) !== undefined)
+  );
+}
