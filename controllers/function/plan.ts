@@ -1,6 +1,8 @@
+import { jsonEqual } from "#api/json.ts";
 import type { FunctionRevision, FunctionStatus } from "#api/kinds/function.ts";
-import type { Run } from "#api/kinds/run.ts";
+import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { Reason } from "#api/reasons.ts";
+import { requestsOf } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
 import { forgetTime, hasFailed, isFailing, retryTime } from "./failures.ts";
 import type { Replica } from "./replicas.ts";
@@ -48,13 +50,14 @@ export function plan(seen: Seen, status: FunctionStatus, now: number): Plan {
   const live = byPreference(seen.replicas.filter(({ state }) => state === "starting" || isReady({ state })));
   const staying = live.filter((replica) => !replica.isLeaving && replica !== crowded);
 
-  const current = staying.filter(({ hash }) => hash === seen.hash).slice(0, wanted);
+  const current = staying.filter(({ hash }) => hash === latest?.hash).slice(0, wanted);
   const missing = Math.max(0, desired - current.filter(isReady).length);
-  const outdated = staying.filter(({ hash }) => hash !== seen.hash);
+  const outdated = staying.filter(({ hash }) => hash !== latest?.hash);
   const leaving = live.filter((replica) => !staying.includes(replica));
   const standIns = [...outdated, ...leaving].filter(isReady).slice(0, missing);
 
-  const blocked = status.phase === "Progressing" ? current.find(waitsForSlot) : undefined;
+  const waiting = status.phase === "Progressing" ? current.find(waitsForSlot) : undefined;
+  const blocked = waiting && seen.replicas.some((other) => fitsInPlaceOf(waiting, other)) ? waiting : undefined;
   const maySpareOne = blocked !== undefined && (desired > 1 || seen.isRuntimeStuck());
   const minimum = maySpareOne ? Math.max(0, desired - 1) : desired;
   // No event reports that the Runtime has become stuck.
@@ -65,9 +68,7 @@ export function plan(seen: Seen, status: FunctionStatus, now: number): Plan {
 
   const kept = new Set([...current, ...standIns, ...fallbacks]);
   if (blocked !== undefined && serving > minimum && kept.size === live.length && !freesSlotSoon(seen)) {
-    const inTheWay = standIns.findLast(
-      ({ run, isLeaving }) => !isLeaving && run.spec.runtime === blocked.run.spec.runtime,
-    );
+    const inTheWay = standIns.findLast((other) => !other.isLeaving && fitsInPlaceOf(blocked, other));
     if (inTheWay !== undefined && isDue(createdAt(blocked) + slotWaitMs)) kept.delete(inTheWay);
   }
 
@@ -98,6 +99,23 @@ const createdAt = ({ run }: Replica): number => parseTime(run.metadata.creationT
 
 const waitsForSlot = ({ run: { status } }: Replica): boolean =>
   status?.phase === "Pending" && status.reason === ("InsufficientCapacity" satisfies Reason);
+
+/** Whether the slot of a replica of another revision is enough for a waiting replica. */
+function fitsInPlaceOf({ hash, run: { spec } }: Replica, other: Replica): boolean {
+  const placement = ({ runtime, isolation, affinity }: RunSpec): unknown[] => [
+    runtime,
+    isolation,
+    affinity?.runAffinity?.requiredDuringSchedulingIgnoredDuringExecution,
+    affinity?.runAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution,
+  ];
+  const freed = requestsOf(other.run.spec) ?? {};
+  return (
+    other.hash !== hash &&
+    podOf(other) !== undefined &&
+    jsonEqual(placement(spec), placement(other.run.spec)) &&
+    Object.entries(requestsOf(spec) ?? {}).every(([name, amount]) => amount <= (freed[name] ?? 0))
+  );
+}
 
 /** Whether a replica is finishing its calls, or is loading and will then replace another replica. */
 const freesSlotSoon = ({ replicas }: Seen): boolean =>

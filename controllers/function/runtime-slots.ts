@@ -1,5 +1,5 @@
 /** Reads from the caches where a Function's Runtime has free slots. The scheduler still decides where each replica runs. */
-import { controllingFunction, isReplicaOf } from "#api/functions.ts";
+import { isReplicaOf } from "#api/functions.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import { keyOf } from "#api/meta.ts";
 import { capacityOf } from "#api/runtimes.ts";
@@ -29,8 +29,8 @@ export function openPods({ pods, runs, runtimes }: Caches, owner: FunctionResour
 }
 
 /**
- * Whether a full Runtime stays full, and a freed slot would go to a replica. Tasks end and free their slots, but functions and
- * sessions, which are the only Runs that become Ready, do not.
+ * Whether a full Runtime stays full, and a freed slot would go to this Function. Tasks end and free their slots, but functions
+ * and sessions, which are the only Runs that become Ready, do not.
  */
 export function isRuntimeStuck({ pods, runs, runtimes }: Caches, owner: FunctionResource): boolean {
   const key = runtimeKey(owner);
@@ -39,6 +39,6 @@ export function isRuntimeStuck({ pods, runs, runtimes }: Caches, owner: Function
   return (
     readyReplicas >= desiredReplicas &&
     active.every((run) => run.status?.phase === "Ready") &&
-    runs.byIndex("awaitsSlot", key).every((run) => controllingFunction(run) !== undefined)
+    runs.byIndex("awaitsSlot", key).every((run) => isReplicaOf(run, owner))
   );
 }

@@ -1,10 +1,11 @@
 /** Checks real writes to the embedded API server, with the generated definitions, against the statecharts. */
 
 import { beforeEach, expect, describe as group, test } from "vitest";
+import { functionPhases } from "#api/kinds/function.ts";
 import { workspacePhases } from "#api/kinds/persistent-workspace.ts";
 import { workflowActionPhases } from "#api/kinds/workflow-action.ts";
 import type { KubeObject, New } from "#api/meta.ts";
-import { persistentWorkspaces, runs, workflowActions, workflowRuns } from "#api/resources.ts";
+import { functions, persistentWorkspaces, runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { runPhases } from "#api/run-phases.ts";
 import { workflowRunPhases } from "#api/workflow-phases.ts";
 import { platformCrds } from "#apiserver/crds.ts";
@@ -25,6 +26,7 @@ const namespace = "default";
 const jobs = { build: { "runs-on": "bash", steps: [{ name: "test", run: "true" }] } };
 const kinds = [
   { chart: "run", resource: runs, phases: runPhases, spec: { runtime: "bash", source: { inline: "true" } } },
+  { chart: "function", resource: functions, phases: functionPhases, spec: { template: { spec: { runtime: "bash", source: { inline: "true", inlinePath: "f.sh" }, mode: { function: { handler: "f.handle" } } } } } },
   {
     chart: "persistent-workspace",
     resource: persistentWorkspaces,

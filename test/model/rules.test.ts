@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { AnyMachineSnapshot } from "xstate";
+import { functionPhases } from "#api/kinds/function.ts";
 import { workspacePhases } from "#api/kinds/persistent-workspace.ts";
 import { workflowActionPhases } from "#api/kinds/workflow-action.ts";
 import { runPhases } from "#api/run-phases.ts";
@@ -46,6 +47,7 @@ function evaluator(rule: string): (before: Part | undefined, after: Part) => boo
 
 const kinds = [
   { kind: "Run", chart: "run", phases: runPhases },
+  { kind: "Function", chart: "function", phases: functionPhases },
   { kind: "PersistentWorkspace", chart: "persistent-workspace", phases: workspacePhases },
   { kind: "WorkflowRun", chart: "workflow-run", phases: workflowRunPhases },
   { kind: "WorkflowAction", chart: "workflow-action", phases: workflowActionPhases },

@@ -165,6 +165,16 @@ test("the only replica keeps serving if a task will free a slot", async () => {
   expect([fn.versions(), fn.counts]).toEqual([["two"], [1, 2, 1]]);
 });
 
+test("the only replica keeps serving if its slot is too small for the new revision, or another Run would take it", async () => {
+  using fn = await deployed({ replicas: 1 }, { replicas: 1, capacity: { resources: { runs: 1 } } });
+  await fn.change({ template: { spec: { resources: { requests: { runs: 2 } } } } });
+  await fn.elapse(20_000);
+  await fn.world.user.of(functions).create({ metadata: { name: "other", namespace }, spec: { template: working("a") } });
+  await fn.change({ template: { spec: { ...working("two").spec, resources: null } } });
+  await fn.elapse(20_000);
+  expect([fn.status()?.reason, fn.versions(), fn.counts]).toEqual(["ReplicasUnschedulable", ["one"], [1]]);
+});
+
 test("autoscaling follows the calls from zero to the maximum, and does not shrink between bursts", async () => {
   using fn = await deployed({ autoscaling: { minReplicas: 0, maxReplicas: 3, targetCalls: 2, idleTimeout: "20s" } });
   await fn.elapse(25_000);
