@@ -180,7 +180,7 @@ spec:
                           fieldPath: .timeout
                           reason: FieldValueForbidden
                         - rule: "!has(self.termination)"
-                          message: the controller terminates replicas; to stop all of them, set spec.replicas to 0
+                          message: the controller terminates replicas; set spec.replicas to 0 to stop all of them
                           fieldPath: .termination
                           reason: FieldValueForbidden
                         - rule: "!has(self.retryPolicy)"
@@ -925,7 +925,7 @@ spec:
                           pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                           maxLength: 32
                         termination:
-                          description: "Not allowed: the controller terminates replicas; to stop all of them, set spec.replicas to 0."
+                          description: "Not allowed: the controller terminates replicas; set spec.replicas to 0 to stop all of them."
                           type: object
                           required:
                             - mode

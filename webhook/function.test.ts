@@ -18,7 +18,10 @@ const functionWith = (spec: object = {}, template: object = {}): FunctionResourc
   spec: { template: { spec: { ...program, ...spec }, ...template } },
 });
 const functionRun: Run = { metadata, spec: program };
-const runtime: Runtime = { metadata, spec: { template: { spec: { containers: [{ name: "runtime", image: "bash:5" }] } } } };
+const runtime: Runtime = {
+  metadata,
+  spec: { template: { spec: { containers: [{ name: "runtime", image: "bash:5" }] } } },
+};
 const denied: Lookups["mayStart"] = async (_user, _namespace, resource) =>
   resource === "runs" ? { allowed: false, why: "" } : { allowed: true };
 
@@ -41,9 +44,13 @@ test("setting a template requires permission to create Runs, and scaling does no
   const scaled = { ...oldObject, spec: { ...oldObject.spec, replicas: 3 } };
   expect(await judge(oldObject)).toEqual({ kind: "admitted", warnings: [] });
   expect(await judge(oldObject, { mayStart: denied })).toMatchObject({ kind: "forbidden" });
-  expect(await judge(functionWith({ priority: 5 }), { mayStart: denied }, { oldObject })).toMatchObject({ kind: "forbidden" });
+  expect(await judge(functionWith({ priority: 5 }), { mayStart: denied }, { oldObject })).toMatchObject({
+    kind: "forbidden",
+  });
   expect(await judge(scaled, { mayStart: denied }, { oldObject })).toMatchObject({ kind: "admitted" });
-  expect(await judge(oldObject, { mayStart: () => Promise.reject(new Error("away")) })).toMatchObject({ kind: "undecided" });
+  expect(await judge(oldObject, { mayStart: () => Promise.reject(new Error("away")) })).toMatchObject({
+    kind: "undecided",
+  });
 });
 
 const byNode = { labelSelector: { matchLabels: { app: "a" } }, topologyKey: "kubernetes.io/hostname" };
@@ -54,7 +61,11 @@ test.each<[string, FunctionResource, string]>([
     functionWith({ env: [{ name: "A", valueFrom: { secretKeyRef: { name: "db", key: "a" } } }] }),
     "spec.template.spec.env[0]",
   ],
-  ["a malformed handler", functionWith({ mode: { function: { handler: "greet" } } }), "spec.template.spec.mode.function.handler"],
+  [
+    "a malformed handler",
+    functionWith({ mode: { function: { handler: "greet" } } }),
+    "spec.template.spec.mode.function.handler",
+  ],
   [
     "an idle timeout for each replica",
     functionWith({ mode: { function: { handler: "greet.handle", idleTimeoutSeconds: 5 } } }),
@@ -70,7 +81,11 @@ test.each<[string, FunctionResource, string]>([
     functionWith({}, { metadata: { annotations: { "kruntimes.io/submitter": "bob" } } }),
     "spec.template.metadata.annotations[kruntimes.io/submitter]",
   ],
-  ["a malformed label", functionWith({}, { metadata: { labels: { app: "a b" } } }), "spec.template.metadata.labels[app]"],
+  [
+    "a malformed label",
+    functionWith({}, { metadata: { labels: { app: "a b" } } }),
+    "spec.template.metadata.labels[app]",
+  ],
 ])("a template with %s is rejected, when it is created and when it is changed", async (_, object, path) => {
   const rejected = { kind: "invalid", errors: [{ path: expect.stringContaining(path) }] };
   expect(await judge(object)).toMatchObject(rejected);
@@ -87,8 +102,12 @@ test("a Function with the name of a function Run is admitted with a warning", as
 test("a Run can have the name of a Function only if it would not take over the calls", async () => {
   const create = (run: Run) => judge(run, { function: async () => functionWith() }, { kind: "Run" });
   expect(await create(functionRun)).toMatchObject({ kind: "invalid", errors: [{ path: "metadata.name" }] });
-  expect(await create({ metadata, spec: { ...program, termination: { mode: "Immediate" } } })).toMatchObject({ kind: "admitted" });
-  expect(await create({ metadata, spec: { runtime: "bash", source: { inline: "true" } } })).toMatchObject({ kind: "admitted" });
+  expect(await create({ metadata, spec: { ...program, termination: { mode: "Immediate" } } })).toMatchObject({
+    kind: "admitted",
+  });
+  expect(await create({ metadata, spec: { runtime: "bash", source: { inline: "true" } } })).toMatchObject({
+    kind: "admitted",
+  });
 });
 
 test("only the controller can make a Run a replica, but anyone can cancel one", async () => {

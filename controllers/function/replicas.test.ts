@@ -23,7 +23,8 @@ test("a replica uses the share of the Function's author, and its template cannot
 });
 
 test("a replica installs dependencies unless the template disables that", () => {
-  const installs = (from: FunctionTemplate) => buildReplica(owner("greet"), from, "hash", 1).spec.mode?.function?.installDependencies;
+  const installs = (from: FunctionTemplate) =>
+    buildReplica(owner("greet"), from, "hash", 1).spec.mode?.function?.installDependencies;
   const mode = { function: { handler: "greet.handle", installDependencies: false } };
   expect([installs(template), installs({ spec: { runtime: "bash", mode } })]).toEqual([true, false]);
 });

@@ -39,7 +39,16 @@ interface Permissions {
   readonly inKubeSystem?: readonly string[];
 }
 
-const written = ["actions", "functions", "persistentworkspaces", "runs", "runtimes", "workflowactions", "workflowruns", "workflows"];
+const written = [
+  "actions",
+  "functions",
+  "persistentworkspaces",
+  "runs",
+  "runtimes",
+  "workflowactions",
+  "workflowruns",
+  "workflows",
+];
 
 /** All permissions of each component's ServiceAccount. None can read a Secret or exec into a Pod. */
 const table: Record<string, Permissions> = {

@@ -11,7 +11,10 @@ const program = {
   mode: { function: { handler: "greet.handle" } },
 };
 const create = (name: string, replica: object = {}, spec: object = {}) =>
-  api.create({ metadata: { name, namespace: "default" }, spec: { ...spec, template: { spec: { ...program, ...replica } } } });
+  api.create({
+    metadata: { name, namespace: "default" },
+    spec: { ...spec, template: { spec: { ...program, ...replica } } },
+  });
 
 test.each<[string, object, object?]>([
   ["spec.template.spec.workspace", { workspace: { name: "files" } }],

@@ -26,7 +26,20 @@ const namespace = "default";
 const jobs = { build: { "runs-on": "bash", steps: [{ name: "test", run: "true" }] } };
 const kinds = [
   { chart: "run", resource: runs, phases: runPhases, spec: { runtime: "bash", source: { inline: "true" } } },
-  { chart: "function", resource: functions, phases: functionPhases, spec: { template: { spec: { runtime: "bash", source: { inline: "true", inlinePath: "f.sh" }, mode: { function: { handler: "f.handle" } } } } } },
+  {
+    chart: "function",
+    resource: functions,
+    phases: functionPhases,
+    spec: {
+      template: {
+        spec: {
+          runtime: "bash",
+          source: { inline: "true", inlinePath: "f.sh" },
+          mode: { function: { handler: "f.handle" } },
+        },
+      },
+    },
+  },
   {
     chart: "persistent-workspace",
     resource: persistentWorkspaces,

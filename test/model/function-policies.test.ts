@@ -3,7 +3,11 @@ import { expect, test } from "vitest";
 import { refusals, type Write } from "./evaluate-policy.ts";
 
 const ownedBy = (kind: string, uid = "1", apiVersion = "kruntimes.io/v1alpha1") => ({
-  metadata: { name: "a", namespace: "n", ownerReferences: [{ apiVersion, kind, name: "greet", uid, controller: true }] },
+  metadata: {
+    name: "a",
+    namespace: "n",
+    ownerReferences: [{ apiVersion, kind, name: "greet", uid, controller: true }],
+  },
 });
 const replica = ownedBy("Function");
 const plain = { metadata: { name: "a", namespace: "n" } };
@@ -13,7 +17,11 @@ test.each<[string, Omit<Write, "resource">, number]>([
   ["a user can create a plain Run", { username: "ann", object: plain }, 0],
   ["a user can change a replica", { username: "ann", operation: "UPDATE", object: replica, oldObject: replica }, 0],
   ["a user cannot create a replica", { username: "ann", object: replica }, 1],
-  ["a user cannot turn a Run into a replica", { username: "ann", operation: "UPDATE", object: replica, oldObject: plain }, 1],
+  [
+    "a user cannot turn a Run into a replica",
+    { username: "ann", operation: "UPDATE", object: replica, oldObject: plain },
+    1,
+  ],
   [
     "a user cannot move a replica to another Function",
     { username: "ann", operation: "UPDATE", object: ownedBy("Function", "2"), oldObject: replica },

@@ -169,7 +169,9 @@ test("the only replica keeps serving if its slot is too small for the new revisi
   using fn = await deployed({ replicas: 1 }, { replicas: 1, capacity: { resources: { runs: 1 } } });
   await fn.change({ template: { spec: { resources: { requests: { runs: 2 } } } } });
   await fn.elapse(20_000);
-  await fn.world.user.of(functions).create({ metadata: { name: "other", namespace }, spec: { template: working("a") } });
+  await fn.world.user
+    .of(functions)
+    .create({ metadata: { name: "other", namespace }, spec: { template: working("a") } });
   await fn.change({ template: { spec: { ...working("two").spec, resources: null } } });
   await fn.elapse(20_000);
   expect([fn.status()?.reason, fn.versions(), fn.counts]).toEqual(["ReplicasUnschedulable", ["one"], [1]]);
