@@ -1,10 +1,11 @@
 /** Reads from the caches where a Function's Runtime has free slots. The scheduler still decides where each replica runs. */
 import { isReplicaOf } from "#api/functions.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
+import type { Run } from "#api/kinds/run.ts";
 import { keyOf } from "#api/meta.ts";
 import { capacityOf } from "#api/runtimes.ts";
 import { parseTime } from "#api/time.ts";
-import type { Informers } from "#controllers/informers.ts";
+import { awaitsSlot, type Informers } from "#controllers/informers.ts";
 import { isIsolated } from "#controllers/pods.ts";
 import { conditionOf } from "#kube/builtin.ts";
 import { keepsReplicas } from "./replicas.ts";
@@ -36,9 +37,12 @@ export function isRuntimeStuck({ pods, runs, runtimes }: Caches, owner: Function
   const key = runtimeKey(owner);
   const { readyReplicas = 0, desiredReplicas = 0 } = runtimes.get(key)?.status ?? {};
   const active = pods.byIndex("runtime", key).flatMap((pod) => runs.byIndex("pod", keyOf(pod)));
+  const isRival = (run: Run): boolean =>
+    awaitsSlot(run) && `${run.metadata.namespace}/${run.spec.runtime}` === key && !isReplicaOf(run, owner);
   return (
     readyReplicas >= desiredReplicas &&
     active.every((run) => run.status?.phase === "Ready") &&
-    runs.byIndex("awaitsSlot", key).every((run) => isReplicaOf(run, owner))
+    // This examines all Runs, so it comes last.
+    ![...runs.values()].some(isRival)
   );
 }

@@ -12,8 +12,8 @@ interface Rule {
 /** Returns all permissions that a chart template grants in any namespace, such as `patch runs.kruntimes.io/status`. */
 export function chartPermissions(template: string): string[] {
   const text = readFileSync(`charts/kruntimes/templates/${template}`, "utf8");
-  // The text between two template directives is YAML.
-  const pieces = text.split(/^\s*\{\{.*$/m).filter((piece) => piece.includes("- apiGroups:"));
+  // The text between two template directives or document separators is YAML.
+  const pieces = text.split(/^(?:\s*\{\{.*|---)$/m).filter((piece) => piece.includes("- apiGroups:"));
   const rules = pieces.flatMap((piece) => {
     const read = parse(piece.replace(/\{\{.*?\}\}/g, "NAME")) as readonly Rule[] | { readonly rules: readonly Rule[] };
     return "rules" in read ? read.rules : read;
