@@ -68,7 +68,7 @@ export class WorkerStarter {
   /** Stops the workers that an earlier agent left, and installs the program. */
   async prepare({ program }: Handler): Promise<void> {
     const { executor, files, base, programs } = this.#deps;
-    for (const { runUid, attempt, operation } of await executor.list()) {
+    for (const { runUid, attempt, operation } of await this.#patiently(() => executor.list())) {
       if (runUid !== base.runUid || attempt !== base.attempt || operation === undefined) continue;
       await this.#end(operation);
     }
