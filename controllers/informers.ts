@@ -107,7 +107,7 @@ export function createInformers(deps: ControllerDeps): Informers {
       indexes: { target: (action) => inNamespace(action, action.spec.workflowRef.name) },
     }),
     actions: createInformer(client, actions, deps),
-    pods: createInformer<Pod, "runtime" | "owner">(client, pods, ofPools),
+    pods: createInformer<Pod, "runtime" | "owner">(client, pods, { ...ofPools, transform: withoutContainers }),
     replicaSets: createInformer<ReplicaSet, "runtime" | "owner">(client, replicaSets, ofPools),
   };
 }
@@ -125,6 +125,12 @@ export const awaitsPod = ({ spec, status }: Run): boolean =>
 /** Whether the Run is waiting for a slot on any shared Pod. A Run that has a workspace can use only the workspace's Pod. */
 export const awaitsSlot = ({ spec, status }: Run): boolean =>
   spec.isolation !== "Pod" && spec.workspace === undefined && (status?.phase ?? "Pending") === "Pending";
+
+/** The containers and volumes are the bulk of a Pod, and no controller reads them. */
+function withoutContainers(pod: Pod): Pod {
+  const { initContainers: _initContainers, volumes: _volumes, ...spec } = pod.spec;
+  return { ...pod, spec: { ...spec, containers: [] } };
+}
 
 /** Script, arguments and environment are the bulk of a Run, and no controller reads them. */
 function withoutProgram(run: Run): Run {

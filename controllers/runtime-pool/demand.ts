@@ -57,9 +57,12 @@ export function pack(
    * search resumes where the previous search ended.
    */
   function cursorOf({ requests, affinity }: Request): { next: number } {
-    const ofSize = cursors.get(requests) ?? new Map<string, { next: number }>();
+    const ofSize = cursors.get(requests) ?? new Map([["", { next: 0 }]]);
+    const free = ofSize.get("") ?? { next: 0 };
+    while (!fitsInto(capacity, requests, bins[free.next]?.used)) free.next++;
     const key = affinity.requiredAnti.map((term) => term.key).join();
-    const cursor = ofSize.get(key) ?? { next: ofSize.get("")?.next ?? 0 };
+    const cursor = ofSize.get(key) ?? { next: 0 };
+    cursor.next = Math.max(cursor.next, free.next);
     cursors.set(requests, ofSize.set(key, cursor));
     return cursor;
   }
