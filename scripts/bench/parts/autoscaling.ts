@@ -1,4 +1,5 @@
 import { writeFile } from "node:fs/promises";
+import { labels } from "#api/labels.ts";
 import { podContainers } from "#api/pod-layout.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { isReady } from "#controllers/pods.ts";
@@ -47,7 +48,7 @@ export async function coldStart(site: Site, table: Table, repeats: number): Prom
     const begun = performance.now();
     const stop = informer.onChange((_, pod) => {
       for (const [stage, holds] of Object.entries(stages)) {
-        if (pod?.metadata.name.startsWith(name) && !reached.has(stage) && holds(pod))
+        if (pod?.metadata.labels?.[labels.runtime] === name && !reached.has(stage) && holds(pod))
           reached.set(stage, performance.now() - begun);
       }
     });
