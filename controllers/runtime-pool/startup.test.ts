@@ -71,5 +71,8 @@ test("the problem lasts while isolated Pods are replaced, until one is ready or 
   const replacement = pod(running(false));
   expect(at(1, [replacement], { of }).problem?.message).toBe("the earlier cause");
   expect(at(1, [replacement, pod(running(true, condition("Ready", "True")))], { of }).problem).toBeUndefined();
+  // The replacement is created a moment after the old Pod is drained.
+  const drained = pod(running(false), { ...isolated, annotations: { [annotations.draining]: timestamp(start) } });
+  expect(at(120, [drained], { of }).problem?.message).toBe("the earlier cause");
   expect(at(1, [], { of }).problem).toBeUndefined();
 });

@@ -35,7 +35,7 @@ export function observeStartup(
   if (first !== undefined && first.due <= now)
     return { problem: { reason: "PodsFailing", message: first.message }, nextDeadlineMs: undefined };
   // The pool replaces an isolated Pod that does not become ready. The problem lasts until a replacement works.
-  const isRetrying = starting.some(isIsolated) && !living.some((pod) => isReady(pod) || wasUsed(pod));
+  const isRetrying = living.some(isIsolated) && !living.some((pod) => isReady(pod) || wasUsed(pod));
   const before = conditionOf(runtime.status?.conditions, "Degraded");
   const lasts = isRetrying && before?.reason === "PodsFailing";
   return {
