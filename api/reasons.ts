@@ -263,6 +263,8 @@ const pool = {
     "Pods are being replaced.",
     "Wait for the rollout to finish, or check the Pods that are not ready.",
   ],
+  ScalingUp: ["The Runtime is adding Pods.", "No action is needed. Waiting Runs start when the new Pods are ready."],
+  ScalingDown: ["The Runtime is removing Pods.", "No action is needed. A busy Pod first gets time to finish its work."],
   Healthy: ["The Runtime is healthy.", "No action is needed."],
   TemplateRefused: ["The Pod template was rejected.", "Correct the field that is mentioned in the status message."],
   ObjectRefused: [

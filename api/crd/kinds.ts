@@ -114,13 +114,13 @@ const runtime: KindEntry = {
     count("Replicas", ".status.desiredReplicas", "Desired number of Pods."),
     count("Active", ".status.activeRuns", "Number of Runs that are currently on the Pods."),
     count("Used", ".status.usedSlots", "Number of Run slots in use on the shared Pods."),
-    count("Waiting", ".status.waitingRuns", "Number of Runs that are waiting for a slot."),
+    count("Waiting", ".status.waitingRuns", "Number of Pending Runs, including the steps of workflows."),
     age,
   ],
   selectable: [],
   conditions: {
     Available: "The desired number of Pods is ready.",
-    Progressing: "Pods are being created or replaced.",
+    Progressing: "Pods are being added, removed or replaced.",
     Degraded: "The pool cannot reach its desired state. The message explains why.",
   },
   name: {

@@ -85,7 +85,8 @@ webhook:
   failurePolicy: Fail
   # Removes `metadata.managedFields` from new Runs, except those created by server-side apply. This makes each write of a Run
   # about 25% cheaper for the API server. Set this to `false` to keep the record of which client wrote each field. Defaults to
-  # `true`, or to `false` if `webhook.clientCAConfigMap` is set.
+  # `true`, or to `false` if `webhook.clientCAConfigMap` is set. With `webhook.clientCAConfigMap`, fair sharing between submitters
+  # requires `true`.
   trimRuns: null
   # Name of a ConfigMap whose `ca.crt` is the certificate authority (CA) that signed the API server's client certificate. If set,
   # the webhook rejects all other clients, so configure the API server first (see docs/install.md). If empty, the webhook accepts

@@ -22,7 +22,8 @@ export interface ErrorContext extends Pick<ClientContext, "client" | "namespace"
  */
 export async function clusterError(error: unknown, context: ErrorContext): Promise<unknown> {
   if (error instanceof SessionOpenTimeoutError) {
-    const advice = "Close a session (see `krt session list`), add replicas to the Runtime, or raise --open-timeout.";
+    const advice =
+      "Close a session (see `krt session list`), raise the Runtime's replicas (with autoscaling, autoscaling.maxReplicas), or raise --open-timeout.";
     return cliError(error.message, error, exitCodes.timeout, advice);
   }
   if (error instanceof SessionEndedError) {
