@@ -163,7 +163,7 @@ test("the webhook and run-extension-api certificates share one CA, generated onc
     object?.type === "kubernetes.io/tls" ? (object.data["ca.crt"] ?? object.data["tls.crt"]) : undefined,
   ]);
   const found = bundles.filter((bundle) => bundle !== undefined);
-  expect(found.length).toBe(11);
+  expect(found.length).toBe(14);
   expect(new Set(found).size).toBe(1);
   const authority = new X509Certificate(Buffer.from(found[0], "base64"));
   for (const component of ["webhook", "run-extension-api"]) {
@@ -197,7 +197,12 @@ test("the gateway publishes its address and CA to authenticated users, and canno
   const permissions = rules.flatMap(({ resources, verbs }: { resources: string[]; verbs: string[] }) =>
     resources.map((resource) => `${resource}: ${verbs.join(" ")}`),
   );
-  expect(permissions).toEqual(["runs: get list watch", "tokenreviews: create", "subjectaccessreviews: create"]);
+  expect(permissions).toEqual([
+    "runs: get list watch",
+    "functions: get list watch",
+    "tokenreviews: create",
+    "subjectaccessreviews: create",
+  ]);
   expect((await render("kruntimes", { policies: { enabled: false } })).stdout).not.toMatch(/name: \S*gateway/);
 });
 
