@@ -28,6 +28,18 @@ const neutral = /^(InUse|Finished|Completed?|Succeeded)$/;
 const adviceOn = (reason: string | undefined) =>
   reason !== undefined && Object.hasOwn(reasons, reason) ? [`  What to do: ${reasons[reason as Reason].advice}`] : [];
 
+/** The routine changes of a pool, by the reason of its Progressing condition. */
+const poolChanges = new Map([
+  ["ScalingUp", "scaling up"],
+  ["ScalingDown", "scaling down"],
+  ["RolloutInProgress", "replacing its Pods"],
+]);
+
+function runtimeState(all: readonly Condition[], [first, ...others]: readonly Condition[]): string {
+  if (first === undefined) return all.length > 0 ? "available" : "not healthy";
+  return (others.length === 0 ? poolChanges.get(first.reason) : undefined) ?? "not healthy";
+}
+
 /** Returns the command that the user most likely needs for a WorkflowRun that has ended, if there is one. */
 function commandFor({ metadata, status }: Explained, krt: string): string[] | undefined {
   const { name, namespace, ownerReferences } = metadata;
@@ -59,17 +71,14 @@ export function statusLines(kind: string, object: Explained, now: number, krt = 
     ended: status.completionTime,
     "deletion requested": metadata.deletionTimestamp,
   });
-  const abnormalConditions = conditions.filter(
+  const notable = conditions.filter(
     (one) =>
       one.reason !== reason && !neutral.test(one.type) && (one.status === "True") === abnormalWhenTrue.test(one.type),
   );
-  const state =
-    status.phase ??
-    (kind !== "Runtime"
-      ? "Pending"
-      : abnormalConditions.length === 0 && conditions.length > 0
-        ? "available"
-        : "not healthy");
+  // New Pods need time to become ready. If they fail, the Degraded condition reports it.
+  const isGrowing = notable.some((one) => one.reason === "ScalingUp");
+  const abnormalConditions = notable.filter(({ type }) => !isGrowing || type !== "Available");
+  const state = status.phase ?? (kind === "Runtime" ? runtimeState(conditions, abnormalConditions) : "Pending");
   const since = conditions.find((one) => one.reason === reason)?.lastTransitionTime;
   const advice = (kind === "WorkflowRun" ? commandFor(object, krt) : undefined) ?? adviceOn(reason);
   return [
