@@ -204,6 +204,7 @@ test("a session on a full Runtime reports why it waits, and is cancelled at its 
 
   const late = await krt(["start", "--name", "third", "-r", "single", "--open-timeout", "1ms"]);
   expect(late).toMatchObject({ code: 3, err: expect.stringContaining("--open-timeout") });
+  expect(late.err).toContain("autoscaling.maxReplicas");
   expect((await cluster.finished("third")).status?.phase).toBe("Cancelled");
   await krt(["close", "holder"]);
   expect((await waiting).code).toBe(0);

@@ -36,7 +36,8 @@ export class SessionEndedError extends SessionError {
 /**
  * The session was not ready within `openTimeoutMs`, and was cancelled.
  *
- * What to do: check `reason`. After `InsufficientCapacity`, close other sessions or add replicas to the Runtime.
+ * What to do: check `reason`. After `InsufficientCapacity`, close other sessions, or raise the Runtime's `replicas` (with
+ * autoscaling, `autoscaling.maxReplicas`).
  */
 export class SessionOpenTimeoutError extends SessionEndedError {
   override readonly name = "SessionOpenTimeoutError";
