@@ -11,6 +11,8 @@ export type { Static, TSchema } from "@sinclair/typebox";
 export interface CelRule {
   readonly rule: string;
   readonly message: string;
+  /** Replaces `message`. Insert numbers with `format`, because the API server cannot estimate the cost of `+ string(n)`. */
+  readonly messageExpression?: string;
   readonly fieldPath?: string;
   readonly reason?: "FieldValueInvalid" | "FieldValueForbidden" | "FieldValueRequired" | "FieldValueDuplicate";
   readonly optionalOldSelf?: true;

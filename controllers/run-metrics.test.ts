@@ -19,7 +19,7 @@ test("a Run is counted once, with its waits, its reason and the delay in observi
   await plane.create(
     runtimes,
     { metadata, spec: { template, capacity: { resources: { runs: 4 } } } },
-    { readyReplicas: 2, activeRuns: 3, usedSlots: 5, waitingRuns: 7, desiredReplicas: 4 },
+    { readyReplicas: 2, activeRuns: 3, usedSlots: 5, waitingRuns: 7, waitingForPods: 6, desiredReplicas: 4 },
   );
   await plane.create(runs, { metadata, spec: { runtime: "a", source: { inline: "x" } } });
   const completionTime = timestamp(plane.clock.now() + 3500);
@@ -48,6 +48,7 @@ test("a Run is counted once, with its waits, its reason and the delay in observi
     'slots{state="used"} 3',
     'runtimes{state="healthy"} 1',
     'runtime_waiting_runs{runtime_namespace="default",runtime="a"} 7',
+    'runtime_waiting_for_pods{runtime_namespace="default",runtime="a"} 6',
     'runtime_used_slots{runtime_namespace="default",runtime="a"} 5',
     'runtime_desired_replicas{runtime_namespace="default",runtime="a"} 4',
   ]);

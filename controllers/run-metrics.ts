@@ -57,7 +57,11 @@ export function runMetrics({ runs, runtimes }: Pick<Informers, "runs" | "runtime
   });
 
   // Prometheus sets the label `namespace` to the controller's namespace, so the Runtime's namespace needs another name.
-  const perRuntime = (name: string, help: string, field: "waitingRuns" | "usedSlots" | "desiredReplicas"): Metric => ({
+  const perRuntime = (
+    name: string,
+    help: string,
+    field: "waitingRuns" | "waitingForPods" | "usedSlots" | "desiredReplicas",
+  ): Metric => ({
     name: `kruntimes_runtime_${name}`,
     type: "gauge",
     help,
@@ -101,7 +105,12 @@ export function runMetrics({ runs, runtimes }: Pick<Informers, "runs" | "runtime
         slots,
       ),
       by("state", "kruntimes_runtimes", "gauge", "Number of healthy and degraded Runtimes.", pools),
-      perRuntime("waiting_runs", "Number of Runs that are waiting for a slot on any shared Pod.", "waitingRuns"),
+      perRuntime("waiting_runs", "Number of Pending Runs, including the steps of workflows.", "waitingRuns"),
+      perRuntime(
+        "waiting_for_pods",
+        "Number of Runs and workspaces that a new shared Pod could take.",
+        "waitingForPods",
+      ),
       perRuntime("used_slots", "Number of Run slots in use on the shared Pods.", "usedSlots"),
       perRuntime("desired_replicas", "Number of Pods that the pool should have.", "desiredReplicas"),
     ];

@@ -46,7 +46,7 @@ spec:
         - name: Waiting
           type: integer
           jsonPath: .status.waitingRuns
-          description: Number of Runs that are waiting for a slot.
+          description: Number of Pending Runs, including the steps of workflows.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -82,10 +82,11 @@ spec:
               type: object
               x-kubernetes-validations:
                 - rule: "!has(self.autoscaling) || !has(self.autoscaling.minReplicas) || !has(self.replicas) || self.replicas == 1"
-                  message: replicas has no effect when autoscaling.minReplicas is set; remove replicas or set it to 1, its default
+                  message: replicas has no effect when autoscaling.minReplicas is set; remove the replicas field
                   fieldPath: .replicas
                 - rule: "!has(self.autoscaling) || !has(self.replicas) || self.replicas <= self.autoscaling.maxReplicas"
                   message: replicas must not be greater than autoscaling.maxReplicas
+                  messageExpression: "'replicas must not be greater than autoscaling.maxReplicas, but replicas is %d and autoscaling.maxReplicas is %d'.format([self.replicas, self.autoscaling.maxReplicas])"
                   fieldPath: .replicas
               required:
                 - template
@@ -175,6 +176,7 @@ spec:
                   x-kubernetes-validations:
                     - rule: "!has(self.minReplicas) || self.minReplicas <= self.maxReplicas"
                       message: minReplicas must not be greater than maxReplicas
+                      messageExpression: "'minReplicas must not be greater than maxReplicas, but minReplicas is %d and maxReplicas is %d'.format([self.minReplicas, self.maxReplicas])"
                   required:
                     - maxReplicas
                   properties:
@@ -204,6 +206,7 @@ spec:
                   x-kubernetes-validations:
                     - rule: "!has(self.warm) || !has(self.max) || self.warm <= self.max"
                       message: warm must not be greater than max
+                      messageExpression: "'warm must not be greater than max, but warm is %d and max is %d'.format([self.warm, self.max])"
                   properties:
                     warm:
                       description: Number of unused Pods to keep ready for new Runs. Defaults to 0, which starts each Pod on demand.
@@ -498,7 +501,10 @@ spec:
                   description: Amount of the `runs` resource that is in use on the shared Pods.
                   type: integer
                 waitingRuns:
-                  description: Number of Runs that are waiting for a slot on any shared Pod. It excludes Runs that have a workspace, need an isolated Pod, are in back-off or are too large for a Pod.
+                  description: Number of Pending Runs, including the steps of workflows.
+                  type: integer
+                waitingForPods:
+                  description: Number of Pending Runs and unbound workspaces that a new shared Pod could take. It excludes Runs that have a workspace, need an isolated Pod, are waiting for their next attempt or are too large for a Pod.
                   type: integer
                 selector:
                   description: Label selector for the Pods, used by the scale subresource.

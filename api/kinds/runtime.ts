@@ -201,6 +201,8 @@ const Autoscaling = Type.Object(
       {
         rule: "!has(self.minReplicas) || self.minReplicas <= self.maxReplicas",
         message: "minReplicas must not be greater than maxReplicas",
+        messageExpression:
+          "'minReplicas must not be greater than maxReplicas, but minReplicas is %d and maxReplicas is %d'.format([self.minReplicas, self.maxReplicas])",
       },
     ],
   },
@@ -288,6 +290,8 @@ export const RuntimeSpec = Type.Object(
             {
               rule: "!has(self.warm) || !has(self.max) || self.warm <= self.max",
               message: "warm must not be greater than max",
+              messageExpression:
+                "'warm must not be greater than max, but warm is %d and max is %d'.format([self.warm, self.max])",
             },
           ],
         },
@@ -350,13 +354,14 @@ export const RuntimeSpec = Type.Object(
     "x-kubernetes-validations": [
       {
         rule: "!has(self.autoscaling) || !has(self.autoscaling.minReplicas) || !has(self.replicas) || self.replicas == 1",
-        message:
-          "replicas has no effect when autoscaling.minReplicas is set; remove replicas or set it to 1, its default",
+        message: "replicas has no effect when autoscaling.minReplicas is set; remove the replicas field",
         fieldPath: ".replicas",
       },
       {
         rule: "!has(self.autoscaling) || !has(self.replicas) || self.replicas <= self.autoscaling.maxReplicas",
         message: "replicas must not be greater than autoscaling.maxReplicas",
+        messageExpression:
+          "'replicas must not be greater than autoscaling.maxReplicas, but replicas is %d and autoscaling.maxReplicas is %d'.format([self.replicas, self.autoscaling.maxReplicas])",
         fieldPath: ".replicas",
       },
     ],
@@ -378,8 +383,13 @@ export const RuntimeStatus = Type.Object(
     ),
     waitingRuns: Type.Optional(
       Type.Integer({
+        description: "Number of Pending Runs, including the steps of workflows.",
+      }),
+    ),
+    waitingForPods: Type.Optional(
+      Type.Integer({
         description:
-          "Number of Runs that are waiting for a slot on any shared Pod. It excludes Runs that have a workspace, need an isolated Pod, are in back-off or are too large for a Pod.",
+          "Number of Pending Runs and unbound workspaces that a new shared Pod could take. It excludes Runs that have a workspace, need an isolated Pod, are waiting for their next attempt or are too large for a Pod.",
       }),
     ),
     selector: Type.Optional(

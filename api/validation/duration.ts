@@ -24,6 +24,14 @@ export function checkDuration(
     ];
   }
   if (ms >= minMs && ms <= maxMs) return [];
-  const bounds = `${formatDuration(minMs)} to ${formatDuration(maxMs)}`;
-  return [invalid(path, `${text} is outside the range ${bounds}`, `Use a duration from ${bounds}.`)];
+  return [
+    invalid(
+      path,
+      `${text} is outside the range that this field allows`,
+      `Use a duration from ${brief(minMs)} to ${brief(maxMs)}.`,
+    ),
+  ];
 }
+
+/** Formats a bound as users write it: 24h instead of 24h0m0s. */
+const brief = (ms: number) => formatDuration(ms).replace(/(?<=h)0m0s$|(?<=m)0s$/, "");

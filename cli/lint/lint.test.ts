@@ -207,3 +207,18 @@ test("an unsupported output format is rejected", async () => {
     err: 'krt: unsupported output format "yaml" for lint\n     Use -o json, or omit -o.\n',
   });
 });
+
+test.each([
+  ["autoscaling: { minReplicas: 5, maxReplicas: 4 }", /minReplicas is 5 and maxReplicas is 4/],
+  ["replicas: 5, autoscaling: { maxReplicas: 4 }", /replicas is 5 and autoscaling.maxReplicas is 4/],
+  ["isolatedPods: { warm: 3, max: 2 }", /warm is 3 and max is 2/],
+  ["replicas: 0, autoscaling: { minReplicas: 0, maxReplicas: 4 }", /; remove the replicas field\W*$/m],
+  [
+    "autoscaling: { maxReplicas: 4, idleTimeout: 0s }",
+    /0s is outside the range that this field allows\W+Use a duration from 1s to 24h\./,
+  ],
+])("the error for a Runtime with %s shows the values or the fix", async (fields, message) => {
+  const template = "template: { spec: { containers: [{ name: runtime, image: x }] } }";
+  const text = `${header}\nkind: Runtime\nmetadata: { name: z }\nspec: { ${fields}, ${template} }\n`;
+  expect((await lint({ "z.yaml": text })).out).toMatch(message);
+});

@@ -17,7 +17,7 @@ import { autoscale, type SeenScaled } from "./autoscale.ts";
 import type { Backlog } from "./backlog.ts";
 import { observeCordons, type PlacedSet, placementOf, splitCordoned, withCordoned } from "./cordon.ts";
 import { poolEffects } from "./effects.ts";
-import { eventsOf } from "./events.ts";
+import { eventsOf, scalingEventsOf } from "./events.ts";
 import { observeEviction } from "./eviction.ts";
 import { createIdentityKeeper } from "./identity-keeper.ts";
 import { isolatedTemplate, observeIsolated, type SeenIsolated } from "./isolated.ts";
@@ -159,7 +159,7 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
         ...cordoned,
       ]),
       usedSlots: runs.reduce((sum, { requests }) => sum + (requests.runs ?? 0), 0),
-      waitingRuns: backlog.count,
+      ...usage.waitingOf(runtime, backlog),
     });
     const deadlines = [...plans, apart, reader, eviction, backlog, startup].map(({ nextDeadlineMs }) => nextDeadlineMs);
     return next(...deadlines, again, trouble && problemRetryMs);
@@ -252,7 +252,8 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
   }
 
   function recordEvents(runtime: Runtime, status: RuntimeStatus): void {
-    for (const { type, reason, message } of eventsOf(runtime.status, status)) {
+    const events = [...eventsOf(runtime.status, status), ...scalingEventsOf(runtime, status)];
+    for (const { type, reason, message } of events) {
       deps.recorder?.event(referenceTo(runtime), type, reason, message);
     }
   }
@@ -266,8 +267,10 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
   };
 }
 
-const withoutCounts = ({ activeRuns: _active, usedSlots: _used, waitingRuns: _waiting, ...rest }: RuntimeStatus) =>
-  rest;
+function withoutCounts(status: RuntimeStatus) {
+  const { activeRuns: _active, usedSlots: _used, waitingRuns: _waiting, waitingForPods: _forPods, ...rest } = status;
+  return rest;
+}
 
 const isReader = (set: ReplicaSet) => set.metadata.labels?.[labels.templateHash] === readerHash;
 

@@ -55,10 +55,10 @@ const cases: Record<string, { old: RuntimeStatus | undefined; now: RuntimeStatus
     now: status(undefined, true),
     events: ["Normal RolloutInProgress 0 of 2"],
   },
-  "and when it ends": {
+  "the end of a rollout is reported": {
     old: status(undefined, true),
     now: status(undefined, false),
-    events: ["Normal RolloutComplete 0 of 2"],
+    events: ["Normal RolloutComplete all Pods are up to date"],
   },
 };
 

@@ -1,6 +1,8 @@
 import { findCondition } from "#api/conditions.ts";
-import type { RuntimeStatus } from "#api/kinds/runtime.ts";
+import { formatDuration } from "#api/duration.ts";
+import type { Runtime, RuntimeStatus } from "#api/kinds/runtime.ts";
 import type { Condition } from "#api/meta.ts";
+import { autoscalingOf } from "#api/runtimes.ts";
 
 export interface PoolEvent {
   readonly type: "Normal" | "Warning";
@@ -24,8 +26,38 @@ export function eventsOf(old: RuntimeStatus | undefined, status: RuntimeStatus):
 
   const rollout = now("Progressing");
   const rolloutBefore = before("Progressing");
-  if (rollout !== undefined && rolloutBefore !== undefined && rollout.status !== rolloutBefore.status) {
-    found.push({ type: "Normal", reason: rollout.reason, message: rollout.message });
-  }
+  const wasRolling = rolloutBefore?.reason === "RolloutInProgress";
+  if (rollout?.reason === "RolloutInProgress") {
+    if (rolloutBefore && !wasRolling) found.push({ type: "Normal", reason: rollout.reason, message: rollout.message });
+  } else if (wasRolling) found.push({ type: "Normal", reason: "RolloutComplete", message: "all Pods are up to date" });
   return found;
+}
+
+/** Returns an Event if the new status changes the desired number of Pods. */
+export function scalingEventsOf(runtime: Runtime, status: RuntimeStatus): PoolEvent[] {
+  const from = runtime.status?.desiredReplicas;
+  const to = status.desiredReplicas;
+  if (from === undefined || to === undefined || from === to) return [];
+  const message = `Scaled from ${from} to ${to} because ${causeOf(runtime, status, from, to)}`;
+  return [{ type: "Normal", reason: to > from ? "ScalingUp" : "ScalingDown", message }];
+}
+
+function causeOf(
+  { spec }: Runtime,
+  { replicas = 0, waitingForPods = 0 }: RuntimeStatus,
+  from: number,
+  to: number,
+): string {
+  const policy = autoscalingOf(spec);
+  if (policy === undefined) return `spec.replicas is ${to}`;
+  if (to < from) {
+    if (from > policy.maxReplicas) return `autoscaling.maxReplicas is ${policy.maxReplicas}`;
+    // An idle Pod still exists when it is marked for removal.
+    if (replicas <= to) return "fewer Pods are needed";
+    return `Pods were idle for ${formatDuration(policy.idleTimeoutMs)} (autoscaling.idleTimeout)`;
+  }
+  if (to <= policy.minReplicas) return `the minimum is ${policy.minReplicas}`;
+  if (waitingForPods === 1) return "1 Run or workspace is waiting for a Pod";
+  if (waitingForPods > 1) return `${waitingForPods} Runs or workspaces are waiting for a Pod`;
+  return policy.spareSlots > 0 ? `autoscaling.spareSlots is ${policy.spareSlots}` : "more Pods are needed";
 }

@@ -29,7 +29,11 @@ export function statusOf(
   const living = all.filter(({ pod }) => isLiving(pod));
   const ready = living.filter(({ pod }) => isReady(pod));
   const wanted = seen.replicas;
-  const rolling = seen.old.some(({ pods }) => pods.some(({ pod }) => isLiving(pod))) || current.length !== wanted;
+  const rolling = seen.old.some(({ pods }) => pods.some(({ pod }) => isLiving(pod)));
+  // Scaling up lasts until the new Pods are ready. A Pod that stops being ready later does not restart it.
+  const wasGrowing = conditionOf(old.conditions, "Progressing")?.reason === "ScalingUp";
+  const hasGrown = wasGrowing || wanted > (old.desiredReplicas ?? 0);
+  const growing = current.length < wanted || (hasGrown && ready.length < wanted);
   const working = [...living, ...isolated.flatMap(({ pods }) => pods).filter(({ pod }) => isLiving(pod))];
   const degradation =
     problem ?? [seen.current, ...isolated].map(refusedPods).find(Boolean) ?? failingPod(working) ?? seen.startup;
@@ -44,6 +48,9 @@ export function statusOf(
   else if (ready.length >= wanted) set("Available", true, "MinimumReplicasAvailable", `${ready.length} Pods are ready`);
   else set("Available", false, "MinimumReplicasUnavailable", `${ready.length} of ${wanted} Pods are ready`);
   if (rolling) set("Progressing", true, "RolloutInProgress", `${current.length} of ${wanted} Pods are up to date`);
+  else if (growing) set("Progressing", true, "ScalingUp", `${ready.length} of ${wanted} Pods are ready`);
+  else if (current.length > wanted)
+    set("Progressing", true, "ScalingDown", `the number of Pods is going from ${current.length} to ${wanted}`);
   else set("Progressing", false, "RolloutComplete", "all Pods are up to date");
   if (degradation === undefined) set("Degraded", false, "Healthy", "no Pods are failing");
   else set("Degraded", true, degradation.reason, degradation.message);

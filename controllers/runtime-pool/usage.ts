@@ -5,10 +5,10 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { keyOf } from "#api/meta.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { isOfRunningJob, isPending, podsForJobs } from "#controllers/persistent-workspace/jobs.ts";
-import { workloadOf } from "#controllers/scheduler/workload.ts";
+import { poolKey, workloadOf } from "#controllers/scheduler/workload.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { ScaledPod } from "./autoscale.ts";
-import { Backlogs } from "./backlog.ts";
+import { type Backlog, Backlogs } from "./backlog.ts";
 import type { Request } from "./demand.ts";
 
 const isOfFinishedJob = (workspace: PersistentWorkspace) =>
@@ -17,8 +17,24 @@ const isOfFinishedJob = (workspace: PersistentWorkspace) =>
 
 export function poolUsage(informers: Informers) {
   const backlogs = new Backlogs();
-  for (const run of informers.runs.values()) backlogs.runChanged(undefined, run);
-  informers.runs.onChange((old, next) => backlogs.runChanged(old, next));
+  /** The number of Pending Runs of each Runtime that has any. */
+  const pendingRuns = new Map<string, number>();
+  for (const run of informers.runs.values()) runChanged(undefined, run);
+  informers.runs.onChange(runChanged);
+
+  function runChanged(old: Run | undefined, next: Run | undefined): void {
+    backlogs.runChanged(old, next);
+    countPending(old, -1);
+    countPending(next, 1);
+  }
+
+  function countPending(run: Run | undefined, change: number): void {
+    if (run === undefined || (run.status?.phase ?? "Pending") !== "Pending") return;
+    const key = poolKey(run.metadata.namespace, run.spec.runtime);
+    const count = (pendingRuns.get(key) ?? 0) + change;
+    if (count > 0) pendingRuns.set(key, count);
+    else pendingRuns.delete(key);
+  }
 
   /** The assigned Runs are read in every pass, but each version of a Run is converted only once. */
   const requests = new WeakMap<Run, Request>();
@@ -60,5 +76,16 @@ export function poolUsage(informers: Informers) {
     return workspaces.some(isPending) ? Math.max(1, podsForJobs(runtime, workspaces)) : 0;
   }
 
-  return { poolPod, backlogOf: (runtime: Runtime, now: number) => backlogs.of(runtime, now), podsForWorkspaces };
+  /** Returns the status fields that count the waiting work. A job creates no Run until its workspace is bound. */
+  function waitingOf(runtime: Runtime, backlog: Backlog) {
+    const unbound = informers.workspaces.byIndex("runtime", keyOf(runtime)).filter(isPending);
+    return { waitingRuns: pendingRuns.get(keyOf(runtime)) ?? 0, waitingForPods: backlog.count + unbound.length };
+  }
+
+  return {
+    poolPod,
+    backlogOf: (runtime: Runtime, now: number) => backlogs.of(runtime, now),
+    podsForWorkspaces,
+    waitingOf,
+  };
 }

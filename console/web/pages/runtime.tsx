@@ -33,7 +33,7 @@ export function RuntimePage({ namespace, name }: RuntimePageProps) {
             </span>
             <ScalingRange runtime={runtime} />
             <Meter value={usedSlotsOf(runtime)} of={slotsOf(runtime)} />
-            <span>{runtime.status?.waitingRuns ?? 0} waiting for a slot</span>
+            <span>{runtime.status?.waitingRuns ?? 0} waiting</span>
             <span>
               created <Ago time={runtime.metadata.creationTimestamp} />
             </span>

@@ -148,6 +148,7 @@ const results: Record<string, unknown> = {
   "size({})": 0,
   // strings
   "self.phase.startsWith('Run')": true,
+  "'%d of %d'.format([self.count, 9]) == '7 of 9'": true,
   "self.phase.endsWith('ing')": true,
   "self.phase.contains('nn')": true,
   "self.phase.matches('^R.*g$')": true,
@@ -209,6 +210,8 @@ const failures: Record<string, string> = {
   "int('x')": "type conversion error",
   "self.port < 'a'": "no such overload",
   "self.empty.startsWith('a')": "no such overload",
+  "'%d of %d'.format([1]) == ''": "index 1 out of range",
+  "'%x'.format([1]) == ''": "only %d is supported",
 };
 
 test.each(Object.entries(failures))("%s fails when it runs", (source, message) => {

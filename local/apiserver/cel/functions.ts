@@ -27,6 +27,7 @@ const methods: Readonly<Record<string, Build>> = {
   "endsWith/2": (_scope, _offset, args) => onText(args, (text, part) => text.endsWith(part)),
   "contains/2": (_scope, _offset, args) => onText(args, (text, part) => text.includes(part)),
   "matches/2": matches,
+  "format/2": format,
   "hasValue/1": (_scope, _offset, [target]) =>
     target?.type.kind === "optional"
       ? codeOf(bool, [target], (frame) => optional(target.run(frame)).present)
@@ -111,6 +112,22 @@ function matches(scope: Scope, offset: number, args: readonly Code[]): Code | un
   }
   const regex = compiling(textOf(pattern.run([])), (problem) => scope.fail(offset, problem));
   return codeOf(bool, args, (frame) => regex.test(textOf(target.run(frame))));
+}
+
+/** Formats a list of integers. */
+function format(_scope: Scope, _offset: number, args: readonly Code[]): Code | undefined {
+  const [target, list] = args;
+  if (target?.type.kind !== "string" || list?.type.kind !== "list" || list.type.item.kind !== "int") return undefined;
+  return codeOf(string, args, (frame) => {
+    const values = list.run(frame);
+    if (!Array.isArray(values)) throw new CelError("no such overload");
+    let index = 0;
+    return textOf(target.run(frame)).replace(/%.?/g, (clause) => {
+      if (clause !== "%d") throw new CelError(`cannot format ${clause}: only %d is supported`);
+      if (index >= values.length) throw new CelError(`index ${index} out of range`);
+      return toText(values[index++]);
+    });
+  });
 }
 
 function compiling(pattern: string, fail: (problem: string) => Error): RegExp {
