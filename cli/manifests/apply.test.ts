@@ -90,7 +90,7 @@ const refusals: Record<string, { documents: string[]; want: string[] }> = {
   "what a rule forbids": {
     documents: [runtime, run.replace('source: {inline: "true"}', "source: {commitSHA: abc}")],
     want: [
-      "f.yaml:10:23: Run hello: spec.source: a task requires a program: source.inline, source.repoURL, or a command in mode.task.args",
+      "f.yaml:10:23: Run hello: spec.source: a task requires a program: source.inline, source.repoURL, source.archive, source.upload, or a command in mode.task.args",
       "f.yaml:10:23: Run hello: spec.source: commitSHA requires repoURL",
     ],
   },

@@ -63,7 +63,7 @@ async function codeOf(connection: Duplex, path: string): Promise<number> {
 }
 
 test.each([
-  ["run-extension-api", 200, 403],
+  ["run-extension-api", 200, 409],
   ["gateway", 403, 409],
 ] as const)("the %s can only access its own routes: logs %i, missing function %i", async (caller, logs, call) => {
   const link = linkOf(caller);

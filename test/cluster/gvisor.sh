@@ -12,7 +12,7 @@ build_gvisor() {
   local go source
   go=$(command -v go || ls /usr/local/go/bin/go 2>/dev/null) || die "Building gVisor requires Go. See https://go.dev/dl."
   module=$(mktemp -d)
-  trap 'rm -rf "$module"' EXIT
+  trap "rm -rf '$module'" EXIT
   cd "$module"
   source=$("$go" mod download -json "gvisor.dev/gvisor@v$gvisor_version" | sed -nE 's/^\s*"Dir": "(.*)",?$/\1/p')
   cp -r --no-preserve=mode "$source"/. .

@@ -3,13 +3,15 @@
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { type Dispatcher, Pool } from "undici";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
 import { gatewayAddress } from "#api/gateway-api.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { sessionProtocol } from "#api/session-api.ts";
 import { configMaps, persistentVolumeClaims } from "#kube/builtin.ts";
+import { currentSearchContext, openConnection } from "#sdk/cluster/connection.ts";
+import { Gateway } from "#sdk/gateway/gateway.ts";
 import { connect, connectGateway } from "#sdk/index.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 
@@ -281,11 +283,15 @@ test("a spec may start with a byte order mark, and waiting for a deleted task re
   expect((await waiting).json()).toMatchObject({ code: 404, reason: "NotFound" });
 });
 
-test("a client that failed to find the gateway looks for it again", async () => {
-  await using user = await connect({ kubeconfig: `${cluster.directory}/kubeconfig` });
+test("without a gateway, a call goes through the API server, and the connection looks for the gateway again", async () => {
+  const choice = { kubeconfig: `${cluster.directory}/kubeconfig` };
+  await using user = await connect(choice);
+  const connection = openConnection(choice, currentSearchContext());
+  onTestFinished(() => connection.close());
   const publishUrl = (url: string | null) => cluster.client.of(configMaps).patch(gatewayAddress, { data: { url } });
   await publishUrl(null);
-  await expect(user.callFunction("echo", 1)).rejects.toThrow("no Runtime Gateway");
-  await publishUrl(address.url);
+  await expect(connection.gateway()).rejects.toThrow("no Runtime Gateway");
   expect(await user.callFunction("echo", 1)).toBe(1);
+  await publishUrl(address.url);
+  await expect(connection.gateway()).resolves.toBeInstanceOf(Gateway);
 });

@@ -40,7 +40,18 @@ const samples: Record<string, { readonly spec: unknown; readonly status: object 
     spec: { runtime: "bash", source: { inline: "true" } },
     status: { assignedPod: own.name, assignedPodUID: own.uid, assignmentEpoch: 1, attempt: 1 },
   },
-  Function: { spec: { template: { spec: { runtime: "bash", source: { inline: "true", inlinePath: "f.sh" }, mode: { function: { handler: "f.handle" } } } } }, status: {} },
+  Function: {
+    spec: {
+      template: {
+        spec: {
+          runtime: "bash",
+          source: { inline: "true", inlinePath: "f.sh" },
+          mode: { function: { handler: "f.handle" } },
+        },
+      },
+    },
+    status: {},
+  },
   PersistentWorkspace: {
     spec: { runtime: "bash" },
     status: { runtime: "bash", boundPod: own.name, boundPodUID: own.uid },
