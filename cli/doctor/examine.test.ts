@@ -29,6 +29,8 @@ const sound: Record<string, object | undefined> = {
   "/deployments": installed("1.0.0"),
   "logs.kruntimes.io": service("True"),
   "sessions.kruntimes.io": service("True"),
+  "functions.kruntimes.io": service("True"),
+  "uploads.kruntimes.io": service("True"),
   "/leases": lease(-9000),
 };
 
@@ -65,6 +67,13 @@ test.each<[typeof sound, string[]]>([
   [
     { "sessions.kruntimes.io": undefined },
     ["warning APIServices: v1alpha1.sessions.kruntimes.io is not registered, so krt cannot access sessions"],
+  ],
+  [
+    { "functions.kruntimes.io": service("False"), "uploads.kruntimes.io": undefined },
+    [
+      "BROKEN APIServices: v1alpha1.functions.kruntimes.io: MissingEndpoints: none",
+      "warning APIServices: v1alpha1.uploads.kruntimes.io is not registered, so krt cannot access uploads",
+    ],
   ],
   [{ "/leases": lease(30_000) }, ["warning clocks: the clock of node n1 is 30 s ahead of this machine's clock"]],
   [

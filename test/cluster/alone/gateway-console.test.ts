@@ -1,5 +1,7 @@
 /** Gateway and console as the chart installs them. */
-import { afterAll, beforeAll, expect, inject, test } from "vitest";
+import { Agent, request } from "undici";
+import { afterAll, beforeAll, expect, inject, onTestFinished, test } from "vitest";
+import { callPath } from "#api/gateway-api.ts";
 import { runs } from "#api/resources.ts";
 import { sessionPath, sessionProtocol } from "#api/session-api.ts";
 import type { Client } from "#kube/resource.ts";
@@ -76,14 +78,23 @@ test("calling needs only the call verb, even after an agent restart, and fails w
 
 test("a kubeconfig with a client certificate calls with its user's permissions", async () => {
   using _ = await forward("gateway", port);
+  let identity = { cert: "", key: "" };
   await using krt = await KrtUser.make(async (directory) => {
-    const { cert, key } = await certificate(directory, "carol");
-    return { "client-certificate-data": cert, "client-key-data": key };
+    identity = await certificate(directory, "carol");
+    return { "client-certificate-data": identity.cert, "client-key-data": identity.key };
   });
   const call = () => krt.run(["function", "call", "-n", namespace, "greet", "2"]);
+  // krt calls through the API server, so the gateway needs a separate request.
+  const { ca } = await findGateway(adminClient());
+  const dispatcher = new Agent({ connect: { ca, cert: atob(identity.cert), key: atob(identity.key) } });
+  onTestFinished(() => dispatcher.destroy());
+  const url = `https://127.0.0.1:${port}${callPath(namespace, "greet")}`;
+  const byGateway = async () => (await request(url, { method: "POST", body: "2", dispatcher })).body.text();
   expect((await call()).stderr).toContain("carol may not call");
+  expect(await byGateway()).toContain("carol may not call");
   await tokenWith(namespace, "carol", [onRuns("call")]);
   await expect.poll(async () => (await call()).stdout.trim(), patiently).toBe("hello 2");
+  await expect.poll(byGateway, patiently).toBe("hello 2");
 });
 
 test("tasks and sessions work through the gateway, and using a session needs a separate permission", async () => {

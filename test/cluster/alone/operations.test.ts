@@ -44,15 +44,17 @@ test.runIf(ownCluster)(
     const targets = [...platform.map(({ status }) => `${status?.podIP}:8080`), `${agent?.status?.podIP}:10843`];
 
     const guide = await readFile("docs/operations.md", "utf8");
+    const callGuide = await readFile("docs/gateway.md", "utf8");
+    const isDocumented = (name: string) =>
+      guide.includes(`\`${name.replace(/.*_certificate/, "COMPONENT_certificate")}`) ||
+      callGuide.includes(`\`kruntimes_${name}\``);
     const served = new Set<string>();
     for (const target of targets) {
       const input = await (await fetch(`http://${target}/metrics`)).text();
       execFileSync("promtool", ["check", "metrics"], { input });
       for (const [, name = ""] of input.matchAll(/^# TYPE kruntimes_(\w+)/gm)) served.add(name);
     }
-    expect(
-      [...served].filter((name) => !guide.includes(`\`${name.replace(/.*_certificate/, "COMPONENT_certificate")}`)),
-    ).toEqual([]);
+    expect([...served].filter((name) => !isDocumented(name))).toEqual([]);
 
     const rules = resolve("charts/kruntimes/monitoring/alerts.yaml");
     const alerts = await readFile(rules, "utf8");

@@ -68,7 +68,7 @@ test("installing and removing a second release with its console does not disturb
 test("a full uninstall leaves nothing, and GitOps templates with existing Secrets are reproducible and work", async () => {
   await installPlatform();
   const [authority, ...pairs] = await Promise.all(["ca", "webhook-tls", "run-extension-api-tls"].map(secret));
-  await kubectl(["delete", "workflowruns,persistentworkspaces,runtimes", "--all", "-A"]);
+  await kubectl(["delete", "functions,workflowruns,persistentworkspaces,runtimes", "--all", "-A"]);
   await uninstall();
   await kubectl(["delete", "crd", "-l", "app.kubernetes.io/part-of=kruntimes"]);
   const kinds =

@@ -7,7 +7,7 @@ import { tarGz } from "#runtime/artifacts/testing/archives.ts";
 
 const versions = ["1.0.0", "2.0.0"];
 
-function wheel(version: string): Uint8Array {
+export function wheel(version: string): Uint8Array {
   const info = `greeting-${version}.dist-info`;
   const files = {
     "greeting.py": `version = "${version}"\n`,
