@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { KubeObject } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
-import { namespaces, pods } from "#kube/builtin.ts";
+import { pods } from "#kube/builtin.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
 import { createLogs, fromStart, type LogItem } from "#sdk/logs/logs.ts";
 import { held, inPod, letGo } from "./inside.ts";
@@ -23,16 +23,7 @@ import {
   readyRuntime,
   release,
 } from "./platform.ts";
-import {
-  adminClient,
-  apply,
-  attempt,
-  kubectl,
-  type TestNamespace,
-  testNamespace,
-  until,
-  untilGone,
-} from "./support.ts";
+import { adminClient, apply, attempt, kubectl, type TestNamespace, testNamespace, until } from "./support.ts";
 import { certificate } from "./users.ts";
 
 const ownCluster = process.env.KRUNTIMES_TEST_IMAGES === undefined;
@@ -345,37 +336,6 @@ test("a 409 Conflict reports that the Run's Pod and its log were deleted", async
     expect.stringMatching(/^krt: the log of Run short was deleted with Pod runtime-bash-\S+ and cannot be recovered\n/),
   ]);
 });
-
-test("while the service is down, logs return 503 and namespace deletion waits for it", async () => {
-  const client = adminClient();
-  const deployment = ["deployment", `${release}-run-extension-api`, "-n", platformNamespace];
-  const doomed = await testNamespace("logs-doomed");
-  try {
-    await kubectl(["scale", ...deployment, "--replicas=0"]);
-    await kubectl([
-      "wait",
-      "apiservice",
-      "v1alpha1.logs.kruntimes.io",
-      "--for=condition=Available=False",
-      "--timeout=60s",
-    ]);
-    await expect(logsOf(client).getLogs(namespace.name, "done").do().raw()).rejects.toMatchObject({ code: 503 });
-    await using krt = await KrtUser.make(async () => ({ token: await reader("while-away", ["done"]) }));
-    const { code, stderr } = await krt.run(["logs", "done", "-n", namespace.name]);
-    expect(code).toBe(4);
-    expect(stderr).toContain("krt: the cluster's log service is unavailable: ");
-    expect(stderr).toContain("`kubectl get apiservice v1alpha1.logs.kruntimes.io`");
-    await kubectl(["delete", "namespace", doomed.name, "--wait=false"]);
-    const condition = '{.status.conditions[?(@.type=="NamespaceDeletionDiscoveryFailure")].status}';
-    const blocked = () => kubectl(["get", "namespace", doomed.name, "-o", `jsonpath=${condition}`]);
-    await expect.poll(blocked, { timeout: 60_000, interval: 500 }).toBe("True");
-  } finally {
-    await kubectl(["scale", ...deployment, "--replicas=2"]);
-  }
-  await kubectl(["rollout", "status", ...deployment, "--timeout=60s"]);
-  await untilGone(client, namespaces, { name: doomed.name }, 90_000);
-  expect((await logsOf(client).getLogs(namespace.name, "done").do().snapshot()).items).toHaveLength(1);
-}, 240_000);
 
 test("a second release is rejected with a clear message, but accepted without the API", async () => {
   const values = JSON.stringify(await platformValues());

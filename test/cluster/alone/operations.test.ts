@@ -1,4 +1,4 @@
-/** Tests the operator's tools, with a real Prometheus and `krt doctor`. */
+/** Tests the operator's tools, with a real Prometheus and `krt doctor`, and an outage of the extension API server. */
 import { execFileSync, spawn } from "node:child_process";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -6,9 +6,12 @@ import { join, resolve } from "node:path";
 import { beforeAll, expect, inject, onTestFinished, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { runs } from "#api/resources.ts";
-import { pods } from "#kube/builtin.ts";
+import { namespaces, pods } from "#kube/builtin.ts";
+import { systemClock, systemRandom } from "#kube/system.ts";
+import { createLogs } from "#sdk/logs/logs.ts";
 import { krtHere } from "#test/integration/support/krt-in-process.ts";
 import { freePort } from "#test/support/free-port.ts";
+import { KrtUser } from "../krt.ts";
 import {
   bashRun,
   bashRuntime,
@@ -19,7 +22,8 @@ import {
   release,
 } from "../platform.ts";
 import { script } from "../setup.ts";
-import { adminClient, helm, kubectl, testNamespace } from "../support.ts";
+import { adminClient, helm, kubectl, testNamespace, untilGone } from "../support.ts";
+import { tokenWith } from "../users.ts";
 import { ownCluster } from "../volumes.ts";
 
 beforeAll(() => installPlatform());
@@ -138,3 +142,39 @@ test("krt doctor passes a healthy installation and detects an unavailable webhoo
     await expect.poll(doctor, patiently).toMatch(/ok +webhook/);
   }
 });
+
+test("while the service is down, logs return 503 and namespace deletion waits for it", async () => {
+  const client = adminClient();
+  await using namespace = await testNamespace("logs-outage");
+  await readyRuntime(client, bashRuntime(namespace.name));
+  await finished(client, await client.of(runs).create(bashRun(namespace.name, "done", "echo done")));
+  const logs = createLogs({ transport: client.transport, clock: systemClock, random: systemRandom });
+  const rules = [{ apiGroups: ["logs.kruntimes.io"], resources: ["runs/log"], verbs: ["get"] }];
+  const deployment = ["deployment", `${release}-run-extension-api`, "-n", platformNamespace];
+  const doomed = await testNamespace("logs-doomed");
+  try {
+    await kubectl(["scale", ...deployment, "--replicas=0"]);
+    await kubectl([
+      "wait",
+      "apiservice",
+      "v1alpha1.logs.kruntimes.io",
+      "--for=condition=Available=False",
+      "--timeout=60s",
+    ]);
+    await expect(logs.getLogs(namespace.name, "done").do().raw()).rejects.toMatchObject({ code: 503 });
+    await using krt = await KrtUser.make(async () => ({ token: await tokenWith(namespace.name, "reader", rules) }));
+    const { code, stderr } = await krt.run(["logs", "done", "-n", namespace.name]);
+    expect(code).toBe(4);
+    expect(stderr).toContain("krt: the cluster's log service is unavailable: ");
+    expect(stderr).toContain("`kubectl get apiservice v1alpha1.logs.kruntimes.io`");
+    await kubectl(["delete", "namespace", doomed.name, "--wait=false"]);
+    const condition = '{.status.conditions[?(@.type=="NamespaceDeletionDiscoveryFailure")].status}';
+    const blocked = () => kubectl(["get", "namespace", doomed.name, "-o", `jsonpath=${condition}`]);
+    await expect.poll(blocked, { timeout: 60_000, interval: 500 }).toBe("True");
+  } finally {
+    await kubectl(["scale", ...deployment, "--replicas=2"]);
+  }
+  await kubectl(["rollout", "status", ...deployment, "--timeout=60s"]);
+  await untilGone(client, namespaces, { name: doomed.name }, 90_000);
+  expect((await logs.getLogs(namespace.name, "done").do().snapshot()).items).toHaveLength(1);
+}, 240_000);
