@@ -14,6 +14,8 @@ export type CauseReason =
   | "RunDeleted"
   /** The caller lacks the `use` permission on this NAMESPACE/WORKSPACE. */
   | "WorkspaceForbidden"
+  /** This Function has no replicas, and a call does not start one. */
+  | "ScaledToZero"
   /** This JOB/STEP rejects the values that a Resume supplies. `GateOutput` names the output that is missing or invalid. */
   | "Gate"
   | "GateOutput";

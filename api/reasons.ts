@@ -283,7 +283,7 @@ const rollout = {
   Deployed: ["The Function's latest revision has replaced all older revisions.", "No action is needed."],
   RevisionFailed: [
     "The Function's latest revision failed to load. The last deployed revision, if any, keeps serving.",
-    "Read the cause in the status message. Deploy a corrected version, or run krt function rollback NAME.",
+    "Read the cause in the status message, and deploy a corrected version. If an earlier revision was deployed, krt function rollback restores it.",
   ],
   ReplicasStarting: ["The Function has fewer ready replicas than it needs.", "Wait until the replicas have loaded."],
   ReplicasFailing: [
@@ -300,7 +300,7 @@ const rollout = {
   ],
   ScaledToZero: [
     "The Function has no replicas, because it is idle or spec.replicas is 0.",
-    "With autoscaling, the next call starts a replica. Otherwise, increase spec.replicas.",
+    "With autoscaling, the next call starts a replica. Otherwise, add replicas with krt function scale, or increase spec.replicas.",
   ],
   NoFailures: ["No replica of the Function is failing or waiting for a Pod.", "No action is needed."],
   DrainingReplicas: ["The Function is being deleted.", "Wait until its replicas have finished their calls."],

@@ -191,9 +191,6 @@ spec:
                           message: the controller deletes replicas that have finished; remove the field
                           fieldPath: .ttlSecondsAfterFinished
                           reason: FieldValueForbidden
-                        - rule: "!has(self.source) || !has(self.source.inlinePath) || (has(self.mode) && has(self.mode.__function__))"
-                          message: inlinePath is only valid for functions
-                          fieldPath: .source.inlinePath
                         - rule: "!has(self.mode) || !has(self.mode.__function__) || (has(self.source) && (has(self.source.inlinePath) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))"
                           message: a function requires either source.inline with source.inlinePath, or one of source.repoURL, source.archive and source.upload
                           fieldPath: .source
@@ -1039,6 +1036,10 @@ spec:
                     properties:
                       number:
                         description: Number of the revision. A template that is used again, as in a rollback, gets a new number.
+                        type: integer
+                        minimum: 1
+                      previousNumber:
+                        description: Number that the revision had before its template was used again.
                         type: integer
                         minimum: 1
                       hash:

@@ -15,6 +15,7 @@ export function revise(
   const isServing = earlier !== undefined && earlier.number === deployedRevision;
   const latest: FunctionRevision = {
     number: revision + 1,
+    ...(earlier !== undefined && { previousNumber: earlier.number }),
     hash,
     name,
     creationTime: timestamp(now),

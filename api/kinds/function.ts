@@ -30,6 +30,8 @@ const rejectedFields = {
 
 const runRules: readonly CelRule[] = RunSpec["x-kubernetes-validations"];
 const isAboutRejectedField = ({ fieldPath = "" }: CelRule): boolean => fieldPath.slice(1) in rejectedFields;
+/** A template always requires `mode.function`, so this rule would only add a misleading second error. */
+const requiresFunctionMode = ({ fieldPath }: CelRule): boolean => fieldPath === ".source.inlinePath";
 
 const ReplicaSpec = Type.Unsafe<RunSpec>({
   ...RunSpec,
@@ -56,7 +58,9 @@ const ReplicaSpec = Type.Unsafe<RunSpec>({
       reason: "FieldValueForbidden",
     })),
     // A Run is immutable, but a template is not.
-    ...runRules.filter((rule) => !rule.rule.includes("oldSelf") && !isAboutRejectedField(rule)),
+    ...runRules.filter(
+      (rule) => !rule.rule.includes("oldSelf") && !isAboutRejectedField(rule) && !requiresFunctionMode(rule),
+    ),
   ],
 });
 
@@ -162,6 +166,9 @@ const Revision = Type.Object({
     description: "Number of the revision. A template that is used again, as in a rollback, gets a new number.",
     minimum: 1,
   }),
+  previousNumber: Type.Optional(
+    Type.Integer({ description: "Number that the revision had before its template was used again.", minimum: 1 }),
+  ),
   hash: Type.String({
     description: "Hash of the template. Replicas have it in the label `kruntimes.io/function-revision`.",
     maxLength: 63,

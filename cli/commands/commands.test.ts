@@ -81,6 +81,10 @@ const mistakes: Record<string, { argv: string[]; want: string }> = {
     argv: ["explain", "NoReadyPod"],
     want: 'krt: unknown reason "NoReadyPod"\n     Did you mean NoReadyPods?\n',
   },
+  "the name of an object in place of a reason": {
+    argv: ["explain", "py"],
+    want: 'krt: unknown reason "py"\n     To explain an object, specify its kind, as in `krt explain function NAME` or `krt explain run NAME`. To list all reasons, run `krt explain` without arguments.\n',
+  },
   "a shell that has no completion": {
     argv: ["completion", "fihs"],
     want: 'krt: completion is not supported for the shell "fihs"\n     Did you mean fish?\n',

@@ -41,7 +41,9 @@ export function explainLines(name: string): string[] {
   const found = names.find((one) => one.toLowerCase() === name.toLowerCase());
   if (found === undefined) {
     throw new CliError(`unknown reason "${name}"`, {
-      advice: suggestion(name, names) ?? "To list all reasons, run `krt explain` without arguments.",
+      advice:
+        suggestion(name, names) ??
+        "To explain an object, specify its kind, as in `krt explain function NAME` or `krt explain run NAME`. To list all reasons, run `krt explain` without arguments.",
     });
   }
   const { meaning, advice } = reasons[found];

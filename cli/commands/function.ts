@@ -2,6 +2,7 @@ import { functions, runs } from "#api/resources.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { isFunction } from "#sdk/functions/function-runs.ts";
 import { awaitRollout, deleteFunction, findFunction, rollbackFunction, scaleFunction } from "#sdk/functions/manage.ts";
+import { latestRevision } from "#sdk/functions/rollout.ts";
 import { hasScaling, type Scaling } from "#sdk/functions/scaling.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { forEachName } from "../cluster/for-each-name.ts";
@@ -89,12 +90,14 @@ const addRollback: AddCommand = (parent, env, end) => {
       wholeNumber(1),
     )
     .action(async (name: string, flags: RolloutFlags & { readonly toRevision?: number }) => {
-      const { status } = await inCluster(flags, env, (cluster) =>
+      const current = await inCluster(flags, env, (cluster) =>
         followRollout(name, flags, cluster, async (options) =>
           awaitRollout(await rollbackFunction(name, flags.toRevision, cluster), cluster, options),
         ),
       );
-      env.out.write(`Function ${name} was rolled back, and now serves revision ${status?.revision}.\n`);
+      const previous = latestRevision(current)?.previousNumber;
+      const was = previous === undefined ? "" : ` (was revision ${previous})`;
+      env.out.write(`Function ${name} was rolled back, and now serves revision ${current.status?.revision}${was}.\n`);
       end(exitCodes.succeeded);
     });
   withExamples(withRolloutOptions(command), env, "function rollback", [

@@ -1,5 +1,7 @@
 import { formatDuration } from "#api/duration.ts";
+import { rollbackTarget } from "#api/functions.ts";
 import { timelineOf } from "#api/history/timeline.ts";
+import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Condition, KubeObject } from "#api/meta.ts";
 import { type Reason, reasons } from "#api/reasons.ts";
 import { parseTime } from "#api/time.ts";
@@ -54,6 +56,32 @@ function commandFor({ metadata, status }: Explained, krt: string): string[] | un
   return ["  What to do: If this was not intended, run:", `    ${command}`];
 }
 
+/** Describes a Function whose latest revision failed to load. Its phase alone would suggest that its calls fail. */
+function failedRollout(found: FunctionResource, krt: string) {
+  const { revision, deployedRevision, conditions = [] } = found.status ?? {};
+  const { name, namespace } = found.metadata;
+  const isAvailable = conditions.some(({ type, status }) => type === "Available" && status === "True");
+  const isServing = isAvailable && Boolean(deployedRevision) && deployedRevision !== revision;
+  const target = rollbackTarget(found);
+  const fix = "  What to do: Correct the code and deploy it again.";
+  return {
+    state: isServing ? `still serving revision ${deployedRevision}, but revision ${revision} failed to load` : "Failed",
+    advice:
+      target === undefined
+        ? [fix]
+        : [
+            `${fix} To return to revision ${target.number}, run:`,
+            `    ${krt} function rollback ${name} -n ${namespace}`,
+          ],
+    /** Whether a condition only repeats the cause in the status message. */
+    isRepeatedBy: ({ reason, message }: Condition) =>
+      reason === "ReplicasFailing" && message.startsWith(`revision ${revision}:`),
+  };
+}
+
+/** Indents the later lines of a message, such as a stack trace, below its first line. */
+const indented = (message = ""): string => message.trimEnd().replaceAll(/\n(?=.)/g, "\n    ");
+
 /**
  * Describes an object's state, with times, reasons and advice.
  *
@@ -77,17 +105,24 @@ export function statusLines(kind: string, object: Explained, now: number, krt = 
   );
   // New Pods need time to become ready. If they fail, the Degraded condition reports it.
   const isGrowing = notable.some((one) => one.reason === "ScalingUp");
-  const abnormalConditions = notable.filter(({ type }) => !isGrowing || type !== "Available");
-  const state = status.phase ?? (kind === "Runtime" ? runtimeState(conditions, abnormalConditions) : "Pending");
+  const rollout =
+    kind === "Function" && reason === "RevisionFailed" ? failedRollout(object as FunctionResource, krt) : undefined;
+  const abnormalConditions = notable
+    .filter((one) => (!isGrowing || one.type !== "Available") && !rollout?.isRepeatedBy(one))
+    .filter(
+      (one, at, all) => at === all.findIndex((other) => other.reason === one.reason && other.message === one.message),
+    );
+  const state =
+    rollout?.state ?? status.phase ?? (kind === "Runtime" ? runtimeState(conditions, abnormalConditions) : "Pending");
   const since = conditions.find((one) => one.reason === reason)?.lastTransitionTime;
-  const advice = (kind === "WorkflowRun" ? commandFor(object, krt) : undefined) ?? adviceOn(reason);
+  const advice = (kind === "WorkflowRun" ? commandFor(object, krt) : rollout?.advice) ?? adviceOn(reason);
   return [
     `${kind} ${metadata.name} is ${state} (${times.flatMap(([what, time]) => (time ? [`${what} ${ago(time)}`] : [])).join(", ")})`,
     ...(reason === undefined
       ? []
-      : [`  ${reason}${since ? `, first seen ${ago(since)}` : ""}: ${message ?? ""}`, ...advice]),
+      : [`  ${reason}${since ? `, first seen ${ago(since)}` : ""}: ${indented(message)}`, ...advice]),
     ...abnormalConditions.flatMap((one) => [
-      `  ${one.reason}, first seen ${ago(one.lastTransitionTime)}: ${one.message}`,
+      `  ${one.reason}, first seen ${ago(one.lastTransitionTime)}: ${indented(one.message)}`,
       ...adviceOn(one.reason),
     ]),
     ...(metadata.deletionTimestamp && metadata.finalizers

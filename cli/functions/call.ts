@@ -1,4 +1,6 @@
+import { causeIn } from "#api/causes.ts";
 import { errorMessage } from "#api/error-message.ts";
+import { functions, runs } from "#api/resources.ts";
 import { StatusError } from "#kube/transport.ts";
 import { IncompleteAnswerError } from "#sdk/functions/answer-body.ts";
 import { preferApiServer } from "#sdk/functions/call-routes.ts";
@@ -79,7 +81,7 @@ async function call(name: string, body: Uint8Array, contentType: string, cluster
   }
 }
 
-/** Converts a failed call into a CliError. Returns errors from the cluster unchanged. */
+/** Converts a failed call into a CliError. Other errors from the cluster remain StatusErrors. */
 function callError(name: string, error: unknown, invokedAs: string): unknown {
   if (error instanceof NoGatewayError) {
     const advice =
@@ -91,6 +93,22 @@ function callError(name: string, error: unknown, invokedAs: string): unknown {
     return new CliError(error.message, { advice, exitCode: exitCodes.failed, cause: error });
   }
   if (!(error instanceof StatusError)) return error;
+  if (error.code === 404 && error.status.details?.kind === runs.plural) {
+    if (error.message.endsWith("is not a function")) {
+      const advice = `To list the functions, run \`${invokedAs} function list\`.`;
+      return new CliError(error.message, { advice, exitCode: exitCodes.refused, cause: error });
+    }
+    // Calls are addressed to runs/NAME, but the user asked for a function.
+    return new StatusError({ ...error.status, details: { ...error.status.details, kind: functions.plural } });
+  }
+  if (causeIn(error.status.details, "ScaledToZero") !== undefined) {
+    const advice = `To start a replica, run \`${invokedAs} function scale ${name} --replicas 1\`.`;
+    return new CliError(`function ${name} is scaled to 0 replicas`, {
+      advice,
+      exitCode: exitCodes.refused,
+      cause: error,
+    });
+  }
   const advice = adviceFor[error.reason ?? ""]?.(name, invokedAs);
   if (advice === undefined) return error;
   const trace = error.status.details?.causes?.find(({ reason }) => reason === "Trace")?.message;

@@ -1,3 +1,5 @@
+import { scalingOf } from "#api/functions.ts";
+import { findFunction } from "#sdk/functions/manage.ts";
 import { readFunctionLog } from "#sdk/logs/function-log.ts";
 import type { RunLogOptions } from "#sdk/logs/logs.ts";
 import { replicaPrefixer } from "#sdk/logs/merge.ts";
@@ -12,6 +14,16 @@ export async function showFunctionLogs(
   cluster: ClusterContext,
 ): Promise<void> {
   const { env } = cluster;
+  const found = await findFunction(name, cluster);
+  if (found?.status?.desiredReplicas === 0) {
+    const next =
+      scalingOf(found.spec).maxReplicas === 0
+        ? `To start a replica, run \`${env.invokedAs} function scale ${name} --replicas 1\`.`
+        : "The next call starts a replica.";
+    env.err.write(
+      `Function ${name} is scaled to 0 replicas, and the log of a replica is deleted with the replica. ${next}\n`,
+    );
+  }
   const withPrefix = replicaPrefixer();
   using writer = new ItemWriter(env, timestamps);
   for await (const items of readFunctionLog(name, options, cluster, env.interrupted)) {

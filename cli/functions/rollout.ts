@@ -89,21 +89,28 @@ export async function followRollout<T>(
 async function notReady(name: string, error: FunctionNotReadyError, cluster: ClusterContext): Promise<CliError> {
   const { why, run, servingRevision } = error;
   const [first = "", ...cause] = why.trimEnd().split("\n");
-  // The cause often quotes the log.
-  const log = run === undefined ? [] : (await logTail(run, cluster)).filter((line) => !why.includes(line.trim()));
+  const details = run === undefined ? cause : causeWithLog(cause, run, await logTail(run, cluster));
   const serving = servingRevision === undefined ? "" : `Revision ${servingRevision} is still serving calls. `;
   const next =
     run === undefined
       ? `To see its state, run \`${cluster.env.invokedAs} describe function/${name}\`.`
       : "Correct the code and deploy it again.";
   return new CliError(`function ${name} is not ready: ${first}`, {
-    details: [...cause, ...(log.length === 0 ? [] : [`Log of Run ${run}:`, ...log.map((line) => `  ${line}`)])].map(
-      printable,
-    ),
+    details: details.map(printable),
     advice: serving + next,
     exitCode: exitCodes.failed,
     cause: error,
   });
+}
+
+/** The cause often quotes the log. Shows each line once, and prefers the log, so that it has no gaps. */
+function causeWithLog(cause: readonly string[], run: string, log: readonly string[]): readonly string[] {
+  const missingFrom = (lines: readonly string[]) => (line: string) =>
+    line.trim() !== "" && !lines.some((other) => other.includes(line.trim()));
+  const section = (title: string, lines: readonly string[]) =>
+    lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${line}`)];
+  if (!cause.some(missingFrom(log))) return section(`Log of Run ${run}:`, log);
+  return [...cause, ...section(`Other lines in the log of Run ${run}:`, log.filter(missingFrom(cause)))];
 }
 
 /** The log only adds to the cause, so a log that cannot be read is left out. */

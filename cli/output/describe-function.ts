@@ -2,7 +2,7 @@ import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Event } from "#kube/builtin.ts";
 import { age } from "#kube/human-duration.ts";
-import { revisionOf, revisionState, scalingRange } from "#sdk/functions/summary.ts";
+import { revisionNumber, revisionOf, revisionState, scalingRange } from "#sdk/functions/summary.ts";
 import { printable } from "#sdk/text.ts";
 import { adviceFor } from "../cluster/run-end.ts";
 import { eventLines, fields, section, sourceOf } from "./describe-run.ts";
@@ -64,7 +64,7 @@ export const revisionLines = (found: FunctionResource, now: number): string[] =>
   table(
     ["REVISION", "STATE", "AGE", "LAST FAILURE"],
     (found.status?.revisions ?? []).map((revision) => [
-      String(revision.number),
+      revisionNumber(revision),
       revisionState(found, revision),
       age(revision.creationTime, now),
       firstLine(revision.failure?.message),

@@ -1,5 +1,6 @@
 import type { FastifyReply } from "fastify";
 import type { AgentLink, Installation } from "#agent-link/port.ts";
+import { causes } from "#api/causes.ts";
 import { formatDuration } from "#api/duration.ts";
 import { noReplicaReady } from "#api/function-api.ts";
 import { demandRef, localInstallation } from "#api/function-demand.ts";
@@ -198,7 +199,7 @@ function finalError(
   const { maxReplicas } = scalingOf(target.owner.spec);
   if (maxReplicas === 0) {
     const message = `function ${name} is scaled to 0 replicas; increase spec.replicas, or enable autoscaling`;
-    return new StatusError(failure(409, "Conflict", message));
+    return new StatusError(failure(409, "Conflict", message, causes({ ScaledToZero: name })));
   }
   // While the Function can get another replica, a burst of calls waits for it.
   if (outcome !== undefined && busy.length >= (waitedMs === undefined ? maxReplicas : 1)) {

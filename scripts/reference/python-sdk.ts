@@ -38,7 +38,7 @@ export function pythonSdkPage(generated: ReadonlyMap<string, string>): string {
     "# Python SDK reference",
     "",
     "This page lists every public name of the `kruntimes` Python package. Start with [`connect`](#connect), or with",
-    "[`connect_async`](#connect_async) if you use asyncio.",
+    "[`connect_async`](#connect_async) if you use asyncio. To install the package, see the [SDK's README](../../sdk/python/README.md).",
     "",
     ...names.map((name) => `- [${name}](${anchor(name)})`),
     "",

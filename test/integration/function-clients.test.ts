@@ -18,7 +18,7 @@ import { callWithValue } from "#sdk/functions/values.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
 import { Gateway } from "#sdk/gateway/gateway.ts";
 import { type Cluster, connect, connectGateway, type FunctionClient, type GatewayClient } from "#sdk/index.ts";
-import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
+import { bashRun, bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 
 let server: TestCluster;
@@ -165,12 +165,48 @@ describe("krt", () => {
     for (const command of ["explain function greet", "describe function/greet", "describe greet"]) {
       expect((await krt(command)).out, command).toContain("OSError: refused");
     }
-    expect(await krt("function rollback greet")).toMatchObject({ code: 0 });
+    const explained = (await krt("explain function greet")).out;
+    expect(explained).toMatch(/^Function greet is still serving revision 1, but revision 2 failed to load/);
+    expect(explained.match(/^.*Traceback/gm)).toEqual(["    Traceback"]);
+    expect(explained).toContain("To return to revision 1, run:\n    krt function rollback greet -n default\n");
+    expect(await krt("function rollback greet")).toMatchObject({
+      code: 0,
+      out: expect.stringContaining("now serves revision 3 (was revision 1)."),
+    });
+    expect((await krt("function history greet")).out).toMatch(/^3 \(was 1\) +Serving /m);
+    expect((await krt("function rollback greet --to-revision 1")).err).toContain("available revisions: 2, 3 (was 1)");
     for (const command of ["function list", "get greet", "get fn/greet", "get functions"]) {
       expect((await krt(command)).out, command).toMatch(/^greet +python +Deployed +2 /m);
     }
     expect((await krt("function scale greet --replicas 1")).out).toBe("Function greet has 1 replica.\n");
     expect((await krt("function delete greet")).out).toBe("Function greet deleted\n");
+  });
+
+  test("a first revision that fails is explained once, with the correct handler and without a rollback", async () => {
+    const mode = { function: { handler: "v.py.handle" } };
+    const advice = 'must not include the file extension; use "v.handle"';
+    await expect(cluster.deployFunction("first", { ...specOf(returning(1)), mode })).rejects.toThrow(advice);
+    const [explained = ""] = (await krt("explain function first")).out.split("\n\n");
+    expect(explained).toMatch(/^Function first is Failed/);
+    expect(explained.split(advice)).toHaveLength(2);
+    expect(explained).not.toContain("rollback");
+    await cluster.deleteFunction("first");
+  });
+
+  test("calls and logs report that a function is scaled to 0, and calls report that it does not exist", async () => {
+    await krt(`function deploy ${await save("paused.py", returning(1))} --replicas 0`);
+    const advice = expect.stringMatching(/scaled to 0 replicas.*`krt function scale paused --replicas 1`/s);
+    expect(await krt("function call paused")).toMatchObject({ code: 5, err: advice });
+    expect(await krt("logs function/paused")).toMatchObject({ code: 0, out: "", err: advice });
+    expect(await krt("function call pased")).toMatchObject({
+      code: 5,
+      err: 'krt: Function "pased" not found in namespace default\n     Did you mean paused?\n',
+    });
+    await server.create(runs, bashRun("task", "true"));
+    expect(await krt("function call task")).toMatchObject({
+      code: 5,
+      err: expect.stringContaining('Run "task" is not a function'),
+    });
   });
 
   test("the followed log of a folder's function continues across a rollout, and ends with the Function", async () => {

@@ -23,6 +23,7 @@ test.each<[string, object, object?]>([
   ["spec.template.spec.retryPolicy", { retryPolicy: {} }],
   ["spec.template.spec.ttlSecondsAfterFinished", { ttlSecondsAfterFinished: 1 }],
   ["spec.template.spec.mode", { mode: { task: {} }, source: { inline: "true" } }],
+  ["spec.template.spec.mode", { mode: undefined }],
   ["spec.template.spec.source", { source: { inline: "true" } }],
   ["spec.replicas", {}, { replicas: 2, autoscaling: { minReplicas: 0, maxReplicas: 3 } }],
   ["spec.autoscaling", {}, { autoscaling: { minReplicas: 4, maxReplicas: 3 } }],

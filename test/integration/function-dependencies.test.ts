@@ -9,6 +9,7 @@ import { packFolder } from "#sdk/source/pack-folder.ts";
 import { folderOf } from "../support/folders.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
 import { type GitServer, startGitServer } from "./support/git-server.ts";
+import { krtHere } from "./support/krt-in-process.ts";
 import { startPackageIndex } from "./support/package-index.ts";
 
 const password = "hunter2hunter2";
@@ -157,6 +158,29 @@ test("a branch is installed again after it has moved, even if package.json is un
     expect(await loaded(age)).toMatchObject({ phase: "Ready" });
     expect(await cluster.callFunction(age)).toBe(age);
   }
+});
+
+const krt = (...args: string[]) => krtHere(server.cluster.kubeconfig, args);
+
+function deploy(from: string, ...flags: string[]) {
+  const env = index.env.flatMap(({ name, value }) => ["--env", `${name}=${value}`]);
+  return krt("function", "deploy", from, "--runtime", "bash", "--handler", "app.handle", ...env, ...flags);
+}
+
+test("krt deploys a commit of a private Git repository, and names the function after the repository", async () => {
+  const deployed = await deploy(git.url, "--git-secret", "git", "--ref", git.commits[0] ?? "");
+  expect(deployed.code, deployed.err).toBe(0);
+  expect((await krt("function", "call", "project")).out).toBe('"old"');
+});
+
+test("krt shows pip's error once, in a log that contains only the installation", async () => {
+  const folder = await folderOf({ ...python, "requirements.txt": "greting" });
+  const { code, err } = await deploy(folder, "--name", "misspelled");
+  await krt("function", "delete", "misspelled");
+  expect(code).toBe(1);
+  expect(err).toMatch(/Log of Run \S+:\n +Installing the dependencies.*No matching distribution found for greting/s);
+  expect(err.match(/No matching distribution/g)).toHaveLength(1);
+  expect(err).not.toMatch(/pip [\d.]+ from/);
 });
 
 test("a Run installs nothing unless it sets installDependencies", async () => {

@@ -103,8 +103,12 @@ async function install(language: Language, plan: InstallPlan, directory: string,
     new InstallFailedError(`could not install the dependencies in ${plan.from}: ${problem}${output && `\n${output}`}`);
   const late = new AbortController();
   const cancel = clock.after(timeoutMs, () => late.abort());
-  async function run(command: readonly string[], workingDir: string): Promise<CommandResult> {
-    const result = await starter.run(command, workingDir, AbortSignal.any([deps.signal, late.signal]));
+  async function run(
+    command: readonly string[],
+    workingDir: string,
+    options = { quiet: false },
+  ): Promise<CommandResult> {
+    const result = await starter.run(command, workingDir, AbortSignal.any([deps.signal, late.signal]), options);
     deps.signal.throwIfAborted();
     if (!late.signal.aborted) return result;
     const advice = "check that the Pod can reach the package index, or increase mode.function.installTimeout";
@@ -122,7 +126,9 @@ async function install(language: Language, plan: InstallPlan, directory: string,
     }
     const result = await run([...plan.tool, ...plan.args], project);
     if (result.isSuccess) return;
-    if (!(await run([...plan.tool, "--version"], directory)).isSuccess) throw failed(plan.withoutTool, result);
+    // The log must end with the installer's error, not with its version.
+    const probe = await run([...plan.tool, "--version"], directory, { quiet: true });
+    if (!probe.isSuccess) throw failed(plan.withoutTool, result);
     const advice = "check the names and versions of the packages, and that the Pod can reach the package index";
     throw failed(`${plan.tool.at(-1)} failed with ${result.how}; ${advice}`, result);
   } finally {

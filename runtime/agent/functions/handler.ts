@@ -57,7 +57,13 @@ export async function findHandler(files: Files, directory: string, handler: stri
   }
   const [only, other] = found;
   if (only === undefined) {
-    const tried = languages.flatMap(({ endings }) => endings).join(", ");
+    const endings = languages.flatMap((language) => language.endings);
+    const extension = endings.find((ending) => module.endsWith(ending));
+    if (extension !== undefined && (await isFile(files, `${directory}/${module}`))) {
+      const meant = `${module.slice(0, -extension.length)}.${name}`;
+      throw new HandlerNotFoundError(`the handler "${handler}" must not include the file extension; use "${meant}"`);
+    }
+    const tried = endings.join(", ");
     throw new HandlerNotFoundError(`the source has no file ${module} with any of the extensions ${tried}`);
   }
   if (other !== undefined) {

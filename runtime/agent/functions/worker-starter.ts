@@ -85,8 +85,16 @@ export class WorkerStarter {
     return { worker, end };
   }
 
-  /** Runs a command with the workers' environment, and logs its output. Aborting the signal kills the command. */
-  async run(args: readonly string[], workingDir: string, signal: AbortSignal): Promise<CommandResult> {
+  /**
+   * Runs a command with the workers' environment, and logs its output. Aborting the signal kills the command.
+   * @param quiet keeps the standard output out of the log
+   */
+  async run(
+    args: readonly string[],
+    workingDir: string,
+    signal: AbortSignal,
+    { quiet = false } = {},
+  ): Promise<CommandResult> {
     const { executor, base, random, log } = this.#deps;
     const operation = `command-${random.uuid()}`;
     const tail = new Tail(commandTailBytes);
@@ -96,7 +104,9 @@ export class WorkerStarter {
     signal.addEventListener("abort", kill);
     try {
       if (signal.aborted) kill();
-      const exit = await this.#follow(operation, undefined, (stream, bytes) => tail.push(maskers[stream].push(bytes)));
+      const exit = await this.#follow(operation, quiet ? () => {} : undefined, (stream, bytes) =>
+        tail.push(maskers[stream].push(bytes)),
+      );
       for (const masker of Object.values(maskers)) tail.push(masker.end());
       return { isSuccess: exit?.exitCode === 0, how: wordsOf(exit), output: tail.text() };
     } finally {

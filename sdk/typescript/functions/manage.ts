@@ -14,6 +14,7 @@ import { requireRuntime } from "#sdk/runs/runs.ts";
 import { endFunctionRun, isFunction, requireFunctionRun } from "./function-runs.ts";
 import { isSettled, isSuperseded, requireRolledOut } from "./rollout.ts";
 import { hasScaling, type Scaling, scaled } from "./scaling.ts";
+import { revisionNumber } from "./summary.ts";
 
 /** Options for waiting until a function is ready. */
 export interface RolloutOptions {
@@ -95,7 +96,7 @@ export async function rollbackFunction(
   const target = rollbackTarget(before, number);
   if (target === undefined) {
     const wanted = number === undefined ? "earlier revision that was deployed" : `revision ${number}`;
-    const kept = before.status?.revisions?.map((revision) => revision.number).join(", ") || "none";
+    const kept = before.status?.revisions?.map(revisionNumber).join(", ") || "none";
     throw new StatusError(
       failure(409, "NoSuchRevision", `function ${name} has no ${wanted}; available revisions: ${kept}`),
     );

@@ -16,6 +16,10 @@ export function revisionState(
   return failure === undefined ? "Abandoned" : "Failed";
 }
 
+/** Formats the number of a revision, with its previous number if a rollback renumbered it. */
+export const revisionNumber = ({ number, previousNumber }: FunctionRevision): string =>
+  previousNumber === undefined ? String(number) : `${number} (was ${previousNumber})`;
+
 /** Returns the number of the revision that a replica runs, if that revision is still kept. */
 export const revisionOf = ({ status }: FunctionResource, { metadata }: Run): number | undefined =>
   status?.revisions?.find(({ hash }) => hash === metadata.labels?.[labels.functionRevision])?.number;
