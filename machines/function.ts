@@ -37,11 +37,6 @@ const base = setup({
   actions: { removeFinalizer: emit({ type: "removeFinalizer" }) },
 });
 
-const revise = {
-  actions: write(moves.revise),
-  meta: { writer: "controller", reason: "RollingOut" },
-} as const;
-
 const terminate = {
   target: "Terminating",
   description: "The Function was deleted.",
@@ -62,14 +57,23 @@ export const functionMachine = base.createMachine({
     Pending: {
       description: "The controller has not processed the Function yet.",
       on: {
-        REVISE: { ...revise, target: "Progressing", description: "The template is stored as the first revision." },
+        REVISE: {
+          target: "Progressing",
+          actions: write(moves.revise),
+          description: "The template is stored as the first revision.",
+          meta: { writer: "controller", reason: "RollingOut" },
+        },
         DELETE: terminate,
       },
     },
     Progressing: {
       description: "Replicas of the latest revision are starting. Each replica that loads replaces an older replica.",
       on: {
-        REVISE: { ...revise, description: "The template changed again. The new revision replaces the unfinished one." },
+        REVISE: {
+          actions: write(moves.revise),
+          description: "The template changed again. The new revision replaces the unfinished one.",
+          meta: { writer: "controller", reason: "RollingOut" },
+        },
         COMPLETE: {
           target: "Deployed",
           actions: write(moves.complete),
@@ -88,7 +92,12 @@ export const functionMachine = base.createMachine({
       description:
         "Only the latest revision serves calls. The controller scales it, and replaces replicas that fail or whose Pods are draining.",
       on: {
-        REVISE: { ...revise, target: "Progressing", description: "The template changed, or was rolled back." },
+        REVISE: {
+          target: "Progressing",
+          actions: write(moves.revise),
+          description: "The template changed, or was rolled back.",
+          meta: { writer: "controller", reason: "RollingOut" },
+        },
         DELETE: terminate,
       },
     },
@@ -96,7 +105,12 @@ export const functionMachine = base.createMachine({
       description:
         "The latest revision did not load. The last deployed revision keeps serving, and the controller retries with an increasing delay.",
       on: {
-        REVISE: { ...revise, target: "Progressing", description: "The template was corrected, or was rolled back." },
+        REVISE: {
+          target: "Progressing",
+          actions: write(moves.revise),
+          description: "The template was corrected, or was rolled back.",
+          meta: { writer: "controller", reason: "RollingOut" },
+        },
         RECOVER: {
           target: "Progressing",
           description: "A retry has loaded, so the rollout resumes.",

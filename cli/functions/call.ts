@@ -3,7 +3,6 @@ import { errorMessage } from "#api/error-message.ts";
 import { functions, runs } from "#api/resources.ts";
 import { StatusError } from "#kube/transport.ts";
 import { IncompleteAnswerError } from "#sdk/functions/answer-body.ts";
-import { preferApiServer } from "#sdk/functions/call-routes.ts";
 import { callFunction } from "#sdk/functions/functions.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
@@ -63,6 +62,8 @@ async function inputOf(
 
 async function call(name: string, body: Uint8Array, contentType: string, cluster: ClusterContext): Promise<ExitCode> {
   const { env, namespace, client, clock, gateway } = cluster;
+  // The routes load the HTTP client, which would slow down the start of every other command.
+  const { preferApiServer } = await import("#sdk/functions/call-routes.ts");
   const route = preferApiServer({ transport: client.transport, gateway, clock });
   try {
     const answer = await callFunction(route, { namespace, name }, body, {
