@@ -24,6 +24,7 @@ import { memberCases, noStatuses } from "./write-cases.ts";
 
 const namespace = "default";
 const jobs = { build: { "runs-on": "bash", steps: [{ name: "test", run: "true" }] } };
+const workflow = { chart: "workflow-run", resource: workflowRuns, phases: workflowRunPhases, spec: { jobs } } as const;
 const kinds = [
   { chart: "run", resource: runs, phases: runPhases, spec: { runtime: "bash", source: { inline: "true" } } },
   {
@@ -46,7 +47,7 @@ const kinds = [
     phases: workspacePhases,
     spec: { runtime: "bash" },
   },
-  { chart: "workflow-run", resource: workflowRuns, phases: workflowRunPhases, spec: { jobs } },
+  workflow,
   {
     chart: "workflow-action",
     resource: workflowActions,
@@ -165,8 +166,6 @@ group.each(kinds)("$chart", (kind) => {
     expect(updated.status).toEqual({ phase: "Pending" });
   });
 });
-
-const workflow = kinds[2];
 
 test.each(Object.entries(memberCases))("members of a workflow: %s", async (_, { status, code }) => {
   store(workflow, { phase: "Running" });
