@@ -18,9 +18,10 @@ const deep = [
   "extension-api/{logs/follow,logs/leak,pod-logs/shared-stream}",
   "lib/files/{files,removal}",
   "runtime/{executor/processes,executor/main,source/system-git,source/git-https,agent/functions/programs}",
+  "runtime/{link/direct-channel,agent/sessions/real-files,agent/functions/python-modules}",
   "scripts/{bundle,generate,statecharts-diff}",
   "lib/stores/s3/store",
-  "workflows/github/builtin/checkout/checkout",
+  "workflows/github/{builtin/checkout/checkout,builtin/setup/python,builtin/setup/installed,runner/system/run-step}",
   "workflows/script/{shell,shell-differential}",
 ].map((name) => `${name}.test.ts`);
 
