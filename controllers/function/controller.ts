@@ -215,7 +215,10 @@ export function createFunctionController(
   return {
     ...controller,
     start(signal) {
-      demand.start(AbortSignal.any(signal === undefined ? [stopping.signal] : [signal, stopping.signal]));
+      // Node.js never frees a signal from AbortSignal.any while it has a listener, which would keep the whole controller alive.
+      if (signal?.aborted) stopping.abort();
+      signal?.addEventListener("abort", () => stopping.abort(), { once: true });
+      demand.start(stopping.signal);
       controller.start(signal);
     },
     stop() {
