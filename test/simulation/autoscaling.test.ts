@@ -133,7 +133,9 @@ test("a Run that is assigned to a Pod during its removal runs once, on another P
   const { name: assignedPod, uid: assignedPodUID } = doomed.metadata;
   const status = { phase: "Scheduled", assignmentEpoch: 1, assignedPod, assignedPodUID } as const;
   await world.user.of(runs).patch(run.metadata, { status }, { subresource: "status" });
-  await calm.elapse(50);
+  // The Pod goes as soon as its agent has reacted. A moment later, the controller would keep the Pod for the waiting Run.
+  const isAssigned = () => world.object(runs, run.metadata.name)?.status?.phase === "Scheduled";
+  for (let n = 0; n < 1000 && isAssigned(); n++) await calm.elapse(1);
   await world.user.of(pods).delete(doomed.metadata);
 
   await calm.elapse(100_000);

@@ -140,9 +140,10 @@ function effects({ status, metadata }: WorkflowRun, old: WorkflowRunStatus | und
   // A child run ends with its parent, and a run in a concurrency group ends when a later run supersedes it.
   const isSuperseded =
     status.concurrency?.some(({ job, phase }) => job === undefined && phase === "Cancelling") ||
-    // A run that ended in the same write has left its group, and may report a timeout.
+    // A run that ended in the same write has left its group. If it also timed out, no message may mention the later run.
     (hasEnded(status.phase) &&
-      [status, ...Object.values(status.jobs ?? {})].some(({ message }) => /superseded by /.test(message ?? "")));
+      ((status.reason === "TimedOut" && old?.concurrency?.some(({ job }) => job === undefined)) ||
+        [status, ...Object.values(status.jobs ?? {})].some(({ message }) => /superseded by /.test(message ?? ""))));
   const mayEndUnprompted = metadata.ownerReferences !== undefined || isSuperseded;
   if (
     shutdown !== undefined &&
