@@ -71,6 +71,7 @@ const usingTheCluster = [
   ],
   ...["run", "get", "watch", "suspend", "resume", "stop", "terminate", "retry"].map((verb) => `workflow ${verb} a`),
   ...["workflow list", "function deploy greet.py", "function call a", "function list", "function delete a"],
+  ...["function scale a --replicas 2", "function history a", "function rollback a"],
   ...[
     "runtime list",
     "runtime get a",
