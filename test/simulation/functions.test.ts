@@ -239,3 +239,7 @@ test.each([1, 2])("world %i keeps all rules with Functions and faults", async (s
   expect([...result.seen.keys()]).toContain("Function Deployed");
   expect(permissionMismatches(result.asked).filter((mismatch) => mismatch.includes("may not"))).toEqual([]);
 });
+
+test.each([12, 20])("in world %i, the executor restarts while a replica is loading", async (seed) => {
+  expect((await simulate({ seed, functions: true, seconds: 30 })).violations).toEqual([]);
+});

@@ -9,6 +9,7 @@ import { sourceDirectory } from "#runtime/agent/attempts/prepare.ts";
 import type { AgentDeps } from "#runtime/agent/deps.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
+import { AttemptOverError, BootIdChangedError } from "#runtime/executor-client.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
 import { InstallFailedError } from "../dependencies/plan.ts";
@@ -81,6 +82,9 @@ export const functionOf = (service: Service | undefined): FunctionService | unde
 
 /** Returns why a handler could not be loaded, if the error is a load failure. */
 export function loadFailure(error: unknown): { reason: RunFailureReason; message: string } | undefined {
+  if (error instanceof BootIdChangedError || error instanceof AttemptOverError) {
+    return { reason: "AttemptLost", message: error.message };
+  }
   if (error instanceof InstallFailedError) return { reason: "InstallFailed", message: error.message };
   if (error instanceof HandlerNotFoundError) return { reason: "StartFailed", message: error.message };
   if (!(error instanceof CallFailedError)) return undefined;
