@@ -33,7 +33,7 @@ export function actionRules(world: World, report: Report): Rule {
     const ages = fresh.map(({ uid, name }) => `${asked.get(uid)?.metadata.creationTimestamp} ${name}`);
     if (!jsonEqual(ages, [...ages].sort())) report("actions are applied by age", subject, ages.join());
     const applied = fresh.filter(({ outcome }) => outcome === "Succeeded").map(({ action }) => action);
-    for (const { what, by } of effects(flow, old?.status)) {
+    for (const { what, by } of effects(flow, old?.status, world)) {
       if (!by.some((verb) => applied.includes(verb)))
         report("what only an action can do was done by one", subject, `${what}, with ${applied.join() || "none"}`);
     }
@@ -127,8 +127,20 @@ interface Effect {
   readonly by: readonly string[];
 }
 
+/** Whether another run has joined this run's concurrency group later, and cancels the run in progress. */
+function hasSuccessor(world: World, uid: string, status: WorkflowRunStatus | undefined): boolean {
+  const own = status?.concurrency?.find(({ job }) => job === undefined);
+  if (own === undefined) return false;
+  return world
+    .objects(workflowRuns)
+    .flatMap((other) => (other.metadata.uid === uid ? [] : (other.status?.concurrency ?? [])))
+    .some(
+      ({ group, cancelInProgress, joinTime }) => group === own.group && cancelInProgress && joinTime >= own.joinTime,
+    );
+}
+
 /** Returns the changes in a write that only users can request. */
-function effects({ status, metadata }: WorkflowRun, old: WorkflowRunStatus | undefined): Effect[] {
+function effects({ status, metadata }: WorkflowRun, old: WorkflowRunStatus | undefined, world: World): Effect[] {
   if (status === undefined) return [];
   const found: Effect[] = [];
   const isAgain = (status.attempt ?? 1) > (old?.attempt ?? 1);
@@ -142,7 +154,7 @@ function effects({ status, metadata }: WorkflowRun, old: WorkflowRunStatus | und
     status.concurrency?.some(({ job, phase }) => job === undefined && phase === "Cancelling") ||
     // A run that ended in the same write has left its group. If it also timed out, no message may mention the later run.
     (hasEnded(status.phase) &&
-      ((status.reason === "TimedOut" && old?.concurrency?.some(({ job }) => job === undefined)) ||
+      ((status.reason === "TimedOut" && hasSuccessor(world, metadata.uid, old)) ||
         [status, ...Object.values(status.jobs ?? {})].some(({ message }) => /superseded by /.test(message ?? ""))));
   const mayEndUnprompted = metadata.ownerReferences !== undefined || isSuperseded;
   if (
