@@ -64,7 +64,10 @@ test("uninstalling removes everything except CRDs and user objects, and can be u
   const kinds =
     "validatingadmissionpolicies,validatingadmissionpolicybindings,validatingwebhookconfigurations,mutatingwebhookconfigurations,clusterroles,clusterrolebindings,apiservices";
   const left = await kubectl(["get", kinds, "-o", "name"]);
-  expect(left.split("\n").filter((line) => line.includes(release) || line.endsWith(".kruntimes.io"))).toEqual([]);
+  // Kubernetes keeps one APIService for as long as the CRDs exist.
+  expect(left.split("\n").filter((line) => line.includes(release) || line.endsWith(".kruntimes.io"))).toEqual([
+    "apiservice.apiregistration.k8s.io/v1alpha1.kruntimes.io",
+  ]);
   expect((await client.of(runs).get(run.metadata)).metadata.uid).toBe(run.metadata.uid);
 
   await installPlatform();
