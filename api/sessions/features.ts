@@ -1,0 +1,5 @@
+import { commands } from "./commands.ts";
+import { files } from "./files.ts";
+
+/** The features of the session protocol. Their operations, result fields, events and messages must have distinct names. */
+export const sessionFeatures = [commands, files] as const;

@@ -1,0 +1,73 @@
+/** The part of the session protocol that reads and changes files. */
+import { Type } from "@sinclair/typebox";
+import { Closed, Count, Flag, type Infer, Model, Text } from "../contract.ts";
+import { Enum, Time } from "../schema.ts";
+import { type SessionFeature, SessionPath } from "./feature.ts";
+
+export const SessionFile = Model("SessionFile", "A file, directory or link in a session.", {
+  name: Text("The name of the file, without its directory."),
+  kind: Enum(["File", "Directory", "Symlink", "Other"], { description: "`File`, `Directory`, `Symlink` or `Other`." }),
+  sizeBytes: Count("The size in bytes."),
+  mode: Count("The permission bits."),
+  modifiedAt: Time("The time of the last change, in RFC 3339 format."),
+  target: Type.Optional(Text("The target of a symbolic link.")),
+  validName: Type.Optional(
+    Type.Literal(false, {
+      description:
+        "False if the name is not valid UTF-8. `name` then has U+FFFD for the invalid bytes, and cannot be used in a path.",
+    }),
+  ),
+});
+export type SessionFile = Infer<typeof SessionFile>;
+
+const file = SessionPath("The path of the file.");
+const directory = SessionPath("The path of the directory.");
+const fromTo = { from: SessionPath("The existing path."), to: SessionPath("The new path.") };
+
+export const files = {
+  operations: {
+    readFile: Closed(
+      {
+        path: file,
+        offset: Type.Optional(Count("The first byte to read. Defaults to 0.")),
+        length: Type.Optional(Count("The maximum number of bytes to read.")),
+      },
+      { description: "Returns the contents of a file as output." },
+    ),
+    writeFile: Closed(
+      {
+        path: file,
+        mode: Type.Optional(Count("The permission bits of the file.")),
+        append: Type.Optional(Flag("Whether to add the contents to the existing file.")),
+      },
+      {
+        description:
+          "Writes the contents that arrive in `input` messages. Readers see either the old or the new file, never a partial file.",
+      },
+    ),
+    listFiles: Closed(
+      {
+        path: directory,
+        limit: Type.Optional(Type.Integer({ description: "The size of a page.", minimum: 1, maximum: 10_000 })),
+        after: Type.Optional(Text("The value of `next` in the previous page.")),
+      },
+      { description: "Lists a directory." },
+    ),
+    makeDirectory: Closed({ path: directory }, { description: "Creates a directory and its parents." }),
+    remove: Closed({ path: file }, { description: "Removes a file, or a directory with its contents." }),
+    rename: Closed(fromTo, { description: "Moves a file or directory." }),
+    copy: Closed(fromTo, { description: "Copies a file or directory." }),
+    extract: Closed(
+      { path: directory },
+      {
+        description:
+          "Unpacks a tar archive into a directory. The archive arrives in `input` messages, and may be compressed with gzip.",
+      },
+    ),
+  },
+  results: {
+    files: Type.Array(SessionFile, { description: "One page of a directory." }),
+    next: Text("Set if there are more files. Pass it as `after` to get the next page."),
+    sizeBytes: Count("The total size of a file that was read."),
+  },
+} satisfies SessionFeature;
