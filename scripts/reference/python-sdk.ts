@@ -2,7 +2,7 @@
  * Renders the reference of the Python SDK. It reads the source by indentation, so that `npm run generate` does not need Python. This
  * works because the SDK is formatted consistently.
  */
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { anchor, codeBlock, escapeTags, paragraph } from "../markdown.ts";
 
 /** A class, function or attribute. */
@@ -13,22 +13,31 @@ export interface Definition {
   readonly members: readonly Definition[];
 }
 
-const read = (module: string) =>
-  readFileSync(new URL(`../../sdk/python/src/kruntimes/${module}.py`, import.meta.url), "utf8");
+const folder = "sdk/python/src/kruntimes";
+const onDisk = (path: string) => new URL(`../../${path}`, import.meta.url);
 
 /** @param generated the generated modules by path, which may be newer than the files on disk */
 export function pythonSdkPage(generated: ReadonlyMap<string, string>): string {
-  const index = read("__init__");
-  const definitions = [...index.matchAll(/^from \.(\w+) import/gm)].flatMap(([, module = ""]) =>
-    pythonDefinitions(generated.get(`sdk/python/src/kruntimes/${module}.py`) ?? read(module)),
-  );
+  const read = (path: string) => generated.get(path) ?? readFileSync(onDisk(path), "utf8");
+  const index = read(`${folder}/__init__.py`);
+  const exporting = [...index.matchAll(/^from \.(\w+) import/gm)].map(([, module]) => `${folder}/${module}.py`);
+  const stored = readdirSync(onDisk(folder)).flatMap((file) => (file.endsWith(".py") ? [`${folder}/${file}`] : []));
+  const modules = new Set([...exporting, ...generated.keys(), ...stored]);
+  const definitions = [...modules].flatMap((path) => pythonDefinitions(read(path)));
   const names = [...index.slice(index.indexOf("__all__")).matchAll(/"(\w+)"/g)].map(([, name = ""]) => name);
+  /** The members of a class, including those of its base classes that are not exported. */
+  const membersWithInherited = ({ signature, members }: Definition): Definition[] => {
+    const bases = /^class \w+\(([^)]*)\)/m.exec(signature)?.[1]?.match(/\w+/g) ?? [];
+    const hidden = bases.flatMap((base) => (names.includes(base) ? [] : (find(base) ?? [])));
+    return [...members, ...hidden.flatMap(membersWithInherited)];
+  };
+  const find = (name: string) => definitions.find((each) => each.name === name);
   const sections = names.flatMap((name) => {
-    const definition = definitions.find((each) => each.name === name);
+    const definition = find(name);
     if (definition === undefined) throw new Error(`the Python SDK exports ${name}, but its definition was not found`);
-    const base = /^class \w+\((_\w+)\)/.exec(definition.signature)?.[1];
-    const inherited = definitions.find((each) => each.name === base)?.members ?? [];
-    const members = [...definition.members, ...inherited].filter((member) => !member.name.startsWith("_"));
+    const members = membersWithInherited(definition).filter(
+      (member, at, all) => !member.name.startsWith("_") && all.findIndex((one) => one.name === member.name) === at,
+    );
     return [
       ...section(`## ${name}`, definition),
       ...members.flatMap((member) => section(`### ${name}.${member.name}`, member)),
@@ -47,7 +56,8 @@ export function pythonSdkPage(generated: ReadonlyMap<string, string>): string {
 }
 
 function section(heading: string, { signature, doc }: Definition): string[] {
-  return [heading, "", ...codeBlock("python", signature), ...paragraph(escapeTags(doc))];
+  const shown = signature.replace(/^@opens\n/m, "").replace(/^(class \w+)\([^)]*(?:Methods|Feature)\b[^)]*\)/m, "$1");
+  return [heading, "", ...codeBlock("python", shown), ...paragraph(escapeTags(doc))];
 }
 
 const docstring = String.raw`(?:\n *"""(?<doc>[\s\S]*?)""")?`;

@@ -1,26 +1,23 @@
-"""The asynchronous session. `npm run generate` generates `session.py` from this file."""
+"""A session, which is a sandbox for commands and files."""
 
 from __future__ import annotations
 
-import json
 import os
-import ssl
-from asyncio import TimeoutError as WaitTimeout
-from asyncio import sleep
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from time import monotonic
 from typing import Any
 
-from websockets.asyncio.client import connect
 from websockets.asyncio.connection import Connection
-from websockets.exceptions import ConnectionClosed, InvalidStatus, WebSocketException
-from websockets.typing import Subprotocol
+from websockets.exceptions import ConnectionClosed
 
-from . import endpoints, requests
+from . import requests
+from .aio_api import AsyncApi, AsyncFeature
+from .aio_concurrency import sleep
+from .aio_runs import drain_run, get_run
 from .arguments import checked_env, milliseconds
-from .errors import OperationError, SessionEndedError, UnreachableError, error_of
-from .models import CommandResult, task_of
+from .errors import OperationError, SessionEndedError, StatusError, UnreachableError
+from .models import CommandResult
 from .operations import Operation
 
 RECONNECT_TIMEOUT = 120
@@ -29,7 +26,7 @@ FINAL_CLOSE_CODES = (4000, 4001, 1009)
 """The session has ended, or a message was malformed or too large: another connection does not help."""
 
 
-class AsyncSession:
+class AsyncSession(AsyncFeature):
     """A sandbox in which you run commands, and whose files persist between commands. Create it with
     `open_session()`.
 
@@ -37,10 +34,9 @@ class AsyncSession:
     received.
     """
 
-    def __init__(self, name: str, target: endpoints.Endpoints, ask: Callable[[requests.Request], Awaitable[Any]]) -> None:
+    def __init__(self, name: str, api: AsyncApi) -> None:
         self.name = name
-        self._target = target
-        self._ask = ask
+        self._api = api
         # Each concurrent operation has its own connection.
         self._idle: list[Connection] = []
 
@@ -109,7 +105,7 @@ class AsyncSession:
         """Ends the session, which then stores its artifacts. To wait for them, call `cluster.wait(session.name)`."""
         while self._idle:
             await self._idle.pop().close()
-        await self._ask(requests.session(self._target.namespace, self.name, "DELETE"))
+        await drain_run(self._api, self.name)
 
     async def __aenter__(self) -> AsyncSession:
         return self
@@ -141,33 +137,24 @@ class AsyncSession:
     async def _connection(self) -> Connection:
         with suppress(IndexError):
             return self._idle.pop()
-        gateway = self._target.gateway
-        url = gateway.url.replace("http", "ws", 1) + requests.session_socket(self._target.namespace, self.name)
-        trust = gateway.verify if isinstance(gateway.verify, ssl.SSLContext) else ssl.create_default_context()
         until, pause = monotonic() + RECONNECT_TIMEOUT, 0.02
         while True:
             try:
-                return await connect(
-                    url,
-                    ssl=trust if url.startswith("wss") else None,
-                    additional_headers=gateway.headers(),
-                    subprotocols=[Subprotocol("v1.sessions.kruntimes.io")],
-                    max_size=4 * 1024 * 1024,
-                ).__aenter__()
-            except (OSError, WaitTimeout, WebSocketException) as error:
-                if isinstance(error, InvalidStatus):
-                    await self._check(error.response.status_code, bytes(error.response.body or b""))
+                return await self._api.socket(requests.session_socket(self.namespace, self.name), "v1.sessions.kruntimes.io")
+            except (StatusError, UnreachableError) as error:
+                if isinstance(error, StatusError):
+                    await self._check(error)
                 if monotonic() > until:
                     raise UnreachableError(f"could not reach session {self.name}: {error}") from error
             await sleep(pause)
             pause = min(2 * pause, 2)
 
-    async def _check(self, code: int, body: bytes) -> None:
+    async def _check(self, error: StatusError) -> None:
         """Raises an error if the rejection is permanent."""
-        if code == 409:
+        if error.code == 409:
             # While the agent of its Pod restarts, a session is unreachable but has not ended.
-            now = task_of(await self._ask(requests.session(self._target.namespace, self.name)))
+            now = await get_run(self._api, "session", self.name)
             if now.done:
                 raise SessionEndedError(f"session {self.name} is {now.phase}: {now.message}")
-        elif code < 500 and code != 429:
-            raise error_of(code, json.loads(body) if body.startswith(b"{") else None, None)
+        elif error.code < 500 and error.code != 429:
+            raise error

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 from base64 import b64decode
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 from urllib.parse import quote
@@ -13,12 +13,8 @@ from urllib.parse import quote
 import httpx
 
 from . import framing
-from .arguments import checked_env, duration
-from .errors import error_of
+from .errors import StatusError, error_of
 from .models import LogLine
-
-WAIT = "10s"
-"""How long the gateway holds a poll. Envoy's default timeout is 15 seconds, and many load balancers use 30."""
 
 
 @dataclass(frozen=True)
@@ -28,74 +24,56 @@ class Request:
     params: Mapping[str, str] = field(default_factory=dict)
     headers: Mapping[str, str] = field(default_factory=dict)
     content: bytes = b""
+    gateway_path: str | None = None
+    """The path of the same route on the gateway, if it differs."""
 
     @property
     def is_for_api_server(self) -> bool:
-        return self.path.startswith("/apis/")
-
-    def waiting(self, wait: str) -> Request:
-        return replace(self, params={**self.params, "wait": wait})
+        return not self.path.startswith("/v1/")
 
     def without_wait(self) -> Request:
         """A retry does not wait, so it also succeeds behind a proxy whose timeout is shorter than the poll."""
         return replace(self, params={name: value for name, value in self.params.items() if name != "wait"})
 
 
-def submit(
-    namespace: str,
-    runtime: str,
-    script: str | None,
-    args: Sequence[str],
-    env: Mapping[str, str],
-    timeout: str | None,
-    key: str,
+def resource_path(namespace: str, *parts: str, group: str = "kruntimes.io/v1alpha1") -> str:
+    """Returns a path of the Kubernetes API. `group` includes the version, and is `v1` for the core group."""
+    return _join("/api/v1" if group == "v1" else f"/apis/{group}", namespace, *parts)
+
+
+def gateway_path(namespace: str, *parts: str) -> str:
+    return _join("/v1", namespace, *parts)
+
+
+def _join(root: str, *parts: str) -> str:
+    # An empty name, or a dot segment, would address another route.
+    if any(part in ("", ".", "..") for part in parts):
+        raise StatusError(404, "NotFound", f"{'/'.join(parts)} was not found: a name cannot be empty, . or ..")
+    return "/".join([root, "namespaces", *(quote(part, safe="") for part in parts)])
+
+
+def json_request(
+    method: str,
+    path: str,
+    body: object,
+    *,
+    params: Mapping[str, str] | None = None,
+    headers: Mapping[str, str] | None = None,
 ) -> Request:
-    spec: dict[str, Any] = {"runtime": runtime}
-    if script is not None:
-        spec["source"] = {"inline": script}
-    if args:
-        spec["mode"] = {"task": {"args": list(args)}}
-    if env:
-        spec["env"] = [{"name": name, "value": value} for name, value in checked_env(env).items()]
-    if timeout is not None:
-        spec["timeout"] = duration(timeout)
-    headers = {"idempotency-key": key, "content-type": "application/json"}
-    return Request("POST", _tasks(namespace), headers=headers, content=json.dumps(spec).encode())
-
-
-def task(namespace: str, name: str, wait: bool = False) -> Request:
-    return Request("GET", f"{_tasks(namespace)}/{quote(name, safe='')}", {"wait": WAIT} if wait else {})
-
-
-def cancel(namespace: str, name: str) -> Request:
-    return Request("DELETE", f"{_tasks(namespace)}/{quote(name, safe='')}")
+    """A PATCH of a Kubernetes object is a merge patch, or a JSON patch if the body is a list."""
+    kind = "application/json"
+    if method == "PATCH" and not path.startswith("/v1/"):
+        kind = "application/json-patch+json" if isinstance(body, list) else "application/merge-patch+json"
+    return Request(method, path, params or {}, {"content-type": kind, **(headers or {})}, json.dumps(body).encode())
 
 
 def artifact(namespace: str, name: str, which: str) -> Request:
-    return Request("GET", f"{_tasks(namespace)}/{quote(name, safe='')}/artifacts/{quote(which, safe='')}")
+    return Request("GET", gateway_path(namespace, "tasks", name, "artifacts", which))
 
 
-def open_session(
-    namespace: str, runtime: str, env: Mapping[str, str], idle_timeout: int, isolated: bool, key: str
-) -> Request:
-    spec = {
-        "runtime": runtime,
-        "env": [{"name": name, "value": value} for name, value in checked_env(env).items()],
-        "mode": {"session": {"idleTimeoutSeconds": idle_timeout}},
-        **({"isolation": "Pod"} if isolated else {}),
-    }
-    path = f"/v1/namespaces/{quote(namespace, safe='')}/sessions"
-    headers = {"idempotency-key": key, "content-type": "application/json"}
-    return Request("POST", path, {}, headers, json.dumps(spec).encode())
-
-
-def session(namespace: str, name: str, method: str = "GET") -> Request:
-    path = f"/v1/namespaces/{quote(namespace, safe='')}/sessions/{quote(name, safe='')}"
-    return Request(method, path)
-
-
-def session_socket(namespace: str, name: str) -> str:
-    return f"/v1/namespaces/{quote(namespace, safe='')}/sessions/{quote(name, safe='')}/connect"
+def session_socket(namespace: str, name: str) -> Request:
+    path = resource_path(namespace, "runs", name, "session", group="sessions.kruntimes.io/v1alpha1")
+    return Request("GET", path, gateway_path=gateway_path(namespace, "sessions", name, "connect"))
 
 
 def call(namespace: str, function: str, value: Any, content_type: str | None) -> Request:
@@ -130,7 +108,7 @@ def digest_in_etag(answer: httpx.Response) -> str | None:
     return found.group() if found else None
 
 
-def failure(answer: httpx.Response) -> Exception:
+def failure(answer: httpx.Response) -> StatusError:
     """Converts a failed response to an error. Read the body first."""
     try:
         body = answer.json()
@@ -169,7 +147,3 @@ def log_line(value: Mapping[str, Any]) -> LogLine | None:
     if value.get("encoding") == "base64":
         message = b64decode(message).decode(errors="replace")
     return LogLine(value.get("stream", "system"), message, value.get("time"))
-
-
-def _tasks(namespace: str) -> str:
-    return f"/v1/namespaces/{quote(namespace, safe='')}/tasks"

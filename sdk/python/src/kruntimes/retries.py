@@ -5,7 +5,7 @@ from __future__ import annotations
 from random import uniform
 from time import monotonic
 
-from .errors import KruntimesError, StatusError, UnreachableError
+from .errors import StatusError, UnreachableError
 
 RETRY_TIMEOUT = 120.0
 """The default number of seconds to keep trying after the first failure."""
@@ -28,7 +28,7 @@ class Backoff:
         self._first_failed_at: float | None = None
         self._pause = FIRST_PAUSE
 
-    def pause_after(self, error: KruntimesError, timeout: float) -> float | None:
+    def pause_after(self, error: Exception, timeout: float) -> float | None:
         """Returns the seconds to wait before the next attempt, or None to give up."""
         now = monotonic()
         if self._first_failed_at is None:

@@ -1,0 +1,85 @@
+"""Reads the logs of tasks and functions."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import AsyncIterator
+from typing import Any
+
+import httpx
+
+from . import requests
+from .aio_api import AsyncApi, AsyncFeature
+from .aio_concurrency import sleep
+from .aio_functions import perform
+from .aio_responses import lines_of
+from .errors import KruntimesError, NotConfiguredError, StatusError
+from .functions import ApiServerFunctions
+from .models import LogLine
+from .retries import is_retryable
+
+NO_LOGS = (
+    "logs are served by the API server, not by the gateway: "
+    "connect with a kubeconfig (pip install kruntimes[kubeconfig]), or run `krt logs`"
+)
+LOG_PAUSES = (0.1, 0.5, 2, *[5] * 24)
+"""The delays in seconds between attempts to reopen a log. They add up to two minutes, as in `krt logs`."""
+
+
+class AsyncLogMethods(AsyncFeature):
+    async def logs(self, name: str, *, follow: bool = True) -> AsyncIterator[LogLine]:
+        """Yields the log lines of a task or function, from the first line. This method requires a kubeconfig.
+
+        By default, it follows the log until the task ends. With `follow=False`, it yields only the existing
+        lines. If the connection breaks after the log has started, the log resumes at the same position. Bytes
+        that are not valid UTF-8 are replaced with U+FFFD. The log of a Function merges the logs of its replicas,
+        and ends when the Function is deleted.
+        """
+        if not self._api.uses_api_server:
+            raise NotConfiguredError(NO_LOGS)
+        try:
+            async for line in run_logs(self._api, name, follow):
+                yield line
+            return
+        except StatusError as error:
+            cursors: dict[str, str] = {}
+            lines = await perform(self._api, ApiServerFunctions(self.namespace).read_logs(name, cursors)) if error.code == 404 else None
+            if lines is None:
+                raise
+        while lines is not None:
+            for line in lines:
+                yield line
+            if not follow:
+                return
+            await sleep(0.5)
+            lines = await perform(self._api, ApiServerFunctions(self.namespace).read_logs(name, cursors))
+
+
+async def run_logs(api: AsyncApi, name: str, follow: bool) -> AsyncIterator[LogLine]:
+    cursor, failures, has_begun = "start", 0, False
+    while True:
+        request = requests.logs(api.namespace, name, follow, cursor)
+        try:
+            async with api.stream(request) as answer:
+                has_begun, is_whole = True, True
+                async for page in pages_of(answer, follow):
+                    for line in filter(None, map(requests.log_line, page["items"])):
+                        yield line
+                    cursor, failures = page.get("cursor") or cursor, 0
+                    is_whole = follow or not page["items"]
+            if is_whole:
+                return
+        except KruntimesError as error:
+            if not has_begun or failures == len(LOG_PAUSES) or not is_retryable(error):
+                raise
+            await sleep(LOG_PAUSES[failures])
+            failures += 1
+
+
+async def pages_of(answer: httpx.Response, follow: bool) -> AsyncIterator[Any]:
+    """Yields pages of records, each with the cursor that follows it: one record per page, or a whole snapshot."""
+    if follow:
+        async for item in lines_of(answer):
+            yield {"items": [item], "cursor": item.get("cursor")}
+    else:
+        yield json.loads(await answer.aread())
