@@ -36,6 +36,15 @@ export interface InputRequest extends ExecutionId {
   readonly terminal?: TerminalSize;
 }
 
+/** A signal for the process group of an operation. */
+export interface SignalRequest extends ExecutionId {
+  readonly operation: string;
+  /** For example `SIGINT`. */
+  readonly signal: string;
+  /** Identifies the call, so that a retry does not send the signal twice. */
+  readonly requestId: string;
+}
+
 /** What to start. With `script` the command is interpreter + script + args; without it `args` is the whole command. */
 export interface ExecuteRequest extends ExecutionId {
   /** The boot id that was read before the claim. An executor that has restarted since throws {@link BootIdChangedError}. */
@@ -65,6 +74,8 @@ export interface ExecuteRequest extends ExecutionId {
   readonly backgroundOwner?: string;
   /** Colon-separated directories to prepend to PATH. */
   readonly pathPrefix?: string;
+  /** A short description for people, which {@link ExecutorClient.list} returns. */
+  readonly description?: string;
 }
 
 /** Why the platform killed an execution. The agent decides, and the executor only records the cause. */
@@ -120,6 +131,10 @@ export interface ExecutionSummary extends ExecutionId {
   readonly startTime: number;
   /** Sequence number of the newest event; 0 before the first. */
   readonly lastSeq: number;
+  /** The ID of the main process in the executor's container. Absent before it starts, or if a Custom server omits it. */
+  readonly pid?: number;
+  /** See {@link ExecuteRequest.description}. */
+  readonly description?: string;
   /** Present once the execution has ended, which means that its `exited` event exists. */
   readonly exit?: ExecutionExit;
   /** Present with `exit`; milliseconds since the epoch. */
@@ -216,6 +231,14 @@ export interface ExecutorClient {
   input(request: InputRequest): Promise<number>;
 
   /**
+   * Sends a signal to the process group of a running operation.
+   *
+   * @throws {ExecutionNotFoundError} the operation is unknown, or its main process has exited.
+   * @throws {SignalUnsupportedError} the server cannot send this signal.
+   */
+  signal(request: SignalRequest): Promise<void>;
+
+  /**
    * Drops a finished execution with its retained output; unknown ones are ignored. Call it after the terminal write.
    *
    * @throws {StillRunningError} the execution is not over.
@@ -275,6 +298,15 @@ export class ExecutionNotFoundError extends Error {
   constructor(id: ExecutionId, options?: ErrorOptions) {
     super(`attempt ${id.attempt} of Run ${id.runUid} is not known to the executor`, options);
     this.id = id;
+  }
+}
+
+/** The server does not know the signal, or is a Custom server that cannot send signals. */
+export class SignalUnsupportedError extends Error {
+  override readonly name = "SignalUnsupportedError";
+
+  constructor(signal: string, options?: ErrorOptions) {
+    super(`the server of this Runtime cannot send ${signal}; cancel the command, or run kill in the session`, options);
   }
 }
 

@@ -87,6 +87,11 @@ export interface FileInfo {
   readonly links: number;
   /** Milliseconds since the epoch. */
   readonly modifiedAt: number;
+  /** When the content or the metadata last changed, in milliseconds since the epoch. Programs cannot set this time. */
+  readonly changedAt: number;
+  /** The numeric IDs of the user and the group that own the file. */
+  readonly uid: number;
+  readonly gid: number;
 }
 
 export interface Entry extends FileInfo {

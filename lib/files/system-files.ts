@@ -387,6 +387,9 @@ function infoOf(stats: Stats): FileInfo {
     mode: stats.mode & 0o777,
     links: stats.nlink,
     modifiedAt: stats.mtimeMs,
+    changedAt: stats.ctimeMs,
+    uid: stats.uid,
+    gid: stats.gid,
   };
 }
 

@@ -8,6 +8,7 @@ import { anyLeft, type Grace, type KillTarget, type KillWorld, killAll } from "#
 import type { Libc } from "#runtime/executor/libc.ts";
 import type { Memory, MemoryAccount } from "#runtime/executor/memory/port.ts";
 import type { PipeSource } from "#runtime/executor/pipes.ts";
+import { isProcessSignal } from "#runtime/executor/proc-scan.ts";
 import { type ProcessListener, type RunningProcess, startProcess } from "#runtime/executor/process.ts";
 import type { ProcessTags } from "#runtime/executor/tags.ts";
 import { startOnTerminal } from "#runtime/executor/terminal.ts";
@@ -22,6 +23,8 @@ import {
   executionKey,
   type InputRequest,
   type OutputStream,
+  type SignalRequest,
+  SignalUnsupportedError,
 } from "#runtime/executor-client.ts";
 
 export interface ExecutionWorld extends KillWorld {
@@ -55,6 +58,8 @@ const groupPollMs = 25;
 /** A script that is open for writing cannot be executed; two seconds are enough for any fork. */
 const busyTries = 200;
 const busyPollMs = 10;
+/** A session has at most this many operations in progress, and each of them may be retrying a signal. */
+const rememberedSignals = 256;
 
 type EndedBy = Extract<ExitCause, "cancelled" | "timed-out" | "executor-stopped">;
 
@@ -68,6 +73,8 @@ export class Execution implements ProcessListener {
   readonly #closed = Promise.withResolvers<void>();
   readonly #ended = Promise.withResolvers<void>();
   readonly #leaderExited = new AbortController();
+  /** The request IDs of the latest signals. */
+  #signalled: readonly string[] = [];
   #starting: Promise<void> | undefined;
   #process: RunningProcess | undefined;
   #paused = false;
@@ -103,7 +110,14 @@ export class Execution implements ProcessListener {
   }
 
   summary(): ExecutionSummary {
-    const known = { ...this.id, startTime: this.#startTime, lastSeq: this.log.lastSeq };
+    const { description } = this.#request;
+    const known = {
+      ...this.id,
+      startTime: this.#startTime,
+      lastSeq: this.log.lastSeq,
+      ...(this.#process && { pid: this.#process.pid }),
+      ...(description !== undefined && { description }),
+    };
     return this.#exit === undefined ? known : { ...known, exit: this.#exit.exit, exitTime: this.#exit.time };
   }
 
@@ -118,6 +132,17 @@ export class Execution implements ProcessListener {
     const cancel = this.#world.clock.after(inputWaitMs, giveUp);
     input.take(offset, data, end ?? false).then(answer.resolve, answer.reject);
     return answer.promise.finally(cancel);
+  }
+
+  /** See `signal` of the port {@link ExecutorClient}. */
+  async signal({ signal, requestId }: SignalRequest): Promise<void> {
+    if (!isProcessSignal(signal)) throw new SignalUnsupportedError(signal);
+    await this.start();
+    if (this.#signalled.includes(requestId)) return;
+    // Once the main process has exited, its PID may belong to an unrelated process.
+    const pid = this.#leaderExited.signal.aborted ? undefined : this.#process?.pid;
+    if (pid === undefined || !this.#world.processes.signal(-pid, signal)) throw new ExecutionNotFoundError(this.id);
+    this.#signalled = [...this.#signalled, requestId].slice(-rememberedSignals);
   }
 
   /**

@@ -16,6 +16,7 @@ import {
   executionKey,
   type InputRequest,
   type KillCause,
+  type SignalRequest,
   StillRunningError,
 } from "#runtime/executor-client.ts";
 
@@ -102,6 +103,13 @@ export class Executions {
     const execution = this.#table.get(executionKey(request));
     if (execution === undefined) throw new ExecutionNotFoundError(request);
     return execution.input(request);
+  }
+
+  /** See `signal` of the port {@link ExecutorClient}. */
+  signal(request: SignalRequest): Promise<void> {
+    const execution = this.#table.get(executionKey(request));
+    if (execution === undefined) throw new ExecutionNotFoundError(request);
+    return execution.signal(request);
   }
 
   async cancel(id: ExecutionId, graceMs: number, cause: KillCause): Promise<void> {

@@ -1,5 +1,6 @@
 /** Adapter that lists and signals the processes in `/proc`. In a Pod, these are the container's processes. */
 import { readdirSync, readFileSync } from "node:fs";
+import { constants } from "node:os";
 import { type Marks, marksIn } from "#runtime/executor/environment.ts";
 
 export interface ProcessEntry {
@@ -13,7 +14,9 @@ export interface ProcessEntry {
   readonly tag?: bigint | undefined;
 }
 
-export type ProcessSignal = "SIGTERM" | "SIGCONT" | "SIGKILL";
+export type ProcessSignal = NodeJS.Signals;
+
+export const isProcessSignal = (name: string): name is ProcessSignal => Object.hasOwn(constants.signals, name);
 
 /** The system access that is needed to kill processes. */
 export interface Processes {

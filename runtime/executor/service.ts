@@ -10,6 +10,7 @@ import {
   type ExecutorHealth,
   ExecutorUnavailableError,
   InvalidExecuteRequestError,
+  SignalUnsupportedError,
   StillRunningError,
 } from "#runtime/executor-client.ts";
 import type { Failure, Service } from "#runtime/link/channel.ts";
@@ -48,6 +49,10 @@ export function runtimeService({ executions, health, log, clock }: ServiceOption
         const request = { ...id, offset, data, end, ...(terminal !== undefined && { terminal }) };
         return { offset: await executions.input(request) };
       },
+      async Signal(request) {
+        await executions.signal(request);
+        return {};
+      },
       Health() {
         const { bootTime, ...rest } = health();
         const absent = {
@@ -85,6 +90,7 @@ function codeOf(error: Error): status {
   if (error instanceof InvalidExecuteRequestError) return status.INVALID_ARGUMENT;
   if (error instanceof ExecutionNotFoundError) return status.NOT_FOUND;
   if (error instanceof ExecutorUnavailableError) return status.UNAVAILABLE;
+  if (error instanceof SignalUnsupportedError) return status.UNIMPLEMENTED;
   if (error instanceof OvertakenError) return status.ABORTED;
   return status.INTERNAL;
 }

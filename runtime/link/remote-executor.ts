@@ -15,6 +15,8 @@ import {
   type InputRequest,
   InvalidExecuteRequestError,
   type KillCause,
+  type SignalRequest,
+  SignalUnsupportedError,
   StillRunningError,
 } from "#runtime/executor-client.ts";
 import type { CallError, Channel } from "#runtime/link/channel.ts";
@@ -24,7 +26,7 @@ import { KeptEvents } from "#runtime/proto/kept-events.ts";
 import { acknowledgeEveryBytes } from "#runtime/proto/limits.ts";
 import { fromMicros } from "#runtime/proto/time.ts";
 
-const { Execute, Watch, Acknowledge, List, Cancel, Forget, Input, Health } = services.Runtime;
+const { Execute, Watch, Acknowledge, List, Cancel, Forget, Input, Signal, Health } = services.Runtime;
 
 /** A local call takes about a millisecond. These deadlines are for an executor that hangs. */
 const healthDeadlineMs = 2_000;
@@ -131,6 +133,14 @@ export class RemoteExecutor implements ExecutorClient {
       return unavailable(error);
     });
     return answer.offset;
+  }
+
+  async signal(request: SignalRequest): Promise<void> {
+    await this.#channel.call(Signal, request, callDeadlineMs).catch((error: CallError) => {
+      if (error.code === status.NOT_FOUND) throw new ExecutionNotFoundError(request, { cause: error });
+      if (error.code === status.UNIMPLEMENTED) throw new SignalUnsupportedError(request.signal, { cause: error });
+      return unavailable(error);
+    });
   }
 
   async forget(id: ExecutionId): Promise<void> {

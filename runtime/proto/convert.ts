@@ -48,16 +48,18 @@ export function requestToWire(request: ExecuteRequest): Wire.ExecuteRequest {
     terminal: request.terminal,
     pathPrefix: request.pathPrefix ?? "",
     backgroundOwner: request.backgroundOwner ?? "",
+    description: request.description ?? "",
   };
 }
 
 export function requestFromWire(request: Wire.ExecuteRequest): ExecuteRequest {
-  const { script, operation: _operation, terminal, backgroundOwner, ...rest } = request;
+  const { script, operation: _operation, terminal, backgroundOwner, description, ...rest } = request;
   return {
     ...rest,
     ...idFromWire(request),
     ...(script !== "" && { script }),
     ...(backgroundOwner !== "" && { backgroundOwner }),
+    ...(description !== "" && { description }),
     ...(terminal !== undefined && { terminal }),
   };
 }
@@ -113,6 +115,8 @@ export function summaryToWire(summary: ExecutionSummary): Wire.ExecutionSummary 
     ...idToWire(summary),
     startTimeMicros: toMicros(summary.startTime),
     lastSeq: summary.lastSeq,
+    pid: summary.pid ?? 0,
+    description: summary.description ?? "",
     exited: summary.exit === undefined ? undefined : exitToWire(summary.exit),
     exitTimeMicros: toMicros(summary.exitTime ?? 0),
   };
@@ -120,8 +124,14 @@ export function summaryToWire(summary: ExecutionSummary): Wire.ExecutionSummary 
 
 /** @throws {ContractViolation} */
 export function summaryFromWire(summary: Wire.ExecutionSummary): ExecutionSummary {
-  const { startTimeMicros, lastSeq } = summary;
-  const known = { ...idFromWire(summary), startTime: fromMicros(startTimeMicros), lastSeq };
+  const { startTimeMicros, lastSeq, pid, description } = summary;
+  const known = {
+    ...idFromWire(summary),
+    startTime: fromMicros(startTimeMicros),
+    lastSeq,
+    ...(pid !== 0 && { pid }),
+    ...(description !== "" && { description }),
+  };
   if (summary.exited === undefined) return known;
   return { ...known, exit: exitFromWire(summary.exited), exitTime: fromMicros(summary.exitTimeMicros) };
 }

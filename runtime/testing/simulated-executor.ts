@@ -18,6 +18,8 @@ import {
   executionKey,
   type InputRequest,
   type KillCause,
+  type SignalRequest,
+  SignalUnsupportedError,
   StillRunningError,
 } from "#runtime/executor-client.ts";
 import { retainedBytes } from "#runtime/proto/limits.ts";
@@ -159,6 +161,11 @@ export class SimulatedExecutor implements ExecutorClient {
       if (!this.#executions.has(executionKey(request))) throw new ExecutionNotFoundError(request);
       return request.offset + request.data.byteLength;
     });
+  }
+
+  /** Simulated programs have no signal handlers, so this executor behaves like a Custom server without signals. */
+  signal(request: SignalRequest): Promise<void> {
+    return Promise.reject(new SignalUnsupportedError(request.signal));
   }
 
   forget(id: ExecutionId): Promise<void> {

@@ -136,6 +136,7 @@ export class SimPod implements PodFacts {
       acknowledge: (id, seq) => executor.acknowledge(id, seq),
       forget: (id) => executor.forget(id),
       input: (request) => executor.input(request),
+      signal: (request) => executor.signal(request),
     };
   }
 }

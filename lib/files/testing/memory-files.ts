@@ -298,7 +298,7 @@ export class MemoryFiles implements Files {
 }
 
 function infoOf({ kind, content, mode, links, modifiedAt }: Node): FileInfo {
-  return { kind, sizeBytes: content.length, mode, links, modifiedAt };
+  return { kind, sizeBytes: content.length, mode, links, modifiedAt, changedAt: modifiedAt, uid: 1000, gid: 1000 };
 }
 
 function mustBe(node: Node, kind: "File" | "Directory", path: string): Node {

@@ -53,6 +53,7 @@ export class Commands {
     const { runUid, attempt } = this.#deps.base;
     return (await this.#deps.executor.list()).flatMap(({ operation, ...id }) => {
       if (operation === undefined || id.runUid !== runUid || id.attempt !== attempt) return [];
+      if (operation.startsWith("interpreter:")) return [];
       const dot = operation.lastIndexOf(".");
       return [{ id: operation.slice(0, dot), digest: operation.slice(dot + 1) }];
     });

@@ -35,6 +35,7 @@ export interface ExecuteRequest {
   readonly terminal?: Terminal | undefined;
   readonly backgroundOwner: string;
   readonly pathPrefix: string;
+  readonly description: string;
 }
 
 export interface Terminal {
@@ -55,6 +56,16 @@ export interface InputRequest {
 export interface InputResponse {
   readonly offset: number;
 }
+
+export interface SignalRequest {
+  readonly runUid: string;
+  readonly attempt: number;
+  readonly operation: string;
+  readonly signal: string;
+  readonly requestId: string;
+}
+
+export type SignalResponse = Readonly<Record<string, never>>;
 
 export interface ExecuteResponse {
   readonly alreadyRunning: boolean;
@@ -119,6 +130,8 @@ export interface ExecutionSummary {
   readonly exited?: Exited | undefined;
   readonly exitTimeMicros: number;
   readonly operation: string;
+  readonly pid: number;
+  readonly description: string;
 }
 
 export interface CancelRequest {
@@ -219,6 +232,8 @@ export interface Messages {
   readonly Terminal: Terminal;
   readonly InputRequest: InputRequest;
   readonly InputResponse: InputResponse;
+  readonly SignalRequest: SignalRequest;
+  readonly SignalResponse: SignalResponse;
   readonly ExecuteResponse: ExecuteResponse;
   readonly WatchRequest: WatchRequest;
   readonly WatchResponse: WatchResponse;

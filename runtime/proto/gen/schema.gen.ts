@@ -18,6 +18,7 @@ export const schema: Schema = {
       {"number":12,"name":"terminal","type":"message","of":"Terminal"},
       {"number":13,"name":"backgroundOwner","type":"string"},
       {"number":14,"name":"pathPrefix","type":"string"},
+      {"number":15,"name":"description","type":"string"},
     ],
     Terminal: [
       {"number":1,"name":"columns","type":"int32"},
@@ -35,6 +36,14 @@ export const schema: Schema = {
     InputResponse: [
       {"number":1,"name":"offset","type":"uint64"},
     ],
+    SignalRequest: [
+      {"number":1,"name":"runUid","type":"string"},
+      {"number":2,"name":"attempt","type":"int32"},
+      {"number":3,"name":"operation","type":"string"},
+      {"number":4,"name":"signal","type":"string"},
+      {"number":5,"name":"requestId","type":"string"},
+    ],
+    SignalResponse: [],
     ExecuteResponse: [
       {"number":1,"name":"alreadyRunning","type":"bool"},
     ],
@@ -87,6 +96,8 @@ export const schema: Schema = {
       {"number":5,"name":"exited","type":"message","of":"Exited"},
       {"number":6,"name":"exitTimeMicros","type":"int64"},
       {"number":7,"name":"operation","type":"string"},
+      {"number":8,"name":"pid","type":"int32"},
+      {"number":9,"name":"description","type":"string"},
     ],
     CancelRequest: [
       {"number":1,"name":"runUid","type":"string"},
@@ -181,6 +192,7 @@ export const services = {
     Cancel: {"path":"/kruntimes.runtime.v1alpha1.Runtime/Cancel","request":"CancelRequest","response":"CancelResponse","responseStream":false},
     Forget: {"path":"/kruntimes.runtime.v1alpha1.Runtime/Forget","request":"ForgetRequest","response":"ForgetResponse","responseStream":false},
     Input: {"path":"/kruntimes.runtime.v1alpha1.Runtime/Input","request":"InputRequest","response":"InputResponse","responseStream":false},
+    Signal: {"path":"/kruntimes.runtime.v1alpha1.Runtime/Signal","request":"SignalRequest","response":"SignalResponse","responseStream":false},
     Health: {"path":"/kruntimes.runtime.v1alpha1.Runtime/Health","request":"HealthRequest","response":"HealthResponse","responseStream":false},
   },
   FunctionRuntime: {

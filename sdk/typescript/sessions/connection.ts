@@ -55,6 +55,11 @@ export class SessionConnection {
     return this.#connected.promise;
   }
 
+  /** Aborted when the session has ended or this client has disconnected, with the error as its reason. */
+  get disconnected(): AbortSignal {
+    return this.#life.signal;
+  }
+
   /** Like {@link connected}, but gives up for good when the signal is aborted first. */
   async whenConnected(signal: AbortSignal | undefined): Promise<void> {
     const abort = () => this.#end(signal?.reason);
