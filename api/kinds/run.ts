@@ -245,7 +245,11 @@ export const RunSpec = Type.Object(
     env: Type.Optional(
       ListMap(EnvVar, ["name"], { description: "Environment variables for the program.", maxItems: 256 }),
     ),
-    timeout: Type.Optional(Duration("Maximum duration of each attempt, measured from the start of the attempt.")),
+    timeout: Type.Optional(
+      Duration(
+        "Maximum duration of each attempt, measured from the start of the attempt. Only the timeout of a session can be changed.",
+      ),
+    ),
     termination: Type.Optional(
       Type.Object(
         {
@@ -283,9 +287,12 @@ export const RunSpec = Type.Object(
         "isolation",
         "priority",
         "env",
-        "timeout",
         "retryPolicy",
       ),
+      ...immutable("timeout").map((check) => ({
+        ...check,
+        rule: `(has(self.mode) && has(self.mode.session)) || (${check.rule})`,
+      })),
       {
         rule: "!has(oldSelf.termination) || (has(self.termination) && (self.termination.mode == oldSelf.termination.mode || self.termination.mode == 'Immediate'))",
         message: "termination cannot be removed, or changed from Immediate to Drain",
