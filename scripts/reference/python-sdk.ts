@@ -23,7 +23,7 @@ export function pythonSdkPage(generated: ReadonlyMap<string, string>): string {
   const exporting = [...index.matchAll(/^from \.(\w+) import/gm)].map(([, module]) => `${folder}/${module}.py`);
   const stored = readdirSync(onDisk(folder)).flatMap((file) => (file.endsWith(".py") ? [`${folder}/${file}`] : []));
   const modules = new Set([...exporting, ...generated.keys(), ...stored]);
-  const definitions = [...modules].flatMap((path) => pythonDefinitions(read(path)));
+  const definitions = [...modules].map(read).flatMap((source) => [...pythonDefinitions(source), ...aliasesIn(source)]);
   const names = [...index.slice(index.indexOf("__all__")).matchAll(/"(\w+)"/g)].map(([, name = ""]) => name);
   /** The members of a class, including those of its base classes that are not exported. */
   const membersWithInherited = ({ signature, members }: Definition): Definition[] => {
@@ -77,6 +77,18 @@ export function pythonDefinitions(source: string): Definition[] {
     const members = /^class /m.test(signature) ? membersOf(body.replace(/^ {4}/gm, "")) : [];
     return { name, signature, doc: dedent(doc), members };
   });
+}
+
+/** Returns the documented assignments that give a class a second name. */
+function aliasesIn(source: string): Definition[] {
+  return [...source.matchAll(/^(([A-Z]\w+) = [A-Z]\w+)\n"""(.*)"""/gm)].map(
+    ([, signature = "", name = "", doc = ""]) => ({
+      name,
+      signature,
+      doc,
+      members: [],
+    }),
+  );
 }
 
 function membersOf(body: string): Definition[] {

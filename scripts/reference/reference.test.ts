@@ -93,6 +93,6 @@ def connect() -> A:
 test("the Python reference has public and inherited members, but no private members", () => {
   const page = pythonSdkPage(new Map());
   expect(page).toContain("\n### Cluster.open_session\n");
-  expect(page).toContain("\n### OperationError.stdout\n");
+  expect(page).toContain("\n### SessionEndedError.stdout\n");
   expect(page).not.toMatch(/^### \w+\._/m);
 });

@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping
+from typing import TypeVar
+
+T = TypeVar("T")
 
 
 def checked_env(env: Mapping[str, str]) -> dict[str, str]:
@@ -22,3 +26,34 @@ def duration(timeout: str) -> str:
     if not isinstance(timeout, str):
         raise TypeError(f'timeout is {timeout!r}, but it must be a duration string, such as "30s" or "5m"')
     return timeout
+
+
+def seconds(name: str, value: float | None, **older: float | None) -> float | None:
+    """Checks a duration. `older` is the same argument under its earlier name: `seconds("timeout_seconds", new, timeout=old)`."""
+    name, value = either(name, value, **older)
+    if value is None:
+        return None
+    if isinstance(value, bool) or not isinstance(value, (int, float)):
+        raise TypeError(f"{name} is {value!r}, but it must be a number of seconds, such as 300")
+    if not value >= 0:
+        raise ValueError(f"{name} must be 0 or more, but it is {value}")
+    return value
+
+
+def duration_of(name: str, value: float | None) -> str | None:
+    """Converts seconds to a duration string for the spec of an object."""
+    checked = seconds(name, value)
+    if checked is None:
+        return None
+    if math.isinf(checked):
+        raise ValueError(f"{name} must be finite; omit it to use the default")
+    millis = math.ceil(round(checked * 1000, 3))
+    return f"{millis}ms" if millis % 1000 else f"{millis // 1000}s"
+
+
+def either(name: str, value: T | None, **older: T | None) -> tuple[str, T | None]:
+    """Returns the name and the value of the argument that was passed."""
+    given = [(each, found) for each, found in {name: value, **older}.items() if found is not None]
+    if len(given) > 1:
+        raise TypeError(f"pass either {given[0][0]} or {given[1][0]}, but not both")
+    return given[0] if given else (name, None)

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from .arguments import checked_env, duration
+from .errors import FunctionCodeError
 from .source import PackedFolder, pack_folder
 
 RUNTIMES = {".py": "python", ".sh": "bash", ".bash": "bash"} | dict.fromkeys([".mjs", ".js", ".cjs", ".ts", ".mts"], "node")
@@ -31,11 +32,11 @@ def read_code(
     module, _, function = handler.rpartition(".")
     if isinstance(source, str) and REPOSITORY.match(source):
         if runtime is None:
-            raise ValueError('cannot determine the language of a Git repository; pass runtime=, such as "python"')
+            raise FunctionCodeError('cannot determine the language of a Git repository; pass runtime=, such as "python"')
         fields = {"repoURL": source, "commitSHA": ref, "credentialsSecretName": git_secret}
         return Code(runtime, f"{module or 'main'}.{function}", {key: value for key, value in fields.items() if value})
     if ref is not None or git_secret is not None:
-        raise ValueError(f"{source} is not the URL of a Git repository, so ref= and git_secret= do not apply")
+        raise FunctionCodeError(f"{source} is not the URL of a Git repository, so ref= and git_secret= do not apply")
     path = Path(source)
     if path.is_dir():
         folder = pack_folder(os.fspath(path))
@@ -43,7 +44,7 @@ def read_code(
         return Code(runtime or detected, f"{found}.{function}", folder)
     text = path.read_text(encoding="utf-8-sig")
     if path.suffix not in RUNTIMES:
-        raise ValueError(f"cannot determine the language of {path}; use one of the extensions {', '.join(RUNTIMES)}")
+        raise FunctionCodeError(f"cannot determine the language of {path}; use one of the extensions {', '.join(RUNTIMES)}")
     inline = {"inline": text, "inlinePath": path.name}
     return Code(runtime or RUNTIMES[path.suffix], f"{module or path.stem}.{function}", inline)
 
@@ -71,7 +72,7 @@ def _handler_file(path: Path, files: Sequence[str], modules: Sequence[str]) -> t
         for extension, runtime in RUNTIMES.items():
             if any(stem + extension in files for stem in (module, nested, f"{nested}/__init__")):
                 return module, runtime
-    raise ValueError(
+    raise FunctionCodeError(
         f"{path} has no Python, JavaScript, TypeScript or shell file named {' or '.join(modules)}; "
         'pass the handler as FILE.FUNCTION, for example handler="api.handle"'
     )

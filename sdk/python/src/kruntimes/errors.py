@@ -13,8 +13,24 @@ class NotConfiguredError(KruntimesError):
     """The client could not find a cluster or its gateway. The message explains what to set."""
 
 
-class UnreachableError(KruntimesError):
+class NoClusterError(NotConfiguredError):
+    """No cluster is configured, or its kubeconfig or credentials cannot be used."""
+
+
+class NoGatewayError(NotConfiguredError):
+    """The request needs the gateway, but the cluster has none, or your kubeconfig impersonates a user."""
+
+
+class TransportError(KruntimesError):
     """The server did not respond. You can safely submit a task again with the same idempotency key."""
+
+
+UnreachableError = TransportError
+"""Another name for `TransportError`."""
+
+
+class WaitTimeoutError(KruntimesError, TimeoutError):
+    """The timeout of a wait has passed. The task or WorkflowRun continues."""
 
 
 class StatusError(KruntimesError):
@@ -26,8 +42,10 @@ class StatusError(KruntimesError):
         """The HTTP status code."""
         self.reason = reason
         """A machine-readable reason, such as `NotFound`."""
-        self.retry_after = retry_after
+        self.retry_after_seconds: float | None = retry_after
         """The number of seconds to wait before you retry, if the server specified one."""
+        self.retry_after = retry_after
+        """Another name for `retry_after_seconds`."""
 
 
 class CallError(StatusError):
@@ -48,10 +66,35 @@ class FunctionNotReadyError(KruntimesError):
     def __init__(self, name: str, why: str, run: str | None = None, serving_revision: int | None = None) -> None:
         serving = "" if serving_revision is None else f"\nRevision {serving_revision} is still serving calls."
         super().__init__(f"function {name} is not ready: {why}{serving}")
+        self.why = why
+        """The cause, without the name of the function."""
         self.run = run
         """The name of the Run that failed. Its log may have more details."""
         self.serving_revision = serving_revision
         """The number of the earlier revision that still serves the calls, if there is one."""
+
+
+class FunctionCodeError(KruntimesError, ValueError):
+    """The code of a function cannot be deployed. The message explains what to change."""
+
+
+class FunctionAnswerError(KruntimesError):
+    """The function's handler responded with an HTTP status of 400 or higher."""
+
+    def __init__(self, name: str, code: int, answer: Any) -> None:
+        super().__init__(f"function {name} returned HTTP {code}: {answer}")
+        self.code = code
+        """The HTTP status of the response."""
+        self.answer = answer
+        """The decoded body of the response."""
+
+
+class ArtifactDamagedError(KruntimesError):
+    """A download does not match the digest of the artifact. No file was written."""
+
+
+class ArtifactNotReadableError(KruntimesError):
+    """No Pod can read the artifact's store at the moment. The message explains what to do."""
 
 
 class TaskFailedError(KruntimesError):
@@ -84,13 +127,17 @@ class SessionOpenTimeoutError(SessionEndedError):
         """Why the session was waiting, such as `InsufficientCapacity`."""
 
 
-class OperationError(_SessionError):
+class OperationFailedError(_SessionError):
     """An operation in a session failed. The session is still open."""
 
     def __init__(self, reason: str, message: str) -> None:
         super().__init__(message)
         self.reason = reason
         """A machine-readable reason, such as `TimedOut`."""
+
+
+OperationError = OperationFailedError
+"""Another name for `OperationFailedError`."""
 
 
 _call_reasons = frozenset(
