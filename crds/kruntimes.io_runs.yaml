@@ -123,13 +123,13 @@ spec:
                   message: env cannot be changed; create a new object instead
                   fieldPath: .env
                   reason: FieldValueForbidden
-                - rule: has(self.timeout) == has(oldSelf.timeout) && (!has(self.timeout) || self.timeout == oldSelf.timeout)
-                  message: timeout cannot be changed; create a new object instead
-                  fieldPath: .timeout
-                  reason: FieldValueForbidden
                 - rule: has(self.retryPolicy) == has(oldSelf.retryPolicy) && (!has(self.retryPolicy) || self.retryPolicy == oldSelf.retryPolicy)
                   message: retryPolicy cannot be changed; create a new object instead
                   fieldPath: .retryPolicy
+                  reason: FieldValueForbidden
+                - rule: (has(self.mode) && has(self.mode.session)) || (has(self.timeout) == has(oldSelf.timeout) && (!has(self.timeout) || self.timeout == oldSelf.timeout))
+                  message: timeout cannot be changed; create a new object instead
+                  fieldPath: .timeout
                   reason: FieldValueForbidden
                 - rule: "!has(oldSelf.termination) || (has(self.termination) && (self.termination.mode == oldSelf.termination.mode || self.termination.mode == 'Immediate'))"
                   message: termination cannot be removed, or changed from Immediate to Drain
@@ -869,7 +869,7 @@ spec:
                                 description: If true, the variable is omitted when the object or the key does not exist.
                                 type: boolean
                 timeout:
-                  description: Maximum duration of each attempt, measured from the start of the attempt.
+                  description: Maximum duration of each attempt, measured from the start of the attempt. Only the timeout of a session can be changed.
                   type: string
                   pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                   maxLength: 32

@@ -23,6 +23,7 @@ const run = (spec: object, refused?: RuleCase["refused"], old?: object): RuleCas
 });
 const by = (path: string, message: RegExp) => ({ path, message });
 const git = { repoURL: "https://example.com/r.git" };
+const session = { source: undefined, mode: { session: {} } };
 const noProgram = /a task requires a program/;
 const immutable = /cannot be changed; create a new object instead/;
 
@@ -158,6 +159,9 @@ const runCases: Record<string, RuleCase> = {
   "another script later": run({ source: { inline: "false" } }, by("spec.source", immutable), {}),
   "a timeout added later": run({ timeout: "1s" }, by("spec.timeout", immutable), {}),
   "a timeout taken away later": run({}, by("spec.timeout", immutable), { timeout: "1s" }),
+  "another timeout for a session": run({ ...session, timeout: "2m" }, undefined, { ...session, timeout: "1m" }),
+  "a timeout added to a session": run({ ...session, timeout: "2m" }, undefined, session),
+  "a timeout removed from a session": run(session, undefined, { ...session, timeout: "2m" }),
   "another variable later": run({ env: [{ name: "A", value: "2" }] }, by("spec.env", immutable), {
     env: [{ name: "A", value: "1" }],
   }),
