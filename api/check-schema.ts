@@ -36,8 +36,7 @@ export function checkSchema(schema: TSchema, value: unknown, formats: Formats = 
       if (problem !== undefined) return below(`[${index}]`, problem);
     }
   }
-  const hasFields = schema.type === "object" && !schema["x-validated-by-api-server"];
-  return hasFields ? checkFields(schema, value as Fields, formats) : undefined;
+  return schema.type === "object" ? checkFields(schema, value as Fields, formats) : undefined;
 }
 
 const abbreviate = (text: string): string => (text.length <= 60 ? text : `${text.slice(0, 57)}...`);
@@ -52,6 +51,7 @@ function checkFields(schema: TSchema, value: Fields, formats: Formats): SchemaPr
   const given = (name: string) => (Object.hasOwn(value, name) ? value[name] : undefined);
   for (const [name, property] of Object.entries(properties)) {
     if (given(name) === undefined && !schema.required?.includes(name)) continue;
+    if (schema["x-validated-by-api-server"]?.includes(name)) continue;
     const problem = checkSchema(property, given(name), formats);
     if (problem !== undefined) return below(name, problem);
   }

@@ -1,7 +1,7 @@
 /** The public API of the Runtime Gateway, shared by the server and its clients. */
 import { sha256 } from "./hash.ts";
-import type { ArtifactRef } from "./kinds/artifact-ref.ts";
-import type { RunPhase } from "./kinds/run.ts";
+
+export type { Task } from "./gateway/tasks.ts";
 
 /**
  * The ConfigMap in which any authenticated user can find the gateway's address. It contains `url`, and also `ca.crt` if a private
@@ -27,20 +27,3 @@ export const callPath = (namespace: string, name: string): string =>
 
 /** The name of the Run that a request with this idempotency key creates. */
 export const nameForKey = (mode: "task" | "session", key: string): string => `${mode}-${sha256(key).slice(0, 20)}`;
-
-/** A view of a Run for clients that know nothing about Kubernetes. */
-export interface Task {
-  readonly name: string;
-  readonly namespace: string;
-  readonly phase: RunPhase;
-  /** Whether the task has ended, with any outcome. */
-  readonly done: boolean;
-  readonly reason?: string;
-  readonly message?: string;
-  /** The exit code of the last attempt, if its program exited without being killed. */
-  readonly exitCode?: number;
-  readonly outputs: Readonly<Record<string, string>>;
-  readonly artifacts: readonly Pick<ArtifactRef, "name" | "type" | "sizeBytes" | "digest" | "contentType">[];
-  readonly startTime?: string;
-  readonly completionTime?: string;
-}

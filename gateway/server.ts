@@ -6,6 +6,7 @@ import type { Requester } from "#kube/requester.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { KeyPair } from "#process/http-server.ts";
 import { routeUpgrades } from "#process/route-upgrades.ts";
+import { addRoute, type Route } from "#process/routes.ts";
 import { contextOf, serving } from "#process/server-lifecycle.ts";
 import { evictUnprotected, serverTimeouts } from "#process/server-limits.ts";
 import { corsHeaders, isPreflight } from "./cors.ts";
@@ -17,14 +18,18 @@ declare module "fastify" {
     /** The authenticated user of a request to the gateway. Not set on public routes. */
     requester: Requester;
   }
-  interface FastifyContextConfig {
-    /** The route needs no token. It must respond at once and have no body, because no limit applies to it. */
-    readonly isPublic?: boolean;
-  }
 }
 
 /** A load balancer must close an idle connection first, or it sends requests into a closing one. Google's keeps them for 600 s. */
 const keepAliveMs = 620_000;
+
+export const healthRoute = {
+  method: "GET",
+  url: "/healthz",
+  operationId: "checkHealth",
+  summary: "The health check for load balancers",
+  responses: { 200: { description: "The replica accepts requests.", mediaType: "text/plain" } },
+} as const satisfies Route;
 
 export interface ServeGatewayOptions {
   /** 0 picks a free port. */
@@ -104,7 +109,10 @@ export async function serveGateway(options: ServeGatewayOptions): Promise<Gatewa
     protect(reply.raw);
   });
   gateway.setErrorHandler(sendFailure);
-  gateway.get("/healthz", { config: { isPublic: true }, exposeHeadRoute: true }, async () => "ok\n");
+  addRoute(gateway as unknown as FastifyInstance, healthRoute, (_, reply) => reply.send("ok\n"), {
+    config: { isPublic: true },
+    exposeHeadRoute: true,
+  });
   options.routes(gateway as unknown as FastifyInstance);
   routeUpgrades(server);
   const listen = () => gateway.listen({ port: options.port, host: options.host });

@@ -1,6 +1,7 @@
 import { kinds } from "#api/crd/kinds.ts";
 import { reasonGroups, reasons } from "#api/reasons.ts";
 import { renderPythonClient } from "./generate-python-client.ts";
+import { renderPythonModels } from "./generate-python-models.ts";
 import { cell, table } from "./markdown.ts";
 import { cliPage } from "./reference/cli.ts";
 import { helmValuesPage } from "./reference/helm-values.ts";
@@ -19,7 +20,11 @@ export async function renderReference(): Promise<Map<string, string>> {
   add("cli.md", "cli/", cliPage());
   add("helm-values.md", "charts/", helmValuesPage());
   add("typescript-sdk.md", "sdk/typescript/", typescriptSdkPage());
-  add("python-sdk.md", "sdk/python/", pythonSdkPage(await renderPythonClient()));
+  add(
+    "python-sdk.md",
+    "sdk/python/",
+    pythonSdkPage(new Map([...(await renderPythonClient()), ...(await renderPythonModels())])),
+  );
   return files;
 }
 

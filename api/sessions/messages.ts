@@ -112,6 +112,10 @@ export const clientMessages = {
   ),
 };
 export type ClientMessage = (typeof clientMessages)[keyof typeof clientMessages]["static"];
+export const ClientMessage = Type.Unsafe<ClientMessage>({
+  title: "SessionClientMessage",
+  anyOf: Object.values(clientMessages),
+});
 
 const seq = Count(
   "The events of an operation are numbered from 1. A gap means that unread output of a background command was discarded.",
@@ -147,3 +151,7 @@ export const serverMessages = {
   ...messages({ operations: message("The response to `list`.", { operations: Type.Array(OperationInfo) }) }, {}),
 };
 export type ServerMessage = (typeof serverMessages)[keyof typeof serverMessages]["static"];
+export const ServerMessage = Type.Unsafe<ServerMessage>({
+  title: "SessionServerMessage",
+  anyOf: Object.values(serverMessages),
+});

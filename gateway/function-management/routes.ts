@@ -1,9 +1,14 @@
-import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { Type } from "@sinclair/typebox";
+import type { FastifyInstance, FastifyReply } from "fastify";
+import { Flag, Resource } from "#api/contract.ts";
+import { DeployRequest, RollbackRequest, ScaleRequest } from "#api/gateway/functions.ts";
+import { WaitQuery } from "#api/gateway/tasks.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { functions } from "#api/resources.ts";
 import { listAll } from "#kube/client.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { addRoute } from "#process/routes.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import {
   applyFunction,
@@ -16,34 +21,37 @@ import {
 import { tokenOf } from "../access/access.ts";
 import { authorizationOf } from "../access/credentials.ts";
 import { goneOf, type TaskRouteDeps, waitOf } from "../tasks/routes.ts";
-import { bodyOf, DeployRequest, RollbackRequest, ScaleRequest } from "./requests.ts";
 
-interface Named {
-  Params: { readonly namespace: string; readonly name: string };
-  Querystring: { readonly wait?: string };
-}
+const FunctionObject = Resource<FunctionResource>("A Function, as the Kubernetes API returns it.");
+const url = "/v1/namespaces/:namespace/functions/:name";
+/** The common parts of the routes that can wait for a rollout. */
+const rollout = {
+  url,
+  query: WaitQuery("the rollout to succeed or fail"),
+  responses: { 200: { description: "The current state of the Function.", schema: FunctionObject } },
+} as const;
 
-type Handler<T> = (request: FastifyRequest<Named>, context: ClientContext, gone: AbortSignal) => Promise<T>;
+type Work<T> = (context: ClientContext, gone: AbortSignal) => Promise<T>;
+type InNamespace = { readonly params: { readonly namespace: string } };
 
 /** Adds the routes that deploy, scale, roll back and delete Functions. They act with the caller's token. */
 export function addFunctionManagementRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): void {
-  const root = "/v1/namespaces/:namespace/functions/:name";
+  function asCaller<T>({ params: { namespace } }: InNamespace, reply: FastifyReply, work: Work<T>): Promise<T> {
+    const { callers, clock, random } = deps;
+    return callers.as(tokenOf(authorizationOf(reply.request.raw)), (client) =>
+      work({ client, namespace, clock, random }, goneOf(reply)),
+    );
+  }
 
-  const asCaller =
-    <T>(handle: Handler<T>) =>
-    (request: FastifyRequest<Named>, reply: FastifyReply) => {
-      const { callers, clock, random } = deps;
-      const { namespace } = request.params;
-      return callers.as(tokenOf(authorizationOf(request.raw)), (client) =>
-        handle(request, { client, namespace, clock, random }, goneOf(reply)),
-      );
-    };
-
-  /** Responds with the Function when its rollout has succeeded or failed, or in its current state after `?wait=`. */
-  const waiting = (handle: Handler<FunctionResource>) =>
-    asCaller(async (request, context, gone) => {
+  /** Returns the Function when its rollout has succeeded or failed, or in its current state after `?wait=`. */
+  const waiting = (
+    request: InNamespace & { readonly query: { readonly wait?: string } },
+    reply: FastifyReply,
+    work: Work<FunctionResource>,
+  ) =>
+    asCaller(request, reply, async (context, gone) => {
       const waitMs = waitOf(request.query.wait);
-      let latest = await handle(request, context, gone);
+      let latest = await work(context, gone);
       if (waitMs === 0) return latest;
       const late = new AbortController();
       const cancel = context.clock.after(waitMs, () => late.abort());
@@ -57,49 +65,103 @@ export function addFunctionManagementRoutes(gateway: FastifyInstance, deps: Task
       return latest;
     });
 
-  gateway.get<Named>(
-    "/v1/namespaces/:namespace/function-resources",
-    asCaller(async (_, { client, namespace }) => ({
-      items: (await listAll(client.of(functions), { namespace })).items,
-    })),
+  addRoute(
+    gateway,
+    {
+      method: "GET",
+      url: "/v1/namespaces/:namespace/function-resources",
+      operationId: "listFunctionResources",
+      summary: "Lists all Functions with their specs and statuses",
+      responses: { 200: { description: "The Functions.", schema: Type.Object({ items: Type.Array(FunctionObject) }) } },
+    },
+    (request, reply) =>
+      asCaller(request, reply, async ({ client, namespace }) => ({
+        items: (await listAll(client.of(functions), { namespace })).items,
+      })),
   );
-  gateway.get<Named>(
-    root,
-    waiting(({ params }, { client }) => client.of(functions).get(params)),
+  addRoute(
+    gateway,
+    { ...rollout, method: "GET", operationId: "getFunction", summary: "Returns a Function" },
+    (request, reply) => waiting(request, reply, ({ client }) => client.of(functions).get(request.params)),
   );
-  gateway.put<Named>(
-    root,
-    waiting(({ params, body }, context, gone) => {
-      const { spec, ...scaling } = bodyOf(DeployRequest, body);
-      // The API server validates the other fields.
-      return applyFunction(params.name, spec as RunSpec, scaling, context, gone);
-    }),
-  );
-  gateway.patch<Named>(
-    root,
-    waiting(({ params, body }, context) => scaleFunction(params.name, bodyOf(ScaleRequest, body), context)),
-  );
-  gateway.post<Named>(
-    `${root}/rollback`,
-    waiting(({ params, body }, context) =>
-      rollbackFunction(params.name, bodyOf(RollbackRequest, body).revision, context),
-    ),
-  );
-  gateway.post<Named>(
-    `${root}/replace-run`,
-    asCaller(async ({ params }, context, gone) => {
-      const { status } = await context.client.of(functions).get(params);
-      if (status?.deployedRevision) return { replaced: await removeFunctionRun(params.name, context, gone) };
-      throw new StatusError(
-        failure(409, "Conflict", `function ${params.name} has not been rolled out yet; wait for its rollout first`),
+  addRoute(
+    gateway,
+    {
+      ...rollout,
+      method: "PUT",
+      operationId: "deployFunction",
+      summary: "Creates a Function, or rolls out a new revision",
+      body: DeployRequest,
+    },
+    (request, reply) => {
+      const { spec, ...scaling } = request.body;
+      return waiting(request, reply, (context, gone) =>
+        applyFunction(request.params.name, spec as RunSpec, scaling, context, gone),
       );
-    }),
+    },
   );
-  gateway.delete<Named>(
-    root,
-    asCaller(async ({ params }, context, gone) => {
-      await deleteFunction(params.name, context, gone);
-      return { deleted: true };
-    }),
+  addRoute(
+    gateway,
+    {
+      ...rollout,
+      method: "PATCH",
+      operationId: "scaleFunction",
+      summary: "Changes the number of replicas",
+      body: ScaleRequest,
+    },
+    (request, reply) => waiting(request, reply, (context) => scaleFunction(request.params.name, request.body, context)),
+  );
+  addRoute(
+    gateway,
+    {
+      ...rollout,
+      method: "POST",
+      url: `${url}/rollback`,
+      operationId: "rollbackFunction",
+      summary: "Rolls out an earlier revision again",
+      body: RollbackRequest,
+    },
+    (request, reply) =>
+      waiting(request, reply, (context) => rollbackFunction(request.params.name, request.body.revision, context)),
+  );
+  addRoute(
+    gateway,
+    {
+      method: "POST",
+      url: `${url}/replace-run`,
+      operationId: "replaceFunctionRun",
+      summary: "Drains and deletes the function Run of the same name, so that the Function receives its calls",
+      responses: {
+        200: {
+          description: "The Function receives the calls.",
+          schema: Type.Object({ replaced: Flag("False if there was no such Run.") }),
+        },
+      },
+    },
+    ({ params }, reply) =>
+      asCaller({ params }, reply, async (context, gone) => {
+        const { status } = await context.client.of(functions).get(params);
+        if (status?.deployedRevision) return { replaced: await removeFunctionRun(params.name, context, gone) };
+        throw new StatusError(
+          failure(409, "Conflict", `function ${params.name} has not been rolled out yet; wait for its rollout first`),
+        );
+      }),
+  );
+  addRoute(
+    gateway,
+    {
+      method: "DELETE",
+      url,
+      operationId: "deleteFunction",
+      summary: "Deletes a function after its calls have finished",
+      responses: {
+        200: { description: "The function was deleted.", schema: Type.Object({ deleted: Flag("Always true.") }) },
+      },
+    },
+    (request, reply) =>
+      asCaller(request, reply, async (context, gone) => {
+        await deleteFunction(request.params.name, context, gone);
+        return { deleted: true };
+      }),
   );
 }

@@ -1,4 +1,6 @@
+import { Type } from "@sinclair/typebox";
 import { type AgentPod, servingAgent } from "#agent-link/port.ts";
+import { type Infer, Model, Text } from "#api/contract.ts";
 import { parseDuration } from "#api/duration.ts";
 import { acceptsCalls, controllingFunction } from "#api/functions.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
@@ -6,6 +8,7 @@ import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { group } from "#api/labels.ts";
 import type { Condition } from "#api/meta.ts";
 import { functions, runs } from "#api/resources.ts";
+import { Time } from "#api/schema.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
@@ -30,13 +33,13 @@ export type CallTarget =
     }
   | { readonly kind: "Function"; readonly endpoints: readonly FunctionEndpoint[]; readonly owner: FunctionResource };
 
-/** A function that can be called. */
-export interface ReadyFunction {
-  readonly name: string;
-  readonly runtime: string;
-  readonly handler: string;
-  readonly readySince?: string;
-}
+export const ReadyFunction = Model("Function", "A function that can be called.", {
+  name: Text("The name of the function."),
+  runtime: Text("The Runtime that executes the function."),
+  handler: Text("The handler that receives the calls."),
+  readySince: Type.Optional(Time("The time at which the function became ready.")),
+});
+export type ReadyFunction = Infer<typeof ReadyFunction>;
 
 export interface EndpointDeps {
   readonly client: Client;

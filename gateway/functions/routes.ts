@@ -1,7 +1,12 @@
+import { Type } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { Text } from "#api/contract.ts";
+import { framingHeader } from "#api/function-stream.ts";
 import { callIdHeader } from "#api/gateway-api.ts";
 import type { Random } from "#kube/ports.ts";
+import { addRoute } from "#process/routes.ts";
 import type { AccessControl } from "../access/access.ts";
+import { ReadyFunction } from "./endpoints.ts";
 import type { FunctionRouter, RoutedCall } from "./router.ts";
 
 export interface FunctionRouteDeps {
@@ -16,9 +21,24 @@ export interface HeaderPolicy {
   readonly responseHeaders: RoutedCall["responseHeaders"];
 }
 
-interface Named {
-  Params: { readonly namespace: string; readonly name: string; readonly "*"?: string };
-}
+const CallHeaders = Type.Object({
+  [callIdHeader]: Type.Optional(Text("An ID that identifies the call in logs.")),
+  [framingHeader]: Type.Optional(
+    Text(
+      "`1` requests the response as length-prefixed frames, so that an error can be reported after streaming has begun.",
+    ),
+  ),
+});
+const handlerResponse = {
+  description:
+    "The handler's response: JSON, bytes, newline-delimited JSON (application/x-ndjson) or server-sent events.",
+  mediaType: "*/*",
+};
+
+const functionOf = ({ params }: FastifyRequest) => {
+  const { namespace, name } = params as { namespace: string; name: string };
+  return { namespace, name };
+};
 
 /** Hop-by-hop and internal headers. The token must never reach user code. */
 const withheld = new Set([
@@ -40,10 +60,25 @@ const withheld = new Set([
 /** Adds the routes that call functions and list the ready functions. */
 export function addFunctionRoutes(gateway: FastifyInstance, deps: FunctionRouteDeps): void {
   const root = "/v1/namespaces/:namespace/functions";
-  gateway.get<Named>(root, async ({ requester, params: { namespace } }) => {
-    await deps.access.demand(requester, "list", { namespace });
-    return { items: deps.router.endpoints.list(namespace) };
-  });
+  addRoute(
+    gateway,
+    {
+      method: "GET",
+      url: root,
+      operationId: "listFunctions",
+      summary: "Lists the functions that can be called",
+      responses: {
+        200: {
+          description: "The functions, sorted by name.",
+          schema: Type.Object({ items: Type.Array(ReadyFunction) }),
+        },
+      },
+    },
+    async ({ requester, params: { namespace } }) => {
+      await deps.access.demand(requester, "list", { namespace });
+      return { items: deps.router.endpoints.list(namespace) };
+    },
+  );
   addCallRoutes(gateway, `${root}/:name`, deps);
 }
 
@@ -59,16 +94,15 @@ export function addCallRoutes(
 ): void {
   const { access, router, random } = deps;
   // Runs before the body is read, so that a user without permission cannot hold a slot by sending the body slowly.
-  const onRequest = ({ requester, params: { namespace, name } }: FastifyRequest<Named>) =>
-    access.demand(requester, "call", { namespace, name });
+  const onRequest = (request: FastifyRequest) => access.demand(request.requester, "call", functionOf(request));
 
-  function pass(request: FastifyRequest<Named>, reply: FastifyReply, path: string): Promise<void> {
+  function pass(request: FastifyRequest, reply: FastifyReply, path: string): Promise<void> {
     const id = request.headers[callIdHeader] ?? random.uuid();
     const headers: Record<string, string | string[]> = { [callIdHeader]: id };
     for (const [key, value] of Object.entries(request.raw.headersDistinct)) {
       if (value !== undefined && !withheld.has(key) && !policy?.isWithheld(key)) headers[key] = value;
     }
-    const { namespace, name } = request.params;
+    const { namespace, name } = functionOf(request);
     const body = request.body instanceof Buffer ? request.body : null;
     const responseHeaders: RoutedCall["responseHeaders"] = (given) => ({
       ...(policy?.responseHeaders(given) ?? given),
@@ -77,13 +111,38 @@ export function addCallRoutes(
     return router.call({ namespace, name, method: request.method, path, headers, body, responseHeaders }, reply);
   }
 
-  server.post<Named>(`${root}/call`, { onRequest }, (request, reply) => pass(request, reply, "call"));
+  addRoute(
+    server,
+    {
+      method: "POST",
+      url: `${root}/call`,
+      operationId: "callFunction",
+      summary: "Calls a function",
+      headers: CallHeaders,
+      rawBody: { description: "The input for the handler. By default, the maximum size is 1 MiB." },
+      responses: { 200: handlerResponse },
+    },
+    (request, reply) => pass(request, reply, "call"),
+    { onRequest },
+  );
   // Match by position, because a function or a namespace may also be named "http".
   const handlerPath = new RegExp(`^(?:/[^/?]*){${root.split("/").length}}/?(.*)$`, "s");
   // Fastify removes a trailing slash, so the root path of a handler does not match the wildcard.
-  for (const path of [`${root}/http`, `${root}/http/*`]) {
-    server.all<Named>(path, { onRequest }, (request, reply) =>
-      pass(request, reply, `http/${handlerPath.exec(request.url)?.[1] ?? ""}`),
+  for (const [operationId, url] of Object.entries({
+    requestFunction: `${root}/http`,
+    requestFunctionPath: `${root}/http/*`,
+  })) {
+    addRoute(
+      server,
+      {
+        method: "ALL",
+        url,
+        operationId,
+        summary: "Sends an HTTP request to a function, with its method, path, headers and body",
+        responses: { default: handlerResponse },
+      },
+      (request, reply) => pass(request, reply, `http/${handlerPath.exec(request.url)?.[1] ?? ""}`),
+      { onRequest },
     );
   }
 }

@@ -1,7 +1,10 @@
 import type { FastifyInstance } from "fastify";
 import type { SessionRelay } from "#agent-link/session-relay.ts";
+import { sessionProtocol } from "#api/session-api.ts";
+import { ClientMessage, ServerMessage } from "#api/sessions/messages.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { takeOver } from "#process/route-upgrades.ts";
+import { addRoute } from "#process/routes.ts";
 import { drainRun, hasEnded } from "#sdk/runs/runs.ts";
 import type { AccessControl } from "../access/access.ts";
 import { addCollection, type TaskRouteDeps } from "../tasks/routes.ts";
@@ -21,8 +24,16 @@ export function addSessionRoutes(
     { mode: "session", until: (run) => run.status?.phase === "Ready" || hasEnded(run), end: drainRun },
     deps,
   );
-  gateway.get<{ Params: { namespace: string; name: string } }>(
-    "/v1/namespaces/:namespace/sessions/:name/connect",
+  addRoute(
+    gateway,
+    {
+      method: "GET",
+      url: "/v1/namespaces/:namespace/sessions/:name/connect",
+      operationId: "connectToSession",
+      summary: `Opens a WebSocket with the subprotocol ${sessionProtocol}`,
+      webSocket: { protocol: sessionProtocol, clientMessage: ClientMessage, serverMessage: ServerMessage },
+      responses: { 101: { description: "The WebSocket is open and accepts operations." } },
+    },
     async ({ requester: user, headers, params: { namespace, name } }, reply) => {
       await access.demand(user, "work in", { namespace, name });
       if (deps.sessionsRequireCreate) await access.demand(user, "connect to", { namespace, name });

@@ -1,6 +1,7 @@
 import { Readable } from "node:stream";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { formatDuration, parseDuration } from "#api/duration.ts";
+import { IdempotencyHeaders, RunRequest, Task, WaitQuery } from "#api/gateway/tasks.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
@@ -9,6 +10,7 @@ import type { Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, isAlreadyExists, isOverQuota, StatusError } from "#kube/transport.ts";
 import { watchObject } from "#kube/watch-object.ts";
+import { addRoute } from "#process/routes.ts";
 import { artifactsOfRun } from "#sdk/artifacts/artifact-refs.ts";
 import { ArtifactNotReadableError, readArtifact } from "#sdk/artifacts/artifacts.ts";
 import { cancelRun, createRun, hasEnded } from "#sdk/runs/runs.ts";
@@ -25,18 +27,13 @@ export interface TaskRouteDeps {
   readonly ending: AbortSignal;
 }
 
-interface Named {
-  Params: { readonly namespace: string; readonly name: string; readonly artifact: string };
-  Querystring: { readonly wait?: string };
-}
-
 /** Proxies close connections that are idle for about a minute. */
 const longestWaitMs = 60_000;
 const heartbeatMs = 15_000;
 
 const asCallerOf =
   ({ callers }: TaskRouteDeps) =>
-  <T>({ raw }: FastifyRequest<Named>, work: (client: Client) => Promise<T>) =>
+  <T>({ raw }: FastifyRequest, work: (client: Client) => Promise<T>) =>
     callers.as(tokenOf(authorizationOf(raw)), work);
 
 /** How the Runs of one mode are created, waited for and ended. */
@@ -47,10 +44,32 @@ export interface Collection {
   end(name: string, scope: { readonly client: Client; readonly namespace: string }): Promise<Run>;
 }
 
+/** How the routes of each mode appear in the OpenAPI document. */
+const descriptions = {
+  task: {
+    query: WaitQuery("the task to finish"),
+    create: { operationId: "submitTask", summary: "Submits a task" },
+    get: { operationId: "getTask", summary: "Returns a task" },
+    end: { operationId: "cancelTask", summary: "Cancels a task" },
+  },
+  session: {
+    query: WaitQuery("the session to become Ready"),
+    create: { operationId: "openSession", summary: "Opens a session. Set `wait` to wait until it is Ready" },
+    get: { operationId: "getSession", summary: "Returns a session" },
+    end: {
+      operationId: "closeSession",
+      summary:
+        "Ends a session after its accepted operations finish. Read its result and artifacts through the task routes",
+    },
+  },
+};
+
 /** Adds the POST, GET and DELETE routes below `/tasks` or `/sessions`. */
 export function addCollection(gateway: FastifyInstance, { mode, until, end }: Collection, deps: TaskRouteDeps): void {
   const { clock, random, ending } = deps;
-  const root = `/v1/namespaces/:namespace/${mode}s`;
+  const root = `/v1/namespaces/:namespace/${mode}s` as const;
+  const { query, ...operations } = descriptions[mode];
+  const current = { description: `The current state of the ${mode}.`, schema: Task };
   const asCaller = asCallerOf(deps);
 
   /** Returns the Run when it meets the condition, or in its current state after the timeout. */
@@ -71,33 +90,51 @@ export function addCollection(gateway: FastifyInstance, { mode, until, end }: Co
     return latest;
   }
 
-  gateway.post<Named>(root, (request, reply) =>
-    asCaller(request, async (client) => {
-      const { namespace } = request.params;
-      const waitMs = waitOf(request.query.wait);
-      const wanted = runOf(jsonOf(request.body), namespace, headerOf(request, "idempotency-key"), mode);
-      const { run, isNew } = await submit(wanted, { client, namespace });
-      const task = taskOf(await waited(run, client, waitMs, goneOf(reply)));
-      return reply
-        .code(isNew ? 201 : 200)
-        .header("location", `/v1/namespaces/${namespace}/${mode}s/${task.name}`)
-        .send(task);
-    }),
+  const existing = { ...current, description: `A ${mode} with this idempotency key already exists.` };
+  addRoute(
+    gateway,
+    {
+      method: "POST",
+      url: root,
+      ...operations.create,
+      query,
+      headers: IdempotencyHeaders,
+      body: RunRequest,
+      responses: { 200: existing, 201: current },
+    },
+    (request, reply) =>
+      asCaller(request, async (client) => {
+        const { namespace } = request.params;
+        const waitMs = waitOf(request.query.wait);
+        const wanted = runOf(request.body, namespace, request.headers["idempotency-key"], mode);
+        const { run, isNew } = await submit(wanted, { client, namespace });
+        const task = taskOf(await waited(run, client, waitMs, goneOf(reply)));
+        return reply
+          .code(isNew ? 201 : 200)
+          .header("location", `/v1/namespaces/${namespace}/${mode}s/${task.name}`)
+          .send(task);
+      }),
   );
 
-  gateway.get<Named>(`${root}/:name`, (request, reply) =>
-    asCaller(request, async (client) => {
-      const { namespace, name } = request.params;
-      const run = await client.of(runs).get({ namespace, name });
-      return taskOf(await waited(run, client, waitOf(request.query.wait), goneOf(reply)));
-    }),
+  addRoute(
+    gateway,
+    { method: "GET", url: `${root}/:name`, ...operations.get, query, responses: { 200: current } },
+    (request, reply) =>
+      asCaller(request, async (client) => {
+        const { namespace, name } = request.params;
+        const run = await client.of(runs).get({ namespace, name });
+        return taskOf(await waited(run, client, waitOf(request.query.wait), goneOf(reply)));
+      }),
   );
 
-  gateway.delete<Named>(`${root}/:name`, (request) =>
-    asCaller(request, async (client) => {
-      const { namespace, name } = request.params;
-      return taskOf(await end(name, { client, namespace }));
-    }),
+  addRoute(
+    gateway,
+    { method: "DELETE", url: `${root}/:name`, ...operations.end, responses: { 200: current } },
+    (request) =>
+      asCaller(request, async (client) => {
+        const { namespace, name } = request.params;
+        return taskOf(await end(name, { client, namespace }));
+      }),
   );
 }
 
@@ -112,35 +149,57 @@ export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): vo
     deps,
   );
 
-  gateway.get<Named>(`${root}/:name/events`, (request, reply) =>
-    asCaller(request, async (client) => {
-      const { namespace, name } = request.params;
-      await client.of(runs).get({ namespace, name }); // read first, so that a rejection is an ordinary response before the stream begins
-      await follow({ namespace, name }, client, reply, deps);
-      return reply;
-    }),
+  addRoute(
+    gateway,
+    {
+      method: "GET",
+      url: `${root}/:name/events`,
+      operationId: "followTask",
+      summary: "Streams each change to a task until it finishes",
+      responses: {
+        200: { description: "The data of each event is a Task.", mediaType: "text/event-stream", schema: Task },
+      },
+    },
+    (request, reply) =>
+      asCaller(request, async (client) => {
+        const { namespace, name } = request.params;
+        await client.of(runs).get({ namespace, name }); // read first, so that a rejection is an ordinary response before the stream begins
+        await follow({ namespace, name }, client, reply, deps);
+        return reply;
+      }),
   );
 
-  gateway.get<Named>(`${root}/:name/artifacts/:artifact`, (request, reply) =>
-    asCaller(request, async (client) => {
-      const { namespace, name, artifact } = request.params;
-      const entries = artifactsOfRun(await client.of(runs).get({ namespace, name }));
-      const entry = entries.find((one) => one.name === artifact);
-      if (entry === undefined) {
-        const there = entries.length === 0 ? "none" : entries.map((one) => one.name).join(", ");
-        throw new StatusError(
-          failure(404, "NotFound", `task ${name} has no artifact ${artifact}; available artifacts: ${there}`),
-        );
-      }
-      const bytes = await readArtifact({ client, clock }, entry, goneOf(reply)).catch((error: unknown) => {
-        if (!(error instanceof ArtifactNotReadableError)) throw error;
-        throw new StatusError(failure(503, "ServiceUnavailable", error.message), 1000, { cause: error });
-      });
-      const { sizeBytes, digest, contentType = "application/octet-stream" } = entry.ref;
-      reply.header("content-length", sizeBytes).header("etag", `"${digest}"`).type(contentType);
-      await reply.send(Readable.from(bytes));
-      return reply;
-    }),
+  addRoute(
+    gateway,
+    {
+      method: "GET",
+      url: `${root}/:name/artifacts/:artifact`,
+      operationId: "getArtifact",
+      summary: "Downloads an artifact of a task",
+      responses: {
+        200: { description: "The contents of the artifact. The ETag header contains its digest.", mediaType: "*/*" },
+      },
+    },
+    (request, reply) =>
+      asCaller(request, async (client) => {
+        const { namespace, name, artifact } = request.params;
+        const entries = artifactsOfRun(await client.of(runs).get({ namespace, name }));
+        const entry = entries.find((one) => one.name === artifact);
+        if (entry === undefined) {
+          const there = entries.length === 0 ? "none" : entries.map((one) => one.name).join(", ");
+          throw new StatusError(
+            failure(404, "NotFound", `task ${name} has no artifact ${artifact}; available artifacts: ${there}`),
+          );
+        }
+        const bytes = await readArtifact({ client, clock }, entry, goneOf(reply)).catch((error: unknown) => {
+          if (!(error instanceof ArtifactNotReadableError)) throw error;
+          throw new StatusError(failure(503, "ServiceUnavailable", error.message), 1000, { cause: error });
+        });
+        const { sizeBytes, digest, contentType = "application/octet-stream" } = entry.ref;
+        reply.header("content-length", sizeBytes).header("etag", `"${digest}"`).type(contentType);
+        await reply.send(Readable.from(bytes));
+        return reply;
+      }),
   );
 }
 
@@ -203,19 +262,6 @@ export function goneOf({ raw }: FastifyReply): AbortSignal {
   const gone = new AbortController();
   raw.once("close", () => gone.abort());
   return gone.signal;
-}
-
-function jsonOf(body: unknown): unknown {
-  try {
-    return JSON.parse(body instanceof Buffer ? new TextDecoder().decode(body) : "");
-  } catch {
-    throw new StatusError(failure(400, "BadRequest", "the request body is not JSON; send the spec of a Run"));
-  }
-}
-
-function headerOf({ headers }: FastifyRequest<Named>, name: string): string | undefined {
-  const value = headers[name];
-  return Array.isArray(value) ? value[0] : value;
 }
 
 export function waitOf(text: string | undefined): number {

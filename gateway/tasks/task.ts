@@ -1,3 +1,4 @@
+import type { RunRequest } from "#api/gateway/tasks.ts";
 import { nameForKey, type Task } from "#api/gateway-api.ts";
 import { hash8 } from "#api/hash.ts";
 import { jsonEqual } from "#api/json.ts";
@@ -20,8 +21,10 @@ export function taskOf({ metadata, status = {} as NonNullable<Run["status"]> }: 
   return {
     name: metadata.name,
     namespace: metadata.namespace ?? "",
+    labels: metadata.labels ?? {},
     phase,
     done: completionTime !== undefined,
+    succeeded: phase === "Succeeded",
     ...(reason !== undefined && { reason }),
     ...(message !== undefined && { message }),
     ...(exitCode !== undefined && { exitCode }),
@@ -38,7 +41,6 @@ export function taskOf({ metadata, status = {} as NonNullable<Run["status"]> }: 
   };
 }
 
-const keyForm = /^[\w.:+/=-]{1,255}$/;
 const digestAnnotation = "kruntimes.io/request-digest";
 
 /**
@@ -48,24 +50,16 @@ const digestAnnotation = "kruntimes.io/request-digest";
  * @throws StatusError 400
  */
 export function runOf(
-  body: unknown,
+  body: RunRequest,
   namespace: string,
   key: string | undefined,
   mode: "task" | "session",
 ): Unnamed<Run> {
-  if (typeof body !== "object" || body === null || Array.isArray(body)) {
-    throw badRequest(
-      'the request body must be the spec of a Run as JSON, for example {"runtime": "bash", "source": {"inline": "echo hello"}}',
-    );
-  }
   const spec = { ...(mode === "session" && { mode: { session: {} } }), ...body } as RunSpec;
   if (modeOf(spec) !== mode)
     throw badRequest(
       `mode: this route accepts only ${mode}s; use /tasks for tasks, /sessions for sessions, and /functions/NAME for functions`,
     );
-  if (key !== undefined && !keyForm.test(key)) {
-    throw badRequest("the Idempotency-Key header must be 1 to 255 letters, digits or any of . : + / = _ -");
-  }
   const name = key === undefined ? { generateName: `${mode}-` } : { name: nameForKey(mode, key) };
   const metadata = {
     ...name,

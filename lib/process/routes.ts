@@ -9,6 +9,8 @@ declare module "fastify" {
   interface FastifyContextConfig {
     /** Set by {@link addRoute}. */
     readonly contract?: Route;
+    /** The route needs no credentials. The server's limits for users do not apply to it, so it must respond at once. */
+    readonly isPublic?: boolean;
   }
 }
 
@@ -34,12 +36,14 @@ export interface Route {
   readonly query?: TObject;
   /** The names are in lower case. */
   readonly headers?: TObject;
-  /** A JSON body. An empty body is treated as `{}`. */
+  /** A JSON body. If it has no required field, an empty body is treated as `{}`. */
   readonly body?: TSchema;
   /** A body that the handler receives unparsed. */
   readonly rawBody?: Content;
   /** The successful responses by status code. Every route can also fail with a Status. */
   readonly responses: Readonly<Partial<Record<number | "default", Content>>>;
+  /** The subprotocol and the messages of a route that opens a WebSocket. */
+  readonly webSocket?: { readonly protocol?: string; readonly clientMessage: TSchema; readonly serverMessage: TSchema };
   /** The rules for the `format` of strings in the request. */
   readonly formats?: Formats;
 }
@@ -96,8 +100,13 @@ function validate({ params, query, headers, body, formats }: Route, request: Fas
   if (params) check(params, request.params, (field) => `path parameter ${field}`);
   if (query) request.query = check(query, parseQuery(query, request.query), (field) => `query parameter ${field}`);
   if (headers) check(headers, request.headers, (field) => `header ${field}`);
-  if (body) request.body = check(body, parseBody(request.body), (field) => field || "the request body");
+  if (!body) return;
+  const given = parseBody(request.body);
+  const value = given === undefined && !isBodyRequired(body) ? {} : given;
+  request.body = check(body, value, (field) => field || "the request body");
 }
+
+export const isBodyRequired = (body: TSchema): boolean => body.type !== "object" || body.required !== undefined;
 
 const badRequest = (message: string) => new StatusError(failure(400, "BadRequest", message));
 
@@ -116,9 +125,9 @@ function parseParameter(schema: TSchema | undefined, text: string | string[]): u
 
 /** A server either parses JSON itself, or provides bodies as buffers. */
 function parseBody(body: unknown): unknown {
-  if (!(body instanceof Buffer)) return body === undefined ? {} : body;
+  if (!(body instanceof Buffer)) return body;
   try {
-    return body.length === 0 ? {} : JSON.parse(new TextDecoder().decode(body));
+    return body.length === 0 ? undefined : JSON.parse(new TextDecoder().decode(body));
   } catch {
     throw badRequest("the request body is not JSON");
   }

@@ -14,8 +14,7 @@ export interface Declared {
   readonly doc: string;
 }
 
-export function parseModule(url: string): Module {
-  const text = readFileSync(new URL(url), "utf8");
+export function parseModule(url: string, text = readFileSync(new URL(url), "utf8")): Module {
   return { url, text, body: parseSync(url, text).program.body };
 }
 

@@ -3,6 +3,7 @@ import type { ESTree } from "rolldown/utils";
 import { kinds } from "#api/crd/kinds.ts";
 import { anchor, codeBlock, escapeTags, paragraph } from "../markdown.ts";
 import { pageName } from "./kind-page.ts";
+import { withSchemaFields } from "./schema-interface.ts";
 import {
   type Declared,
   docBefore,
@@ -27,7 +28,7 @@ export function typescriptSdkPage(): string {
     const declared = findDeclaration(index, name);
     if (declared === undefined)
       throw new Error(`the TypeScript SDK exports ${name}, but its declaration was not found`);
-    return { name, declared };
+    return { name, declared: withSchemaFields(declared) };
   });
   const grouped = groups.map(([title, type]) => ({
     title,
@@ -113,7 +114,7 @@ function membersOf({ module, node }: Declared, exported: readonly string[]): Mem
   const inherited = bases.flatMap((base) => {
     const isHidden = base?.type === "Identifier" && !exported.includes(base.name);
     const declared = isHidden ? findDeclaration(module, base.name) : undefined;
-    return declared === undefined ? [] : membersOf(declared, exported);
+    return declared === undefined ? [] : membersOf(withSchemaFields(declared), exported);
   });
   const all = [...own, ...inherited.filter(({ name }) => !own.some((member) => member.name === name))];
   // Every error class sets `name` to its class name, and only the SDK constructs errors.
