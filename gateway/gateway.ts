@@ -9,7 +9,7 @@ import { addFunctionManagementRoutes } from "./function-management/routes.ts";
 import type { FunctionRouter } from "./functions/router.ts";
 import { addFunctionRoutes } from "./functions/routes.ts";
 import type { GatewayLimits } from "./limits.ts";
-import { openApi } from "./openapi.ts";
+import { addOpenApiRoute } from "./openapi.ts";
 import { type GatewayServer, serveGateway } from "./server.ts";
 import { addSessionRoutes } from "./sessions/routes.ts";
 import { Callers, type ConnectAs } from "./tasks/callers.ts";
@@ -49,7 +49,7 @@ export async function startGateway(options: GatewayOptions): Promise<GatewayServ
     ...options,
     identify: (request) => access.user(credentialsOf(request)),
     routes(gateway) {
-      gateway.get("/openapi.json", { config: { isPublic: true } }, async () => openApi);
+      addOpenApiRoute(gateway);
       addFunctionRoutes(gateway, { access, router, random });
       addSessionRoutes(gateway, {
         access,

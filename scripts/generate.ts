@@ -8,6 +8,7 @@ import { renderChartCrds, renderCrds } from "./generate-crds.ts";
 import { renderPolicies } from "./generate-policies.ts";
 import { generatedProtoFiles } from "./generate-proto.ts";
 import { renderPythonClient } from "./generate-python-client.ts";
+import { renderPythonModels } from "./generate-python-models.ts";
 import { renderReference } from "./generate-reference.ts";
 import { renderWorkerPrograms } from "./generate-worker-programs.ts";
 import { renderAll as renderStatecharts } from "./statecharts.ts";
@@ -29,6 +30,7 @@ const generators: readonly Generator[] = [
   { render: renderStatecharts, folders: ["docs/statecharts"] },
   { render: generatedProtoFiles, folders: ["runtime/proto/gen"] },
   { render: renderPythonClient, folders: [] },
+  { render: renderPythonModels, folders: [] },
   { render: renderWorkerPrograms, folders: ["runtime/agent/functions/gen"] },
 ];
 
