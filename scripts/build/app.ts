@@ -4,6 +4,8 @@ import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type OutputChunk, rolldown } from "rolldown";
 import { buildPage } from "#console/assets/build-page.ts";
+import { programPaths } from "#runtime/agent/interpreters/program-files.ts";
+import { embeddedInterpreters } from "./interpreters.ts";
 import { licences } from "./licences.ts";
 import { embeddedModels } from "./models.ts";
 import { compiledPackages } from "./packages.ts";
@@ -40,7 +42,7 @@ export async function buildApp(directory: string): Promise<readonly OutputChunk[
     input: programs,
     platform: "node",
     external: [terminalPackage],
-    plugins: [embeddedModels(), embeddedPage(page)],
+    plugins: [embeddedInterpreters(), embeddedModels(), embeddedPage(page)],
     onLog(level, log) {
       if (level === "warn") throw new Error(`building: ${log.message}`);
     },
@@ -56,7 +58,8 @@ export async function buildApp(directory: string): Promise<readonly OutputChunk[
   await build.close();
   await buildStepRunner(join(directory, "github-step"));
   const chunks = output.filter((one) => one.type === "chunk");
-  const packages = await compiledPackages([...chunks.flatMap((chunk) => chunk.moduleIds), ...page.modules]);
+  const embedded = [...page.modules, programPaths.acorn];
+  const packages = await compiledPackages([...chunks.flatMap((chunk) => chunk.moduleIds), ...embedded]);
   await writeFile(join(directory, "LICENSES.txt"), await licences(packages));
   await writeFile(join(directory, "sbom.cdx.json"), JSON.stringify(await appSbom(root, packages), null, 1));
   return chunks;

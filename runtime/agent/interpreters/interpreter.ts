@@ -1,0 +1,240 @@
+import { hash } from "node:crypto";
+import { errorMessage } from "#api/error-message.ts";
+import type { CodeEvent, CodeLanguage } from "#api/sessions/code.ts";
+import { type Clock, sleep } from "#kube/ports.ts";
+import {
+  type ExecuteRequest,
+  type ExecutionEvent,
+  type ExecutionExit,
+  type ExecutionId,
+  type ExecutorClient,
+  ExecutorUnavailableError,
+  type OutputStream,
+} from "#runtime/executor-client.ts";
+import { launchOf } from "./launch.ts";
+import { type InterpreterMessage, type InterpreterRequest, MessageReader, ProtocolError } from "./protocol.ts";
+
+export interface InterpreterDeps {
+  readonly clock: Clock;
+  readonly executor: ExecutorClient;
+  /** Aborted when the session closes. */
+  readonly closed: AbortSignal;
+}
+
+/** Receives the events of a call. The interpreter is paused until the promise resolves. */
+export type CodeListener = (events: readonly CodeEvent[]) => Promise<void>;
+
+interface Call {
+  readonly count: number;
+  readonly listener: CodeListener;
+  readonly done: PromiseWithResolvers<void>;
+  /** The streams that have not reported the end of the call. */
+  readonly open: Set<OutputStream>;
+  isStarted: boolean;
+  isInterrupted: boolean;
+}
+
+/** The amount of the latest output that is kept between calls. Each piece counts as at least 64 characters. */
+const maxBacklogCharacters = 64 * 1024;
+const retryMs = 50;
+/** An executor that does not answer for this long has lost its interpreters. */
+const executorTimeoutMs = 60_000;
+
+/** One interpreter process. It is user code, so the executor runs it like any command of the session. */
+export class Interpreter {
+  /** Resolves when the interpreter accepts code, or has ended. */
+  readonly ready: Promise<void>;
+  readonly #deps: InterpreterDeps;
+  readonly #id: ExecutionId & { readonly operation: string };
+  readonly #language: CodeLanguage;
+  readonly #readers: Record<OutputStream, MessageReader>;
+  readonly #ready = Promise.withResolvers<void>();
+  readonly #backlog: Extract<CodeEvent, { type: "text" }>[] = [];
+  #backlogCharacters = 0;
+  #isReady = false;
+  #end: string | undefined;
+  #call: Call | undefined;
+  #count = 0;
+  #signals = 0;
+  #inputBytes = 0;
+  /** Input and signals are sent in order, so that a late interrupt cannot reach the next call. */
+  #sent: Promise<unknown>;
+
+  constructor(deps: InterpreterDeps, language: CodeLanguage, request: ExecuteRequest & { readonly operation: string }) {
+    const { runUid, attempt, operation } = request;
+    this.#deps = deps;
+    this.#id = { runUid, attempt, operation };
+    this.#language = language;
+    this.ready = this.#ready.promise;
+    const marker = hash("sha256", runUid + operation).slice(0, 16);
+    this.#readers = { stdout: new MessageReader("stdout", marker), stderr: new MessageReader("stderr", marker) };
+    const { args, program } = launchOf(language, marker);
+    this.#sent = this.#retry(() => deps.executor.execute({ ...request, args, input: true }));
+    this.#sent.then(() => this.#watch()).catch((error: unknown) => this.kill(`was lost: ${errorMessage(error)}`));
+    this.#write(program);
+  }
+
+  /** How the interpreter ended, as the rest of a sentence. Undefined while it is running. */
+  get end(): string | undefined {
+    return this.#end;
+  }
+
+  /** The number of calls so far. */
+  get count(): number {
+    return this.#count;
+  }
+
+  /** Resolves when the code has finished, or the interpreter has ended. The interpreter must be ready and idle. */
+  async run(source: string, env: Readonly<Record<string, string>>, listener: CodeListener): Promise<void> {
+    const count = ++this.#count;
+    const done = Promise.withResolvers<void>();
+    const open = new Set<OutputStream>(["stdout", "stderr"]);
+    this.#call = { count, listener, done, open, isStarted: false, isInterrupted: false };
+    if (this.#backlog.length > 0) void listener(this.#backlog.splice(0));
+    this.#backlogCharacters = 0;
+    this.#request({ type: "run", count, source, env });
+    await done.promise;
+  }
+
+  /** Interrupts the current call. A call that has not started yet is interrupted when it starts. */
+  interrupt(): void {
+    const call = this.#call;
+    if (call === undefined) return;
+    call.isInterrupted = true;
+    if (!call.isStarted) return;
+    // Python and subprocesses react to the signal, and JavaScript reacts to the request.
+    const signal = { ...this.#id, signal: "SIGINT", requestId: `${++this.#signals}` };
+    this.#send(() => this.#deps.executor.signal(signal));
+    this.#request({ type: "interrupt", count: call.count });
+  }
+
+  /**
+   * Kills the interpreter and its subprocesses.
+   * @param end see {@link end}
+   */
+  async kill(end: string): Promise<void> {
+    if (this.#end !== undefined) return;
+    this.#end = end;
+    this.#ready.resolve();
+    this.#call?.done.resolve();
+    this.#call = undefined;
+    await discard(this.#deps.executor, this.#id);
+  }
+
+  #request(request: InterpreterRequest): void {
+    this.#write(Buffer.from(`${JSON.stringify(request)}\n`));
+  }
+
+  #write(data: Buffer): void {
+    const offset = this.#inputBytes;
+    this.#inputBytes += data.length;
+    this.#send(() => this.#deps.executor.input({ ...this.#id, offset, data }));
+  }
+
+  /** Errors are ignored: the watch reports a lost process, and a timeout kills an interpreter that does not react. */
+  #send(call: () => Promise<unknown>): void {
+    this.#sent = this.#sent.then(() => this.#retry(call)).catch(() => {});
+  }
+
+  async #watch(): Promise<void> {
+    const { executor, closed } = this.#deps;
+    let seen = 0;
+    const onEvent = async (event: ExecutionEvent) => {
+      if (event.seq <= seen) return;
+      seen = event.seq;
+      if (event.kind === "output") await this.#read(event.stream, event.bytes);
+      if (event.kind === "exited") void this.kill(this.#describe(event.exit));
+    };
+    await this.#retry(() => executor.watch(this.#id, seen + 1, onEvent, closed));
+    await this.kill("was stopped, because the session ended");
+  }
+
+  async #read(stream: OutputStream, bytes: Uint8Array): Promise<void> {
+    if (this.#end !== undefined) return;
+    const call = this.#call;
+    const events: CodeEvent[] = [];
+    try {
+      for (const message of this.#readers[stream].read(bytes)) this.#take(message, stream, events);
+    } catch (error) {
+      if (!(error instanceof ProtocolError)) throw error;
+      void this.kill(`was stopped, because it sent an invalid message (${error.message})`);
+      return;
+    }
+    const delivered = call?.listener(events);
+    if (call?.open.size !== 0) return delivered;
+    this.#call = undefined;
+    call.done.resolve();
+  }
+
+  #take(message: InterpreterMessage, stream: OutputStream, events: CodeEvent[]): void {
+    const call = this.#call;
+    switch (message.type) {
+      case "ready":
+        this.#isReady = true;
+        this.#ready.resolve();
+        return;
+      case "started":
+        if (call === undefined || call.isStarted) return;
+        call.isStarted = true;
+        if (call.isInterrupted) this.interrupt();
+        return;
+      case "done":
+        call?.open.delete(stream);
+        return;
+      case "text":
+        if (call === undefined) this.#keep(message);
+        else events.push(message);
+        return;
+      default:
+        if (call?.isStarted && call.open.has(stream)) events.push(message);
+    }
+  }
+
+  #keep(event: Extract<CodeEvent, { type: "text" }>): void {
+    const cost = (text = "") => Math.max(64, text.length);
+    this.#backlog.push(event);
+    this.#backlogCharacters += cost(event.text);
+    while (this.#backlogCharacters > maxBacklogCharacters && this.#backlog.length > 1) {
+      this.#backlogCharacters -= cost(this.#backlog.shift()?.text);
+    }
+  }
+
+  #describe({ cause, exitCode, signal, outOfMemory, message }: ExecutionExit): string {
+    if (cause === "start-failed") return `could not start: ${message}`;
+    if (cause !== "exited") return "was stopped by the runtime container";
+    if (outOfMemory) return "ran out of memory (OOMKilled)";
+    const how = signal === undefined ? `exited with code ${exitCode}` : `was killed by ${signal}`;
+    if (this.#isReady) return how;
+    const program = this.#language === "python" ? "python3" : "node";
+    if (exitCode === 127) return `could not start, because ${program} is not in PATH; use a Runtime whose image has it`;
+    const output = this.#backlog.map(({ text }) => text).join("");
+    return `${how} while it was starting: ${output.slice(-2000).trim().toWellFormed()}`;
+  }
+
+  /** Whether the interpreter ever accepted code. */
+  get hasStarted(): boolean {
+    return this.#isReady;
+  }
+
+  /** Repeats a call while the executor is unavailable. Every call to the executor is idempotent. */
+  async #retry<T>(call: () => Promise<T>): Promise<T> {
+    const { clock, closed } = this.#deps;
+    for (let waitedMs = 0; ; waitedMs += retryMs) {
+      try {
+        return await call();
+      } catch (error) {
+        const isOver = closed.aborted || this.#end !== undefined || waitedMs >= executorTimeoutMs;
+        if (isOver || !(error instanceof ExecutorUnavailableError)) throw error;
+        await sleep(clock, retryMs, closed);
+      }
+    }
+  }
+}
+
+/** Kills the processes of an interpreter, and removes it from the executor. If that fails, the end of the session does both. */
+export async function discard(executor: ExecutorClient, id: ExecutionId): Promise<void> {
+  await executor
+    .cancel(id, 0)
+    .then(() => executor.forget(id))
+    .catch(() => {});
+}

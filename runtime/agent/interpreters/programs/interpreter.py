@@ -1,0 +1,431 @@
+"""Runs Python code for one context of a session. ../protocol.ts describes the messages.
+
+The command in ../launch.ts defines `requests` and `marker`, and removes the working directory from `sys.path`, so that a
+file such as `json.py` cannot replace a module that this program needs.
+"""
+
+import ast
+import base64
+import builtins
+import contextlib
+import importlib.util
+import inspect
+import io
+import json
+import linecache
+import os
+import select
+import signal
+import site
+import sys
+import textwrap
+import threading
+import traceback
+import types
+
+FRAME_BYTES = 4000
+PART_CHARACTERS = 16 * 1024
+MAX_ERROR_CHARACTERS = 8 * 1024
+MAX_TABLE_ROWS = 1000
+MAX_TABLE_BYTES = 256 * 1024
+TABLE = "application/vnd.kruntimes.table"
+OWN_FILE = sys._getframe().f_code.co_filename
+
+
+class Interrupts:
+    """Turns SIGINT into KeyboardInterrupt, but only while the user's code runs."""
+
+    def __init__(self):
+        self.is_allowed = False
+        self.is_pending = False
+
+    def handle(self, *_):
+        self.is_pending = not self.is_allowed
+        if self.is_allowed:
+            raise KeyboardInterrupt
+
+    @contextlib.contextmanager
+    def allowed(self, is_allowed):
+        if threading.current_thread() is not threading.main_thread():
+            yield
+            return
+        before = self.is_allowed
+        try:
+            self.set(is_allowed)
+            yield
+        finally:
+            self.set(before)
+
+    def set(self, is_allowed):
+        self.is_allowed = is_allowed
+        if is_allowed and self.is_pending:
+            self.handle()
+
+
+interrupts = Interrupts()
+sending = threading.RLock()
+# The user's code may close or redirect the original descriptors.
+stdout, stderr = os.dup(1), os.dup(2)
+
+
+def send(message, descriptor=stdout):
+    text = json.dumps(message, separators=(",", ":"))
+    for start in range(0, len(text), FRAME_BYTES):
+        flag = "+" if start + FRAME_BYTES < len(text) else "."
+        frame = f"\x1e{marker}{flag}{text[start:start + FRAME_BYTES]}\n".encode()
+        while True:
+            try:
+                os.write(descriptor, frame)
+                break
+            except BlockingIOError:  # a subprocess has made the shared pipe non-blocking
+                select.select([], [descriptor], [])
+
+
+def flush():
+    for stream in (sys.stdout, sys.stderr):
+        with contextlib.suppress(Exception):
+            stream.flush()
+
+
+def send_result(formats, is_last_value=False):
+    """Sends a value that is given as a dictionary from media types to representations."""
+    texts = {name: text_of(value) for name, value in formats.items() if name != TABLE}
+    table = {"table": formats[TABLE]} if TABLE in formats else {}
+    with interrupts.allowed(False), sending:
+        flush()
+        for name, text in texts.items():
+            for start in range(0, len(text) or 1, PART_CHARACTERS):
+                send({"type": "part", "format": name, "text": text[start : start + PART_CHARACTERS]})
+        send({"type": "result", "isLastValue": is_last_value, **table})
+
+
+def text_of(value):
+    if isinstance(value, bytes):
+        return base64.b64encode(value).decode()
+    return value if isinstance(value, str) else json.dumps(value, default=str)
+
+
+def table_of(value):
+    """Returns `{TABLE: first rows}` for a pandas DataFrame or Series, and `{}` for any other value."""
+    pandas = sys.modules.get("pandas")
+    if not isinstance(value, (getattr(pandas, "DataFrame", ()), getattr(pandas, "Series", ()))):
+        return {}
+    frame = value.to_frame() if value.ndim == 1 else value
+    columns = [str(name) for name in frame.columns]
+
+    def values(data):
+        text = data.to_json(orient="values", date_format="iso", double_precision=15, default_handler=str)
+        return json.loads(text)
+
+    def scalar(cell):
+        return json.dumps(cell) if isinstance(cell, (list, dict)) else cell
+
+    count = min(len(frame), MAX_TABLE_ROWS, MAX_TABLE_BYTES // (2 * len(columns) or 1))
+    try:
+        head = frame.head(count)
+        rows = [[scalar(cell) for cell in row] for row in values(head)]
+        index = [scalar(label) for label in values(pandas.Series(head.index.to_flat_index()))]
+    except (ValueError, OverflowError, TypeError) as error:
+        print(f"could not convert the DataFrame to a table: {error}", file=sys.stderr)
+        return {}
+    while True:
+        table = {"columns": columns, "index": index[:count], "rows": rows[:count], "totalRows": len(frame)}
+        if len(json.dumps(table)) <= MAX_TABLE_BYTES:
+            return {TABLE: table}
+        if count == 0:
+            return {}
+        count //= 2
+
+
+def traceback_of(error):
+    """Formats an error as Python does, without the frames that lead to the user's code."""
+    frames = error.__traceback__
+    while frames is not None and not is_users_file(frames.tb_frame.f_code.co_filename):
+        frames = frames.tb_next
+    report = traceback.TracebackException(type(error), error, frames)
+    report.stack[:] = [frame for frame in report.stack if frame.filename != OWN_FILE]
+    return "".join(report.format())
+
+
+def is_users_file(name):
+    return name.startswith(("<cell-", "<ipython-input-"))
+
+
+def shorten(text):
+    half = MAX_ERROR_CHARACTERS // 2
+    return text if len(text) <= 2 * half else f"{text[:half]}\n...\n{text[-half:]}"
+
+
+def describe(error):
+    try:
+        message = str(error)
+    except Exception:
+        message = "(the error could not be converted to a string)"
+    return {"name": type(error).__name__[:256], "message": shorten(message), "traceback": shorten(traceback_of(error))}
+
+
+class EventLoop:
+    """Runs code that has a top-level `await`. The loop is reused, because clients and tasks are bound to it."""
+
+    loop = None
+
+    def __call__(self, coroutine):
+        import asyncio
+
+        if self.loop is None or self.loop.is_closed():
+            self.loop = asyncio.new_event_loop()
+        asyncio.set_event_loop(self.loop)
+        task = self.loop.create_task(coroutine)
+        try:
+            return self.loop.run_until_complete(task)
+        except KeyboardInterrupt:
+            # Otherwise the interrupted code would continue at the next top-level `await`.
+            if task.cancel():
+                self.loop.run_until_complete(asyncio.gather(task, return_exceptions=True))
+            raise
+
+
+class DefaultBackend:
+    """Selects Matplotlib's backend when it is imported. MPLBACKEND would also affect subprocesses, which may lack the backend."""
+
+    def __init__(self, backend):
+        self.backend = backend
+        self.is_searching = False
+
+    def find_spec(self, name, *_):
+        if name != "matplotlib" or self.is_searching or os.environ.get("MPLBACKEND"):
+            return None
+        self.is_searching = True
+        try:
+            spec = importlib.util.find_spec(name)
+        finally:
+            self.is_searching = False
+        if spec is not None and spec.loader is not None:
+            execute = spec.loader.exec_module
+
+            def execute_and_select(module):
+                execute(module)
+                if module.__name__ == name:
+                    module.rcParams["backend"] = self.backend
+
+            spec.loader.exec_module = execute_and_select
+        return spec
+
+
+def ipython_runner():
+    """Returns a function that runs code in IPython, and returns the error that the code raised."""
+    from IPython.core.displayhook import DisplayHook
+    from IPython.core.displaypub import DisplayPublisher
+    from IPython.core.formatters import DisplayFormatter
+    from IPython.core.interactiveshell import InteractiveShell
+    from traitlets.config import Config
+
+    reported = []
+
+    class Formatter(DisplayFormatter):
+        def format(self, value, *args, **kwargs):
+            formats, metadata = super().format(value, *args, **kwargs)
+            return {**formats, **table_of(value)}, metadata
+
+    class LastValue(DisplayHook):
+        def write_output_prompt(self):
+            pass
+
+        def write_format_data(self, formats, *_):
+            send_result(formats, is_last_value=True)
+
+    class Publisher(DisplayPublisher):
+        def publish(self, data, *_, **__):
+            send_result(data)
+
+        def clear_output(self, wait=False):
+            pass
+
+    class Shell(InteractiveShell):
+        # The default uses a terminal, which merges the streams and ends lines with CR LF.
+        system = InteractiveShell.system_raw
+
+        def init_display_formatter(self):
+            self.display_formatter = Formatter(parent=self)
+            self.configurables.append(self.display_formatter)
+
+        def showtraceback(self, exc_tuple=None, *_, **__):
+            reported.append((exc_tuple or sys.exc_info())[1])
+
+        def showsyntaxerror(self, *_, **__):
+            self.showtraceback()
+
+        showindentationerror = showsyntaxerror
+
+        def enable_gui(self, gui=None):
+            pass
+
+        def ask_exit(self):
+            raise SystemExit
+
+    config = Config({"HistoryManager": {"enabled": False}})
+    options = {"displayhook_class": LastValue, "display_pub_class": Publisher, "display_page": True}
+    shell = Shell.instance(config=config, colors="nocolor", **options)
+    shell.loop_runner = EventLoop()
+    sys.meta_path.insert(0, DefaultBackend("module://matplotlib_inline.backend_inline"))
+
+    def run(source, _count):
+        reported.clear()
+        result = shell.run_cell(source, store_history=True)
+        # IPython 9 would keep all output for as long as the context exists.
+        getattr(shell.history_manager, "outputs", {}).clear()
+        error = result.error_in_exec if result.error_before_exec is None else result.error_before_exec
+        # IPython also reports errors that do not stop the code, such as a failure to draw a figure.
+        for other in reported:
+            if other is not None and other is not error and not isinstance(error, KeyboardInterrupt):
+                sys.stderr.write(traceback_of(other))
+        return error
+
+    return run
+
+
+REPRESENTATIONS = {
+    "_repr_html_": "text/html",
+    "_repr_markdown_": "text/markdown",
+    "_repr_latex_": "text/latex",
+    "_repr_svg_": "image/svg+xml",
+    "_repr_png_": "image/png",
+    "_repr_jpeg_": "image/jpeg",
+    "_repr_json_": "application/json",
+}
+
+
+def formats_of(value):
+    formats = {"text/plain": repr(value), **table_of(value)}
+    for method, name in REPRESENTATIONS.items():
+        data = getattr(value, method)() if hasattr(type(value), method) else None
+        if data is not None:
+            formats[name] = data[0] if isinstance(data, tuple) else data
+    if isinstance(value, getattr(sys.modules.get("matplotlib.figure"), "Figure", ())):
+        image = io.BytesIO()
+        value.savefig(image, format="png", bbox_inches="tight")
+        formats["image/png"] = image.getvalue()
+    return formats
+
+
+def display(*values):
+    for value in values:
+        send_result(formats_of(value))
+
+
+def show_figures(*_, **__):
+    pyplot = sys.modules.get("matplotlib.pyplot")
+    if pyplot is not None:
+        try:
+            display(*map(pyplot.figure, pyplot.get_fignums()))
+        finally:
+            pyplot.close("all")
+
+
+class PlainBackend(types.ModuleType):
+    """Matplotlib's Agg backend, with a `show` that sends the figures as results."""
+
+    def __getattr__(self, name):
+        if name.startswith("__"):
+            raise AttributeError(name)
+        from matplotlib.backends import backend_agg
+
+        vars(self).update({**vars(backend_agg), "show": show_figures})
+        return super().__getattribute__(name)
+
+
+def plain_runner():
+    """Returns a function that runs code without IPython."""
+    main = sys.modules["__main__"] = types.ModuleType("__main__")
+    builtins.display = display
+    backend = sys.modules["kruntimes_backend"] = PlainBackend("kruntimes_backend")
+    sys.meta_path.insert(0, DefaultBackend(f"module://{backend.__name__}"))
+    event_loop = EventLoop()
+
+    def evaluate(tree, name, mode):
+        code = compile(tree, name, mode, getattr(ast, "PyCF_ALLOW_TOP_LEVEL_AWAIT", 0))
+        value = eval(code, vars(main))
+        return event_loop(value) if code.co_flags & inspect.CO_COROUTINE else value
+
+    def run(source, count):
+        name = f"<cell-{count}>"
+        linecache.cache[name] = (len(source), None, source.splitlines(True), name)
+        tree = ast.parse(source, name)
+        has_value = tree.body and isinstance(tree.body[-1], ast.Expr) and not source.rstrip().endswith(";")
+        last = ast.Expression(tree.body.pop().value) if has_value else None
+        try:
+            evaluate(tree, name, "exec")
+            value = last and evaluate(last, name, "eval")
+            if value is not None:
+                main._ = value
+                send_result(formats_of(value), is_last_value=True)
+        finally:
+            show_figures()
+
+    return run
+
+
+@contextlib.contextmanager
+def environment(variables):
+    before = {name: os.environ.get(name) for name in variables}
+    try:
+        os.environ.update(variables)
+        yield
+    finally:
+        for name, value in before.items():
+            if value is None:
+                os.environ.pop(name, None)
+            else:
+                os.environ[name] = value
+
+
+def without_indentation(source):
+    """Code often comes from an indented string literal. Other code must stay as it is, including its blank lines."""
+    return textwrap.dedent(source) if source.lstrip("\r\n")[:1] in (" ", "\t") else source
+
+
+def find_new_modules():
+    """The code may import a module that was written or installed since the last call."""
+    importlib.invalidate_caches()
+    # Python skips this directory if it does not exist at startup, and the first `pip install` creates it.
+    if site.ENABLE_USER_SITE and site.USER_SITE not in sys.path and os.path.isdir(site.USER_SITE):
+        system = [sys.path.index(path) for path in site.getsitepackages() if path in sys.path]
+        sys.path.insert(min(system, default=len(sys.path)), site.USER_SITE)
+        site.addsitedir(site.USER_SITE)
+
+
+def serve():
+    signal.signal(signal.SIGINT, interrupts.handle)
+    os.set_inheritable(requests.fileno(), False)
+    # Whole lines are streamed at once, even if the image sets PYTHONUNBUFFERED.
+    sys.stdout = open(1, "w", 1, "utf-8", "backslashreplace", closefd=False)
+    sys.stderr = open(2, "w", 1, "utf-8", "backslashreplace", closefd=False)
+    sys.argv = [""]
+    run = plain_runner() if importlib.util.find_spec("IPython") is None else ipython_runner()
+    sys.path.insert(0, "")
+    pid = os.getpid()
+    send({"type": "ready"})
+    for request in map(json.loads, requests):
+        if request["type"] != "run":
+            continue
+        find_new_modules()
+        interrupts.is_pending = False
+        with sending:
+            send({"type": "started"})
+        try:
+            with environment(request["env"]), interrupts.allowed(True):
+                error = run(without_indentation(request["source"]), request["count"])
+        except BaseException as raised:
+            error = raised
+        interrupts.is_allowed = False
+        flush()
+        if os.getpid() != pid:
+            os._exit(0 if error is None else 1)  # the code forked, and only the parent may answer
+        with sending:
+            if error is not None:
+                send({"type": "error", "error": describe(error)})
+            send({"type": "done"})
+            send({"type": "done"}, stderr)
+
+
+serve()
