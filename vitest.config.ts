@@ -20,6 +20,7 @@ const deep = [
   "runtime/{executor/processes,executor/main,source/system-git,source/git-https,agent/functions/programs}",
   "runtime/{link/direct-channel,agent/sessions/real-files,agent/functions/python-modules}",
   "scripts/{bundle,generate,statecharts-diff}",
+  "runtime/agent/interpreters/interpreters",
   "lib/stores/s3/store",
   "workflows/github/{builtin/checkout/checkout,builtin/setup/python,builtin/setup/installed,runner/system/run-step}",
   "workflows/script/{shell,shell-differential}",

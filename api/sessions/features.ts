@@ -1,5 +1,6 @@
+import { code } from "./code.ts";
 import { commands } from "./commands.ts";
 import { files } from "./files.ts";
 
 /** The features of the session protocol. Their operations, result fields, events and messages must have distinct names. */
-export const sessionFeatures = [commands, files] as const;
+export const sessionFeatures = [commands, files, code] as const;

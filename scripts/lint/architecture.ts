@@ -123,6 +123,7 @@ export const adapters: readonly string[] = [
   "runtime/agent/functions/call-route.ts",
   "runtime/agent/artifacts/collection-marks.ts",
   "runtime/agent/functions/worker-port.ts",
+  "runtime/agent/interpreters/program-files.ts",
   "runtime/agent/listen.ts",
   "runtime/agent/services/service-port.ts",
   "workflows/testing/",

@@ -49,6 +49,17 @@ export type { Scaling } from "#sdk/functions/scaling.ts";
 export { FunctionAnswerError } from "#sdk/functions/values.ts";
 export { NoGatewayError } from "#sdk/gateway/address.ts";
 export { connectGateway, type GatewayClient, type GatewayOptions } from "#sdk/gateway/connect.ts";
+export type {
+  CodeContext,
+  CodeError,
+  CodeExecution,
+  CodeInterpreter,
+  CodeLanguage,
+  CodeResult,
+  CodeTable,
+  ContextOptions,
+  RunCodeOptions,
+} from "#sdk/sessions/code.ts";
 export { OperationFailedError, SessionEndedError, SessionOpenTimeoutError } from "#sdk/sessions/errors.ts";
 export type { OpenSessionOptions } from "#sdk/sessions/open.ts";
 export type { SessionWaiting } from "#sdk/sessions/opening.ts";

@@ -2,6 +2,7 @@ import { hash } from "node:crypto";
 import type { SessionFailure, SessionOperation } from "#api/session-api.ts";
 import type { Cancel } from "#kube/ports.ts";
 import type { SessionOperationEffect } from "#machines/session-operation.ts";
+import { Interpreters, isCodeOperation } from "#runtime/agent/interpreters/interpreters.ts";
 import { checkOperation } from "./check-message.ts";
 import { dequeuedEvent } from "./command-result.ts";
 import { type CommandDeps, Commands } from "./commands.ts";
@@ -36,6 +37,7 @@ const backgroundSuffix = "+bg";
 export class Operations {
   readonly commands: Commands;
   readonly files: FileOperations;
+  readonly interpreters: Interpreters;
   readonly #deps: OperationsDeps;
   readonly #closed: AbortSignal;
   /** In the order of arrival, which is also the order of the queue. */
@@ -49,6 +51,7 @@ export class Operations {
     this.#closed = closed;
     this.files = new FileOperations(deps, closed);
     this.commands = new Commands(deps, this.files.paths, closed);
+    this.interpreters = new Interpreters(deps, this.files.paths, closed);
     closed.addEventListener("abort", () => {
       for (const cancel of this.#timers.values()) cancel();
     });
@@ -77,14 +80,18 @@ export class Operations {
 
   /** Resumes the commands that the executor still has from before a restart of the agent. */
   async resume(): Promise<void> {
+    await this.interpreters.discardExisting();
     for (const { id, digest } of await this.commands.findExisting()) {
       const kind = { terminal: digest.endsWith(terminalSuffix), background: digest.includes(backgroundSuffix) };
       this.#add({ id, digest, text: "", isCommand: true, ...kind }, {}).send({ type: "RESUME" });
     }
   }
 
-  /** Returns the operation with this ID, and begins it if it is new. */
-  begin(id: string, request: SessionOperation): Operation | Rejection {
+  /**
+   * Returns the operation with this ID, and begins it if it is new.
+   * @param after the last event that the client has received
+   */
+  begin(id: string, request: SessionOperation, after = 0): Operation | Rejection {
     const { command } = request;
     const terminal = command?.terminal !== undefined;
     const background = command?.background === true;
@@ -95,6 +102,10 @@ export class Operations {
     if (known !== undefined) {
       const message = `the ID ${id} was already used for a different operation; use a new ID for each operation`;
       return { reason: "Conflict", message };
+    }
+    if (request.runCode !== undefined && after > 0) {
+      const message = "the outcome of the code is unknown, because the Pod's agent restarted or the result has expired";
+      return { reason: "Lost", message };
     }
     const rejection = this.#rejectionOf(request, command !== undefined && !terminal && !background);
     if (rejection !== undefined) return rejection;
@@ -160,7 +171,8 @@ export class Operations {
         this.commands.kill(operation, effect.cause);
         break;
       case "transfer":
-        void this.files.perform(operation, request, transfer.signal);
+        if (isCodeOperation(request)) void this.interpreters.perform(operation, request, transfer.signal);
+        else void this.files.perform(operation, request, transfer.signal);
         break;
       case "abort":
         transfer.abort();

@@ -8,6 +8,7 @@ import type {
 import type { Random } from "#kube/ports.ts";
 import type { SessionConnection } from "./connection.ts";
 import { OperationFailedError, withOutput } from "./errors.ts";
+import { codeInterpreter } from "./remote-code.ts";
 import { bytesOf } from "./remote-input.ts";
 import type { RemoteOperation } from "./remote-operation.ts";
 import type { CommandOptions, Content, OutputPiece, Sandbox, SessionCommand, SpawnOptions } from "./sandbox.ts";
@@ -23,6 +24,13 @@ export class ConnectedSession implements Sandbox {
   readonly #connection: SessionConnection;
   readonly #random: Random;
   readonly #drain: () => Promise<unknown>;
+  readonly #code = codeInterpreter((content, signal) => this.#begin(content, signal));
+  readonly runCode = this.#code.runCode;
+  readonly createContext = this.#code.createContext;
+  readonly listContexts = this.#code.listContexts;
+  readonly restartContext = this.#code.restartContext;
+  readonly removeContext = this.#code.removeContext;
+  readonly interrupt = this.#code.interrupt;
 
   /** @param drain asks the session's Run to end */
   constructor(connection: SessionConnection, random: Random, drain: () => Promise<unknown>) {

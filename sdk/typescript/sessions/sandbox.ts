@@ -1,4 +1,5 @@
 import type { OperationInfo, SessionFile, TerminalSize } from "#api/session-api.ts";
+import type { CodeInterpreter } from "./code.ts";
 
 /** A string, bytes, or a stream of bytes. A stream is read only as fast as the session accepts it. */
 export type Content = string | Uint8Array | AsyncIterable<Uint8Array>;
@@ -83,7 +84,7 @@ export interface SessionCommand {
 }
 
 /** A sandbox in which you run commands, and whose files persist between commands. */
-export interface Sandbox extends AsyncDisposable {
+export interface Sandbox extends CodeInterpreter, AsyncDisposable {
   /**
    * Runs a command and waits for it to exit. A non-zero exit code is not an error.
    *
