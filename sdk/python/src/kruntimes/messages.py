@@ -91,6 +91,54 @@ ExtractOperation = TypedDict(
     },
 )
 
+RunCodeOperation = TypedDict(
+    "RunCodeOperation",
+    {
+        "source": "str",
+        "language": "NotRequired[Literal['python', 'javascript']]",
+        "context": "NotRequired[str]",
+        "env": "NotRequired[dict[str, str]]",
+        "timeoutMs": "NotRequired[int]",
+    },
+)
+
+CreateContextOperation = TypedDict(
+    "CreateContextOperation",
+    {
+        "name": "NotRequired[str]",
+        "language": "NotRequired[Literal['python', 'javascript']]",
+        "directory": "NotRequired[str]",
+        "env": "NotRequired[dict[str, str]]",
+    },
+)
+
+ListContextsOperation = TypedDict(
+    "ListContextsOperation",
+    {
+    },
+)
+
+RestartContextOperation = TypedDict(
+    "RestartContextOperation",
+    {
+        "context": "str",
+    },
+)
+
+RemoveContextOperation = TypedDict(
+    "RemoveContextOperation",
+    {
+        "context": "str",
+    },
+)
+
+InterruptOperation = TypedDict(
+    "InterruptOperation",
+    {
+        "context": "str",
+    },
+)
+
 SessionOperation = TypedDict(
     "SessionOperation",
     {
@@ -103,6 +151,12 @@ SessionOperation = TypedDict(
         "rename": "NotRequired[RenameOperation]",
         "copy": "NotRequired[CopyOperation]",
         "extract": "NotRequired[ExtractOperation]",
+        "runCode": "NotRequired[RunCodeOperation]",
+        "createContext": "NotRequired[CreateContextOperation]",
+        "listContexts": "NotRequired[ListContextsOperation]",
+        "restartContext": "NotRequired[RestartContextOperation]",
+        "removeContext": "NotRequired[RemoveContextOperation]",
+        "interrupt": "NotRequired[InterruptOperation]",
     },
 )
 
@@ -219,6 +273,16 @@ SessionFileJson = TypedDict(
     },
 )
 
+CodeContextJson = TypedDict(
+    "CodeContextJson",
+    {
+        "name": "str",
+        "language": "Literal['python', 'javascript']",
+        "directory": "str",
+        "state": "Literal['Stopped', 'Idle', 'Busy']",
+    },
+)
+
 SessionResult = TypedDict(
     "SessionResult",
     {
@@ -228,6 +292,9 @@ SessionResult = TypedDict(
         "files": "NotRequired[list[SessionFileJson]]",
         "next": "NotRequired[str]",
         "sizeBytes": "NotRequired[int]",
+        "executionCount": "NotRequired[int]",
+        "context": "NotRequired[CodeContextJson]",
+        "contexts": "NotRequired[list[CodeContextJson]]",
     },
 )
 

@@ -38,6 +38,75 @@ class Artifact:
 
 
 @dataclass(frozen=True)
+class CodeContext:
+    """An interpreter in a session, with its own variables."""
+
+    name: str
+    """The name of the context."""
+    language: str
+    """`python` or `javascript`."""
+    directory: str
+    """The directory in which the interpreter starts."""
+    state: str
+    """`Stopped` (the next call starts the interpreter), `Idle` or `Busy`."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            name=value["name"],
+            language=value["language"],
+            directory=value["directory"],
+            state=value["state"],
+        )
+
+
+@dataclass(frozen=True)
+class CodeError:
+    """An error that the code raised and did not catch."""
+
+    name: str
+    """The type of the error, such as `ValueError`."""
+    message: str
+    """The message of the error."""
+    traceback: str
+    """The error with its stack trace, as plain text."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            name=value["name"],
+            message=value["message"],
+            traceback=value["traceback"],
+        )
+
+
+@dataclass(frozen=True)
+class CodeTable:
+    """The first rows of a pandas DataFrame or Series."""
+
+    total_rows: int
+    """The number of rows in the whole DataFrame."""
+    columns: tuple[str, ...] = ()
+    """The names of the columns."""
+    index: tuple[str | float | bool | None, ...] = ()
+    """The label of each row."""
+    rows: tuple[tuple[str | float | bool | None, ...], ...] = ()
+    """The cells of each row. Dates are in ISO 8601 format."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            total_rows=value["totalRows"],
+            columns=tuple(value.get("columns", ())),
+            index=tuple(value.get("index", ())),
+            rows=tuple(tuple(item) for item in value.get("rows", ())),
+        )
+
+
+@dataclass(frozen=True)
 class CommandResult:
     """The result of a command in a session, whether it succeeded or failed."""
 
