@@ -1,0 +1,70 @@
+"""The files of a session."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import AsyncGenerator
+
+from .aio_connection import AsyncSessionFeature
+from .commands import given
+from .content import AsyncContent
+
+
+class AsyncFileMethods(AsyncSessionFeature):
+    async def read_file(self, path: str | os.PathLike[str]) -> bytes:
+        """Returns the contents of a file. Raises `OperationError` with the reason `NotFound` if it does not exist."""
+        async with self._connection.operation({"readFile": {"path": os.fspath(path)}}) as operation:
+            chunks = [piece.data async for piece in operation.output()]
+            await operation.result()
+        return b"".join(chunks)
+
+    async def read_stream(
+        self, path: str | os.PathLike[str], *, offset: int | None = None, length: int | None = None
+    ) -> AsyncGenerator[bytes, None]:
+        """Yields a file, or `length` bytes of it from `offset`, in chunks."""
+        request = given(path=os.fspath(path), offset=offset, length=length)
+        async with self._connection.operation({"readFile": request}) as operation:
+            async for piece in operation.output():
+                yield piece.data
+            await operation.result()
+
+    async def write_file(
+        self, path: str | os.PathLike[str], content: AsyncContent, *, mode: int | None = None, append: bool = False
+    ) -> None:
+        """Writes a file atomically, and creates its parent directories.
+
+        `content` is a string, bytes, a binary file or an iterable of bytes. An existing file keeps its mode unless you
+        pass `mode`. Set `append` to add to an existing file.
+        """
+        await self._connection.run({"writeFile": given(path=os.fspath(path), mode=mode, append=append)}, content)
+
+    async def list_files(self, path: str | os.PathLike[str] = ".") -> list[str]:
+        """Returns the sorted names of the entries in a directory."""
+        names: list[str] = []
+        request: dict[str, str | int] = {"path": os.fspath(path), "limit": 1000}
+        while True:
+            page = await self._connection.run({"listFiles": request})
+            names += [file["name"] for file in page.get("files", [])]
+            if "next" not in page:
+                return names
+            request = {**request, "after": page["next"]}
+
+    async def make_directory(self, path: str | os.PathLike[str]) -> None:
+        """Creates a directory and its parents."""
+        await self._connection.run({"makeDirectory": {"path": os.fspath(path)}})
+
+    async def remove(self, path: str | os.PathLike[str]) -> None:
+        """Removes a file, or a directory and all of its contents."""
+        await self._connection.run({"remove": {"path": os.fspath(path)}})
+
+    async def rename(self, source: str | os.PathLike[str], target: str | os.PathLike[str]) -> None:
+        """Renames or moves a file or directory."""
+        await self._connection.run({"rename": {"from": os.fspath(source), "to": os.fspath(target)}})
+
+    async def copy(self, source: str | os.PathLike[str], target: str | os.PathLike[str]) -> None:
+        """Copies a file or directory."""
+        await self._connection.run({"copy": {"from": os.fspath(source), "to": os.fspath(target)}})
+
+    async def extract(self, archive: AsyncContent, path: str | os.PathLike[str] = ".") -> None:
+        """Extracts a tar archive, plain or compressed with gzip, into a directory."""
+        await self._connection.run({"extract": {"path": os.fspath(path)}}, archive)

@@ -1,0 +1,66 @@
+"""The requests and results of commands in a session. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, TypedDict
+
+from .arguments import checked_env, milliseconds
+from .errors import OperationError
+
+
+class TerminalSize(TypedDict):
+    """The size of a terminal, such as `{"columns": 80, "rows": 24}`."""
+
+    columns: int
+    """The width in characters."""
+    rows: int
+    """The height in lines."""
+
+
+@dataclass(frozen=True)
+class CommandExit:
+    """How a command that you started with `spawn` ended, whether it succeeded or failed."""
+
+    exit_code: int
+    """The exit code. If a signal ended the command, this is 128 plus the signal number."""
+    signal: str | None = None
+    """The signal that ended the command, such as `SIGKILL`."""
+    message: str | None = None
+    """Explains why the command could not start (exit codes 126 and 127), or reports that it ran out of memory."""
+
+
+def exit_of(id: str, result: Mapping[str, Any]) -> CommandExit:
+    if "exitCode" not in result:
+        raise OperationError("Conflict", f"operation {id} is not a command")
+    return CommandExit(result["exitCode"], result.get("signal"), result.get("message"))
+
+
+def command_of(
+    command: str | Sequence[str],
+    shell: str | None,
+    env: Mapping[str, str] | None,
+    timeout_seconds: float | None,
+    **fields: object,
+) -> dict[str, Any]:
+    if shell is not None:
+        if not isinstance(command, str):
+            raise TypeError("shell applies only to a command string; remove it, or pass the command as a string")
+        command = [shell, "-c", command]
+    program = {"shell": command} if isinstance(command, str) else {"argv": list(command)}
+    timeout = None if timeout_seconds is None else milliseconds(timeout_seconds)
+    return {"command": given(**program, **fields, env=env and checked_env(env), timeoutMs=timeout)}
+
+
+def given(**fields: object) -> dict[str, Any]:
+    """Returns the fields that are set. Every flag of the session protocol is false by default."""
+    return {name: value for name, value in fields.items() if value is not None and value is not False}
+
+
+def checked_size(size: TerminalSize) -> TerminalSize:
+    """The server answers a malformed `resize` by closing the connection, which would fail every other operation too."""
+    values = [size.get("columns"), size.get("rows")] if isinstance(size, dict) and len(size) == 2 else [None]
+    if not all(type(value) is int and 1 <= value <= 10_000 for value in values):
+        raise ValueError(f'the terminal size is {size!r}; use integers of 1 to 10000, as in {{"columns": 80, "rows": 24}}')
+    return size
