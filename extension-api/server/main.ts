@@ -27,7 +27,7 @@ import { serveApi } from "./https-server.ts";
 import { addLogRoutes } from "./log-routes.ts";
 import type { RequestHeaders } from "./request-header.ts";
 import { requireCreate } from "./session-permission.ts";
-import { addSessionRoutes } from "./session-routes.ts";
+import { addPortUrlRoute, addSessionRoutes } from "./session-routes.ts";
 import { watchRequestHeaders } from "./watched-config.ts";
 
 const certificateUse: CertificateUse = {
@@ -93,7 +93,9 @@ export async function main(args: readonly string[]): Promise<void> {
     lingerMs,
     onAnswer: (code) => counters.answered(code),
     routes: (app) => {
-      addSessionRoutes(app, sessions, flags.sessionsRequireCreate ? requireCreate(client.transport) : undefined);
+      const authorize = flags.sessionsRequireCreate ? requireCreate(client.transport) : undefined;
+      addSessionRoutes(app, sessions, authorize);
+      addPortUrlRoute(app, { client, clock, portSite: flags.portSite }, authorize);
       app.register(
         functionApi({
           ...ports,

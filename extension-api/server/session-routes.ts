@@ -1,3 +1,4 @@
+import { issuePortUrl, type PortUrlDeps } from "#agent-link/port-urls.ts";
 import type { SessionRelay } from "#agent-link/session-relay.ts";
 import { sessionsRoot, sessionsVersion } from "#api/session-api.ts";
 import { routeUpgrades, takeOver } from "#process/route-upgrades.ts";
@@ -19,6 +20,18 @@ export function addSessionRoutes(api: Api, sessions: SessionRelay, authorize?: A
     async ({ params, headers, caller }, reply) => {
       await authorize?.(caller, params);
       await sessions.relay({ ...params, headers, user: caller.user }, () => takeOver(reply.hijack().raw));
+    },
+  );
+}
+
+/** Issues the URLs of ports. The path is below `runs/session`, so the API server has checked the same permission. */
+export function addPortUrlRoute(api: Api, deps: PortUrlDeps, authorize?: AuthorizeSession): void {
+  api.get<{ Params: { namespace: string; name: string; port: string }; Querystring: { expiresInSeconds?: string } }>(
+    `${sessionsRoot}/${sessionsVersion}/namespaces/:namespace/runs/:name/session/ports/:port`,
+    async ({ params, query: { expiresInSeconds }, caller }, reply) => {
+      await authorize?.(caller, params);
+      reply.header("cache-control", "no-store");
+      return issuePortUrl(deps, { ...params, expiresInSeconds, user: caller.user });
     },
   );
 }

@@ -4,10 +4,12 @@ import type { Duplex } from "node:stream";
 import { errorMessage } from "#api/error-message.ts";
 import { runs } from "#api/resources.ts";
 import { sessionProtocol } from "#api/session-api.ts";
+import { portProtocol } from "#api/session-ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
-import { type AgentLink, servingAgent } from "./port.ts";
+import type { AgentLink } from "./port.ts";
+import { sessionAgent } from "./session-agent.ts";
 
 /** The connection limits per process and per user. Each connection has two sockets and their buffers. */
 const defaultLimits = { connections: 1000, share: 500 };
@@ -44,7 +46,7 @@ export class SessionRelay {
    */
   async relay(asked: SessionRequest, takeOver: () => Duplex): Promise<void> {
     const leave = this.#limiter.take(asked.user);
-    const { agent, accept } = await this.#upgrade(asked).catch((error: unknown) => {
+    const { agent, accept, protocol } = await this.#upgrade(asked).catch((error: unknown) => {
       leave();
       throw error;
     });
@@ -62,9 +64,7 @@ export class SessionRelay {
     agent.on("error", end);
     const granted = ["HTTP/1.1 101 Switching Protocols", "Upgrade: websocket", "Connection: Upgrade"];
     caller.write(
-      [...granted, `Sec-WebSocket-Accept: ${accept}`, `Sec-WebSocket-Protocol: ${sessionProtocol}`, "", ""].join(
-        "\r\n",
-      ),
+      [...granted, `Sec-WebSocket-Accept: ${accept}`, `Sec-WebSocket-Protocol: ${protocol}`, "", ""].join("\r\n"),
     );
     agent.pipe(caller).pipe(agent);
   }
@@ -75,19 +75,11 @@ export class SessionRelay {
   }
 
   async #upgrade({ namespace, name, headers }: SessionRequest): Promise<Upgraded> {
-    const key = webSocketKey(headers);
+    const offer = offerOf(headers);
     const run = await this.#client.of(runs).get({ namespace, name });
-    if (run.spec.mode?.session === undefined) {
-      throw new StatusError(
-        failure(400, "BadRequest", `Run "${name}" is not a session: it does not set spec.mode.session`),
-      );
-    }
-    const phase = run.status?.phase ?? "Pending";
-    const pod = phase === "Ready" || phase === "Finalizing" ? servingAgent(run) : undefined;
-    if (pod === undefined)
-      throw new StatusError(failure(409, "Conflict", `session ${name} is not accepting connections: it is ${phase}`));
+    const pod = sessionAgent(run);
     try {
-      return await handshake(await this.#link(pod), `/runs/${run.metadata.uid}/session`, key);
+      return await handshake(await this.#link(pod), `/runs/${run.metadata.uid}/session`, offer);
     } catch (error) {
       if (error instanceof StatusError) throw error;
       const message = `could not reach Pod ${pod.name} of session ${name}: ${errorMessage(error)}`;
@@ -99,17 +91,25 @@ export class SessionRelay {
 interface Upgraded {
   readonly agent: Duplex;
   readonly accept: string;
+  readonly protocol: string;
+}
+
+/** The parts of a caller's handshake that the agent receives. */
+interface Offer {
+  readonly key: string;
+  readonly protocol: string;
 }
 
 /** The subprotocols that a client offers. */
 export const offeredProtocols = (headers: IncomingHttpHeaders): string[] =>
   (headers["sec-websocket-protocol"] ?? "").split(",").map((one) => one.trim());
 
-function webSocketKey(headers: IncomingHttpHeaders): string {
+function offerOf(headers: IncomingHttpHeaders): Offer {
   const { connection = "", upgrade = "", "sec-websocket-key": key = "" } = headers;
   const isWebSocket =
     /(^|,)\s*upgrade\s*(,|$)/i.test(connection) && /^websocket$/i.test(upgrade) && /^[\w+/]{22}==$/.test(key);
-  if (isWebSocket && offeredProtocols(headers).includes(sessionProtocol)) return key;
+  const protocol = [sessionProtocol, portProtocol].find((one) => offeredProtocols(headers).includes(one));
+  if (isWebSocket && protocol !== undefined) return { key, protocol };
   throw new StatusError(
     failure(
       426,
@@ -123,14 +123,14 @@ function webSocketKey(headers: IncomingHttpHeaders): string {
  * Forwards only the caller's key until the agent has switched protocols. While the connection still speaks HTTP, the caller
  * could use the relay's identity to request other Runs.
  */
-function handshake(connection: Duplex, path: string, key: string): Promise<Upgraded> {
+function handshake(connection: Duplex, path: string, { key, protocol }: Offer): Promise<Upgraded> {
   const headers = {
     host: "localhost",
     connection: "Upgrade",
     upgrade: "websocket",
     "sec-websocket-version": "13",
     "sec-websocket-key": key,
-    "sec-websocket-protocol": sessionProtocol,
+    "sec-websocket-protocol": protocol,
   };
   const outgoing = request({ createConnection: () => connection, path, headers });
   const timer = setTimeout(() => outgoing.destroy(new Error(`no response within ${answerMs} ms`)), answerMs);
@@ -141,8 +141,13 @@ function handshake(connection: Duplex, path: string, key: string): Promise<Upgra
       connection.destroy();
     });
     outgoing.on("upgrade", (answer, agent, head) => {
+      if (answer.headers["sec-websocket-protocol"] !== protocol) {
+        agent.destroy();
+        const message = `the session's Pod runs an older version of kruntimes without ${protocol}; open a new session`;
+        return reject(new StatusError(failure(426, "UpgradeRequired", message)));
+      }
       agent.unshift(head);
-      resolve({ agent, accept: String(answer.headers["sec-websocket-accept"]) });
+      resolve({ agent, protocol, accept: String(answer.headers["sec-websocket-accept"]) });
     });
     outgoing.end();
   }).finally(() => clearTimeout(timer));

@@ -34,6 +34,8 @@ export interface AgentFlags {
   /** The file in which an isolated Pod records its single Run. */
   readonly oneRunFile: string | undefined;
   readonly podIp: string | undefined;
+  /** The ports of a local cluster's own servers, which share the machine's network with its sessions. */
+  readonly reservedPorts?: readonly number[];
   /** Absent when no logs are kept. */
   readonly keptLogs: { readonly spool: string; readonly budgetBytes: number } | undefined;
   /** The Pod has no executor, and its agent only reads the store. */
@@ -85,6 +87,7 @@ export function parseFlags(args: readonly string[], env: Environment): AgentFlag
     ...installationFlag("agent", values.installation),
     oneRunFile: values["one-run"],
     podIp: env.POD_IP,
+    ...(env.KRUNTIMES_RESERVED_PORTS && { reservedPorts: env.KRUNTIMES_RESERVED_PORTS.split(",").map(Number) }),
     keptLogs:
       values["log-spool"] === undefined
         ? undefined

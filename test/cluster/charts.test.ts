@@ -1,6 +1,6 @@
 /** Tests what the charts render and reject. Most of these tests need only helm. */
 import { X509Certificate } from "node:crypto";
-import { readFile } from "node:fs/promises";
+import { readdir, readFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { installPlatform, platformNamespace, release } from "./platform.ts";
@@ -136,7 +136,7 @@ test("CRDs and policies are rendered in full, with the release's names filled in
   const objects = parseAllDocuments(stdout).map((document) => document.toJS());
   const named = (kind: string) =>
     objects.filter((object) => object?.kind === kind).map(({ metadata }) => metadata.name);
-  expect(named("CustomResourceDefinition")).toHaveLength(8);
+  expect(named("CustomResourceDefinition")).toHaveLength((await readdir("crds")).length);
   expect(named("ValidatingAdmissionPolicy")).toEqual(named("ValidatingAdmissionPolicyBinding"));
   expect(stdout).toContain("'system:serviceaccount:platform:kruntimes-controller'");
   expect(stdout).not.toMatch(/KRUNTIMES_[A-Z]/);
@@ -206,6 +206,24 @@ test("the gateway publishes its address and CA to authenticated users, and canno
   expect((await render("kruntimes", { policies: { enabled: false } })).stdout).not.toMatch(/name: \S*gateway/);
 });
 
+test("port URLs get a Service, an open port, a wildcard certificate, and one key for both of their issuers", async () => {
+  const gateway = { enabled: true, ports: { domain: "sandbox.example.net:8444" } };
+  const { stdout } = await render("kruntimes", { gateway, crds: { install: false }, policies: { enabled: false } });
+  const objects = parseAllDocuments(stdout).map((document) => document.toJS());
+  const named = (kind: string, name: string) =>
+    objects.find((object) => object?.kind === kind && object.metadata.name === `kruntimes-${name}`);
+  const leaf = new X509Certificate(Buffer.from(named("Secret", "gateway-ports-tls").data["tls.crt"], "base64"));
+  expect(leaf.checkHost("8000-a.sandbox.example.net")).toBeDefined();
+  expect(named("Service", "gateway-ports").spec.selector).toEqual(named("Service", "gateway").spec.selector);
+  expect(named("NetworkPolicy", "gateway").spec.ingress).toContainEqual({ ports: [{ port: 8444, protocol: "TCP" }] });
+  expect(Buffer.from(named("Secret", "gateway-ports-key").data.key, "base64")).toHaveLength(32);
+  for (const component of ["gateway", "run-extension-api"]) {
+    const { containers, volumes } = named("Deployment", component).spec.template.spec;
+    expect(containers[0].args).toContain("--ports-domain=sandbox.example.net:8444");
+    expect(volumes).toContainEqual({ name: "ports-key", secret: { secretName: "kruntimes-gateway-ports-key" } });
+  }
+});
+
 test("runExtensionAPI.enabled=false omits all of its resources", async () => {
   const { stdout } = await render("kruntimes", { webhook: given, runExtensionAPI: { enabled: false } });
   expect(stdout).not.toMatch(/name: \S*run-extension-api|kind: APIService/);
@@ -216,6 +234,11 @@ const refusals: Record<string, { chart: Chart; values: object; message: string; 
     chart: "kruntimes",
     values: { scheduler: { replica: 2 } },
     message: "at '/scheduler': additional properties 'replica' not allowed",
+  },
+  "a domain for port URLs without the gateway": {
+    chart: "kruntimes",
+    values: { gateway: { ports: { domain: "sandbox.example.net" } } },
+    message: "set gateway.enabled=true",
   },
   "an egress policy without the API server": {
     chart: "kruntimes-runtimes",

@@ -58,6 +58,7 @@ computed once per rendering, because the certificates and the caBundles must mat
 {{/* A component's external host name, for its certificate. Empty if it has none. Takes a dict: root, component. */}}
 {{- define "kruntimes.publicHost" -}}
 {{- if eq .component "gateway" }}{{ (urlParse .root.Values.gateway.url).hostname }}{{ end -}}
+{{- if eq .component "gateway-ports" }}*.{{ include "kruntimes.ports.domain" .root | splitList ":" | first }}{{ end -}}
 {{- end -}}
 
 {{/* The given host if it is an IP address. Empty otherwise. */}}
@@ -84,6 +85,9 @@ computed once per rendering, because the certificates and the caBundles must mat
 {{- end -}}
 {{- if .Values.gateway.enabled -}}
 {{- $components = append $components "gateway" -}}
+{{- end -}}
+{{- if include "kruntimes.ports.domain" . -}}
+{{- $components = append $components "gateway-ports" -}}
 {{- end -}}
 {{- range $component := $components -}}
 {{- $leaf := lookup "v1" "Secret" $namespace (printf "%s-%s-tls" $name $component) -}}

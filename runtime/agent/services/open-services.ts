@@ -8,11 +8,11 @@ import { type ServicePortDeps, serveServices } from "./service-port.ts";
 
 /** Opens the port for sessions, functions, stored logs and uploads. Returns undefined if the flags allow no callers. */
 export function openServices(
-  { serviceAddress: address, installation, podIp: host, self }: AgentFlags,
+  { serviceAddress: address, installation, podIp: host, self, reservedPorts = [] }: AgentFlags,
   deps: ServicePortDeps & Pick<AgentDeps, "client" | "random">,
 ): Promise<RunEndpoint> | undefined {
   if (address === undefined) return undefined;
-  if ("socket" in address) return serveServices(address, deps).then(({ endpoint }) => endpoint);
+  if ("socket" in address) return serveServices(address, { ...deps, reservedPorts }).then(({ endpoint }) => endpoint);
   if (installation === undefined || host === undefined) return undefined;
   const { client, clock, random, logger } = deps;
   return podKey(clock, random).then(async (pair) => {

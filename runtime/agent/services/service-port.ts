@@ -9,7 +9,8 @@ import type { IdentifyCaller } from "#agent-link/caller-keys.ts";
 import { type CallerName, callerNames } from "#agent-link/port.ts";
 import type { RunEndpoint } from "#api/kinds/run.ts";
 import type { ApiStatus } from "#api/meta.ts";
-import { maxSessionMessageBytes, sessionProtocol } from "#api/session-api.ts";
+import { maxSessionMessageBytes, sessionCloseCodes, sessionProtocol } from "#api/session-api.ts";
+import { portProtocol } from "#api/session-ports.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import { failure } from "#kube/transport.ts";
 import { messageSocket } from "#kube/web-socket.ts";
@@ -21,6 +22,7 @@ import { functionOf } from "../functions/create.ts";
 import { listen } from "../listen.ts";
 import { answerKeptLog } from "../logs/kept-log-route.ts";
 import type { LogKeeper } from "../logs/log-keeper.ts";
+import { PortTunnels } from "../ports/port-tunnels.ts";
 import { answerUpload } from "../uploads/upload-route.ts";
 import type { Service } from "./service.ts";
 
@@ -46,6 +48,8 @@ export interface ServicePortDeps {
   /** Where uploads are stored. */
   readonly store?: ArtifactStore | undefined;
   readonly maxConnections?: number;
+  /** Ports that sessions must not expose, in addition to the agent's own. */
+  readonly reservedPorts?: readonly number[];
 }
 
 /** A Unix socket that only its owner can use, or a Pod port for callers that present a kruntimes key. */
@@ -102,8 +106,9 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
     noServer: true,
     perMessageDeflate: false,
     maxPayload: maxSessionMessageBytes + 64 * 1024,
-    handleProtocols: (offered) => (offered.has(sessionProtocol) ? sessionProtocol : false),
+    handleProtocols: (offered) => [sessionProtocol, portProtocol].find((one) => offered.has(one)) ?? false,
   });
+  const tunnels = new PortTunnels(deps.reservedPorts);
   server.on("upgrade", async (request, connection, head) => {
     connection.on("error", () => connection.destroy());
     if (!(await isFrom(request, ...callerNames))) return;
@@ -118,17 +123,23 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
       return;
     }
     sockets.handleUpgrade(request, connection, head, (client) => {
+      const isTunnel = client.protocol === portProtocol;
       let isAlive = true;
       client.on("pong", () => {
         isAlive = true;
       });
       const timer = setInterval(() => {
-        if (!isAlive) client.terminate();
+        // A slow reader delays the pongs of a tunnel without limit. TCP still detects a ping that cannot be delivered.
+        if (!isAlive && !isTunnel) client.terminate();
         isAlive = false;
         client.ping();
       }, pingMs);
       client.on("close", () => clearInterval(timer));
-      void service.connect(messageSocket(client, "a session client"));
+      const socket = messageSocket(client, "a session client");
+      if (!isTunnel) return void service.connect(socket);
+      const release = service.hold?.(socket);
+      if (release === undefined) socket.close(sessionCloseCodes.malformed, "only sessions have ports");
+      else void tunnels.serve(socket, uid).then(release);
     });
   });
   limitConnections(server, maxConnections, deps.logger);

@@ -17,6 +17,8 @@ export interface Service {
   refusal(): ApiStatus | undefined;
   /** Serves one client until it disconnects. */
   connect(socket: MessageSocket): Promise<void>;
+  /** Counts a connection to a port as activity until the returned function is called. Only sessions have ports. */
+  hold?(socket: MessageSocket): () => void;
 }
 
 /** How long a service may be unused, in milliseconds. An absent value means no limit. */

@@ -19,6 +19,14 @@
 {{- $volumes = append $volumes (dict "name" "client-ca" "configMap" (dict "name" .)) }}
 {{- $mounts = append $mounts (dict "name" "client-ca" "mountPath" "/client-ca" "readOnly" true) }}
 {{- end }}
+{{- with include "kruntimes.ports.domain" . }}
+{{- $args = concat $args (list (printf "--ports-domain=%s" .) "--ports-key-file=/ports-key/key" "--ports-port=8444" "--ports-tls-cert-file=/ports-tls/tls.crt" "--ports-tls-key-file=/ports-tls/tls.key") }}
+{{- $ports = append $ports (dict "name" "ports" "containerPort" 8444) }}
+{{- $volumes = append $volumes (dict "name" "ports-key" "secret" (dict "secretName" (include "kruntimes.ports.keySecret" $))) }}
+{{- $mounts = append $mounts (dict "name" "ports-key" "mountPath" "/ports-key" "readOnly" true) }}
+{{- $volumes = append $volumes (dict "name" "ports-tls" "secret" (dict "secretName" (include "kruntimes.ports.tlsSecret" $))) }}
+{{- $mounts = append $mounts (dict "name" "ports-tls" "mountPath" "/ports-tls" "readOnly" true) }}
+{{- end }}
 {{- $preStop := dict "sleep" (dict "seconds" 5) }}
 {{- include "kruntimes.deployment" (dict "root" . "component" "gateway" "args" $args "ports" $ports "volumes" $volumes "volumeMounts" $mounts "preStop" $preStop) }}
 {{- end }}

@@ -1,6 +1,7 @@
 {{- if .Values.gateway.enabled }}
 {{- $gateway := dict "root" . "component" "gateway" }}
-{{- include "kruntimes.componentResources" (merge (dict "publicPorts" (list 8443)) $gateway) }}
+{{- $publicPorts := include "kruntimes.ports.domain" . | empty | ternary (list 8443) (list 8443 8444) }}
+{{- include "kruntimes.componentResources" (merge (dict "publicPorts" $publicPorts) $gateway) }}
 ---
 {{ include "kruntimes.calledService" (merge (dict "port" "https") $gateway) }}
 {{- if not .Values.gateway.tls.existingSecret }}

@@ -230,6 +230,30 @@ class OperationInfo:
 
 
 @dataclass(frozen=True)
+class PortUrl:
+    """The address at which the gateway serves one port of a session."""
+
+    url: str
+    """The URL with its token. Anyone who has this URL can reach the port."""
+    origin: str
+    """The URL without a path or a token."""
+    token: str
+    """The token, which a program can send as a bearer token."""
+    expires_at: str
+    """When the token expires, in RFC 3339 format."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            url=value["url"],
+            origin=value["origin"],
+            token=value["token"],
+            expires_at=value["expiresAt"],
+        )
+
+
+@dataclass(frozen=True)
 class Revision:
     """A version of a function's code and settings."""
 

@@ -1,0 +1,39 @@
+{{- if include "kruntimes.ports.domain" . }}
+{{- $gateway := dict "root" . "component" "gateway" }}
+{{- $ports := dict "root" . "component" "gateway-ports" }}
+# Serves the ports of sessions. Point the wildcard DNS name of gateway.ports.domain at this Service.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "kruntimes.componentName" $ports }}
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "kruntimes.labels" $ports | nindent 4 }}
+spec:
+  selector:
+    {{- include "kruntimes.selector" $gateway | nindent 4 }}
+  ports:
+    - { name: https, port: 443, targetPort: ports }
+{{- if not (dig "gateway" "ports" "tls" "existingSecret" "" .Values.AsMap) }}
+---
+{{- if eq .Values.webhook.tls.source "cert-manager" }}
+{{ include "kruntimes.certificate" $ports }}
+{{- else if eq .Values.webhook.tls.source "chart" }}
+{{ include "kruntimes.chartTlsSecret" $ports }}
+{{- end }}
+{{- end }}
+{{- if not (dig "gateway" "ports" "signingKey" "existingSecret" "" .Values.AsMap) }}
+{{- $name := include "kruntimes.ports.keySecret" . }}
+{{- $kept := lookup "v1" "Secret" .Release.Namespace $name }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "kruntimes.labels" $ports | nindent 4 }}
+data:
+  key: {{ dig "data" "key" (randBytes 32) ($kept | default dict) }}
+{{- end }}
+{{- end }}
