@@ -1,5 +1,6 @@
 import { installationFlag } from "#agent-link/flags.ts";
 import { choiceFlag, parseStrings, servingFlagNames, servingFlags, UsageError } from "#process/flags.ts";
+import { portServerFlagNames, portServerFlags } from "./ports/flags.ts";
 
 const ownFlagNames = [
   "installation",
@@ -11,13 +12,14 @@ const ownFlagNames = [
 
 /** Parses the gateway's command line, which the Helm chart generates. */
 export function parseFlags(args: readonly string[]) {
-  const values = parseStrings("gateway", [...servingFlagNames, ...ownFlagNames], args);
+  const values = parseStrings("gateway", [...servingFlagNames, ...ownFlagNames, ...portServerFlagNames], args);
   const serving = servingFlags("gateway", values, 8443);
   const { "client-ca-file": clientCa, "sessions-require-create": requireCreate = "false" } = values;
   return {
     ...serving,
     ...installationFlag("gateway", values.installation),
     certificate: { ...serving.certificate, ...(clientCa !== undefined && { clientCa }) },
+    ...portServerFlags(values),
     publishCaFile: values["publish-ca-file"],
     allowedOrigins: (values["allowed-origins"] ?? "").split(",").filter(Boolean).map(parseOrigin),
     sessionsRequireCreate:

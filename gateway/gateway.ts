@@ -1,4 +1,5 @@
 import type { AgentLink } from "#agent-link/port.ts";
+import type { PortSite } from "#agent-link/port-urls.ts";
 import { SessionRelay } from "#agent-link/session-relay.ts";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
@@ -36,6 +37,8 @@ export interface GatewayOptions {
   readonly allowedOrigins?: readonly string[];
   /** Whether connecting to a session requires `create` on runs/session in addition to `get`. */
   readonly sessionsRequireCreate?: boolean;
+  /** Where the ports of sessions are served. Undefined if port URLs are off. */
+  readonly portSite?: PortSite | undefined;
 }
 
 /** Starts a gateway, and resolves when it is serving. */

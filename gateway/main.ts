@@ -14,6 +14,7 @@ import { tokenReviews } from "./access/token-review.ts";
 import { parseFlags } from "./flags.ts";
 import { FunctionRouter } from "./functions/router.ts";
 import { startGateway } from "./gateway.ts";
+import { startPortServer } from "./ports/start.ts";
 import { publishCa } from "./publish-ca.ts";
 import type { GatewayServer } from "./server.ts";
 
@@ -60,6 +61,8 @@ export async function main(args: readonly string[]): Promise<void> {
     }),
   });
   await router.start();
+  const portServer =
+    flags.portServer && (await startPortServer(flags.portServer, { ...ports, client, link }, shutdown));
   const running = await startGateway({
     ...ports,
     client,
@@ -82,6 +85,7 @@ export async function main(args: readonly string[]): Promise<void> {
     host: "::",
     pair,
     allowedOrigins: flags.allowedOrigins,
+    portSite: portServer?.site,
     sessionsRequireCreate: flags.sessionsRequireCreate,
   });
   gateway = running;
@@ -92,7 +96,7 @@ export async function main(args: readonly string[]): Promise<void> {
   };
   void followKeyPair(flags.certificate, pair, use, { clock, logger, signal: shutdown });
   await untilAborted(shutdown);
-  await Promise.all([running.close(), probes.close()]);
+  await Promise.all([running.close(), portServer?.close(), probes.close()]);
   await router.close();
   process.exit(0);
 }

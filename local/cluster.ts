@@ -32,6 +32,7 @@ import { PodLogs } from "./node/pod-logs.ts";
 import { systemDirectories } from "./node/system-directories.ts";
 import { systemProcesses } from "./node/system-processes.ts";
 import { podPort } from "./pod-ports.ts";
+import { localPortUrls, serveLocalPorts } from "./session-ports.ts";
 import { sessionUpgrades } from "./session-upgrades.ts";
 import { openState, type StorageChoice } from "./state/state.ts";
 import { localUploads } from "./uploads.ts";
@@ -112,7 +113,10 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
   const logs = new PodLogs(files);
   const deps = { client, clock, random, logger };
   const link = socketLink((podUid) => layout.serviceSocket(podUid));
+  const portServer = await serveLocalPorts({ ...deps, link }, state.credentials.token);
+  begun.defer(() => portServer.close());
   const extensions = {
+    ...localPortUrls({ ...deps, portSite: portServer.site }, groups.sessions.discovery),
     ...localLogs({ ...deps, layout, logs, link }),
     ...localUploads({ ...deps, link }, groups.uploads.discovery),
   };
@@ -154,14 +158,6 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
     },
   );
   const replicaSets = createReplicaSetController(deps);
-  const node = createNode({
-    ...deps,
-    layout,
-    processes: systemProcesses(options.entry, layout, clock),
-    directories: systemDirectories,
-    logs,
-    agentEnv: { KRUNTIMES_API_SERVER: endpoint.url, KRUNTIMES_TOKEN_FILE: layout.tokenFile },
-  });
   const gateway = await startLocalGateway({
     ...deps,
     link,
@@ -169,8 +165,21 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
     credentials: state.credentials,
     authorized,
     url: endpoint.url,
+    portSite: portServer.site,
   });
   begun.defer(() => gateway.close());
+  const node = createNode({
+    ...deps,
+    layout,
+    processes: systemProcesses(options.entry, layout, clock),
+    directories: systemDirectories,
+    logs,
+    agentEnv: {
+      KRUNTIMES_API_SERVER: endpoint.url,
+      KRUNTIMES_TOKEN_FILE: layout.tokenFile,
+      KRUNTIMES_RESERVED_PORTS: [new URL(endpoint.url).port, gateway.port, portServer.port].join(","),
+    },
+  });
   begun.defer(async () => {
     ending.abort();
     await Promise.all([scheduler.stop(), controllers.stop(), replicaSets.stop(), node.stop()]);

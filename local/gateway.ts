@@ -1,4 +1,5 @@
 import type { AgentLink } from "#agent-link/port.ts";
+import type { PortSite } from "#agent-link/port-urls.ts";
 import { gatewayAddress } from "#api/gateway-api.ts";
 import type { UserInfo } from "#apiserver/index.ts";
 import type { FunctionRouter } from "#gateway/functions/router.ts";
@@ -24,6 +25,7 @@ export async function startLocalGateway(deps: {
   readonly link: AgentLink;
   readonly router: FunctionRouter;
   readonly credentials: Credentials;
+  readonly portSite: PortSite;
   /** The URL of the API server. */
   readonly url: string;
   readonly authorized: (authorization: string) => boolean;

@@ -199,6 +199,22 @@ gateway:
     existingSecret: ""
     # PEM certificate of the CA that signed the gateway's certificate. Set this if clients do not already trust that CA.
     caBundle: ""
+  # URLs for the servers that run inside sessions. Port forwarding works without these settings.
+  ports:
+    # Domain whose subdomains serve the ports of sessions, for example `sandbox.example.net`. Add `:PORT` if clients do not
+    # connect to port 443. Use a domain that hosts nothing else, and point `*.DOMAIN` at the Service `RELEASE-gateway-ports`.
+    # If empty, port URLs are off.
+    domain: ""
+    # Serving certificate for port URLs.
+    tls:
+      # Name of a `kubernetes.io/tls` Secret with a certificate for `*.DOMAIN`. If empty, the certificate is issued according to
+      # `webhook.tls.source`.
+      existingSecret: ""
+    # The key that signs port URLs.
+    signingKey:
+      # Name of a Secret whose `key` has at least 32 random bytes. If empty, the chart generates a key and keeps it across
+      # upgrades. Set this if you render the chart without access to the cluster, as Argo CD does.
+      existingSecret: ""
 
 # The agent runs in every Runtime Pod. Changing these values replaces all Pods of all Runtimes. The old Pods are drained first.
 agent:
