@@ -11,6 +11,7 @@ import type { FunctionRouter } from "./functions/router.ts";
 import { addFunctionRoutes } from "./functions/routes.ts";
 import type { GatewayLimits } from "./limits.ts";
 import { addOpenApiRoute } from "./openapi.ts";
+import { addPortRoutes } from "./ports/routes.ts";
 import { type GatewayServer, serveGateway } from "./server.ts";
 import { addSessionRoutes } from "./sessions/routes.ts";
 import { Callers, type ConnectAs } from "./tasks/callers.ts";
@@ -64,6 +65,7 @@ export async function startGateway(options: GatewayOptions): Promise<GatewayServ
         ending: ending.signal,
       });
       addFunctionManagementRoutes(gateway, { callers, clock, random, ending: ending.signal });
+      addPortRoutes(gateway, { access, client, clock, portSite: options.portSite, sessionsRequireCreate });
       addUploadRoutes(gateway, { callers, clock });
       addTaskRoutes(gateway, { callers, clock, random, ending: ending.signal });
     },
