@@ -44,6 +44,8 @@ export const annotations = {
   actor: "workflows.kruntimes.io/actor",
   /** On a Run, Function or WorkflowRun, the user whose share of a Runtime it uses. Admission sets and protects it. */
   submitter: "kruntimes.io/submitter",
+  /** On an object that a client created with an idempotency key, a hash of the request. */
+  requestDigest: "kruntimes.io/request-digest",
   /** On a Run, the group that it belongs to within its submitter's share. Only the controller may set it. */
   shareGroup: "kruntimes.io/share-group",
   /** On a Runtime Pod, its logical capacity as JSON, e.g. `{"runs":2}`. */

@@ -106,6 +106,11 @@ export class StatusError extends Error {
     return this.status.code;
   }
 
+  /** How many seconds to wait before you retry, if the server specified that. */
+  get retryAfterSeconds(): number | undefined {
+    return this.retryAfterMs === undefined ? undefined : this.retryAfterMs / 1000;
+  }
+
   /** A machine-readable reason, such as `NotFound`. */
   get reason(): string {
     return this.status.reason ?? "Unknown";

@@ -3,7 +3,7 @@ import { Type } from "@sinclair/typebox";
 import { Closed, Count, Flag, type Infer, Model, PassedOn, Text } from "../contract.ts";
 import { RunSpec } from "../kinds/run.ts";
 import { runPhases } from "../run-phases.ts";
-import { Enum, MapOf, ObjectName, Time } from "../schema.ts";
+import { Enum, MapOf, Time } from "../schema.ts";
 
 export const Artifact = Model("Artifact", "A file or directory that a task has stored.", {
   name: Text("The name under which you download the artifact."),
@@ -69,7 +69,7 @@ export const RunRequest = PassedOn(
     metadata: Type.Optional(
       Closed(
         {
-          name: Type.Optional(ObjectName("The name of the Run. By default, a name is generated.")),
+          name: Type.Optional(Text("The name of the Run. By default, a name is generated.")),
           labels: Type.Optional(MapOf(Type.String(), { description: "The labels of the Run." })),
           annotations: Type.Optional(MapOf(Type.String(), { description: "The annotations of the Run." })),
         },

@@ -1,23 +1,25 @@
 import { Readable } from "node:stream";
+import { Type } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { Closed, Text } from "#api/contract.ts";
 import { formatDuration, parseDuration } from "#api/duration.ts";
 import { IdempotencyHeaders, RunRequest, Task, WaitQuery } from "#api/gateway/tasks.ts";
 import type { Run } from "#api/kinds/run.ts";
-import type { Unnamed } from "#api/meta.ts";
-import { runs } from "#api/resources.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { runs, workflowRuns } from "#api/resources.ts";
 import type { Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
-import { failure, isAlreadyExists, isOverQuota, StatusError } from "#kube/transport.ts";
+import { failure, StatusError } from "#kube/transport.ts";
 import { watchObject } from "#kube/watch-object.ts";
 import { addRoute } from "#process/routes.ts";
-import { artifactsOfRun } from "#sdk/artifacts/artifact-refs.ts";
+import { type ArtifactEntry, artifactsOfRun, artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
 import { ArtifactNotReadableError, readArtifact } from "#sdk/artifacts/artifacts.ts";
-import { cancelRun, createRun, hasEnded } from "#sdk/runs/runs.ts";
+import { artifactNotReadable, findArtifact } from "#sdk/artifacts/find-artifact.ts";
+import { cancelRun, hasEnded } from "#sdk/runs/runs.ts";
+import { taskOf } from "#sdk/tasks/task.ts";
 import { tokenOf } from "../access/access.ts";
 import { authorizationOf } from "../access/credentials.ts";
 import type { Callers } from "./callers.ts";
-import { checkRepeated, runOf, taskOf } from "./task.ts";
+import { submit } from "./submit.ts";
 
 export interface TaskRouteDeps {
   readonly callers: Callers;
@@ -106,8 +108,8 @@ export function addCollection(gateway: FastifyInstance, { mode, until, end }: Co
       asCaller(request, async (client) => {
         const { namespace } = request.params;
         const waitMs = waitOf(request.query.wait);
-        const wanted = runOf(request.body, namespace, request.headers["idempotency-key"], mode);
-        const { run, isNew } = await submit(wanted, { client, namespace });
+        const key = request.headers["idempotency-key"];
+        const { object: run, isNew } = await submit(mode, request.body, key, { client, namespace });
         const task = taskOf(await waited(run, client, waitMs, goneOf(reply)));
         return reply
           .code(isNew ? 201 : 200)
@@ -138,7 +140,7 @@ export function addCollection(gateway: FastifyInstance, { mode, until, end }: Co
   );
 }
 
-/** Adds the routes with which programs outside Kubernetes submit, wait for, follow and cancel tasks, and get their artifacts. */
+/** Adds the routes with which programs outside Kubernetes submit, wait for, follow and cancel tasks, and get artifacts. */
 export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): void {
   const { clock } = deps;
   const root = "/v1/namespaces/:namespace/tasks";
@@ -169,6 +171,10 @@ export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): vo
       }),
   );
 
+  const contents = {
+    description: "The contents of the artifact. The ETag header contains its digest.",
+    mediaType: "*/*",
+  };
   addRoute(
     gateway,
     {
@@ -176,49 +182,51 @@ export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): vo
       url: `${root}/:name/artifacts/:artifact`,
       operationId: "getArtifact",
       summary: "Downloads an artifact of a task",
-      responses: {
-        200: { description: "The contents of the artifact. The ETag header contains its digest.", mediaType: "*/*" },
-      },
+      responses: { 200: contents },
     },
     (request, reply) =>
       asCaller(request, async (client) => {
         const { namespace, name, artifact } = request.params;
         const entries = artifactsOfRun(await client.of(runs).get({ namespace, name }));
-        const entry = entries.find((one) => one.name === artifact);
-        if (entry === undefined) {
-          const there = entries.length === 0 ? "none" : entries.map((one) => one.name).join(", ");
-          throw new StatusError(
-            failure(404, "NotFound", `task ${name} has no artifact ${artifact}; available artifacts: ${there}`),
-          );
-        }
-        const bytes = await readArtifact({ client, clock }, entry, goneOf(reply)).catch((error: unknown) => {
-          if (!(error instanceof ArtifactNotReadableError)) throw error;
-          throw new StatusError(failure(503, "ServiceUnavailable", error.message), 1000, { cause: error });
-        });
-        const { sizeBytes, digest, contentType = "application/octet-stream" } = entry.ref;
-        reply.header("content-length", sizeBytes).header("etag", `"${digest}"`).type(contentType);
-        await reply.send(Readable.from(bytes));
-        return reply;
+        return sendArtifact(findArtifact(entries, artifact, `task ${name}`), reply, { client, clock });
+      }),
+  );
+
+  addRoute(
+    gateway,
+    {
+      method: "GET",
+      url: "/v1/namespaces/:namespace/workflowruns/:name/artifacts/:artifact",
+      operationId: "getWorkflowRunArtifact",
+      summary: "Downloads an artifact of a WorkflowRun",
+      query: Closed({ job: Type.Optional(Text("The job that stored the artifact, if several jobs use its name.")) }),
+      responses: { 200: contents },
+    },
+    (request, reply) =>
+      asCaller(request, async (client) => {
+        const { namespace, name, artifact } = request.params;
+        const { job } = request.query;
+        const entries = artifactsOfWorkflowRun(await client.of(workflowRuns).get({ namespace, name }));
+        const entry = findArtifact(entries, job === undefined ? artifact : `${job}/${artifact}`, `WorkflowRun ${name}`);
+        return sendArtifact(entry, reply, { client, clock });
       }),
   );
 }
 
-/** Creates the Run, or finds the one that an earlier request with the same key has created. */
-async function submit(
-  wanted: Unnamed<Run>,
-  scope: { readonly client: Client; readonly namespace: string },
-): Promise<{ readonly run: Run; readonly isNew: boolean }> {
-  try {
-    return { run: await createRun(wanted, scope), isNew: true };
-  } catch (error) {
-    const { name } = wanted.metadata;
-    // The API server checks the quota before the name, and the earlier request may have used up the quota.
-    if (name === undefined || !(isAlreadyExists(error) || isOverQuota(error))) throw error;
-    const run = await orNothing(scope.client.of(runs).get({ name, namespace: scope.namespace }));
-    if (run === undefined) throw error;
-    checkRepeated(run, wanted);
-    return { run, isNew: false };
-  }
+async function sendArtifact(
+  entry: ArtifactEntry,
+  reply: FastifyReply,
+  deps: { readonly client: Client; readonly clock: Clock },
+): Promise<FastifyReply> {
+  const bytes = await readArtifact(deps, entry, goneOf(reply)).catch((error: unknown) => {
+    if (!(error instanceof ArtifactNotReadableError)) throw error;
+    const causes = [{ reason: artifactNotReadable, message: error.message }];
+    throw new StatusError(failure(503, "ServiceUnavailable", error.message, { causes }), 1000, { cause: error });
+  });
+  const { sizeBytes, digest, contentType = "application/octet-stream" } = entry.ref;
+  reply.header("content-length", sizeBytes).header("etag", `"${digest}"`).type(contentType);
+  await reply.send(Readable.from(bytes));
+  return reply;
 }
 
 /** Sends each change as a server-sent event, until the task ends. */

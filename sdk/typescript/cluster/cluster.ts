@@ -4,9 +4,10 @@ import type { KubeObject } from "#api/meta.ts";
 import type { ResourceClient, ResourceType } from "#kube/resource.ts";
 import { systemClock } from "#kube/system-clock.ts";
 import { systemRandom } from "#kube/system-random.ts";
+import { TransportError } from "#kube/transport.ts";
+import { type KruntimesClient, kruntimesClient } from "#sdk/client.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { preferGateway } from "#sdk/functions/call-routes.ts";
-import { apiServerBackend, type FunctionClient, functionClient } from "#sdk/functions/client.ts";
 import { runOrFunctionHandle } from "#sdk/functions/run-handle.ts";
 import { executedRun } from "#sdk/runs/handle.ts";
 import { createRun } from "#sdk/runs/runs.ts";
@@ -16,19 +17,19 @@ import { createWorkflowRun, executedWorkflowRun } from "#sdk/workflows/handle.ts
 import { type ClusterChoice, currentSearchContext, openConnection } from "./connection.ts";
 import { type CreateOptions, metadataOf } from "./create-options.ts";
 import { createHandle, type Handle } from "./handle.ts";
+import { type RetrySettings, retrying, retryTimeoutOf } from "./retrying.ts";
+import { apiServerRoute } from "./route.ts";
 
 /** Options for {@link connect}. */
-export interface ConnectOptions extends ClusterChoice {
+export interface ConnectOptions extends ClusterChoice, RetrySettings {
   /** The namespace in which the client creates and reads objects. Default: the namespace of the kubeconfig context. */
   readonly namespace?: string | undefined;
 }
 
 /** A client for a cluster that runs kruntimes. Requests use the permissions of the kubeconfig user. */
-export interface Cluster extends FunctionClient, AsyncDisposable {
+export interface Cluster extends KruntimesClient {
   /** The URL of the API server. */
   readonly server: string;
-  /** The namespace in which the client creates and reads objects. */
-  readonly namespace: string;
   /**
    * Creates a Run, and returns a handle without waiting for the Run to finish.
    *
@@ -68,8 +69,6 @@ export interface Cluster extends FunctionClient, AsyncDisposable {
   workflowRun(name: string): Handle<WorkflowRun>;
   /** Returns a low-level client for any resource type, for example `cluster.of(runtimes).list({ namespace })`. */
   of<T extends KubeObject>(resource: ResourceType<T>): ResourceClient<T>;
-  /** Closes all connections. If you do not call this method, your program may take a few seconds longer to exit. */
-  close(): Promise<void>;
 }
 
 /**
@@ -78,8 +77,9 @@ export interface Cluster extends FunctionClient, AsyncDisposable {
  * @throws NoClusterError if no cluster is configured
  */
 export async function connect({ namespace, ...choice }: ConnectOptions = {}): Promise<Cluster> {
+  const retryTimeoutMs = retryTimeoutOf(choice);
   const connection = openConnection(choice, currentSearchContext());
-  const { client, server, close } = connection;
+  const { client, server } = connection;
   const context: ClientContext = {
     client,
     namespace: namespace ?? connection.namespace,
@@ -87,9 +87,15 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
     random: systemRandom,
   };
   const calls = preferGateway({ transport: client.transport, gateway: () => connection.gateway(), clock: systemClock });
+  const closing = new AbortController();
+  const retried = retrying(context, retryTimeoutMs, closing.signal);
+  function close(): Promise<void> {
+    closing.abort(new TransportError(`the client of the cluster at ${server} was closed`));
+    return connection.close();
+  }
   return {
+    ...kruntimesClient({ context: retried, once: context, route: apiServerRoute(retried, context, calls) }, close),
     server,
-    namespace: context.namespace,
     async createRun(spec, options = {}) {
       options.signal?.throwIfAborted();
       const { metadata } = await createRun({ metadata: metadataOf("run-", options), spec }, context);
@@ -98,7 +104,6 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
     run: (name) => runOrFunctionHandle(name, context),
     openSession: (options) => openSession(options, context),
     session: (name) => joinSession(createHandle(executedRun, name, context), context),
-    ...functionClient(apiServerBackend(context), calls, context.namespace),
     async createWorkflowRun(spec, options = {}) {
       options.signal?.throwIfAborted();
       const prefix = `${spec.workflowRef?.name ?? "workflow"}-`;
@@ -107,7 +112,5 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
     },
     workflowRun: (name) => createHandle(executedWorkflowRun, name, context),
     of: (resource) => client.of(resource),
-    close,
-    [Symbol.asyncDispose]: close,
   };
 }

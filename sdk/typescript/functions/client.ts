@@ -1,15 +1,24 @@
 /** The methods for functions, which are the same with a kubeconfig and through the gateway. */
+
+import type { LogLine } from "#api/gateway/tasks.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { functions } from "#api/resources.ts";
 import { listAll } from "#kube/client.ts";
+import type { LogOptions } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";
+import { millisecondsOf } from "#sdk/durations.ts";
+import { logLineOf, logOptionNames } from "#sdk/logs/log-lines.ts";
+import { rejectUnknownOptions } from "#sdk/options.ts";
 import { sourceOf } from "#sdk/source/source.ts";
 import { type SendUpload, uploadThroughApi } from "#sdk/source/upload.ts";
+import { throwCallError } from "./call-error.ts";
 import { type FunctionCode, specOfCode } from "./code.ts";
 import { type DeployOptions, deployFunction } from "./deploy.ts";
 import type { CallOptions, CallRoute } from "./functions.ts";
+import { type FunctionInfo, functionInfoOf } from "./info.ts";
 import { awaitRollout, deleteFunction, type RolloutOptions, rollbackFunction, scaleFunction } from "./manage.ts";
+import { runOrFunctionHandle } from "./run-handle.ts";
 import type { Scaling } from "./scaling.ts";
 import { callWithValue, streamValues } from "./values.ts";
 
@@ -26,61 +35,86 @@ export interface FunctionClient {
    * revision serves until then, and keeps serving if the new code cannot be loaded.
    *
    * @param options the options, or only the signal
+   * @returns the Function, or undefined if the code was deployed as a single Run
    * @throws FunctionNotReadyError if the handler cannot be loaded, or its dependencies cannot be installed
    * @throws FunctionCodeError if the handler's file or its language cannot be determined
    */
-  deployFunction(name: string, code: FunctionCode | RunSpec, options?: DeployOptions | AbortSignal): Promise<void>;
+  deployFunction(
+    name: string,
+    code: FunctionCode | RunSpec,
+    options?: DeployOptions | AbortSignal,
+  ): Promise<FunctionInfo | undefined>;
   /**
    * Calls a function. Bytes are sent unchanged, and any other input is sent as JSON. With a kubeconfig, the call goes through the
    * gateway if the client can reach it, and otherwise through the API server.
    *
    * @returns the parsed value for a JSON response, a string for text, an array if the handler yields JSON values, or else bytes
-   * @throws StatusError if the call fails, with a `reason` such as `HandlerFailed`, `CallTimeout` or `TooManyCalls`
+   * @throws CallError if the call fails, with a `reason` such as `HandlerFailed`, `CallTimeout` or `TooManyCalls`
    * @throws FunctionAnswerError if the handler responds with an HTTP status of 400 or higher
    * @throws NoGatewayError if the cluster has neither a gateway nor the extension API
    */
   callFunction(name: string, input?: unknown, options?: CallOptions): Promise<unknown>;
   /** Calls a streaming function, and yields each item as it arrives. If you stop iterating, the call is cancelled. */
   streamFunction(name: string, input?: unknown, options?: CallOptions): AsyncGenerator<unknown>;
-  /** Returns a Function. Its `status` has the number of ready replicas and the revision history. */
-  getFunction(name: string): Promise<FunctionResource>;
+  /** Returns the current state of a Function, with its revision history. */
+  getFunction(name: string): Promise<FunctionInfo>;
   /** Lists the Functions in the namespace. */
-  listFunctions(): Promise<FunctionResource[]>;
+  listFunctions(): Promise<FunctionInfo[]>;
   /**
    * Changes the number of replicas, and waits until they are ready.
    *
    * @throws FunctionNotReadyError if the replicas of the latest revision fail
    */
-  scaleFunction(name: string, options: DeployOptions): Promise<FunctionResource>;
+  scaleFunction(name: string, options: DeployOptions): Promise<FunctionInfo>;
   /**
    * Deploys the code and the settings of an earlier revision again, and waits until they receive all calls.
    *
    * @throws FunctionNotReadyError if that revision can no longer be loaded
    */
-  rollbackFunction(name: string, options?: RollbackOptions): Promise<FunctionResource>;
+  rollbackFunction(name: string, options?: RollbackOptions): Promise<FunctionInfo>;
   /** Deletes a function. Calls that are in progress finish first. */
   deleteFunction(name: string): Promise<void>;
+  /**
+   * Yields the merged logs of a function's replicas, and by default follows them until the function is deleted.
+   *
+   * @throws NoClusterError through the gateway, because logs require a kubeconfig
+   */
+  functionLogs(name: string, options?: LogOptions): AsyncIterable<LogLine>;
 }
 
 /** The requests that differ between the API server and the gateway. */
-export interface FunctionBackend extends Pick<FunctionClient, "getFunction" | "listFunctions" | "deleteFunction"> {
-  deploy(name: string, spec: RunSpec, options: DeployOptions): Promise<unknown>;
+export interface FunctionBackend extends Pick<FunctionClient, "deleteFunction"> {
+  getFunction(name: string): Promise<FunctionResource>;
+  listFunctions(): Promise<FunctionResource[]>;
+  deploy(name: string, spec: RunSpec, options: DeployOptions): Promise<FunctionResource | undefined>;
   scale(name: string, scaling: Scaling): Promise<FunctionResource>;
   rollback(name: string, revision: number | undefined): Promise<FunctionResource>;
   awaitRollout(applied: FunctionResource, options: RolloutOptions): Promise<FunctionResource>;
   upload(runtime: string): SendUpload;
 }
 
-export function functionClient(backend: FunctionBackend, route: CallRoute, namespace: string): FunctionClient {
-  const { getFunction, listFunctions, deleteFunction } = backend;
+export interface FunctionRoute {
+  readonly functions: FunctionBackend;
+  readonly calls: CallRoute;
+  /** Returns the context for reading logs. @throws NoClusterError through the gateway, which does not serve logs */
+  logContext(): ClientContext;
+}
+
+export function functionClient(route: FunctionRoute, namespace: string): FunctionClient {
+  const { functions: backend, calls } = route;
+  async function rollOut(options: RolloutOptions, change: () => Promise<FunctionResource>) {
+    millisecondsOf(options, "timeout"); // an invalid option must not change the Function
+    return functionInfoOf(await backend.awaitRollout(await change(), options));
+  }
   return {
-    getFunction,
-    listFunctions,
-    deleteFunction,
+    getFunction: async (name) => functionInfoOf(await backend.getFunction(name)),
+    listFunctions: async () => (await backend.listFunctions()).map(functionInfoOf),
+    deleteFunction: backend.deleteFunction,
     async deployFunction(name, code, given = {}) {
       const options = given instanceof AbortSignal ? { signal: given } : given;
       const { signal } = options;
       signal?.throwIfAborted();
+      millisecondsOf(options, "timeout");
       const spec =
         "from" in code
           ? await specOfCode(code, {
@@ -88,13 +122,24 @@ export function functionClient(backend: FunctionBackend, route: CallRoute, names
               store: (folder, runtime) => sourceOf(folder, backend.upload(runtime), { ...(signal && { signal }) }),
             })
           : withRunDefaults(code);
-      await backend.deploy(name, spec, options);
+      const deployed = await backend.deploy(name, spec, options);
+      return deployed && functionInfoOf(deployed);
     },
-    callFunction: (name, input, options) => callWithValue(route, { namespace, name }, input, options),
-    streamFunction: (name, input, options) => streamValues(route, { namespace, name }, input, options),
-    scaleFunction: async (name, options) => backend.awaitRollout(await backend.scale(name, options), options),
-    rollbackFunction: async (name, options = {}) =>
-      backend.awaitRollout(await backend.rollback(name, options.revision), options),
+    callFunction: (name, input, options) =>
+      callWithValue(calls, { namespace, name }, input, options).catch(throwCallError),
+    async *streamFunction(name, input, options) {
+      try {
+        yield* streamValues(calls, { namespace, name }, input, options);
+      } catch (error) {
+        throwCallError(error);
+      }
+    },
+    scaleFunction: (name, options) => rollOut(options, () => backend.scale(name, options)),
+    rollbackFunction: (name, options = {}) => rollOut(options, () => backend.rollback(name, options.revision)),
+    async *functionLogs(name, options = {}) {
+      rejectUnknownOptions(options, logOptionNames);
+      for await (const item of runOrFunctionHandle(name, route.logContext()).logs(options)) yield logLineOf(item);
+    },
   };
 }
 
@@ -104,14 +149,18 @@ function withRunDefaults(spec: RunSpec): RunSpec {
   return { ...spec, mode: { ...spec.mode, function: { installDependencies: false, ...spec.mode.function } } };
 }
 
-export function apiServerBackend(context: ClientContext): FunctionBackend {
+/** @param uploads a context without retries, because an upload handles a missing Pod itself */
+export function apiServerBackend(context: ClientContext, uploads: ClientContext): FunctionBackend {
   const { client, namespace } = context;
   return {
-    deploy: (name, spec, options) => deployFunction(name, spec, options, context),
+    async deploy(name, spec, options) {
+      const deployed = await deployFunction(name, spec, options, context);
+      return "function" in deployed ? deployed.function : undefined;
+    },
     scale: (name, scaling) => scaleFunction(name, scaling, context),
     rollback: (name, revision) => rollbackFunction(name, revision, context),
     awaitRollout: (applied, options) => awaitRollout(applied, context, options),
-    upload: (runtime) => uploadThroughApi(context, runtime),
+    upload: (runtime) => uploadThroughApi(uploads, runtime),
     getFunction: (name) => client.of(functions).get({ name, namespace }),
     listFunctions: async () => [...(await listAll(client.of(functions), { namespace })).items],
     deleteFunction: (name) => deleteFunction(name, context),

@@ -1,6 +1,7 @@
 /** Turns a file, a folder or a Git repository into the spec of a function. */
 import { basename, extname } from "node:path";
 import type { RunSpec } from "#api/kinds/run.ts";
+import { specDuration } from "#sdk/durations.ts";
 import type { PackedFolder } from "#sdk/source/pack-folder.ts";
 
 /** The code of a function, and its settings. */
@@ -22,7 +23,9 @@ export interface FunctionCode {
   readonly env?: Readonly<Record<string, string>> | undefined;
   /** The maximum number of concurrent calls for each replica. Default: 4. */
   readonly parallelism?: number | undefined;
-  /** The time limit for each call, such as `2m`. Default: `30s`. */
+  /** The time limit for each call. Default: 30. */
+  readonly callTimeoutSeconds?: number | undefined;
+  /** The same limit as a duration, such as `2m`. */
   readonly callTimeout?: string | undefined;
 }
 
@@ -67,7 +70,9 @@ export const isRepository = (from: string): boolean => /^([a-z][a-z0-9+]*:\/\/|[
 
 /** @throws FunctionCodeError */
 export async function specOfCode(code: FunctionCode, reader: CodeReader): Promise<RunSpec> {
-  const { from, handler = "handle", runtime, ref, gitSecret, env, parallelism, callTimeout, ...unknown } = code;
+  const { from, handler = "handle", runtime, ref, gitSecret, env, parallelism, ...rest } = code;
+  const { callTimeout: duration, callTimeoutSeconds, ...unknown } = rest;
+  const callTimeout = specDuration("callTimeout", callTimeoutSeconds, duration);
   const [stray] = Object.keys(unknown);
   if (stray !== undefined) {
     throw new FunctionCodeError(

@@ -4,6 +4,7 @@ import type { RunSpec } from "#api/kinds/run.ts";
 import { functions } from "#api/resources.ts";
 import { sleep } from "#kube/ports.ts";
 import { isForbidden, isNotFound, isOverQuota } from "#kube/transport.ts";
+import { withTimeout } from "#sdk/cluster/wait.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { createRun } from "#sdk/runs/runs.ts";
 import { deployFunctionRun } from "./function-runs.ts";
@@ -17,7 +18,7 @@ import {
   removeFunctionRun,
 } from "./manage.ts";
 import { listReplicas } from "./replicas.ts";
-import { FunctionNotReadyError } from "./rollout.ts";
+import { FunctionNotReadyError, rolloutTimedOut } from "./rollout.ts";
 import { hasScaling, type Scaling } from "./scaling.ts";
 
 /** How long the first replica waits for a slot before the function Run that it replaces is stopped. */
@@ -46,14 +47,14 @@ export async function deployFunction(
   // A caller who asks for replicas gets a Function or an error.
   const mayBeRun = !hasScaling(options);
   const obstacle = mayBeRun ? runOnlyFeature(name, spec) : undefined;
-  if (obstacle !== undefined) return deploySingleRun(name, spec, obstacle, context, signal);
+  if (obstacle !== undefined) return deploySingleRun(name, spec, obstacle, context, options);
   let applied: FunctionResource;
   try {
     applied = await applyFunction(name, spec, options, context, signal);
   } catch (error) {
     const why = mayBeRun ? whyUnavailable(error) : undefined;
     if (why === undefined || (await findFunction(name, context)) !== undefined) throw error;
-    return deploySingleRun(name, spec, why, context, signal);
+    return deploySingleRun(name, spec, why, context, options);
   }
   const current = await rolloutBesideRun(applied, options, context);
   return { function: current, replacedRun: await removeFunctionRun(name, context, signal) };
@@ -102,15 +103,21 @@ async function deploySingleRun(
   spec: RunSpec,
   singleRunBecause: string,
   context: ClientContext,
-  signal: AbortSignal | undefined,
+  options: RolloutOptions,
 ): Promise<Deployed> {
+  const { signal } = options;
   const replaced = await findFunction(name, context);
   if (replaced !== undefined) {
     // The cluster admits the Run only after the Function is deleted, so the spec is checked under another name.
     await createRun({ metadata: { generateName: "check-" }, spec }, context, { dryRun: "All" });
     await removeFunction(replaced, context, signal);
   }
-  const { status } = await deployFunctionRun({ metadata: { name }, spec }, context, signal);
+  const { status } = await withTimeout(
+    options,
+    context.clock,
+    (limited) => deployFunctionRun({ metadata: { name }, spec }, context, limited),
+    () => Promise.reject(rolloutTimedOut(name, options.timeoutSeconds)),
+  );
   if (status?.phase !== "Ready") throw new FunctionNotReadyError(name, status?.message, { run: name });
   return { singleRunBecause };
 }

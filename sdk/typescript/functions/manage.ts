@@ -6,18 +6,22 @@ import { functions, runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
+import type { Clock } from "#kube/ports.ts";
 import { pathOf } from "#kube/resource.ts";
 import { failure, isAlreadyExists, isForbidden, isNotFound, StatusError } from "#kube/transport.ts";
 import { DeletedError, watchObject } from "#kube/watch-object.ts";
+import { withTimeout } from "#sdk/cluster/wait.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { requireRuntime } from "#sdk/runs/runs.ts";
 import { endFunctionRun, isFunction, requireFunctionRun } from "./function-runs.ts";
-import { isSettled, isSuperseded, requireRolledOut } from "./rollout.ts";
+import { isSettled, isSuperseded, requireRolledOut, rolloutTimedOut } from "./rollout.ts";
 import { hasScaling, type Scaling, scaled } from "./scaling.ts";
 import { revisionNumber } from "./summary.ts";
 
 /** Options for waiting until a function is ready. */
 export interface RolloutOptions {
+  /** How long to wait. After that, the method throws a FunctionNotReadyError, and the rollout continues. Default: no limit. */
+  readonly timeoutSeconds?: number | undefined;
   /** Aborting this signal stops waiting. The rollout continues. */
   readonly signal?: AbortSignal | undefined;
   /** Called with the Function while the client waits, for example to show `status.message`. */
@@ -115,8 +119,31 @@ export async function awaitRollout(
   context: ClientContext,
   options: RolloutOptions = {},
 ): Promise<FunctionResource> {
-  const current = await awaitSettled(applied, context, options);
-  if (current === undefined) throw options.signal?.reason;
+  return rolloutOf(applied, options, context.clock, {
+    get: () => context.client.of(functions).get(applied.metadata),
+    settled: async (signal) =>
+      (await awaitSettled(applied, context, { ...options, signal })) ?? Promise.reject(signal?.reason),
+  });
+}
+
+/** How a client reads a Function, and how it waits until a rollout has succeeded, has failed or was superseded. */
+interface RolloutReader {
+  get(): Promise<FunctionResource>;
+  settled(signal: AbortSignal | undefined): Promise<FunctionResource>;
+}
+
+/** Waits for a rollout within the caller's time limit. @throws FunctionNotReadyError, or the signal's reason */
+export async function rolloutOf(
+  applied: FunctionResource,
+  options: RolloutOptions,
+  clock: Clock,
+  { get, settled }: RolloutReader,
+): Promise<FunctionResource> {
+  const current = await withTimeout(options, clock, settled, async () => {
+    const latest = await get();
+    if (isSettled(latest) || isSuperseded(applied, latest)) return latest;
+    throw rolloutTimedOut(applied.metadata.name, options.timeoutSeconds, latest.status?.message);
+  });
   requireRolledOut(applied, current);
   return current;
 }

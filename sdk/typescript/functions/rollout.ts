@@ -59,3 +59,7 @@ export function requireRolledOut(applied: FunctionResource, current: FunctionRes
     servingRevision,
   });
 }
+
+/** Reports that a function was not ready within the caller's time limit. */
+export const rolloutTimedOut = (name: string, seconds: number | undefined, detail?: string): FunctionNotReadyError =>
+  new FunctionNotReadyError(name, `the rollout did not finish within ${seconds} s${detail ? `: ${detail}` : ""}`);

@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage, type OutgoingHttpHeaders } from "no
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
-import { callIdHeader, failureHeader, nameForKey, type Task } from "#api/gateway-api.ts";
+import { callIdHeader, failureHeader, nameForKey } from "#api/gateway-api.ts";
 import { sha256 } from "#api/hash.ts";
 import { systemClock } from "#kube/system-clock.ts";
 import { connectGateway } from "./connect.ts";
@@ -171,7 +171,6 @@ test("a download continues after a broken connection and after a response that e
   onTestFinished(() => rm(directory, { recursive: true }));
   const { client } = await serve(brokenOff("ab"), [200, {}, "abcd"], [200, { etag: 'W/"other"' }, "abcdef"]);
   const artifacts = [{ name: "f", type: "File", sizeBytes: 6, digest: `sha256:${sha256("abcdef")}` }] as const;
-  const done: Task = { name: "a", namespace: "team", phase: "Succeeded", done: true, outputs: {}, artifacts };
-  await client.download(done, "f", `${directory}/f`);
+  await client.download({ name: "a", artifacts }, "f", `${directory}/f`);
   expect(await readFile(`${directory}/f`, "utf8")).toBe("abcdef");
 });

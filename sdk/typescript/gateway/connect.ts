@@ -1,48 +1,39 @@
 import type { Task } from "#api/gateway-api.ts";
-import type { RunSpec } from "#api/kinds/run.ts";
 import { sessionProtocol } from "#api/session-api.ts";
+import { createClient } from "#kube/client.ts";
+import { httpTransport } from "#kube/http-transport.ts";
+import { silentLogger as logger } from "#kube/silent-logger.ts";
 import { systemClock as clock } from "#kube/system-clock.ts";
 import { systemRandom as random } from "#kube/system-random.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { Download } from "#sdk/artifacts/download.ts";
-import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
-import type { Cluster } from "#sdk/cluster/cluster.ts";
-import { type FunctionClient, functionClient } from "#sdk/functions/client.ts";
+import { type KruntimesClient, kruntimesClient } from "#sdk/client.ts";
+import { type RetrySettings, retrying, retryTimeoutOf } from "#sdk/cluster/retrying.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { ConnectedSession } from "#sdk/sessions/connected.ts";
 import { SessionConnection } from "#sdk/sessions/connection.ts";
 import { SessionEndedError } from "#sdk/sessions/errors.ts";
 import { type OpenSessionOptions, sessionRun } from "#sdk/sessions/open.ts";
 import { checkOpeningOptions, finishOpening, type SessionStatus } from "#sdk/sessions/opening.ts";
 import type { Sandbox } from "#sdk/sessions/sandbox.ts";
-import { gatewayBackend } from "./function-api.ts";
 import { Gateway, type GatewayAddress } from "./gateway.ts";
+import { gatewayRoute } from "./route.ts";
 import { TaskApi } from "./task-api.ts";
 
 /** Options for {@link connectGateway}. */
-export interface GatewayOptions extends GatewayAddress {
+export interface GatewayOptions extends GatewayAddress, RetrySettings {
   /** A bearer token for the cluster. To use tokens that expire, pass a function, which is called before each request. */
   readonly token: string | (() => string | Promise<string>);
-  /** The namespace of the tasks, sessions and functions. Default: `default`. */
+  /** The namespace of the tasks, workflows, functions and sessions. Default: `default`. */
   readonly namespace?: string | undefined;
-  /**
-   * How long to retry after a 429, a 5xx or a broken connection, in milliseconds. The default is 2 minutes, and 0 turns retries off.
-   * Function calls are never retried.
-   */
+  /** The same setting as `retryTimeoutSeconds`, in milliseconds. */
   readonly retryTimeoutMs?: number | undefined;
 }
 
 /**
- * A client that uses only the Runtime Gateway. If the gateway rejects a request, the client throws a StatusError. The gateway
- * does not serve logs; use `connect()` to read them.
+ * A client that uses only the Runtime Gateway. Requests use the permissions of the token's user. The gateway does not serve logs,
+ * so use `connect()` to read them.
  */
-export interface GatewayClient extends FunctionClient, Pick<Cluster, "close">, AsyncDisposable {
-  /**
-   * Runs a task and waits for it to finish. A task that fails does not throw, so check its `phase`.
-   *
-   * @param options `key` is an idempotency key, so a task that you submit again with the same key runs only once. Aborting
-   * `signal` cancels the task.
-   */
-  runTask(spec: RunSpec, options?: { readonly key?: string; readonly signal?: AbortSignal }): Promise<Task>;
+export interface GatewayClient extends KruntimesClient {
   /** Waits for a task, or a session that you have closed, to finish. */
   wait(name: string, signal?: AbortSignal): Promise<Task>;
   /**
@@ -50,7 +41,7 @@ export interface GatewayClient extends FunctionClient, Pick<Cluster, "close">, A
    *
    * @throws ArtifactDamagedError if the size or digest does not match
    */
-  download(task: Task, artifact: string, path: string): Promise<void>;
+  download(task: Pick<Task, "name" | "artifacts">, artifact: string, path: string): Promise<void>;
   /**
    * Opens a session, which is a sandbox on a warm Pod, and waits until it is ready.
    *
@@ -71,15 +62,21 @@ const whyEnded = ({ name, phase, reason, message }: Task) =>
  * not send a request.
  */
 export function connectGateway(options: GatewayOptions): GatewayClient {
-  const { token, namespace = "default", retryTimeoutMs = 120_000, ...address } = options;
-  if (!(retryTimeoutMs >= 0)) throw new RangeError(`retryTimeoutMs must be 0 or more, but it is ${retryTimeoutMs}`);
+  const { token, namespace = "default", ...address } = options;
+  const retryTimeoutMs = retryTimeoutOf(options);
   const headers = async () => ({
     authorization: `Bearer ${(typeof token === "string" ? token : await token()).trim()}`,
   });
   const gateway = new Gateway(address, async () => ({ headers: await headers() }), clock);
   const tasks = new TaskApi({ gateway, namespace, retryTimeoutMs, clock, random });
   const { at } = tasks;
-  const wait = (name: string, signal?: AbortSignal) => tasks.until(at`/tasks/${name}`, () => false, signal);
+  const route = gatewayRoute(gateway, tasks, namespace);
+  // The gateway serves some of the API server's paths. With `credentialsMs: 0`, every request gets the current token.
+  const credentials = async () => ({ headers: await headers(), tls: { ca: address.ca } });
+  const transport = httpTransport({ server: address.url, credentials, credentialsMs: 0, clock, random, logger });
+  const context: ClientContext = { client: createClient(transport), namespace, clock, random };
+  const retried = retrying(context, retryTimeoutMs, gateway.closed);
+  const close = async () => void (await Promise.all([gateway.close(), transport.close()]));
 
   async function join(name: string, signal: AbortSignal, onStatus: (status: SessionStatus) => void) {
     const path = at`/sessions/${name}`;
@@ -114,25 +111,13 @@ export function connectGateway(options: GatewayOptions): GatewayClient {
   }
 
   return {
-    wait,
-    async runTask(spec, { key, signal } = {}) {
-      const { name } = await tasks.create("task", spec, { key, signal });
-      return wait(name, signal).finally(() => signal?.aborted && tasks.cancelQuietly(name));
-    },
+    ...kruntimesClient({ context: retried, once: context, route }, close),
+    wait: route.waitForTask,
     async download({ name, artifacts }, artifact, path) {
       const ref = artifacts.find((one) => one.name === artifact);
       if (ref === undefined)
         throw new StatusError(failure(404, "NotFound", `task ${name} has no artifact ${artifact}`));
-      const file = await systemDownloadFiles.openPartial(path, random.uuid());
-      try {
-        const download = await Download.begin(ref, file);
-        await tasks.download(name, artifact, download);
-        await download.verify();
-        await file.finish({});
-      } catch (error) {
-        await file.discard();
-        throw error;
-      }
+      await tasks.download(at`/tasks/${name}/artifacts/${artifact}`, ref, path);
     },
     async openSession(options) {
       checkOpeningOptions(options);
@@ -143,8 +128,5 @@ export function connectGateway(options: GatewayOptions): GatewayClient {
         clock,
       );
     },
-    ...functionClient(gatewayBackend(gateway, tasks, namespace), gateway, namespace),
-    close: () => gateway.close(),
-    [Symbol.asyncDispose]: () => gateway.close(),
   };
 }

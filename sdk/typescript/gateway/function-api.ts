@@ -1,7 +1,9 @@
 import { rollbackTarget } from "#api/functions.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
+import { systemClock } from "#kube/system-clock.ts";
 import type { FunctionBackend } from "#sdk/functions/client.ts";
-import { isSettled, isSuperseded, requireRolledOut } from "#sdk/functions/rollout.ts";
+import { rolloutOf } from "#sdk/functions/manage.ts";
+import { isSettled, isSuperseded } from "#sdk/functions/rollout.ts";
 import type { Scaling } from "#sdk/functions/scaling.ts";
 import { uploadThroughGateway } from "#sdk/source/upload.ts";
 import type { Gateway, GatewayRequest } from "./gateway.ts";
@@ -26,26 +28,29 @@ export function gatewayBackend(gateway: Gateway, api: TaskApi, namespace: string
     });
   const getFunction = (name: string) => api.ask<FunctionResource>({ method: "GET", path: at`/functions/${name}` });
 
-  const awaitRollout: FunctionBackend["awaitRollout"] = async (applied, { signal, onChange }) => {
+  const awaitRollout: FunctionBackend["awaitRollout"] = (applied, options) => {
     const { name } = applied.metadata;
-    for (;;) {
-      const current = await api.poll<FunctionResource>(at`/functions/${name}`, signal, onChange !== undefined);
-      onChange?.(current);
-      if (!isSettled(current) && !isSuperseded(applied, current)) continue;
-      requireRolledOut(applied, current);
-      return current;
+    const { onChange } = options;
+    async function settled(signal: AbortSignal | undefined): Promise<FunctionResource> {
+      for (;;) {
+        const current = await api.poll<FunctionResource>(at`/functions/${name}`, signal, onChange !== undefined);
+        onChange?.(current);
+        if (isSettled(current) || isSuperseded(applied, current)) return current;
+      }
     }
+    return rolloutOf(applied, options, systemClock, { get: () => getFunction(name), settled });
   };
 
   return {
     getFunction,
     awaitRollout,
     async deploy(name, spec, options) {
-      await awaitRollout(
+      const current = await awaitRollout(
         await write("PUT", at`/functions/${name}`, { spec, ...scalingIn(options) }, options.signal),
         options,
       );
       await write("POST", at`/functions/${name}/replace-run`, {}, options.signal);
+      return current;
     },
     scale: (name, scaling) => write("PATCH", at`/functions/${name}`, scalingIn(scaling)),
     async rollback(name, revision) {

@@ -4,6 +4,8 @@ import { StatusError, TransportError } from "#kube/transport.ts";
 
 const firstPauseMs = 100;
 const longestPauseMs = 5000;
+/** A server that was never reached probably has a wrong address or CA, and cleaning up must not delay an error for long. */
+export const shortRetryMs = 3000;
 
 export interface RetryOptions {
   readonly clock: Clock;

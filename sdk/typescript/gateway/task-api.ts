@@ -1,18 +1,19 @@
 import { json } from "node:stream/consumers";
 import { nameForKey, type Task } from "#api/gateway-api.ts";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import type { Clock, Random } from "#kube/ports.ts";
 import { TransportError } from "#kube/transport.ts";
-import type { Download } from "#sdk/artifacts/download.ts";
+import { Download } from "#sdk/artifacts/download.ts";
+import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
+import type { SubmitOptions } from "#sdk/cluster/create-once.ts";
 import type { Gateway, GatewayRequest } from "./gateway.ts";
-import { withRetries } from "./retry.ts";
+import { shortRetryMs, withRetries } from "./retry.ts";
 
 /** How long the gateway holds a poll. Envoy's default timeout is 15 seconds, and many load balancers use 30. */
 const pollSeconds = 10;
 /** A connection that is silent for this long counts as broken. */
 const idleTimeoutMs = 45_000;
-/** A gateway that was never reached probably has a wrong address or CA, and cleaning up must not delay an error for long. */
-const shortRetryMs = 3000;
 
 export interface TaskApiDeps {
   readonly gateway: Gateway;
@@ -66,20 +67,25 @@ export class TaskApi {
   async create(
     mode: "task" | "session",
     spec: RunSpec,
-    options: { readonly key?: string | undefined; readonly signal?: AbortSignal | undefined },
+    options: SubmitOptions & { readonly signal?: AbortSignal | undefined },
   ): Promise<Task> {
-    const { key = this.#deps.random.uuid(), signal } = options;
+    const { key = this.#deps.random.uuid(), signal, name, labels, annotations } = options;
+    const hasMetadata = (name ?? labels ?? annotations) !== undefined;
     signal?.throwIfAborted();
     const request = {
       method: "POST",
       path: mode === "task" ? this.at`/tasks` : this.at`/sessions`,
       headers: { "idempotency-key": key, "content-type": "application/json" },
-      body: Buffer.from(JSON.stringify(spec)),
+      body: Buffer.from(JSON.stringify({ ...spec, ...(hasMetadata && { metadata: { name, labels, annotations } }) })),
     } as const;
     try {
       return await this.#retry(() => this.#json(request), signal);
     } catch (error) {
-      if (signal?.aborted && error === signal.reason) await this.cancelQuietly(nameForKey(mode, key));
+      if (signal?.aborted && error === signal.reason) {
+        // A name that the caller chose may belong to someone else's Run. Repeating the request succeeds only if it does not.
+        const own = name === undefined ? nameForKey(mode, key) : await this.#nameAfter(request);
+        if (own !== undefined) await this.cancelQuietly(own);
+      }
       throw error;
     }
   }
@@ -90,13 +96,32 @@ export class TaskApi {
     await this.#retry(cancel, undefined, true).catch(() => {});
   }
 
-  /** Receives all bytes of an artifact. */
-  download(name: string, artifact: string, download: Download): Promise<void> {
-    const path = this.at`/tasks/${name}/artifacts/${artifact}`;
-    return this.#retry(async () => {
-      await download.receive(async (start) => skip(this.#bytes({ method: "GET", path }), start));
-      if (!download.complete) throw new TransportError(`the download of artifact ${artifact} ended early`);
-    });
+  /** Downloads the artifact at a path of the gateway to a file, which appears only after it has been verified. */
+  async download(
+    path: string,
+    ref: Task["artifacts"][number] & Pick<ArtifactRef, "executable" | "modifiedAt">,
+    to: string,
+  ): Promise<void> {
+    const file = await systemDownloadFiles.openPartial(to, this.#deps.random.uuid());
+    try {
+      const download = await Download.begin(ref, file);
+      await this.#retry(async () => {
+        await download.receive(async (start) => skip(this.#bytes({ method: "GET", path }), start));
+        if (!download.complete) throw new TransportError(`the download of artifact ${ref.name} ended early`);
+      });
+      await download.verify();
+      await file.finish(ref);
+    } catch (error) {
+      await file.discard();
+      throw error;
+    }
+  }
+
+  #nameAfter(request: GatewayRequest): Promise<string | undefined> {
+    return this.#retry(() => this.#json(request), undefined, true).then(
+      ({ name }) => name,
+      () => undefined,
+    );
   }
 
   #retry<T>(attempt: (failures: number) => Promise<T>, signal?: AbortSignal, isCleanup = false): Promise<T> {

@@ -12,6 +12,7 @@ import type { Client } from "#kube/resource.ts";
 import { isNotFound, StatusError } from "#kube/transport.ts";
 import { DeletedError, watchObject } from "#kube/watch-object.ts";
 import type { ActionFailureReason } from "#machines/workflow-action.ts";
+import { createOnce, keyedName } from "../cluster/create-once.ts";
 import { userOf } from "../cluster/user.ts";
 import type { ClientContext } from "../context.ts";
 
@@ -75,6 +76,8 @@ export interface ActionRequest {
   readonly name: string;
   readonly action: WorkflowActionVerb;
   readonly parameters?: Pick<WorkflowActionSpec, "resume" | "stop" | "retry">;
+  /** An idempotency key, for a client that repeats requests. */
+  readonly key?: string;
 }
 
 export interface RequestOptions {
@@ -113,9 +116,7 @@ export async function performAction(
 ): Promise<Performed> {
   const { client } = deps;
   const [uid, creator] = await Promise.all([uidOf(request, client), orUnknown(userOf(client))]);
-  const created = await client
-    .of(workflowActions)
-    .create(actionFor(request, uid, creator), { fieldValidation: "Strict" });
+  const created = await createAction(actionFor(request, uid, creator), request, client);
   if (!wait) return { action: created };
   const action = await answered(created, deps, timeoutMs, signal);
   const { reason, message = "", causes = [], phase } = action.status ?? { phase: "Pending" };
@@ -149,6 +150,19 @@ export async function stopWorkflowRun(
   } catch (error) {
     if (!(error instanceof ActionError && error.reason === "WorkflowCompleted")) throw error;
   }
+}
+
+async function createAction(
+  action: Unnamed<WorkflowAction>,
+  { namespace, key }: ActionRequest,
+  client: Client,
+): Promise<WorkflowAction> {
+  const create = (object: Unnamed<WorkflowAction>) =>
+    client.of(workflowActions).create(object, { fieldValidation: "Strict" });
+  if (key === undefined) return create(action);
+  const { generateName = "", labels, annotations } = action.metadata;
+  const submission = { key, labels, annotations, spec: action.spec, defaultName: keyedName(generateName, key) };
+  return (await createOnce(workflowActions, submission, create, { client, namespace })).object;
 }
 
 function actionFor(

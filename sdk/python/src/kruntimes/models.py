@@ -11,6 +11,27 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True)
+class ActionResult:
+    """The result of an action on a WorkflowRun. `run` is set if you waited and have permission to read the run."""
+
+    action: str
+    """The name of the WorkflowAction, which records who requested the action."""
+    message: str | None = None
+    """What the action changed. Not set if you did not wait."""
+    run: WorkflowRunInfo | None = None
+    """A snapshot of a WorkflowRun. It does not update when the run changes."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            action=value["action"],
+            message=value.get("message"),
+            run=None if value.get("run") is None else WorkflowRunInfo.from_json(value["run"]),
+        )
+
+
+@dataclass(frozen=True)
 class Artifact:
     """A file or directory that a task has stored."""
 
@@ -179,6 +200,93 @@ class Function:
 
 
 @dataclass(frozen=True)
+class Gate:
+    """A step that is waiting for approval."""
+
+    workflow_run: str
+    """The WorkflowRun to resume or stop. For a gate in a called Workflow, this is the child run."""
+    name: str
+    """`JOB/STEP`, which you pass as the option `gate`."""
+    job: str
+    """The ID of the job."""
+    step: str
+    """The ID of the step."""
+    message: str | None = None
+    """The message for the approver."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            workflow_run=value["workflowRun"],
+            name=value["name"],
+            job=value["job"],
+            step=value["step"],
+            message=value.get("message"),
+        )
+
+
+@dataclass(frozen=True)
+class JobArtifact:
+    """A file or directory that a job has stored."""
+
+    job: str
+    """The ID of the job."""
+    name: str
+    """The name of the artifact."""
+    type: str
+    """A directory is stored as a gzip-compressed tar archive."""
+    size_bytes: int
+    """The size of the stored file or archive, in bytes."""
+    digest: str
+    """The digest of the contents: `sha256:` followed by 64 hexadecimal digits."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            job=value["job"],
+            name=value["name"],
+            type=value["type"],
+            size_bytes=value["sizeBytes"],
+            digest=value["digest"],
+        )
+
+
+@dataclass(frozen=True)
+class JobInfo:
+    """The state of a job."""
+
+    phase: str
+    """The current phase."""
+    attempt: int
+    """The number of the current attempt, starting at 1."""
+    reason: str | None = None
+    """A machine-readable reason for the phase."""
+    message: str | None = None
+    """A human-readable explanation of the phase."""
+    outputs: dict[str, str] = field(default_factory=dict)
+    """The outputs of the job."""
+    steps: tuple[StepInfo, ...] = ()
+    """The steps of the current attempt."""
+    workflow_run: str | None = None
+    """If the job calls a Workflow, the name of the WorkflowRun that it created."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            phase=value["phase"],
+            attempt=value["attempt"],
+            reason=value.get("reason"),
+            message=value.get("message"),
+            outputs=value.get("outputs", {}),
+            steps=tuple(StepInfo.from_json(item) for item in value.get("steps", ())),
+            workflow_run=value.get("workflowRun"),
+        )
+
+
+@dataclass(frozen=True)
 class LogLine:
     """A line that a task or function has printed."""
 
@@ -311,6 +419,36 @@ class SessionFile:
 
 
 @dataclass(frozen=True)
+class StepInfo:
+    """The state of a step."""
+
+    name: str
+    """The ID of the step."""
+    phase: str
+    """The current phase. A gate that waits for approval is `Suspended`."""
+    reason: str | None = None
+    """A machine-readable reason for the phase."""
+    message: str | None = None
+    """A human-readable explanation of the phase."""
+    exit_code: int | None = None
+    """The exit code of the program, if it has exited."""
+    outputs: dict[str, str] = field(default_factory=dict)
+    """The outputs of the step."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            name=value["name"],
+            phase=value["phase"],
+            reason=value.get("reason"),
+            message=value.get("message"),
+            exit_code=value.get("exitCode"),
+            outputs=value.get("outputs", {}),
+        )
+
+
+@dataclass(frozen=True)
 class Task:
     """The state of a task at one point in time. It does not update when the task changes."""
 
@@ -360,6 +498,60 @@ class Task:
             start_time=value.get("startTime"),
             completion_time=value.get("completionTime"),
             labels=value.get("labels", {}),
+        )
+
+
+@dataclass(frozen=True)
+class WorkflowRunInfo:
+    """A snapshot of a WorkflowRun. It does not update when the run changes."""
+
+    name: str
+    """The name of the WorkflowRun."""
+    namespace: str
+    """The namespace of the WorkflowRun."""
+    phase: str
+    """The current phase. A run that was stopped ends as `Failed`."""
+    done: bool
+    """Whether the run has finished, successfully or not."""
+    succeeded: bool
+    """Whether the phase is `Succeeded`."""
+    labels: dict[str, str] = field(default_factory=dict)
+    """The labels of the WorkflowRun."""
+    reason: str | None = None
+    """A machine-readable reason for the phase."""
+    message: str | None = None
+    """A human-readable explanation of the phase."""
+    outputs: dict[str, str] = field(default_factory=dict)
+    """The outputs of the Workflow."""
+    jobs: dict[str, JobInfo] = field(default_factory=dict)
+    """The jobs, by ID."""
+    gates: tuple[Gate, ...] = ()
+    """The waiting gates of this run, without those of called Workflows."""
+    artifacts: tuple[JobArtifact, ...] = ()
+    """The artifacts that the jobs have stored."""
+    start_time: str | None = None
+    """The time at which the run left the `Pending` phase."""
+    completion_time: str | None = None
+    """The time at which the run finished."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            name=value["name"],
+            namespace=value["namespace"],
+            phase=value["phase"],
+            done=value["done"],
+            succeeded=value["succeeded"],
+            labels=value.get("labels", {}),
+            reason=value.get("reason"),
+            message=value.get("message"),
+            outputs=value.get("outputs", {}),
+            jobs={key: JobInfo.from_json(item) for key, item in value.get("jobs", {}).items()},
+            gates=tuple(Gate.from_json(item) for item in value.get("gates", ())),
+            artifacts=tuple(JobArtifact.from_json(item) for item in value.get("artifacts", ())),
+            start_time=value.get("startTime"),
+            completion_time=value.get("completionTime"),
         )
 
 

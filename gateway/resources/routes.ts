@@ -1,0 +1,138 @@
+/**
+ * Passes a fixed list of the API server's paths through, so that a client needs one implementation for both servers. Each request
+ * uses only the caller's token, and the gateway builds its path and query from validated parts.
+ */
+import { Type } from "@sinclair/typebox";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { Closed, Count, Flag, PassedOn } from "#api/contract.ts";
+import { apiVersion } from "#api/labels.ts";
+import { functions, runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import { Enum } from "#api/schema.ts";
+import type { ApiRequest } from "#kube/transport.ts";
+import { addRoute, type Route } from "#process/routes.ts";
+import { tokenOf } from "../access/access.ts";
+import { authorizationOf } from "../access/credentials.ts";
+import type { TaskRouteDeps } from "../tasks/routes.ts";
+import { relay } from "./relay.ts";
+
+type Verb = "get" | "list" | "create" | "patch" | "delete";
+
+/** The verb `list` includes `watch`. */
+const served: readonly (readonly [{ readonly kind: string; readonly plural: string }, ...Verb[]])[] = [
+  [runs, "get", "list", "create", "patch"],
+  [workflowRuns, "get", "list", "create", "delete"],
+  [workflowActions, "get", "list", "create"],
+  [functions, "get", "list"],
+  [workflows, "get"],
+  [runtimes, "get"],
+];
+
+/** A name can never be `..` or contain a slash, so it cannot lead to another path. */
+const Name = (description: string) =>
+  Type.String({ description, maxLength: 253, pattern: "^[A-Za-z0-9][\\w.-]*$", "x-expected": "the name of an object" });
+const inNamespace = Type.Object({ namespace: Name("The namespace.") });
+const named = Type.Object({ ...inNamespace.properties, name: Name("The name of the object.") });
+
+const Parameter = (description: string) => Type.Optional(Type.String({ description, maxLength: 4096 }));
+
+const listQuery = Closed({
+  labelSelector: Parameter("Selects objects by their labels."),
+  fieldSelector: Parameter("Selects objects by their fields, such as `metadata.name=NAME`."),
+  resourceVersion: Parameter("The version after which a watch starts."),
+  limit: Type.Optional(Count("The maximum number of objects in a page.")),
+  continue: Parameter("The token for the next page."),
+  watch: Type.Optional(Flag("Whether to stream changes, one JSON event per line. Ignore empty lines.")),
+  allowWatchBookmarks: Type.Optional(Flag("Whether a watch includes bookmark events.")),
+  timeoutSeconds: Type.Optional(Count("The number of seconds after which a watch ends.")),
+});
+
+const writeQuery = Closed({
+  fieldValidation: Type.Optional(Enum(["Strict", "Warn", "Ignore"], { description: "How to treat unknown fields." })),
+  dryRun: Type.Optional(Enum(["All"], { description: "Validates the request without storing anything." })),
+});
+
+const noQuery = Closed({});
+
+const mergePatch = "application/merge-patch+json";
+const Json = (description: string) => PassedOn(Type.Object({}, { description }));
+const returning = (code: number, description: string) => ({ [code]: { description, schema: Json(description) } });
+
+function routeOf({ kind, plural }: (typeof served)[number][0], verb: Verb): Route {
+  const all = { url: `/apis/${apiVersion}/namespaces/:namespace/${plural}`, params: inNamespace };
+  const one = { url: `${all.url}/:name`, params: named };
+  const object = `The ${kind}, as the Kubernetes API represents it.`;
+  const about = (summary: string) => ({ operationId: `${verb}${kind}Resource`, summary });
+  switch (verb) {
+    case "get":
+      return {
+        method: "GET",
+        ...one,
+        ...about(`Returns a ${kind}`),
+        query: noQuery,
+        responses: returning(200, object),
+      };
+    case "list": {
+      const responses = returning(200, `A ${kind}List, or a stream of watch events.`);
+      return { method: "GET", ...all, ...about(`Lists or watches ${kind}s`), query: listQuery, responses };
+    }
+    case "create": {
+      const responses = returning(201, object);
+      return {
+        method: "POST",
+        ...all,
+        ...about(`Creates a ${kind}`),
+        query: writeQuery,
+        body: Json(object),
+        responses,
+      };
+    }
+    case "patch": {
+      const headers = Type.Object({ "content-type": Enum([mergePatch], { description: "The type of the patch." }) });
+      const input = { query: writeQuery, headers, body: Json("A JSON merge patch.") };
+      return { method: "PATCH", ...one, ...about(`Changes a ${kind}`), ...input, responses: returning(200, object) };
+    }
+    case "delete": {
+      const input = { query: noQuery, body: Json("Optional DeleteOptions.") };
+      const responses = returning(200, `The ${kind}, or a Status.`);
+      return { method: "DELETE", ...one, ...about(`Deletes a ${kind}`), ...input, responses };
+    }
+  }
+}
+
+/** A client records its user in each WorkflowAction, and admission verifies that name. */
+const selfReviewRoute: Route = {
+  method: "POST",
+  url: "/apis/authentication.k8s.io/v1/selfsubjectreviews",
+  operationId: "createSelfSubjectReview",
+  summary: "Returns the name of the caller",
+  query: noQuery,
+  body: Json("An empty SelfSubjectReview."),
+  responses: returning(201, "The SelfSubjectReview, with the caller in `status.userInfo`."),
+};
+
+function upstreamOf(route: Route, { method, params, query, body }: FastifyRequest): ApiRequest {
+  const names = params as Readonly<Record<string, string>>;
+  return {
+    method: method as ApiRequest["method"],
+    path: route.url.replace(/:(\w+)/g, (_, name: string) => encodeURIComponent(names[name] ?? "")),
+    query: Object.fromEntries(Object.entries(query as object).map(([name, value]) => [name, String(value)])),
+    ...(route.body && { body }),
+    ...(method === "PATCH" && { contentType: mergePatch }),
+  };
+}
+
+/** Adds the routes for workflows and their actions, and for the Runs behind tasks and sessions. */
+export function addResourceRoutes(gateway: FastifyInstance, deps: Omit<TaskRouteDeps, "random">): void {
+  const routes = served.flatMap(([resource, ...verbs]) => verbs.map((verb) => routeOf(resource, verb)));
+  for (const route of [...routes, selfReviewRoute]) {
+    addRoute(gateway, route, (request: FastifyRequest, reply: FastifyReply) =>
+      deps.callers.as(tokenOf(authorizationOf(request.raw)), async ({ transport }) => {
+        const upstream = upstreamOf(route, request);
+        if (upstream.method !== "GET")
+          return reply.code(upstream.method === "POST" ? 201 : 200).send(await transport.request(upstream));
+        await relay(transport, upstream, reply, deps);
+        return reply;
+      }),
+    );
+  }
+}

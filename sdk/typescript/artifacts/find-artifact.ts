@@ -1,0 +1,24 @@
+import { failure, StatusError } from "#kube/transport.ts";
+import type { ArtifactEntry } from "./artifact-refs.ts";
+
+/** The reason of the cause with which the gateway reports an ArtifactNotReadableError. */
+export const artifactNotReadable = "ArtifactNotReadable";
+
+/**
+ * Finds an artifact by its name or by `JOB/NAME`.
+ *
+ * @param holder the task or WorkflowRun, for messages
+ * @throws StatusError 404 if there is no such artifact, or 400 if several jobs have one
+ */
+export function findArtifact(entries: readonly ArtifactEntry[], name: string, holder: string): ArtifactEntry {
+  const fullName = (entry: ArtifactEntry) => (entry.job === undefined ? entry.name : `${entry.job}/${entry.name}`);
+  const found = entries.filter((entry) => entry.name === name || fullName(entry) === name);
+  const [first, second] = found;
+  if (first === undefined) {
+    const message = `${holder} has no artifact ${name}; available artifacts: ${entries.map(fullName).join(", ") || "none"}`;
+    throw new StatusError(failure(404, "NotFound", message));
+  }
+  if (second === undefined) return first;
+  const message = `${holder} has several artifacts named ${name}; specify one of ${found.map(fullName).join(", ")}`;
+  throw new StatusError(failure(400, "BadRequest", message));
+}

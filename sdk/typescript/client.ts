@@ -1,0 +1,26 @@
+import type { ClientDeps } from "./client-deps.ts";
+import { type FunctionClient, functionClient } from "./functions/client.ts";
+import { type TaskClient, taskClient } from "./tasks/client.ts";
+import { type WorkflowClient, workflowClient } from "./workflows/client.ts";
+
+/**
+ * The methods that both {@link connect} and {@link connectGateway} provide. Use this type in code that should work with either
+ * client. The Python SDK has the same methods in snake_case.
+ */
+export interface KruntimesClient extends TaskClient, WorkflowClient, FunctionClient, AsyncDisposable {
+  /** The namespace in which the client creates and reads objects. */
+  readonly namespace: string;
+  /** Closes all connections. If you do not call this method, your program may take a few seconds longer to exit. */
+  close(): Promise<void>;
+}
+
+export function kruntimesClient(deps: ClientDeps, close: () => Promise<void>): KruntimesClient {
+  return {
+    namespace: deps.context.namespace,
+    ...taskClient(deps),
+    ...workflowClient(deps),
+    ...functionClient(deps.route, deps.context.namespace),
+    close,
+    [Symbol.asyncDispose]: close,
+  };
+}

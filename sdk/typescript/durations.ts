@@ -1,0 +1,30 @@
+/** Durations in the options of the SDK. They are in seconds, and some options also have an older name in milliseconds. */
+import { formatDuration, maxDurationMs } from "#api/duration.ts";
+
+type Durations<Name extends string> = { readonly [K in `${Name}Seconds` | `${Name}Ms`]?: number | undefined };
+
+/**
+ * Reads the option `NAMESeconds`, or the older `NAMEMs`, in milliseconds.
+ *
+ * @throws TypeError if both are set; RangeError if the seconds are negative, not a number, or more than a year
+ */
+export function millisecondsOf<Name extends string>(options: Durations<NoInfer<Name>>, name: Name): number | undefined {
+  const [seconds, ms] = [options[`${name}Seconds`], options[`${name}Ms`]];
+  if (seconds === undefined) return ms;
+  if (ms !== undefined)
+    throw new TypeError(`${name}Seconds cannot be combined with ${name}Ms; set only ${name}Seconds`);
+  if (typeof seconds === "number" && seconds >= 0 && seconds * 1000 <= maxDurationMs) return seconds * 1000;
+  throw new RangeError(`${name}Seconds must be a number from 0 to ${maxDurationMs / 1000}, but it is ${seconds}`);
+}
+
+/**
+ * Returns a duration for a spec, from the option `NAMESeconds` or from the field `NAME`.
+ *
+ * @throws TypeError if both are set
+ */
+export function specDuration(name: string, seconds: number | undefined, field: string | undefined): string | undefined {
+  const ms = millisecondsOf({ [`${name}Seconds`]: seconds }, name);
+  if (ms === undefined) return field;
+  if (field !== undefined) throw new TypeError(`${name}Seconds cannot be combined with ${name}; set only one of them`);
+  return formatDuration(ms);
+}

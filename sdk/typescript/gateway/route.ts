@@ -1,0 +1,38 @@
+import { StatusError } from "#kube/transport.ts";
+import { ArtifactNotReadableError } from "#sdk/artifacts/artifacts.ts";
+import { artifactNotReadable } from "#sdk/artifacts/find-artifact.ts";
+import type { Route } from "#sdk/client-deps.ts";
+import { NoClusterError } from "#sdk/cluster/connection.ts";
+import { gatewayBackend } from "./function-api.ts";
+import type { Gateway } from "./gateway.ts";
+import type { TaskApi } from "./task-api.ts";
+
+/** Uses the gateway's dedicated routes, which need fewer round trips than the paths of the API server. */
+export function gatewayRoute(gateway: Gateway, tasks: TaskApi, namespace: string): Route {
+  const { at } = tasks;
+  return {
+    submitTask: (spec, options) => tasks.create("task", spec, options),
+    waitForTask: (name, signal) => tasks.until(at`/tasks/${name}`, () => false, signal),
+    abandonTask: (name) => tasks.cancelQuietly(name),
+    download({ holder, job, name, ref }, to) {
+      const path =
+        job === undefined
+          ? at`/tasks/${holder.name}/artifacts/${name}`
+          : at`/workflowruns/${holder.name}/artifacts/${name}?job=${job}`;
+      return tasks.download(path, ref, to).catch((error: unknown) => {
+        const causes = error instanceof StatusError ? error.status.details?.causes : undefined;
+        const unreadable = causes?.find(({ reason }) => reason === artifactNotReadable);
+        throw unreadable ? new ArtifactNotReadableError(unreadable.message, { cause: error }) : error;
+      });
+    },
+    logContext() {
+      const advice = "Read logs with a client from connect(), or with `krt logs`.";
+      throw new NoClusterError(
+        "logs are served by the API server, not by the gateway; connect with a kubeconfig",
+        advice,
+      );
+    },
+    functions: gatewayBackend(gateway, tasks, namespace),
+    calls: gateway,
+  };
+}

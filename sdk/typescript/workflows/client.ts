@@ -1,0 +1,198 @@
+/** The methods for workflows, which are the same with a kubeconfig and through the gateway. */
+
+import type { LogLine } from "#api/gateway/tasks.ts";
+import type { Gate, WorkflowRunInfo } from "#api/gateway/workflows.ts";
+import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
+import { workflowRuns } from "#api/resources.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { listAll } from "#kube/client.ts";
+import { orNothing } from "#kube/or-nothing.ts";
+import { sleep } from "#kube/ports.ts";
+import { artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
+import { findArtifact } from "#sdk/artifacts/find-artifact.ts";
+import type { ClientDeps } from "#sdk/client-deps.ts";
+import { createOnce, keyedName, type SubmitOptions, submitOptionNames } from "#sdk/cluster/create-once.ts";
+import type { LogOptions } from "#sdk/cluster/handle.ts";
+import { type WaitForOptions, WaitTimeoutError, waitFor, waitOptionNames, withTimeout } from "#sdk/cluster/wait.ts";
+import { specDuration } from "#sdk/durations.ts";
+import { logLineOf, logOptionNames } from "#sdk/logs/log-lines.ts";
+import { type ListOptions, labelSelectorOf, oldestFirst, rejectUnknownOptions } from "#sdk/options.ts";
+import { type RunOptions, runOptionNames } from "#sdk/tasks/client.ts";
+import { type ActionClient, actionClient } from "./action-client.ts";
+import { stopWorkflowRun } from "./action-request.ts";
+import { createWorkflowRun } from "./handle.ts";
+import { WorkflowFailedError, workflowRunInfoOf } from "./info.ts";
+import { readWorkflowLog } from "./log.ts";
+
+/** The settings of a new WorkflowRun. */
+export interface WorkflowSettings {
+  /** Values for the Workflow's inputs, by name. */
+  readonly inputs?: Readonly<Record<string, unknown>> | undefined;
+  /** The maximum number of jobs that run at the same time. */
+  readonly parallelism?: number | undefined;
+  /** The time limit of the whole run. When it passes, the run fails. */
+  readonly timeoutSeconds?: number | undefined;
+}
+
+const settingNames = ["inputs", "parallelism", "timeoutSeconds"] as const;
+
+/** A line that a step of a WorkflowRun has printed. */
+export interface StepLogLine extends LogLine {
+  /** The path of the step: any calling jobs, then the job, then the step. */
+  readonly step: readonly string[];
+}
+
+/** Runs workflows and acts on their runs. A request that the cluster rejects throws a StatusError. */
+export interface WorkflowClient extends ActionClient {
+  /**
+   * Runs a workflow and waits for it to finish. A run that fails does not throw unless you set `check`.
+   *
+   * @param workflow the name of a Workflow, or the spec of a WorkflowRun, such as `{ jobs }`
+   * @throws StatusError with code 404 if the Workflow does not exist
+   */
+  runWorkflow(workflow: string | WorkflowRunSpec, options?: WorkflowSettings & RunOptions): Promise<WorkflowRunInfo>;
+  /** Starts a workflow, and returns without waiting for it to finish. */
+  submitWorkflow(
+    workflow: string | WorkflowRunSpec,
+    options?: WorkflowSettings & SubmitOptions,
+  ): Promise<WorkflowRunInfo>;
+  /** Returns the current state of a WorkflowRun. */
+  getWorkflowRun(name: string): Promise<WorkflowRunInfo>;
+  /** Lists the WorkflowRuns in the namespace, oldest first. */
+  listWorkflowRuns(options?: ListOptions): Promise<WorkflowRunInfo[]>;
+  /**
+   * Waits for a WorkflowRun to finish, successfully or not.
+   *
+   * @throws WaitTimeoutError after `timeoutSeconds`
+   * @throws StatusError with code 404 if the run does not exist or is deleted
+   */
+  waitForWorkflowRun(name: string, options?: WaitForOptions): Promise<WorkflowRunInfo>;
+  /**
+   * Waits until a gate of a WorkflowRun, or of a Workflow that it calls, is waiting for approval.
+   *
+   * @returns the gate, or undefined if the run has finished
+   * @throws WaitTimeoutError after `timeoutSeconds`
+   */
+  waitForGate(name: string, options?: WaitForOptions): Promise<Gate | undefined>;
+  /**
+   * Yields the output of a WorkflowRun's steps, and by default follows it until the run has finished.
+   *
+   * @throws NoClusterError through the gateway, because logs require a kubeconfig
+   */
+  workflowRunLogs(name: string, options?: LogOptions): AsyncIterable<StepLogLine>;
+  /**
+   * Downloads an artifact to `path`, replacing any existing file. The file appears only after its digest has been verified.
+   *
+   * @param artifact the name of the artifact, or `JOB/NAME` if several jobs use that name
+   * @throws StatusError with code 404 if the run has no such artifact
+   * @throws ArtifactDamagedError if the size or digest does not match
+   */
+  downloadWorkflowRunArtifact(name: string, artifact: string, path: string): Promise<void>;
+  /** Deletes a WorkflowRun, with its steps and artifacts. Running steps are cancelled. */
+  deleteWorkflowRun(name: string): Promise<void>;
+}
+
+/** A gate in a child run does not change the parent, so the children are read at this interval. */
+const childPollMs = 500;
+
+function specOf(workflow: string | WorkflowRunSpec, settings: WorkflowSettings): WorkflowRunSpec {
+  const spec: WorkflowRunSpec = typeof workflow === "string" ? { workflowRef: { name: workflow } } : workflow;
+  const { inputs, parallelism, timeoutSeconds } = settings;
+  const timeout = specDuration("timeout", timeoutSeconds, spec.timeout);
+  return {
+    ...spec,
+    ...(inputs && { inputs: { ...spec.inputs, ...inputs } }),
+    ...(parallelism !== undefined && { parallelism }),
+    ...(timeout !== undefined && { timeout }),
+  };
+}
+
+const activeChildren = ({ jobs }: WorkflowRunInfo): string[] =>
+  Object.values(jobs).flatMap(({ phase, workflowRun }) => (hasEnded(phase) ? [] : (workflowRun ?? [])));
+
+export function workflowClient({ context, once, route }: ClientDeps): WorkflowClient {
+  const { client, namespace, clock, random } = context;
+  const get = (name: string) => client.of(workflowRuns).get({ name, namespace });
+  const getWorkflowRun = async (name: string) => workflowRunInfoOf(await get(name));
+  const until = async (name: string, holds: (run: WorkflowRunInfo) => boolean, signal: AbortSignal | undefined) =>
+    workflowRunInfoOf(await waitFor(workflowRuns, name, (run) => holds(workflowRunInfoOf(run)), signal, context));
+  const untilDone = (name: string, signal: AbortSignal | undefined) => until(name, ({ done }) => done, signal);
+
+  async function submit(workflow: string | WorkflowRunSpec, options: WorkflowSettings & SubmitOptions) {
+    const { key = random.uuid() } = options;
+    const spec = specOf(workflow, options);
+    const submission = { ...options, key, spec, defaultName: keyedName(spec.workflowRef?.name ?? "workflow", key) };
+    const { object } = await createOnce(workflowRuns, submission, (run) => createWorkflowRun(run, context), context);
+    return workflowRunInfoOf(object);
+  }
+
+  async function firstGate(run: WorkflowRunInfo): Promise<Gate | undefined> {
+    if (run.gates.length > 0) return run.gates[0];
+    for (const name of activeChildren(run)) {
+      // The status names a child before the child is created.
+      const child = await orNothing(getWorkflowRun(name));
+      const gate = child && (await firstGate(child));
+      if (gate !== undefined) return gate;
+    }
+    return undefined;
+  }
+
+  async function untilGate(name: string, signal: AbortSignal | undefined): Promise<Gate | undefined> {
+    for (;;) {
+      const run = await until(name, (now) => now.done || now.gates.length + activeChildren(now).length > 0, signal);
+      const gate = await firstGate(run);
+      if (gate !== undefined || run.done) return gate;
+      await sleep(clock, childPollMs, signal);
+    }
+  }
+
+  return {
+    ...actionClient(context),
+    getWorkflowRun,
+    async runWorkflow(workflow, options = {}) {
+      rejectUnknownOptions(options, [...settingNames, ...runOptionNames]);
+      const { check, signal } = options;
+      signal?.throwIfAborted();
+      const { name } = await submit(workflow, options);
+      const stop = () => stopWorkflowRun(name, "aborted by its creator", once, { wait: false }).catch(() => {});
+      const run = await untilDone(name, signal).finally(() => signal?.aborted && stop());
+      if (check && !run.succeeded) throw new WorkflowFailedError(run);
+      return run;
+    },
+    async submitWorkflow(workflow, options = {}) {
+      rejectUnknownOptions(options, [...settingNames, ...submitOptionNames]);
+      return submit(workflow, options);
+    },
+    async listWorkflowRuns(options = {}) {
+      const { items } = await listAll(client.of(workflowRuns), { namespace, labelSelector: labelSelectorOf(options) });
+      return oldestFirst(items).map(workflowRunInfoOf);
+    },
+    async waitForWorkflowRun(name, options = {}) {
+      rejectUnknownOptions(options, waitOptionNames);
+      const lastLook = async () => {
+        const run = await getWorkflowRun(name);
+        if (run.done) return run;
+        throw new WaitTimeoutError(`WorkflowRun ${name} is still ${run.phase} after ${options.timeoutSeconds} s`);
+      };
+      return withTimeout(options, clock, (signal) => untilDone(name, signal), lastLook);
+    },
+    async waitForGate(name, options = {}) {
+      rejectUnknownOptions(options, waitOptionNames);
+      const lastLook = async () => {
+        const run = await getWorkflowRun(name);
+        const gate = await firstGate(run);
+        if (gate !== undefined || run.done) return gate;
+        throw new WaitTimeoutError(`WorkflowRun ${name} has no waiting gate after ${options.timeoutSeconds} s`);
+      };
+      return withTimeout(options, clock, (signal) => untilGate(name, signal), lastLook);
+    },
+    async *workflowRunLogs(name, options = {}) {
+      rejectUnknownOptions(options, logOptionNames);
+      for await (const item of readWorkflowLog(name, route.logContext(), options))
+        yield { ...logLineOf(item), step: item.step ?? [] };
+    },
+    downloadWorkflowRunArtifact: async (name, artifact, path) =>
+      route.download(findArtifact(artifactsOfWorkflowRun(await get(name)), artifact, `WorkflowRun ${name}`), path),
+    deleteWorkflowRun: (name) => client.of(workflowRuns).delete({ name, namespace }),
+  };
+}
