@@ -12,6 +12,7 @@ import { addFunctionRoutes } from "./functions/routes.ts";
 import type { GatewayLimits } from "./limits.ts";
 import { addOpenApiRoute } from "./openapi.ts";
 import { addPortRoutes } from "./ports/routes.ts";
+import { addResourceRoutes } from "./resources/routes.ts";
 import { type GatewayServer, serveGateway } from "./server.ts";
 import { addSessionRoutes } from "./sessions/routes.ts";
 import { Callers, type ConnectAs } from "./tasks/callers.ts";
@@ -66,6 +67,7 @@ export async function startGateway(options: GatewayOptions): Promise<GatewayServ
       });
       addFunctionManagementRoutes(gateway, { callers, clock, random, ending: ending.signal });
       addPortRoutes(gateway, { access, client, clock, portSite: options.portSite, sessionsRequireCreate });
+      addResourceRoutes(gateway, { callers, clock, ending: ending.signal });
       addUploadRoutes(gateway, { callers, clock });
       addTaskRoutes(gateway, { callers, clock, random, ending: ending.signal });
     },

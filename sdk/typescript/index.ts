@@ -1,6 +1,9 @@
 /// <reference types="node" preserve="true" />
 /** The kruntimes TypeScript SDK: `import { connect } from "kruntimes"`. */
 
+export type { FunctionSummary, Revision } from "#api/gateway/functions.ts";
+export type { LogLine } from "#api/gateway/tasks.ts";
+export type { ActionResult, Gate, JobArtifact, JobInfo, StepInfo, WorkflowRunInfo } from "#api/gateway/workflows.ts";
 export type { Task } from "#api/gateway-api.ts";
 export type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 export type { FunctionResource, FunctionRevision, FunctionSpec, FunctionStatus } from "#api/kinds/function.ts";
@@ -28,8 +31,10 @@ export { isAlreadyExists, isConflict, isForbidden, isNotFound, StatusError, Tran
 export { DeletedError } from "#kube/watch-object.ts";
 export type { ArtifactEntry } from "#sdk/artifacts/artifact-refs.ts";
 export { ArtifactDamagedError, ArtifactNotReadableError } from "#sdk/artifacts/artifacts.ts";
+export type { KruntimesClient } from "#sdk/client.ts";
 export { type Cluster, type ConnectOptions, connect } from "#sdk/cluster/cluster.ts";
 export { NoClusterError } from "#sdk/cluster/connection.ts";
+export type { SubmitOptions } from "#sdk/cluster/create-once.ts";
 export type { CreateOptions } from "#sdk/cluster/create-options.ts";
 export type {
   DownloadArtifactOptions,
@@ -39,16 +44,20 @@ export type {
   OutputItem,
   WaitOptions,
 } from "#sdk/cluster/handle.ts";
+export { type WaitForOptions, WaitTimeoutError } from "#sdk/cluster/wait.ts";
+export { CallError } from "#sdk/functions/call-error.ts";
 export type { FunctionClient, RollbackOptions } from "#sdk/functions/client.ts";
 export { type FunctionCode, FunctionCodeError } from "#sdk/functions/code.ts";
 export type { DeployOptions } from "#sdk/functions/deploy.ts";
 export type { CallOptions } from "#sdk/functions/functions.ts";
+export type { FunctionInfo } from "#sdk/functions/info.ts";
 export type { RolloutOptions } from "#sdk/functions/manage.ts";
 export { FunctionNotReadyError } from "#sdk/functions/rollout.ts";
 export type { Scaling } from "#sdk/functions/scaling.ts";
 export { FunctionAnswerError } from "#sdk/functions/values.ts";
 export { NoGatewayError } from "#sdk/gateway/address.ts";
 export { connectGateway, type GatewayClient, type GatewayOptions } from "#sdk/gateway/connect.ts";
+export type { ListOptions } from "#sdk/options.ts";
 export type {
   CodeContext,
   CodeError,
@@ -72,4 +81,9 @@ export type {
   SpawnOptions,
 } from "#sdk/sessions/sandbox.ts";
 export type { Session } from "#sdk/sessions/session.ts";
+export type { RunOptions, TaskClient } from "#sdk/tasks/client.ts";
+export { TaskFailedError, type TaskSpec } from "#sdk/tasks/task.ts";
+export type { ActionOptions, ResumeOptions, RetryOptions, StopOptions } from "#sdk/workflows/action-client.ts";
 export { ActionError } from "#sdk/workflows/action-request.ts";
+export type { StepLogLine, WorkflowClient, WorkflowSettings } from "#sdk/workflows/client.ts";
+export { WorkflowFailedError } from "#sdk/workflows/info.ts";
