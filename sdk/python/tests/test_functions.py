@@ -6,9 +6,9 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from kruntimes import Cluster, FunctionNotReadyError, NotConfiguredError, StatusError, connect_async
+from kruntimes import Cluster, FunctionNotReadyError, StatusError, connect_async
 from kruntimes.endpoints import find
-from kruntimes.functions import _json
+from kruntimes.requests import json_request
 
 
 @pytest.fixture(params=["kubeconfig", "gateway"])
@@ -49,7 +49,7 @@ def test_a_folder_replaces_a_function_run(cluster: Cluster, tmp_path: Path) -> N
     spec = {"runtime": "python", "source": source, "mode": {"function": {"handler": "a.handle"}}}
     run = {"apiVersion": "kruntimes.io/v1alpha1", "kind": "Run", "metadata": {"name": "moved"}, "spec": spec}
     with Cluster(find(None, None, None, None, None, None)) as admin:
-        admin._json(_json("POST", "/apis/kruntimes.io/v1alpha1/namespaces/default/runs", run))
+        admin._api.json(json_request("POST", "/apis/kruntimes.io/v1alpha1/namespaces/default/runs", run))
     (tmp_path / "other.py").write_text("VALUE = 'folder'\n")
     handler(tmp_path, ": return __import__('other').VALUE")
     cluster.deploy_function("moved", tmp_path)
@@ -75,5 +75,3 @@ def test_a_call_avoids_a_gateway_that_cannot_be_reached() -> None:
     both = find(None, None, None, None, None, None)
     with Cluster(replace(both, known_gateway=replace(both.gateway, url="https://localhost:1"))) as cluster:
         assert list(cluster.stream_function("count", 2)) == [{"n": 0}, {"n": 1}]
-    with Cluster(replace(both, known_gateway=None)) as cluster, pytest.raises(NotConfiguredError, match="gateway.enabled"):
-        cluster.run("bash", "true")

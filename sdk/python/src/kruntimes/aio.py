@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from types import TracebackType
 
 from . import endpoints
@@ -12,6 +13,7 @@ from .aio_functions import AsyncFunctionMethods
 from .aio_logs import AsyncLogMethods
 from .aio_sessions import AsyncSessionMethods
 from .aio_tasks import AsyncTaskMethods
+from .arguments import seconds
 from .retries import RETRY_TIMEOUT
 
 
@@ -51,18 +53,24 @@ def connect_async(
     token: str | None = None,
     ca: str | None = None,
     namespace: str | None = None,
-    kubeconfig: str | None = None,
+    kubeconfig: str | os.PathLike[str] | None = None,
     context: str | None = None,
-    retry_timeout: float = RETRY_TIMEOUT,
+    retry_timeout_seconds: float | None = None,
+    retry_timeout: float | None = None,
 ) -> AsyncCluster:
     """Returns a client for a cluster.
 
-    To connect through the gateway, pass its URL in `gateway`, a bearer token in `token`, and optionally the path
-    of a CA certificate in `ca`. These default to `KRUNTIMES_GATEWAY`, `KRUNTIMES_TOKEN` and `KRUNTIMES_CA`.
-    Without a gateway URL, the client uses a kubeconfig, as kubectl does. `namespace` defaults to the namespace of
-    the kubeconfig context, or to `default`.
+    By default, the client connects to the API server as kubectl does. It reads the file in `kubeconfig`, the files in
+    `KUBECONFIG` or `~/.kube/config`, and in a Pod without a kubeconfig it uses the service account. `context` defaults to
+    the current context, and `namespace` to the namespace of the context or the Pod.
 
-    Requests other than function calls are retried for `retry_timeout` seconds after a 429, a 5xx or a broken
-    connection. Raises `NotConfiguredError` if no cluster is configured.
+    To connect through the gateway instead, pass its URL in `gateway`, a bearer token in `token`, and optionally the path
+    of a CA certificate in `ca`. These default to `KRUNTIMES_GATEWAY`, `KRUNTIMES_TOKEN` and `KRUNTIMES_CA`.
+
+    Requests other than function calls are retried after a 429, a 5xx or a broken connection, for `retry_timeout_seconds`
+    (default: 120; earlier name: `retry_timeout`). Raises `NoClusterError` if no cluster is configured, or if the API
+    server cannot be reached or rejects your credentials.
     """
-    return AsyncCluster(endpoints.find(gateway, token, ca, namespace, kubeconfig, context), retry_timeout)
+    timeout = seconds("retry_timeout_seconds", retry_timeout_seconds, retry_timeout=retry_timeout)
+    target = endpoints.find(gateway, token, ca, namespace, kubeconfig, context)
+    return AsyncCluster(target, RETRY_TIMEOUT if timeout is None else timeout)

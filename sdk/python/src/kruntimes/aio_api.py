@@ -11,9 +11,9 @@ from typing import Any
 from .aio_concurrency import AsyncQueue
 from .aio_transport import AsyncTransport
 from .aio_watch import AsyncWatch, Change, Notice
-from .endpoints import Endpoints
 from .errors import KruntimesError, StatusError
 from .requests import Request, resource_path
+from .servers import Endpoints
 
 MAX_DEDICATED_WATCHES = 8
 """A few objects are watched one by one, which spares the client the changes of a busy namespace. Any others share one watch."""
@@ -28,6 +28,8 @@ class AsyncApi(AsyncTransport):
         self._dedicated: set[AsyncWatch] = set()
         self._shared: dict[str, AsyncWatch] = {}
         self._may_share = True
+        self.polls: set[object] = set()
+        """The waits that are polling the gateway."""
 
     async def wait_for(
         self, plural: str, name: str, until: Callable[[dict[str, Any]], bool], timeout: float | None = None

@@ -5,44 +5,127 @@ from __future__ import annotations
 import hashlib
 import os
 import uuid
+from collections.abc import Iterator, Mapping
+from contextlib import aclosing, contextmanager, suppress
+from typing import Any, BinaryIO
 
 from . import requests
 from .aio_api import AsyncApi, AsyncFeature
+from .aio_concurrency import sleep
+from .aio_readers import read_artifact
 from .aio_runs import get_run
 from .aio_transport import IDLE_TIMEOUT
-from .errors import KruntimesError
+from .errors import ArtifactDamagedError, KruntimesError, StatusError, TransportError
+from .requests import Request, resource_path
+from .retries import Backoff
+
+Path = str | os.PathLike[str]
 
 
 class AsyncArtifactMethods(AsyncFeature):
-    async def download(self, task: str, artifact: str, path: str | os.PathLike[str]) -> None:
-        """Downloads an artifact of a task to `path`.
+    async def download_task_artifact(self, name: str, artifact: str, path: str | os.PathLike[str]) -> None:
+        """Downloads an artifact of a task or session to `path`, replacing any existing file.
 
-        The file appears only after the download is complete and its digest has been verified.
+        The file appears only after its digest has been verified. Raises `StatusError` with the code 404 if there is no such
+        artifact, and `ArtifactDamagedError` if the digest does not match.
         """
+        await download_artifact(self._api, name, artifact, path)
+
+    async def download(self, task: str, artifact: str, path: str | os.PathLike[str]) -> None:
+        """An earlier name for `download_task_artifact`."""
         await download_artifact(self._api, task, artifact, path)
 
 
-async def download_artifact(api: AsyncApi, task: str, artifact: str, path: str | os.PathLike[str]) -> None:
-    target = os.fspath(path)
-    partial = f"{target}.{uuid.uuid4().hex[:8]}.part"
+async def download_artifact(api: AsyncApi, task: str, artifact: str, path: Path) -> None:
+    request = requests.artifact(api.namespace, task, artifact)
+    if not api.uses_api_server:
+        with _replacing(path) as file:
+            expected = await _from_gateway(api, request, file)
+            if expected is None:
+                stored = await get_run(api, "task", task)
+                expected = next((one.digest for one in stored.artifacts if one.name == artifact), None)
+            return file.verify(artifact, expected)
+    run = await api.json(Request("GET", resource_path(api.namespace, "runs", task)))
+    refs = {ref["name"]: ref for ref in run.get("status", {}).get("artifactRefs", [])}
+    if artifact not in refs:
+        raise StatusError(404, "NotFound", f"task {task} has no artifact {artifact}; available artifacts: {', '.join(refs) or 'none'}")
+    await download_ref(api, refs[artifact], {"run": task}, request, path)
 
-    async def receive(request: requests.Request) -> tuple[str, str | None]:
-        async with api.stream(request, timeout=IDLE_TIMEOUT) as answer:
-            digest = hashlib.sha256()
-            with open(partial, "wb") as file:
-                async for chunk in answer.aiter_bytes():
-                    file.write(chunk)
-                    digest.update(chunk)
-            return f"sha256:{digest.hexdigest()}", requests.digest_in_etag(answer)
 
+async def download_ref(api: AsyncApi, ref: Mapping[str, Any], holder: Mapping[str, str], gateway_request: Request, path: Path) -> None:
+    """`holder` is `{"run": NAME}` or `{"workflowRun": NAME}`, for the object that has `ref` in its status."""
+    with _replacing(path) as file:
+        if api.uses_api_server:
+            await _from_pods(api, ref, holder, gateway_request, file)
+        else:
+            await _from_gateway(api, gateway_request, file)
+        file.verify(ref["name"], ref["digest"])
+
+
+class _Download:
+    def __init__(self, file: BinaryIO) -> None:
+        self._file = file
+        self.restart()
+
+    def restart(self) -> None:
+        self._file.seek(0)
+        self._file.truncate()
+        self._hash, self.size = hashlib.sha256(), 0
+
+    def write(self, chunk: bytes) -> None:
+        self._file.write(chunk)
+        self._hash.update(chunk)
+        self.size += len(chunk)
+
+    def verify(self, artifact: str, digest: str | None) -> None:
+        if f"sha256:{self._hash.hexdigest()}" != digest:
+            raise ArtifactDamagedError(f"artifact {artifact} does not match its digest; download it again")
+
+
+@contextmanager
+def _replacing(path: Path) -> Iterator[_Download]:
+    partial = f"{os.fspath(path)}.{uuid.uuid4().hex[:8]}.part"
     try:
-        received, expected = await api.retry(receive, requests.artifact(api.namespace, task, artifact))
-        if expected is None:
-            stored = await get_run(api, "task", task)
-            expected = next((one.digest for one in stored.artifacts if one.name == artifact), None)
-        if received != expected:
-            raise KruntimesError(f"artifact {artifact} does not match its digest; download it again")
-        os.replace(partial, target)
+        with open(partial, "wb") as file:
+            yield _Download(file)
+        os.replace(partial, path)
     finally:
-        if os.path.exists(partial):
+        with suppress(FileNotFoundError):
             os.remove(partial)
+
+
+async def _from_gateway(api: AsyncApi, request: Request, file: _Download, retry: bool = True) -> str | None:
+    """Returns the digest that the gateway announced."""
+
+    async def attempt(request: Request) -> str | None:
+        async with api.stream(request, timeout=IDLE_TIMEOUT) as response:
+            file.restart()
+            async for chunk in response.aiter_bytes():
+                file.write(chunk)
+            return requests.digest_in_etag(response)
+
+    return await (api.retry(attempt, request) if retry else attempt(request))
+
+
+async def _from_pods(api: AsyncApi, ref: Mapping[str, Any], holder: Mapping[str, str], gateway_request: Request, file: _Download) -> None:
+    """Resumes after a broken connection, until no attempt has made progress for the retry timeout."""
+    backoff, attempt = Backoff(), 0
+    while file.size < ref["sizeBytes"]:
+        before = file.size
+        try:
+            async with aclosing(read_artifact(api, ref, holder, file.size, attempt)) as chunks:
+                while file.size < ref["sizeBytes"]:
+                    file.write(await anext(chunks))
+        except (StatusError, TransportError) as error:
+            if attempt == 0 and file.size == 0 and api.has_gateway:
+                # A proxy in front of the API server may block port forwarding.
+                with suppress(KruntimesError):
+                    await _from_gateway(api, gateway_request, file, retry=False)
+                    return
+            if file.size > before:
+                backoff = Backoff()
+            pause = backoff.pause_after(error, api.retry_timeout)
+            if pause is None:
+                raise
+            await sleep(pause)
+        attempt += 1

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from asyncio import Lock as AsyncLock
+from asyncio import Semaphore as AsyncSemaphore
 from asyncio import sleep, to_thread
 from collections.abc import Awaitable, Callable, Coroutine, Generator
 from contextlib import AbstractAsyncContextManager
@@ -17,6 +18,7 @@ __all__ = [
     "AsyncEvent",
     "AsyncLock",
     "AsyncQueue",
+    "AsyncSemaphore",
     "AsyncWorker",
     "interrupt",
     "opens",

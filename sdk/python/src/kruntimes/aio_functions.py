@@ -8,6 +8,7 @@ from typing import TypeVar, cast
 
 from .aio_api import AsyncApi, AsyncFeature
 from .aio_concurrency import sleep, to_thread
+from .arguments import duration_of, either, seconds
 from .code import read_code, settings_of
 from .errors import StatusError
 from .functions import ApiServerFunctions, Functions, GatewayFunctions, Steps, scaling_of
@@ -30,10 +31,12 @@ class AsyncFunctionMethods(AsyncFeature):
         git_secret: str | None = None,
         env: Mapping[str, str] | None = None,
         parallelism: int | None = None,
-        call_timeout: str | None = None,
+        call_timeout_seconds: float | None = None,
         replicas: int | None = None,
         min_replicas: int | None = None,
         max_replicas: int | None = None,
+        timeout_seconds: float | None = None,
+        call_timeout: str | None = None,
         timeout: float | None = None,
     ) -> Function:
         """Deploys a file, a folder or the URL of a Git repository, and waits until the new code receives all calls.
@@ -41,12 +44,14 @@ class AsyncFunctionMethods(AsyncFeature):
         `handler` is `FUNCTION` or `FILE.FUNCTION`. The default file of a folder is `main`, `index`, `handler` or
         `app`, and its extension selects the default `runtime`. A Git repository requires `runtime`. `ref` is its
         branch, tag or commit, and `git_secret` names a Secret with its credentials. `parallelism` limits the
-        concurrent calls of each replica, and `call_timeout` is a duration such as `"2m"`. The function keeps its
+        concurrent calls of each replica, and `call_timeout_seconds` limits each call. The function keeps its
         number of replicas unless you set it, as in `scale_function`.
 
-        Raises `FunctionNotReadyError` if the code cannot be loaded, or after `timeout` seconds. The previous
-        revision then keeps serving.
+        Raises `FunctionNotReadyError` if the code cannot be loaded, or after `timeout_seconds`. The previous
+        revision then keeps serving. `timeout` and `call_timeout` (a duration such as `"2m"`) are earlier forms of the timeouts.
         """
+        timeout = seconds("timeout_seconds", timeout_seconds, timeout=timeout)
+        _, call_timeout = either("call_timeout_seconds", duration_of("call_timeout_seconds", call_timeout_seconds), call_timeout=call_timeout)
         scaling = scaling_of(replicas, min_replicas, max_replicas)
         code = await to_thread(read_code, source, handler, runtime, ref, git_secret)
         spec = {**settings_of(code, env, parallelism, call_timeout), "source": code.source}
@@ -71,22 +76,26 @@ class AsyncFunctionMethods(AsyncFeature):
         replicas: int | None = None,
         min_replicas: int | None = None,
         max_replicas: int | None = None,
+        timeout_seconds: float | None = None,
         timeout: float | None = None,
     ) -> Function:
         """Sets a fixed number of `replicas` or a range for autoscaling, and waits until the replicas are ready.
 
         With `min_replicas=0`, an idle function has no replicas, and the next call waits for one. Raises
-        `FunctionNotReadyError` if the replicas fail, or after `timeout` seconds.
+        `FunctionNotReadyError` if the replicas fail, or after `timeout_seconds`.
         """
         scaling = scaling_of(replicas, min_replicas, max_replicas)
-        return await perform(self._api, self._functions.scale(name, scaling, timeout))
+        return await perform(self._api, self._functions.scale(name, scaling, seconds("timeout_seconds", timeout_seconds, timeout=timeout)))
 
-    async def rollback_function(self, name: str, *, revision: int | None = None, timeout: float | None = None) -> Function:
+    async def rollback_function(
+        self, name: str, *, revision: int | None = None, timeout_seconds: float | None = None, timeout: float | None = None
+    ) -> Function:
         """Deploys an earlier revision again, and waits until it receives all calls.
 
         The default is the newest earlier revision that was deployed successfully. Raises `FunctionNotReadyError` if
-        that revision can no longer be loaded, or after `timeout` seconds.
+        that revision can no longer be loaded, or after `timeout_seconds`.
         """
+        timeout = seconds("timeout_seconds", timeout_seconds, timeout=timeout)
         return await perform(self._api, self._functions.rollback(name, revision, timeout))
 
     async def delete_function(self, name: str) -> None:

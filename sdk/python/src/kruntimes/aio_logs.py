@@ -13,49 +13,64 @@ from .aio_api import AsyncApi, AsyncFeature
 from .aio_concurrency import sleep
 from .aio_functions import perform
 from .aio_responses import lines_of
-from .errors import KruntimesError, NotConfiguredError, StatusError
+from .errors import KruntimesError, NoClusterError, StatusError
 from .functions import ApiServerFunctions
 from .models import LogLine
 from .retries import is_retryable
 
-NO_LOGS = (
-    "logs are served by the API server, not by the gateway: "
-    "connect with a kubeconfig (pip install kruntimes[kubeconfig]), or run `krt logs`"
-)
 LOG_PAUSES = (0.1, 0.5, 2, *[5] * 24)
 """The delays in seconds between attempts to reopen a log. They add up to two minutes, as in `krt logs`."""
 
 
 class AsyncLogMethods(AsyncFeature):
-    async def logs(self, name: str, *, follow: bool = True) -> AsyncIterator[LogLine]:
-        """Yields the log lines of a task or function, from the first line. This method requires a kubeconfig.
+    def task_logs(self, name: str, *, follow: bool = True) -> AsyncIterator[LogLine]:
+        """Yields the log lines of a task, from the first line. Logs are not available through the gateway.
 
         By default, it follows the log until the task ends. With `follow=False`, it yields only the existing
         lines. If the connection breaks after the log has started, the log resumes at the same position. Bytes
-        that are not valid UTF-8 are replaced with U+FFFD. The log of a Function merges the logs of its replicas,
-        and ends when the Function is deleted.
+        that are not valid UTF-8 are replaced with U+FFFD.
         """
-        if not self._api.uses_api_server:
-            raise NotConfiguredError(NO_LOGS)
-        try:
+        return run_logs(self._api, name, follow)
+
+    async def function_logs(self, name: str, *, follow: bool = True) -> AsyncIterator[LogLine]:
+        """Yields the merged log lines of a function's replicas. By default, it follows them until the function is deleted."""
+        require_logs(self._api)
+        functions, cursors = ApiServerFunctions(self.namespace), dict[str, str]()
+        lines = await perform(self._api, functions.read_logs(name, cursors))
+        if lines is None:
+            # A function can also be a single Run.
             async for line in run_logs(self._api, name, follow):
                 yield line
-            return
-        except StatusError as error:
-            cursors: dict[str, str] = {}
-            lines = await perform(self._api, ApiServerFunctions(self.namespace).read_logs(name, cursors)) if error.code == 404 else None
-            if lines is None:
-                raise
         while lines is not None:
             for line in lines:
                 yield line
             if not follow:
                 return
             await sleep(0.5)
-            lines = await perform(self._api, ApiServerFunctions(self.namespace).read_logs(name, cursors))
+            lines = await perform(self._api, functions.read_logs(name, cursors))
+
+    async def logs(self, name: str, *, follow: bool = True) -> AsyncIterator[LogLine]:
+        """An earlier form of `task_logs` and `function_logs`, which accepts the name of either."""
+        has_begun = False
+        try:
+            async for line in run_logs(self._api, name, follow):
+                has_begun = True
+                yield line
+            return
+        except StatusError as error:
+            if has_begun or error.code != 404:
+                raise
+        async for line in self.function_logs(name, follow=follow):
+            yield line
+
+
+def require_logs(api: AsyncApi) -> None:
+    if not api.uses_api_server:
+        raise NoClusterError("logs are served by the API server, not by the gateway: connect with a kubeconfig, or run `krt logs`")
 
 
 async def run_logs(api: AsyncApi, name: str, follow: bool) -> AsyncIterator[LogLine]:
+    require_logs(api)
     cursor, failures, has_begun = "start", 0, False
     while True:
         request = requests.logs(api.namespace, name, follow, cursor)

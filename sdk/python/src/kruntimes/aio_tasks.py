@@ -5,18 +5,100 @@ from __future__ import annotations
 import uuid
 from collections.abc import Mapping, Sequence
 from contextlib import aclosing
-from typing import Any
+from typing import Any, Literal
 
 from .aio_api import AsyncFeature
 from .aio_concurrency import uninterrupted
+from .aio_objects import list_all
 from .aio_runs import abandon_run, cancel_run, create_run, follow_run, get_run
-from .arguments import checked_env, duration
-from .errors import TaskFailedError
+from .arguments import duration_of, seconds
+from .errors import TaskFailedError, WaitTimeoutError
 from .models import Task
-from .runs import name_for_key
+from .runs import digest_of, name_for_key, task_of_run, task_spec
+
+STEP_LABEL = "workflows.kruntimes.io/workflow-run-uid"
 
 
 class AsyncTaskMethods(AsyncFeature):
+    async def run_task(
+        self,
+        runtime: str,
+        script: str | None = None,
+        *,
+        args: Sequence[str] = (),
+        env: Mapping[str, str] | None = None,
+        timeout_seconds: float | None = None,
+        isolation: Literal["Pod"] | None = None,
+        spec: Mapping[str, Any] | None = None,
+        name: str | None = None,
+        labels: Mapping[str, str] | None = None,
+        annotations: Mapping[str, str] | None = None,
+        key: str | None = None,
+        check: bool = False,
+    ) -> Task:
+        """Runs a task and waits for it to finish. The arguments are the same as for `submit_task`.
+
+        A task that fails is returned, or raises `TaskFailedError` if you set `check`. Cancelling the call, or pressing
+        Ctrl-C, cancels the task.
+        """
+        whole = _spec(runtime, script, args, env, timeout_seconds, isolation, spec)
+        return await self._run_task(whole, key, check, name, labels, annotations)
+
+    async def submit_task(
+        self,
+        runtime: str,
+        script: str | None = None,
+        *,
+        args: Sequence[str] = (),
+        env: Mapping[str, str] | None = None,
+        timeout_seconds: float | None = None,
+        isolation: Literal["Pod"] | None = None,
+        spec: Mapping[str, Any] | None = None,
+        name: str | None = None,
+        labels: Mapping[str, str] | None = None,
+        annotations: Mapping[str, str] | None = None,
+        key: str | None = None,
+    ) -> Task:
+        """Submits a task to a Runtime, and returns without waiting for it to finish.
+
+        Pass the source code in `script` and its arguments in `args`, or only a command in `args`. `env` sets environment
+        variables. After `timeout_seconds`, the task ends as `Timeout`. `isolation="Pod"` runs it on a dedicated Pod, and
+        `spec` sets any other field of the Run's spec. `key` is an idempotency key: if you submit a task again with the same
+        key, it runs only once.
+
+        Raises `StatusError` with the code 404 if the Runtime does not exist, or 422 if fields are invalid.
+        """
+        whole = _spec(runtime, script, args, env, timeout_seconds, isolation, spec)
+        return await create_run(self._api, "task", whole, key or uuid.uuid4().hex, name, labels, annotations)
+
+    async def get_task(self, name: str) -> Task:
+        """Returns the current state of a task."""
+        return await get_run(self._api, "task", name)
+
+    async def list_tasks(self, *, labels: Mapping[str, str] | None = None) -> list[Task]:
+        """Lists the tasks that have all these labels, oldest first. The steps of workflows are not included."""
+        return [
+            task_of_run(run)
+            for run in await list_all(self._api, "runs", labels)
+            if not run["spec"].get("mode", {}).keys() - {"task"} and STEP_LABEL not in run["metadata"].get("labels", {})
+        ]
+
+    async def wait_for_task(self, name: str, *, timeout_seconds: float | None = None) -> Task:
+        """Waits for a task to finish, successfully or not. You can wait for any number of tasks at the same time.
+
+        Raises `WaitTimeoutError` after `timeout_seconds`, and `StatusError` with the code 404 if the task is deleted.
+        Neither the timeout nor cancelling the call cancels the task.
+        """
+        async with aclosing(follow_run(self._api, "task", name, seconds("timeout_seconds", timeout_seconds))) as states:
+            async for task in states:
+                if task.done:
+                    return task
+        raise WaitTimeoutError(f"task {name} is still {task.phase} after {timeout_seconds} s")
+
+    async def cancel_task(self, name: str, *, message: str | None = None) -> Task:
+        """Requests cancellation of a task, without waiting for it to stop. This has no effect on a finished task."""
+        return await cancel_run(self._api, name, message)
+
     async def run(
         self,
         runtime: str,
@@ -27,14 +109,8 @@ class AsyncTaskMethods(AsyncFeature):
         timeout: str | None = None,
         key: str | None = None,
     ) -> Task:
-        """Runs a task and waits for it to finish. The arguments are the same as for `submit`.
-
-        Raises `TaskFailedError` if the task does not succeed. Cancelling the call, or pressing Ctrl-C, cancels the task.
-        """
-        task = await self._run_task(_spec(runtime, script, args, env, timeout), key)
-        if not task.succeeded:
-            raise TaskFailedError(task)
-        return task
+        """An earlier form of `run_task` with `check=True`. `timeout` is a duration such as `"5m"`."""
+        return await self._run_task(task_spec(runtime, script, args, env, timeout), key, True)
 
     async def submit(
         self,
@@ -46,51 +122,54 @@ class AsyncTaskMethods(AsyncFeature):
         timeout: str | None = None,
         key: str | None = None,
     ) -> Task:
-        """Submits a task to a Runtime, and returns without waiting for it to finish.
-
-        Pass either the source code in `script` or a command in `args`. `env` sets environment variables, and
-        `timeout` is a duration such as `"5m"`. `key` is an idempotency key: if you submit a task again with the
-        same key, it runs only once.
-        """
-        spec = _spec(runtime, script, args, env, timeout)
-        return await create_run(self._api, "task", spec, key or uuid.uuid4().hex)
+        """An earlier form of `submit_task`. `timeout` is a duration such as `"5m"`."""
+        return await create_run(self._api, "task", task_spec(runtime, script, args, env, timeout), key or uuid.uuid4().hex)
 
     async def task(self, name: str) -> Task:
-        """Returns the current state of a task."""
-        return await get_run(self._api, "task", name)
+        """An earlier name for `get_task`."""
+        return await self.get_task(name)
 
     async def wait(self, name: str) -> Task:
-        """Waits for a task to finish, and returns it. A task that fails does not raise an error; check its `phase`."""
-        async with aclosing(follow_run(self._api, "task", name)) as states:
-            while not (task := await anext(states)).done:
-                pass
-            return task
+        """An earlier name for `wait_for_task`."""
+        return await self.wait_for_task(name)
 
     async def cancel(self, name: str) -> Task:
-        """Requests cancellation of a task. This method does not wait for the task to stop."""
-        return await cancel_run(self._api, name)
+        """An earlier name for `cancel_task`."""
+        return await self.cancel_task(name)
 
-    async def _run_task(self, spec: dict[str, Any], key: str | None) -> Task:
+    async def _run_task(
+        self,
+        spec: Mapping[str, Any],
+        key: str | None,
+        check: bool,
+        name: str | None = None,
+        labels: Mapping[str, str] | None = None,
+        annotations: Mapping[str, str] | None = None,
+    ) -> Task:
         key, task = key or uuid.uuid4().hex, None
         try:
-            task = await create_run(self._api, "task", spec, key)
-            return await self.wait(task.name)
+            task = await create_run(self._api, "task", spec, key, name, labels, annotations)
+            task = await self.wait_for_task(task.name)
         except BaseException as error:
             if not isinstance(error, Exception):
-                await uninterrupted(abandon_run, self._api, name_for_key("task", key), task is None)
+                # Until the server has responded, a name that the caller chose may belong to somebody else's task.
+                digest = digest_of([spec, key]) if task is None and name is not None else None
+                await uninterrupted(abandon_run, self._api, name or name_for_key("task", key), task is None, digest)
             raise
+        if check and not task.succeeded:
+            raise TaskFailedError(task)
+        return task
 
 
 def _spec(
-    runtime: str, script: str | None, args: Sequence[str], env: Mapping[str, str] | None, timeout: str | None
+    runtime: str,
+    script: str | None,
+    args: Sequence[str],
+    env: Mapping[str, str] | None,
+    timeout_seconds: float | None,
+    isolation: str | None,
+    other: Mapping[str, Any] | None,
 ) -> dict[str, Any]:
-    spec: dict[str, Any] = {"runtime": runtime}
-    if script is not None:
-        spec["source"] = {"inline": script}
-    if args:
-        spec["mode"] = {"task": {"args": list(args)}}
-    if env:
-        spec["env"] = [{"name": name, "value": value} for name, value in checked_env(env).items()]
-    if timeout is not None:
-        spec["timeout"] = duration(timeout)
-    return spec
+    if isinstance(args, str):
+        raise TypeError(f"args is {args!r}, but it must be a list of strings")
+    return task_spec(runtime, script, args, env, duration_of("timeout_seconds", timeout_seconds), isolation, other)

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import os
 from types import TracebackType
 
 from . import endpoints
@@ -13,6 +14,7 @@ from .sync_functions import FunctionMethods
 from .sync_logs import LogMethods
 from .sync_sessions import SessionMethods
 from .sync_tasks import TaskMethods
+from .arguments import seconds
 from .retries import RETRY_TIMEOUT
 
 
@@ -52,18 +54,24 @@ def connect(
     token: str | None = None,
     ca: str | None = None,
     namespace: str | None = None,
-    kubeconfig: str | None = None,
+    kubeconfig: str | os.PathLike[str] | None = None,
     context: str | None = None,
-    retry_timeout: float = RETRY_TIMEOUT,
+    retry_timeout_seconds: float | None = None,
+    retry_timeout: float | None = None,
 ) -> Cluster:
     """Returns a client for a cluster.
 
-    To connect through the gateway, pass its URL in `gateway`, a bearer token in `token`, and optionally the path
-    of a CA certificate in `ca`. These default to `KRUNTIMES_GATEWAY`, `KRUNTIMES_TOKEN` and `KRUNTIMES_CA`.
-    Without a gateway URL, the client uses a kubeconfig, as kubectl does. `namespace` defaults to the namespace of
-    the kubeconfig context, or to `default`.
+    By default, the client connects to the API server as kubectl does. It reads the file in `kubeconfig`, the files in
+    `KUBECONFIG` or `~/.kube/config`, and in a Pod without a kubeconfig it uses the service account. `context` defaults to
+    the current context, and `namespace` to the namespace of the context or the Pod.
 
-    Requests other than function calls are retried for `retry_timeout` seconds after a 429, a 5xx or a broken
-    connection. Raises `NotConfiguredError` if no cluster is configured.
+    To connect through the gateway instead, pass its URL in `gateway`, a bearer token in `token`, and optionally the path
+    of a CA certificate in `ca`. These default to `KRUNTIMES_GATEWAY`, `KRUNTIMES_TOKEN` and `KRUNTIMES_CA`.
+
+    Requests other than function calls are retried after a 429, a 5xx or a broken connection, for `retry_timeout_seconds`
+    (default: 120; earlier name: `retry_timeout`). Raises `NoClusterError` if no cluster is configured, or if the API
+    server cannot be reached or rejects your credentials.
     """
-    return Cluster(endpoints.find(gateway, token, ca, namespace, kubeconfig, context), retry_timeout)
+    timeout = seconds("retry_timeout_seconds", retry_timeout_seconds, retry_timeout=retry_timeout)
+    target = endpoints.find(gateway, token, ca, namespace, kubeconfig, context)
+    return Cluster(target, RETRY_TIMEOUT if timeout is None else timeout)

@@ -3,40 +3,25 @@
 from __future__ import annotations
 
 import os
-import ssl
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from collections.abc import Mapping
+from contextlib import closing
+from dataclasses import replace
+from pathlib import Path
+from urllib.parse import urlsplit
 
-import httpx
+from .credentials import Identity, ProviderIdentity, StoredIdentity, impersonation_of
+from .errors import NoClusterError, StatusError, TransportError
+from .exec_plugin import ExecPlugin
+from .kubeconfig import Entry, Selection, find_files, select
+from .proxies import proxy_for
+from .requests import Request, resource_path
+from .servers import Endpoints, Server
+from .sync_transport import Transport
+from .tls import ClientTls
 
-from .errors import NotConfiguredError
+__all__ = ["Endpoints", "Server", "find"]
 
-Headers = Callable[[], Mapping[str, str]]
-"""Called before each request, so that tokens can be renewed."""
-
-
-@dataclass(frozen=True)
-class Server:
-    """The URL of a server, with its TLS settings and credentials."""
-
-    url: str
-    verify: ssl.SSLContext | bool
-    headers: Headers
-
-
-@dataclass(frozen=True)
-class Endpoints:
-    """The gateway and the API server of a cluster, of which at least one is known, and the default namespace."""
-
-    known_gateway: Server | None
-    api: Server | None
-    namespace: str
-
-    @property
-    def gateway(self) -> Server:
-        if self.known_gateway is None:
-            raise NotConfiguredError("the cluster has no Runtime Gateway: install the Helm chart with gateway.enabled=true")
-        return self.known_gateway
+SERVICE_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 
 
 def find(
@@ -44,82 +29,96 @@ def find(
     token: str | None,
     ca: str | None,
     namespace: str | None,
-    kubeconfig: str | None,
+    kubeconfig: str | os.PathLike[str] | None,
     context: str | None,
 ) -> Endpoints:
-    """Reads the configuration from the arguments, then from environment variables, then from the kubeconfig."""
-    gateway = gateway or os.environ.get("KRUNTIMES_GATEWAY")
-    token = token or os.environ.get("KRUNTIMES_TOKEN")
-    ca = ca or os.environ.get("KRUNTIMES_CA")
-    if gateway is not None:
-        if token is None:
-            raise NotConfiguredError(
-                "the gateway requires a token: pass token=, or set KRUNTIMES_TOKEN; "
-                "you can create one with `kubectl create token SERVICEACCOUNT`"
-            )
-        headers = {"authorization": f"Bearer {token}"}
-        server = Server(gateway.rstrip("/"), _trusting(ca, None), lambda: headers)
+    """Reads the arguments, then environment variables, then the kubeconfig, then the Pod's service account."""
+    env = os.environ
+    if gateway := gateway or env.get("KRUNTIMES_GATEWAY"):
+        server = _gateway_at(gateway, token or env.get("KRUNTIMES_TOKEN"), ca or env.get("KRUNTIMES_CA"))
         return Endpoints(server, None, namespace or "default")
-    return _by_kubeconfig(kubeconfig, context, namespace)
+    selection = select(find_files(kubeconfig, env), context) or _service_account(env)
+    target = Endpoints(None, _api_server(selection, env), namespace or selection.namespace)
+    return replace(target, known_gateway=_advertised(target, selection, env))
 
 
-def _by_kubeconfig(kubeconfig: str | None, context: str | None, namespace: str | None) -> Endpoints:
-    try:
-        from kubernetes import client, config
-        from kubernetes.config.config_exception import ConfigException
-    except ImportError:
-        raise NotConfiguredError(
-            "no cluster is configured: pass gateway= and token= (or set KRUNTIMES_GATEWAY and KRUNTIMES_TOKEN), "
-            "or install kruntimes[kubeconfig] to use a kubeconfig"
-        ) from None
-    settings = client.Configuration()
-    try:
-        config.load_kube_config(kubeconfig, context, settings)
-        _, current = config.list_kube_config_contexts(kubeconfig)
-    except ConfigException as error:
-        raise NotConfiguredError(
-            f"could not load a kubeconfig ({error}): set KUBECONFIG, or pass gateway= and token="
-        ) from error
-    if context is not None:
-        contexts, _ = config.list_kube_config_contexts(kubeconfig)
-        current = next(one for one in contexts if one["name"] == context)
-
-    def headers() -> Mapping[str, str]:
-        # Renews tokens that have expired.
-        return {one["key"]: one["value"] for one in settings.auth_settings().values() if one["value"]}
-
-    trust = _trusting(settings.ssl_ca_cert, settings) if settings.verify_ssl else False
-    api = Server(settings.host.rstrip("/"), trust, headers)
-    return Endpoints(
-        _advertised(api, settings), api, namespace or current.get("context", {}).get("namespace") or "default"
-    )
-
-
-def _advertised(api: Server, settings: object) -> Server | None:
-    """Returns the gateway whose address the cluster publishes, if there is one."""
-    path = "/api/v1/namespaces/kube-public/configmaps/kruntimes-gateway"
-    try:
-        answer = httpx.get(f"{api.url}{path}", headers=dict(api.headers()), verify=api.verify)
-    except httpx.TransportError as error:
-        raise NotConfiguredError(f"the cluster at {api.url} cannot be reached: {error}; is it running?") from error
-    # The Role that lets users read the address exists only while the gateway is enabled.
-    if answer.status_code not in (200, 403, 404):
-        raise NotConfiguredError(
-            f"could not read the gateway address from the cluster at {api.url} (HTTP {answer.status_code}): "
-            "log in again, or pass gateway= and token="
+def _gateway_at(url: str, token: str | None, ca: str | None) -> Server:
+    if not token:
+        raise NoClusterError(
+            "the gateway requires a token: pass token=, or set KRUNTIMES_TOKEN; "
+            "you can create one with `kubectl create token SERVICEACCOUNT`"
         )
-    data = answer.json().get("data")
-    if not data or "url" not in data:
+    identity = StoredIdentity(Entry(Path(), {"token": token}))
+    trusted = Path(ca).read_bytes() if ca else None
+    return Server(url.rstrip("/"), ClientTls(lambda: trusted, identity), identity.headers, identity, proxy=True)
+
+
+def _service_account(env: Mapping[str, str]) -> Selection:
+    """Describes the address, token and namespace that Kubernetes provides to a Pod as if they were a kubeconfig."""
+    host, port = env.get("KUBERNETES_SERVICE_HOST"), env.get("KUBERNETES_SERVICE_PORT") or "443"
+    token, namespace_file = SERVICE_ACCOUNT / "token", SERVICE_ACCOUNT / "namespace"
+    if not host or not token.is_file():
+        raise NoClusterError(
+            f"no cluster is configured: {env.get('KUBECONFIG') or '~/.kube/config'} is missing or has no current context; "
+            "set KUBECONFIG, or pass gateway= and token= (or set KRUNTIMES_GATEWAY and KRUNTIMES_TOKEN)"
+        )
+    cluster = {"server": f"https://{f'[{host}]' if ':' in host else host}:{port}", "certificate-authority": "ca.crt"}
+    namespace = env.get("POD_NAMESPACE") or (namespace_file.read_text().strip() if namespace_file.exists() else "")
+    return Selection("", Entry(token, cluster), Entry(token, {"tokenFile": "token"}), namespace or "default")
+
+
+def _api_server(selection: Selection, env: Mapping[str, str]) -> Server:
+    cluster, identity = selection.cluster, _identity(selection)
+    url = _checked_url(cluster.fields["server"], f"the server in the kubeconfig {cluster.file}")
+    tls = ClientTls(
+        lambda: cluster.read("certificate-authority"),
+        identity,
+        server_name=cluster.text("tls-server-name"),
+        insecure=bool(cluster.get("insecure-skip-tls-verify", bool)),
+    )
+    proxy = proxy_for(url, cluster.text("proxy-url"), env)
+    return Server(url, tls, identity.headers, identity, impersonation_of(selection.user), proxy)
+
+
+def _identity(selection: Selection) -> Identity:
+    user = selection.user
+    stored = StoredIdentity(user)
+    found = stored.current()
+    if user.get("auth-provider", dict) and found.authorization is None:
+        return ProviderIdentity(selection)
+    if user.get("exec", dict) is not None and found.authorization is None and found.certificate is None:
+        return ExecPlugin(user.child("exec"), selection.cluster)
+    return stored
+
+
+def _checked_url(url: str, what: str) -> str:
+    try:
+        parts = urlsplit(url)
+        if parts.scheme in ("http", "https") and parts.hostname and parts.port != 0:
+            return parts._replace(query="", fragment="").geturl().rstrip("/")
+    except ValueError:
+        pass
+    raise NoClusterError(f"{what} is not an http or https URL: {url}")
+
+
+def _advertised(target: Endpoints, selection: Selection, env: Mapping[str, str]) -> Server | None:
+    """Returns the gateway whose address the cluster publishes, if there is one. This also checks the connection."""
+    api = target.api
+    assert api is not None
+    path = resource_path("kube-public", "configmaps", "kruntimes-gateway", group="v1")
+    try:
+        with closing(Transport(target, 0)) as transport:
+            data = transport.json_once(Request("GET", path)).get("data") or {}
+    except TransportError as error:
+        raise NoClusterError(f"the cluster at {api.url} cannot be reached: {error.__cause__}; is it running?") from error
+    except StatusError as error:
+        if error.code == 401:
+            raise NoClusterError(f"the cluster at {api.url} rejected your credentials (HTTP 401); log in again") from error
+        # The Role that lets users read the address exists only while the gateway is enabled.
         return None
-    trust = _trusting(None, settings, data.get("ca.crt"))
-    if data.get("trustSystemCAs") == "true":
-        trust.load_default_certs()
-    return Server(data["url"].rstrip("/"), trust, api.headers)
-
-
-def _trusting(ca: str | None, settings: object, authority: str | None = None) -> ssl.SSLContext:
-    context = ssl.create_default_context(cafile=ca, cadata=authority)
-    cert = getattr(settings, "cert_file", None)
-    if cert:
-        context.load_cert_chain(cert, getattr(settings, "key_file", None))
-    return context
+    if "url" not in data:
+        return None
+    url = _checked_url(data["url"], "the address that the cluster publishes for its gateway")
+    ca = data["ca.crt"].encode() if data.get("ca.crt") else None
+    tls = ClientTls(lambda: ca, api.identity, trust_system=data.get("trustSystemCAs") == "true")
+    return Server(url, tls, api.headers, api.identity, proxy=proxy_for(url, selection.cluster.text("proxy-url"), env))

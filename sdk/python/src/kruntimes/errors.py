@@ -140,6 +140,14 @@ OperationError = OperationFailedError
 """Another name for `OperationFailedError`."""
 
 
+NOT_SERVED = "NotServed"
+"""The reason of a `StatusError` for a path that the server does not know, as opposed to a missing object."""
+
+
+def is_unserved(error: Exception) -> bool:
+    return isinstance(error, StatusError) and error.reason == NOT_SERVED
+
+
 _call_reasons = frozenset(
     ["HandlerFailed", "InvalidInput", "CallTimeout", "WorkerLost", "AnswerTooLarge", "TooManyCalls", "Finalizing"]
     + ["NoReplicaReady"]

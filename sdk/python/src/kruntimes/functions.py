@@ -6,18 +6,15 @@ or throws its `StatusError` into the generator.
 
 from __future__ import annotations
 
-import json
 from abc import ABC, abstractmethod
 from collections.abc import Generator, Mapping
-from datetime import datetime, timedelta, timezone
 from time import monotonic
 from typing import Any, TypeVar
-from urllib.parse import quote
 
 from . import requests
 from .errors import FunctionNotReadyError, StatusError
-from .models import Function, LogLine, function_of
-from .requests import Request
+from .models import Function, LogLine, Revision
+from .requests import Request, gateway_path, json_request, resource_path
 
 T = TypeVar("T")
 Object = dict[str, Any]
@@ -34,6 +31,27 @@ def scaling_of(replicas: int | None, min_replicas: int | None, max_replicas: int
         raise ValueError("replicas cannot be combined with min_replicas or max_replicas; set a fixed number or a range")
     given = {"replicas": replicas, "minReplicas": min_replicas, "maxReplicas": max_replicas}
     return {key: value for key, value in given.items() if value is not None}
+
+
+def function_of(value: dict[str, Any]) -> Function:
+    spec, status = value["spec"], value.get("status", {})
+    replicas, autoscaling = spec.get("replicas", 1), spec.get("autoscaling", {})
+    return Function(
+        name=value["metadata"]["name"],
+        runtime=spec["template"]["spec"]["runtime"],
+        phase=status.get("phase", "Pending"),
+        ready_replicas=status.get("readyReplicas", 0),
+        min_replicas=autoscaling.get("minReplicas", replicas),
+        max_replicas=autoscaling.get("maxReplicas", replicas),
+        revision=status.get("revision"),
+        deployed_revision=status.get("deployedRevision"),
+        revisions=tuple(
+            Revision(one["number"], one.get("deployed", False), one["creationTime"], one.get("failure", {}).get("message"))
+            for one in status.get("revisions", [])
+        ),
+        reason=status.get("reason"),
+        message=status.get("message"),
+    )
 
 
 class Functions(ABC):
@@ -87,7 +105,7 @@ class Functions(ABC):
                     raise _failure(name, status, "Available" in holds)
             if timeout is not None and monotonic() - started >= timeout:
                 waiting = status.get("message", "it has not finished")
-                raise FunctionNotReadyError(name, f"the rollout continues after {timeout} seconds: {waiting}")
+                raise FunctionNotReadyError(name, f"the rollout did not finish within {timeout:g} s: {waiting}")
             yield min(2.0, max(POLL, (monotonic() - started) / 10))
 
     @abstractmethod
@@ -142,7 +160,7 @@ class GatewayFunctions(Functions):
         return bool((yield from _send("POST", self._path("functions", name, "replace-run"), {}))["replaced"])
 
     def _path(self, *parts: str) -> str:
-        return _join("/v1", self._namespace, *parts)
+        return gateway_path(self._namespace, *parts)
 
 
 class ApiServerFunctions(Functions):
@@ -154,7 +172,7 @@ class ApiServerFunctions(Functions):
             yield self._get(name)  # reports why the Function could not be read
 
     def upload(self, runtime: str, body: Object) -> Steps[Object]:
-        path = _join("/apis/uploads.kruntimes.io/v1alpha1", self._namespace, "runtimes", runtime, "upload")
+        path = resource_path(self._namespace, "runtimes", runtime, "upload", group="uploads.kruntimes.io/v1alpha1")
         started = monotonic()
         while True:
             try:
@@ -162,10 +180,7 @@ class ApiServerFunctions(Functions):
             except StatusError as error:
                 if error.reason != "NoAgent" or monotonic() - started >= UPLOAD_POD_TIMEOUT:
                     raise
-            # The Runtime has scaled to zero, and this annotation requests a temporary Pod.
-            until = (datetime.now(timezone.utc) + timedelta(minutes=10)).strftime("%Y-%m-%dT%H:%M:%SZ")
-            patch = {"metadata": {"annotations": {"kruntimes.io/read-until": until}}}
-            yield from _send("PATCH", self._path("runtimes", runtime), patch, "application/merge-patch+json")
+            yield requests.request_reader(self._namespace, runtime)
             yield 1.0
 
     def read_logs(self, name: str, cursors: dict[str, str]) -> Steps[list[LogLine] | None]:
@@ -219,7 +234,7 @@ class ApiServerFunctions(Functions):
         return (yield from self._patch(name, _scaled((yield self._get(name))["spec"], scaling)))
 
     def _restore(self, name: str, revision: Object) -> Steps[Object]:
-        stored = yield Request("GET", _join("/apis/apps/v1", self._namespace, "controllerrevisions", revision["name"]))
+        stored = yield Request("GET", resource_path(self._namespace, "controllerrevisions", revision["name"], group="apps/v1"))
         return (yield from self._patch(name, {"template": stored["data"]}))
 
     def _replace_run(self, name: str) -> Steps[bool]:
@@ -230,7 +245,7 @@ class ApiServerFunctions(Functions):
         current: Object | None = run
         if run["status"]["phase"] == "Ready" and "termination" not in run["spec"]:
             drain = {"metadata": {"uid": run["metadata"]["uid"]}, "spec": {"termination": {"mode": "Drain"}}}
-            yield from _send("PATCH", path, drain, "application/merge-patch+json")
+            yield from _send("PATCH", path, drain)
         while current is not None and current["status"]["phase"] in ("Ready", "Finalizing"):
             yield POLL
             current = yield from self._reread("runs", run)
@@ -239,7 +254,7 @@ class ApiServerFunctions(Functions):
 
     def _delete(self, plural: str, found: Object) -> Steps[None]:
         options = {"preconditions": {"uid": found["metadata"]["uid"]}}
-        yield from _unless((404, 409), _json("DELETE", self._path(plural, found["metadata"]["name"]), options))
+        yield from _unless((404, 409), json_request("DELETE", self._path(plural, found["metadata"]["name"]), options))
         while (yield from self._reread(plural, found)) is not None:
             yield POLL
 
@@ -252,10 +267,10 @@ class ApiServerFunctions(Functions):
         operations = [{"op": "add", "path": f"/spec/{path}", "value": value} for path, value in fields.items()]
         # A field can be removed only if it exists, which adding it ensures.
         operations += [{"op": "remove", "path": f"/spec/{path}"} for path, value in fields.items() if value is None]
-        return _send("PATCH", self._path("functions", name), operations, "application/json-patch+json")
+        return _send("PATCH", self._path("functions", name), operations)
 
     def _path(self, *parts: str) -> str:
-        return _join("/apis/kruntimes.io/v1alpha1", self._namespace, *parts)
+        return resource_path(self._namespace, *parts)
 
 
 def _scaled(spec: Mapping[str, Any], scaling: Object) -> Object:
@@ -283,16 +298,8 @@ def _is_replica(run: Object, name: str) -> bool:
     return any(one.get("controller") and (one["kind"], one["name"]) == ("Function", name) for one in owners)
 
 
-def _join(root: str, namespace: str, *parts: str) -> str:
-    return "/".join([root, "namespaces", *(quote(part, safe="") for part in (namespace, *parts))])
-
-
-def _json(method: str, path: str, body: object, content_type: str = "application/json") -> Request:
-    return Request(method, path, headers={"content-type": content_type}, content=json.dumps(body).encode())
-
-
-def _send(method: str, path: str, body: object, content_type: str = "application/json") -> Steps[Object]:
-    response: Object = yield _json(method, path, body, content_type)
+def _send(method: str, path: str, body: object) -> Steps[Object]:
+    response: Object = yield json_request(method, path, body)
     return response
 
 

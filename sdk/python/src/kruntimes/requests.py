@@ -7,13 +7,14 @@ import re
 from base64 import b64decode
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
+from datetime import datetime, timedelta, timezone
 from typing import Any
 from urllib.parse import quote
 
 import httpx
 
 from . import framing
-from .errors import StatusError, error_of
+from .errors import NOT_SERVED, StatusError, error_of
 from .models import LogLine
 
 
@@ -25,7 +26,9 @@ class Request:
     headers: Mapping[str, str] = field(default_factory=dict)
     content: bytes = b""
     gateway_path: str | None = None
-    """The path of the same route on the gateway, if it differs."""
+    """The path of the same route on the gateway, if it differs. With a kubeconfig, it is the fallback."""
+    prefers_gateway: bool = False
+    """Calls should not load the API server if the gateway can be reached."""
 
     @property
     def is_for_api_server(self) -> bool:
@@ -76,22 +79,31 @@ def session_socket(namespace: str, name: str) -> Request:
     return Request("GET", path, gateway_path=gateway_path(namespace, "sessions", name, "connect"))
 
 
-def call(namespace: str, function: str, value: Any, content_type: str | None) -> Request:
+def request_reader(namespace: str, runtime: str) -> Request:
+    """Requests a temporary Pod that has access to the artifact store, for example because the Runtime has scaled to zero."""
+    until = (datetime.now(timezone.utc) + timedelta(minutes=10)).strftime("%Y-%m-%dT%H:%M:%SZ")
+    return json_request("PATCH", resource_path(namespace, "runtimes", runtime), {"metadata": {"annotations": {"kruntimes.io/read-until": until}}})
+
+
+def call(
+    namespace: str, function: str, value: Any, content_type: str | None, id: str | None = None, accept: str | None = None
+) -> Request:
     is_bytes = isinstance(value, (bytes, bytearray, memoryview))
     content = bytes(value) if is_bytes else b"" if value is None else json.dumps(value).encode()
     kind = content_type or ("application/octet-stream" if is_bytes else "application/json")
-    path = f"/v1/namespaces/{quote(namespace, safe='')}/functions/{quote(function, safe='')}/call"
-    return Request("POST", path, headers={"content-type": kind, framing.HEADER: framing.VERSION}, content=content)
-
-
-def through_api_server(request: Request, namespace: str, function: str) -> Request:
-    """Returns the same call for the aggregated API."""
-    run = f"namespaces/{quote(namespace, safe='')}/runs/{quote(function, safe='')}"
-    return replace(request, path=f"/apis/functions.kruntimes.io/v1alpha1/{run}/proxy/call")
+    headers = {"content-type": kind, framing.HEADER: framing.VERSION, "kruntimes-call-id": id, "accept": accept}
+    return Request(
+        "POST",
+        resource_path(namespace, "runs", function, "proxy", "call", group="functions.kruntimes.io/v1alpha1"),
+        headers={name: header for name, header in headers.items() if header is not None},
+        content=content,
+        gateway_path=gateway_path(namespace, "functions", function, "call"),
+        prefers_gateway=True,
+    )
 
 
 def logs(namespace: str, name: str, follow: bool, cursor: str) -> Request:
-    path = f"/apis/logs.kruntimes.io/v1alpha1/namespaces/{quote(namespace, safe='')}/runs/{quote(name, safe='')}/log"
+    path = resource_path(namespace, "runs", name, "log", group="logs.kruntimes.io/v1alpha1")
     return Request("GET", path, {"follow": "true", "cursor": cursor} if follow else {"cursor": cursor})
 
 
@@ -114,7 +126,11 @@ def failure(answer: httpx.Response) -> StatusError:
         body = answer.json()
     except ValueError:
         body = None
-    return error_of(answer.status_code, body, answer.headers.get("retry-after"))
+    error = error_of(answer.status_code, body, answer.headers.get("retry-after"))
+    is_generic = not isinstance(body, dict) or str(error).startswith(("the server could not find the requested resource", "there is no GET /"))
+    if error.code in (404, 405) and is_generic and "kruntimes-failure" not in answer.headers:
+        error.reason = NOT_SERVED
+    return error
 
 
 def answer_of(answer: httpx.Response) -> Any:
@@ -146,4 +162,4 @@ def log_line(value: Mapping[str, Any]) -> LogLine | None:
     message = value["message"]
     if value.get("encoding") == "base64":
         message = b64decode(message).decode(errors="replace")
-    return LogLine(value.get("stream", "system"), message, value.get("time"))
+    return LogLine(value.get("stream", "system"), message, value.get("time"), value.get("partial", False))

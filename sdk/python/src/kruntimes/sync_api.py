@@ -12,9 +12,9 @@ from typing import Any
 from .sync_concurrency import Queue
 from .sync_transport import Transport
 from .sync_watch import Watch, Change, Notice
-from .endpoints import Endpoints
 from .errors import KruntimesError, StatusError
 from .requests import Request, resource_path
+from .servers import Endpoints
 
 MAX_DEDICATED_WATCHES = 8
 """A few objects are watched one by one, which spares the client the changes of a busy namespace. Any others share one watch."""
@@ -29,6 +29,8 @@ class Api(Transport):
         self._dedicated: set[Watch] = set()
         self._shared: dict[str, Watch] = {}
         self._may_share = True
+        self.polls: set[object] = set()
+        """The waits that are polling the gateway."""
 
     def wait_for(
         self, plural: str, name: str, until: Callable[[dict[str, Any]], bool], timeout: float | None = None

@@ -6,44 +6,127 @@ from __future__ import annotations
 import hashlib
 import os
 import uuid
+from collections.abc import Iterator, Mapping
+from contextlib import closing, contextmanager, suppress
+from typing import Any, BinaryIO
 
 from . import requests
 from .sync_api import Api, Feature
+from .sync_concurrency import sleep
+from .sync_readers import read_artifact
 from .sync_runs import get_run
 from .sync_transport import IDLE_TIMEOUT
-from .errors import KruntimesError
+from .errors import ArtifactDamagedError, KruntimesError, StatusError, TransportError
+from .requests import Request, resource_path
+from .retries import Backoff
+
+Path = str | os.PathLike[str]
 
 
 class ArtifactMethods(Feature):
-    def download(self, task: str, artifact: str, path: str | os.PathLike[str]) -> None:
-        """Downloads an artifact of a task to `path`.
+    def download_task_artifact(self, name: str, artifact: str, path: str | os.PathLike[str]) -> None:
+        """Downloads an artifact of a task or session to `path`, replacing any existing file.
 
-        The file appears only after the download is complete and its digest has been verified.
+        The file appears only after its digest has been verified. Raises `StatusError` with the code 404 if there is no such
+        artifact, and `ArtifactDamagedError` if the digest does not match.
         """
+        download_artifact(self._api, name, artifact, path)
+
+    def download(self, task: str, artifact: str, path: str | os.PathLike[str]) -> None:
+        """An earlier name for `download_task_artifact`."""
         download_artifact(self._api, task, artifact, path)
 
 
-def download_artifact(api: Api, task: str, artifact: str, path: str | os.PathLike[str]) -> None:
-    target = os.fspath(path)
-    partial = f"{target}.{uuid.uuid4().hex[:8]}.part"
+def download_artifact(api: Api, task: str, artifact: str, path: Path) -> None:
+    request = requests.artifact(api.namespace, task, artifact)
+    if not api.uses_api_server:
+        with _replacing(path) as file:
+            expected = _from_gateway(api, request, file)
+            if expected is None:
+                stored = get_run(api, "task", task)
+                expected = next((one.digest for one in stored.artifacts if one.name == artifact), None)
+            return file.verify(artifact, expected)
+    run = api.json(Request("GET", resource_path(api.namespace, "runs", task)))
+    refs = {ref["name"]: ref for ref in run.get("status", {}).get("artifactRefs", [])}
+    if artifact not in refs:
+        raise StatusError(404, "NotFound", f"task {task} has no artifact {artifact}; available artifacts: {', '.join(refs) or 'none'}")
+    download_ref(api, refs[artifact], {"run": task}, request, path)
 
-    def receive(request: requests.Request) -> tuple[str, str | None]:
-        with api.stream(request, timeout=IDLE_TIMEOUT) as answer:
-            digest = hashlib.sha256()
-            with open(partial, "wb") as file:
-                for chunk in answer.iter_bytes():
-                    file.write(chunk)
-                    digest.update(chunk)
-            return f"sha256:{digest.hexdigest()}", requests.digest_in_etag(answer)
 
+def download_ref(api: Api, ref: Mapping[str, Any], holder: Mapping[str, str], gateway_request: Request, path: Path) -> None:
+    """`holder` is `{"run": NAME}` or `{"workflowRun": NAME}`, for the object that has `ref` in its status."""
+    with _replacing(path) as file:
+        if api.uses_api_server:
+            _from_pods(api, ref, holder, gateway_request, file)
+        else:
+            _from_gateway(api, gateway_request, file)
+        file.verify(ref["name"], ref["digest"])
+
+
+class _Download:
+    def __init__(self, file: BinaryIO) -> None:
+        self._file = file
+        self.restart()
+
+    def restart(self) -> None:
+        self._file.seek(0)
+        self._file.truncate()
+        self._hash, self.size = hashlib.sha256(), 0
+
+    def write(self, chunk: bytes) -> None:
+        self._file.write(chunk)
+        self._hash.update(chunk)
+        self.size += len(chunk)
+
+    def verify(self, artifact: str, digest: str | None) -> None:
+        if f"sha256:{self._hash.hexdigest()}" != digest:
+            raise ArtifactDamagedError(f"artifact {artifact} does not match its digest; download it again")
+
+
+@contextmanager
+def _replacing(path: Path) -> Iterator[_Download]:
+    partial = f"{os.fspath(path)}.{uuid.uuid4().hex[:8]}.part"
     try:
-        received, expected = api.retry(receive, requests.artifact(api.namespace, task, artifact))
-        if expected is None:
-            stored = get_run(api, "task", task)
-            expected = next((one.digest for one in stored.artifacts if one.name == artifact), None)
-        if received != expected:
-            raise KruntimesError(f"artifact {artifact} does not match its digest; download it again")
-        os.replace(partial, target)
+        with open(partial, "wb") as file:
+            yield _Download(file)
+        os.replace(partial, path)
     finally:
-        if os.path.exists(partial):
+        with suppress(FileNotFoundError):
             os.remove(partial)
+
+
+def _from_gateway(api: Api, request: Request, file: _Download, retry: bool = True) -> str | None:
+    """Returns the digest that the gateway announced."""
+
+    def attempt(request: Request) -> str | None:
+        with api.stream(request, timeout=IDLE_TIMEOUT) as response:
+            file.restart()
+            for chunk in response.iter_bytes():
+                file.write(chunk)
+            return requests.digest_in_etag(response)
+
+    return (api.retry(attempt, request) if retry else attempt(request))
+
+
+def _from_pods(api: Api, ref: Mapping[str, Any], holder: Mapping[str, str], gateway_request: Request, file: _Download) -> None:
+    """Resumes after a broken connection, until no attempt has made progress for the retry timeout."""
+    backoff, attempt = Backoff(), 0
+    while file.size < ref["sizeBytes"]:
+        before = file.size
+        try:
+            with closing(read_artifact(api, ref, holder, file.size, attempt)) as chunks:
+                while file.size < ref["sizeBytes"]:
+                    file.write(next(chunks))
+        except (StatusError, TransportError) as error:
+            if attempt == 0 and file.size == 0 and api.has_gateway:
+                # A proxy in front of the API server may block port forwarding.
+                with suppress(KruntimesError):
+                    _from_gateway(api, gateway_request, file, retry=False)
+                    return
+            if file.size > before:
+                backoff = Backoff()
+            pause = backoff.pause_after(error, api.retry_timeout)
+            if pause is None:
+                raise
+            sleep(pause)
+        attempt += 1

@@ -7,14 +7,14 @@ import socket as sockets
 from collections.abc import Callable
 from concurrent.futures import Future
 from contextlib import suppress
-from threading import Event, Lock, Thread
+from threading import TIMEOUT_MAX, Event, Lock, Semaphore, Thread
 from time import sleep
 from typing import Any, Generic, ParamSpec, TypeVar
 
 import httpx
 from websockets.sync.connection import Connection
 
-__all__ = ["Event", "Lock", "Queue", "Worker", "interrupt", "opens", "receive", "sleep", "to_thread", "uninterrupted"]
+__all__ = ["Event", "Lock", "Queue", "Semaphore", "Worker", "interrupt", "opens", "receive", "sleep", "to_thread", "uninterrupted"]
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -28,7 +28,7 @@ class Queue(Generic[T]):
     def get(self, timeout: float | None = None) -> T:
         """Raises `TimeoutError` if no item arrives in time."""
         try:
-            return self._items.get(timeout=None if timeout is None else max(0, timeout))
+            return self._items.get(timeout=None if timeout is None else min(max(0, timeout), TIMEOUT_MAX))
         except queue.Empty:
             raise TimeoutError from None
 

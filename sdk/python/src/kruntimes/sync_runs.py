@@ -5,19 +5,22 @@ from __future__ import annotations
 
 import math
 from collections.abc import Generator, Mapping
-from contextlib import closing, suppress
+from contextlib import closing
 from time import monotonic
 from typing import Any
 
 from .sync_api import Api
 from .sync_concurrency import sleep
+from .sync_objects import read_unless
 from .errors import KruntimesError, StatusError
-from .models import Task, task_of
+from .models import Task
 from .requests import Request, gateway_path, json_request, resource_path
 from .runs import DIGEST, Mode, new_run, task_of_run
 
 LONGEST_POLL = 10
 """How many seconds the gateway holds a poll. Envoy's default timeout is 15 seconds, and many load balancers use 30."""
+MAX_POLLS = 16
+"""Each poll holds a connection to the gateway, so further waits use a watch, which they can share."""
 
 
 def create_run(
@@ -27,16 +30,18 @@ def create_run(
     key: str,
     name: str | None = None,
     labels: Mapping[str, str] | None = None,
+    annotations: Mapping[str, str] | None = None,
 ) -> Task:
     """Creates the Run, or finds the Run that an earlier request with the same key has created."""
     if not api.uses_api_server:
-        metadata = {field: value for field, value in (("name", name), ("labels", dict(labels or {}))) if value}
+        given = {"name": name, "labels": dict(labels or {}), "annotations": dict(annotations or {})}
+        metadata = {field: value for field, value in given.items() if value}
         body = {**spec, **({"metadata": metadata} if metadata else {})}
         path = gateway_path(api.namespace, f"{mode}s")
-        return task_of(api.json(json_request("POST", path, body, headers={"idempotency-key": key})))
-    wanted = new_run(mode, spec, key, name, labels)
+        return Task.from_json(api.json(json_request("POST", path, body, headers={"idempotency-key": key})))
+    wanted = new_run(mode, spec, key, name, labels, annotations)
     # The Run would wait indefinitely for a Runtime that does not exist. A user need not have permission to read it.
-    _read_unless(api, 403, resource_path(api.namespace, "runtimes", spec["runtime"]))
+    read_unless(api, 403, resource_path(api.namespace, "runtimes", spec["runtime"]))
     path = resource_path(api.namespace, "runs")
     try:
         return task_of_run(api.json(json_request("POST", path, wanted, params={"fieldValidation": "Strict"})))
@@ -44,7 +49,7 @@ def create_run(
         # The API server checks the quota before the name, and the earlier request may have used up the quota.
         if error.reason != "AlreadyExists" and "exceeded quota" not in str(error):
             raise
-        found = _read_unless(api, 404, resource_path(api.namespace, "runs", wanted["metadata"]["name"]))
+        found = read_unless(api, 404, resource_path(api.namespace, "runs", wanted["metadata"]["name"]))
         if found is not None and found["metadata"].get("annotations", {}).get(DIGEST) == wanted["metadata"]["annotations"][DIGEST]:
             return task_of_run(found)
         if found is None or name is not None:
@@ -55,7 +60,7 @@ def create_run(
 def get_run(api: Api, mode: Mode, name: str) -> Task:
     if api.uses_api_server:
         return task_of_run(api.json(Request("GET", resource_path(api.namespace, "runs", name))))
-    return task_of(api.json(Request("GET", gateway_path(api.namespace, f"{mode}s", name))))
+    return Task.from_json(api.json(Request("GET", gateway_path(api.namespace, f"{mode}s", name))))
 
 
 def follow_run(api: Api, mode: Mode, name: str, timeout: float | None = None) -> Generator[Task, None]:
@@ -63,44 +68,60 @@ def follow_run(api: Api, mode: Mode, name: str, timeout: float | None = None) ->
 
     The iteration ends after `timeout` seconds.
     """
-    if api.uses_api_server:
-        with suppress(TimeoutError):
+    deadline = math.inf if timeout is None else monotonic() + timeout
+    if api.uses_api_server or len(api.polls) >= MAX_POLLS:
+        try:
             with closing(api.watch("runs", name, timeout)) as versions:
                 for run in versions:
                     yield task_of_run(run)
-        return
-    deadline = math.inf if timeout is None else monotonic() + timeout
-    # A poll does not end when a reason for waiting appears, so polls are short until a session has a reason.
-    longest = 1 if mode == "session" else LONGEST_POLL
-    while True:
-        seconds = min(longest, deadline - monotonic())
-        wait = f"{longest}s" if seconds == longest else f"{max(1, math.ceil(seconds * 1000))}ms"
-        task = task_of(api.json(Request("GET", gateway_path(api.namespace, f"{mode}s", name), {"wait": wait})))
-        yield task
-        if monotonic() >= deadline:
+        except TimeoutError:
             return
-        if task.reason is not None:
-            longest = LONGEST_POLL
+        except StatusError as error:
+            # An older gateway does not serve watches. A poll also reports if the Run is missing.
+            if api.uses_api_server or error.code != 404:
+                raise
+    # A poll does not end when a reason for waiting appears, so polls are short until a session has a reason.
+    longest, poll = 1 if mode == "session" else LONGEST_POLL, object()
+    api.polls.add(poll)
+    try:
+        while True:
+            seconds = min(longest, deadline - monotonic())
+            wait = f"{longest}s" if seconds == longest else f"{max(1, math.ceil(seconds * 1000))}ms"
+            task = Task.from_json(api.json(Request("GET", gateway_path(api.namespace, f"{mode}s", name), {"wait": wait})))
+            yield task
+            if monotonic() >= deadline:
+                return
+            if task.reason is not None:
+                longest = LONGEST_POLL
+    finally:
+        api.polls.discard(poll)
 
 
 def cancel_run(api: Api, name: str, message: str | None = None) -> Task:
     """Requests cancellation, unless the Run has ended."""
     if not api.uses_api_server and message is None:
-        return task_of(api.json(Request("DELETE", gateway_path(api.namespace, "tasks", name))))
+        return Task.from_json(api.json(Request("DELETE", gateway_path(api.namespace, "tasks", name))))
     return _terminate(api, name, {"mode": "Immediate", **({} if message is None else {"message": message})})
 
 
 def drain_run(api: Api, name: str) -> Task:
     """Lets a session finish its operations and end, unless it is already ending."""
     if not api.uses_api_server:
-        return task_of(api.json(Request("DELETE", gateway_path(api.namespace, "sessions", name))))
+        return Task.from_json(api.json(Request("DELETE", gateway_path(api.namespace, "sessions", name))))
     return _terminate(api, name, {"mode": "Drain"})
 
 
-def abandon_run(api: Api, name: str, may_be_in_flight: bool = False) -> None:
-    """Cancels a Run that nobody waits for any longer. It neither retries nor fails, because an error is being raised."""
+def abandon_run(api: Api, name: str, may_be_in_flight: bool = False, digest: str | None = None) -> None:
+    """Cancels a Run that nobody waits for any longer. It neither retries nor fails, because an error is being raised.
+
+    With `digest`, it cancels the Run only if the request with that digest has created it.
+    """
     for pause in (0.25, 0.75, None) if may_be_in_flight else (None,):
         try:
+            if digest is not None:
+                run = api.json_once(Request("GET", resource_path(api.namespace, "runs", name)))
+                if run["metadata"].get("annotations", {}).get(DIGEST) != digest:
+                    return
             if api.uses_api_server:
                 _terminate(api, name, {"mode": "Immediate", "message": "the client stopped waiting"}, retry=False)
             else:
@@ -119,13 +140,3 @@ def _terminate(api: Api, name: str, termination: Mapping[str, str], retry: bool 
     if task_of_run(run).done or (termination["mode"] == "Drain" and "termination" in run["spec"]):
         return task_of_run(run)
     return task_of_run(send(json_request("PATCH", path, {"spec": {"termination": termination}})))
-
-
-def _read_unless(api: Api, code: int, path: str) -> Any:
-    """Returns None if the request fails with this status code."""
-    try:
-        return api.json(Request("GET", path))
-    except StatusError as error:
-        if error.code != code:
-            raise
-        return None

@@ -3,22 +3,21 @@
 
 from __future__ import annotations
 
-import ssl
 from collections.abc import Iterator, Callable
 from contextlib import contextmanager
+from dataclasses import replace
+from time import monotonic
 from typing import Any, TypeVar
 
 import httpx
-from websockets.sync.client import ClientConnection, connect
-from websockets.exceptions import InvalidStatus, WebSocketException
-from websockets.typing import Subprotocol
+from websockets.sync.client import ClientConnection
 
-from . import requests
-from .sync_concurrency import sleep
-from .endpoints import Endpoints, Server
-from .errors import KruntimesError, StatusError, UnreachableError
+from .sync_concurrency import Semaphore, sleep
+from .sync_link import Link
+from .errors import NOT_SERVED, KruntimesError, StatusError, TransportError, is_unserved
 from .requests import Request
 from .retries import FIRST_CONTACT_TIMEOUT, Backoff
+from .servers import Endpoints, Server
 
 T = TypeVar("T")
 
@@ -26,29 +25,28 @@ TIMEOUT = httpx.Timeout(10, read=None)
 """There is no read timeout, because each task and function has its own timeout."""
 IDLE_TIMEOUT = httpx.Timeout(10, read=45, pool=None)
 """For requests that can be retried: a connection that is silent for this long counts as broken."""
-BROKEN_CONNECTION = (httpx.ReadError, httpx.ReadTimeout, httpx.WriteError, httpx.RemoteProtocolError)
-"""Errors that can happen only after a connection was established."""
 MAX_MESSAGE = 4 * 1024 * 1024
+MAX_SHORT_REQUESTS = 16
+"""More requests wait for a connection, so that a burst does not use up the file descriptors of the process."""
+AVOID_GATEWAY = 300
+"""How many seconds a client with a kubeconfig avoids a gateway that could not be used."""
+NOT_CONNECTED = (httpx.ConnectError, httpx.ConnectTimeout, httpx.ProxyError, OSError)
+"""`OSError` is how a WebSocket fails to connect."""
 
 
 class Transport:
     def __init__(self, target: Endpoints, retry_timeout: float) -> None:
-        if not retry_timeout >= 0:
-            raise ValueError(f"retry_timeout must be 0 or more, but it is {retry_timeout}")
         self.namespace = target.namespace
         self.uses_api_server = target.api is not None
-        self.has_gateway = target.known_gateway is not None
+        self.has_gateway = target.has_gateway
         self.retry_timeout = retry_timeout
         self._target = target
-        self._has_connected = self.uses_api_server
-        self._clients = {
-            server: httpx.Client(verify=server.verify, limits=httpx.Limits(max_keepalive_connections=20))
-            for server in (target.known_gateway, target.api)
-            if server is not None
-        }
+        self._links = {server: Link(server) for server in (target.known_gateway, target.api) if server is not None}
+        self._short_requests = Semaphore(MAX_SHORT_REQUESTS)
+        self._avoid_gateway_until = 0.0
 
     def gateway(self) -> Server:
-        """Raises `NotConfiguredError` if the client cannot use a gateway."""
+        """Raises `NoGatewayError` if the client cannot use a gateway."""
         return self._target.gateway
 
     def json(self, request: Request) -> Any:
@@ -56,9 +54,10 @@ class Transport:
         return self.retry(self.json_once, request)
 
     def json_once(self, request: Request) -> Any:
-        with self.stream(request, timeout=IDLE_TIMEOUT) as response:
-            response.read()
-            return response.json()
+        if "wait" in request.params:
+            return self._read_json(request)
+        with self._short_requests:
+            return self._read_json(request)
 
     def retry(self, attempt: Callable[[Request], T], request: Request) -> T:
         """Repeats a request after a 429, a 5xx or a broken connection. Never use it for a function call."""
@@ -69,8 +68,9 @@ class Transport:
             except KruntimesError as error:
                 if self.uses_api_server and isinstance(error, StatusError) and error.reason == "NoAgent":
                     raise  # the upload has to request a Pod first
-                timeout = self.retry_timeout if self._has_connected else min(self.retry_timeout, FIRST_CONTACT_TIMEOUT)
-                pause = backoff.pause_after(error, timeout)
+                # `connect` has already reached the API server.
+                is_known = self.uses_api_server or any(link.has_connected for link in self._links.values())
+                pause = backoff.pause_after(error, self.retry_timeout if is_known else min(self.retry_timeout, FIRST_CONTACT_TIMEOUT))
                 if pause is None:
                     raise
             sleep(pause)
@@ -78,56 +78,85 @@ class Transport:
 
     @contextmanager
     def stream(self, request: Request, timeout: httpx.Timeout = TIMEOUT) -> Iterator[httpx.Response]:
-        """Sends a request once. Raises `StatusError` or `UnreachableError`, also while you read the response."""
-        server, path = self._route(request)
+        """Sends a request once. Raises `StatusError` or `TransportError`, also while you read the response."""
+
+        def send(link: Link, routed: Request) -> tuple[Link, httpx.Response]:
+            return link, link.send(routed, timeout)
+
+        link, response = self._route(request, send)
         try:
-            with self._clients[server].stream(
-                request.method,
-                server.url + path,
-                params=dict(request.params) or None,
-                headers={**request.headers, **server.headers()},
-                content=request.content,
-                timeout=timeout,
-            ) as response:
-                self._has_connected = True
-                if requests.failed(response):
-                    response.read()
-                    raise requests.failure(response)
-                yield response
+            yield response
         except httpx.TransportError as error:
-            self._has_connected |= isinstance(error, BROKEN_CONNECTION)
-            raise UnreachableError(f"could not reach {server.url}: {error}") from error
+            raise link.unreachable(error) from error
+        finally:
+            response.close()
 
     def socket(self, request: Request, subprotocol: str, **options: Any) -> ClientConnection:
         """Opens a WebSocket, with one attempt. `options` are passed to the `connect` function of `websockets`.
 
         The caller must bound the messages that it has not read yet, or pass `max_queue`.
         """
-        server, path = self._route(request)
-        url = str(httpx.URL(server.url.replace("http", "ws", 1) + path, params=dict(request.params) or None))
-        trust = server.verify if isinstance(server.verify, ssl.SSLContext) else httpx.create_ssl_context(server.verify)
         options = {"max_size": MAX_MESSAGE, "max_queue": None, **options}
-        try:
-            socket: ClientConnection = connect(
-                url,
-                ssl=trust if url.startswith("wss") else None,
-                additional_headers={**request.headers, **server.headers()},
-                subprotocols=[Subprotocol(subprotocol)],
-                **options,
-            ).__enter__()
-            return socket
-        except InvalidStatus as error:
-            rejection = error.response
-            headers = list(rejection.headers.raw_items())
-            raise requests.failure(httpx.Response(rejection.status_code, headers=headers, content=bytes(rejection.body))) from None
-        except (OSError, WebSocketException) as error:
-            raise UnreachableError(f"could not reach {server.url}: {error}") from error
+        return self._route(request, lambda link, routed: link.socket(routed, subprotocol, options))
 
     def close(self) -> None:
-        for client in self._clients.values():
-            client.close()
+        for link in self._links.values():
+            link.close()
 
-    def _route(self, request: Request) -> tuple[Server, str]:
-        if self._target.api is not None and request.is_for_api_server:
-            return self._target.api, request.path
-        return self._target.gateway, request.gateway_path or request.path
+    def _read_json(self, request: Request) -> Any:
+        with self.stream(request, IDLE_TIMEOUT) as response:
+            response.read()
+            return response.json()
+
+    def _route(self, request: Request, attempt: Callable[[Link, Request], T]) -> T:
+        """If both servers have the route, the request goes to the second server only if the first provably did not act on it."""
+
+        def through_gateway() -> T:
+            return attempt(self._links[self._target.gateway], replace(request, path=request.gateway_path or request.path))
+
+        if self._target.api is None or not request.is_for_api_server:
+            return through_gateway()
+        may_use_gateway = request.gateway_path is not None and self.has_gateway
+        failure: KruntimesError | None = None
+        if may_use_gateway and request.prefers_gateway and monotonic() >= self._avoid_gateway_until:
+            try:
+                return through_gateway()
+            except KruntimesError as error:
+                if not self._avoid_gateway_after(error):
+                    raise
+                failure = error
+        try:
+            return attempt(self._links[self._target.api], request)
+        except KruntimesError as error:
+            if failure is not None and is_unserved(error):
+                raise failure from error
+            # A GET has no effect. The extension API may be down or forbidden, or a proxy may block WebSockets.
+            is_blocked = request.method == "GET" and not (isinstance(error, StatusError) and error.code in (401, 404, 409, 429))
+            if not may_use_gateway or not (is_unserved(error) or (is_blocked and monotonic() >= self._avoid_gateway_until)):
+                raise _explained(error, request) from error.__cause__
+            failure = error
+        try:
+            return through_gateway()
+        except KruntimesError as error:
+            if self._avoid_gateway_after(error) and not is_unserved(failure):
+                raise failure from error
+            raise
+
+    def _avoid_gateway_after(self, error: KruntimesError) -> bool:
+        """Whether the gateway provably did not act on a request. It rejects some credentials that the API server accepts."""
+        is_unusable = (
+            error.code == 401
+            if isinstance(error, StatusError)
+            else isinstance(error, TransportError) and isinstance(error.__cause__, NOT_CONNECTED)
+        )
+        if is_unusable:
+            self._avoid_gateway_until = monotonic() + AVOID_GATEWAY
+        return is_unusable
+
+
+def _explained(error: KruntimesError, request: Request) -> KruntimesError:
+    group = request.path.split("/")[2]
+    if not is_unserved(error) or not group.endswith("kruntimes.io"):
+        return error
+    advice = "install kruntimes" if group == "kruntimes.io" else "install the Helm chart with runExtensionAPI.enabled=true"
+    return StatusError(404, NOT_SERVED, f"the cluster does not serve the API {group}; {advice}")
