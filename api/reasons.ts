@@ -119,6 +119,14 @@ const runProgress = {
     "The session or function rejects new requests, and ends when its current requests finish.",
     "No action is needed.",
   ],
+  PauseFailed: [
+    "The session's files could not be saved, so the session is still open on its Pod and has all of its files.",
+    "Fix the problem that the message describes, and pause the session again.",
+  ],
+  ResumeFailed: [
+    "The session could not be started again, so it is still paused and its saved files are kept.",
+    "Fix the problem that the message describes, and resume the session again.",
+  ],
 } as const;
 
 const workspace = {

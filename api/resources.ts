@@ -2,6 +2,7 @@ import type { FunctionResource } from "./kinds/function.ts";
 import type { PersistentWorkspace } from "./kinds/persistent-workspace.ts";
 import type { Run } from "./kinds/run.ts";
 import type { Runtime } from "./kinds/runtime.ts";
+import type { SessionSnapshot } from "./kinds/session-snapshot.ts";
 import type { Action, Workflow } from "./kinds/workflow.ts";
 import type { WorkflowAction } from "./kinds/workflow-action.ts";
 import type { WorkflowRun } from "./kinds/workflow-run.ts";
@@ -30,6 +31,7 @@ const own = <T extends KubeObject>(kind: string, plural: string): OwnResource<T>
 export const runs = own<Run>("Run", "runs");
 export const runtimes = own<Runtime>("Runtime", "runtimes");
 export const persistentWorkspaces = own<PersistentWorkspace>("PersistentWorkspace", "persistentworkspaces");
+export const sessionSnapshots = own<SessionSnapshot>("SessionSnapshot", "sessionsnapshots");
 export const functions = own<FunctionResource>("Function", "functions");
 export const workflows = own<Workflow>("Workflow", "workflows");
 export const actions = own<Action>("Action", "actions");
@@ -40,6 +42,7 @@ export const workflowActions = own<WorkflowAction>("WorkflowAction", "workflowac
 export const ownResources: readonly OwnResource<KubeObject>[] = [
   runtimes,
   persistentWorkspaces,
+  sessionSnapshots,
   actions,
   workflows,
   runs,

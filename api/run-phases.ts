@@ -5,6 +5,7 @@ export const runPhases = [
   "Running",
   "Ready",
   "Finalizing",
+  "Paused",
   "Succeeded",
   "Failed",
   "Timeout",

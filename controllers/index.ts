@@ -4,7 +4,7 @@ import { type ControllerDeps, createInformers, type Informers, startInformers } 
 import { createPersistentWorkspace } from "./persistent-workspace/index.ts";
 import { createRunRecovery } from "./run-recovery/index.ts";
 import { createRuntimePool, type PoolSettings } from "./runtime-pool/index.ts";
-import { createRunTtl, createWorkflowRunTtl } from "./ttl/index.ts";
+import { createRunTtl, createSnapshotTtl, createWorkflowRunTtl } from "./ttl/index.ts";
 import { type ActionSettings, createWorkflowActionController } from "./workflow-action/index.ts";
 import { createWorkflowRunController, type WorkflowSettings } from "./workflow-run/index.ts";
 import { createWorkflowSchedule } from "./workflow-schedule/controller.ts";
@@ -38,6 +38,7 @@ export function createControllers(deps: ControllerDeps, settings: ControllerSett
     createWorkflowTemplate(deps, informers),
     createWorkflowSchedule(deps, informers),
     createRunTtl(deps, informers),
+    createSnapshotTtl(deps, informers),
     createWorkflowRunTtl(deps, informers),
   ];
   return {

@@ -2,6 +2,7 @@ import type { FunctionResource } from "#api/kinds/function.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
+import type { SessionSnapshot } from "#api/kinds/session-snapshot.ts";
 import type { Action, Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -13,6 +14,7 @@ import {
   persistentWorkspaces,
   runs,
   runtimes,
+  sessionSnapshots,
   workflowActions,
   workflowRuns,
   workflows,
@@ -49,6 +51,7 @@ export interface Informers {
   readonly workflows: Informer<Workflow, "uses">;
   readonly workflowActions: Informer<WorkflowAction, "target">;
   readonly actions: Informer<Action>;
+  readonly sessionSnapshots: Informer<SessionSnapshot>;
   readonly pods: Informer<Pod, "runtime" | "owner">;
   readonly replicaSets: Informer<ReplicaSet, "runtime" | "owner">;
 }
@@ -117,6 +120,7 @@ export function createInformers(deps: ControllerDeps): Informers {
       indexes: { target: (action) => inNamespace(action, action.spec.workflowRef.name) },
     }),
     actions: createInformer(client, actions, deps),
+    sessionSnapshots: createInformer(client, sessionSnapshots, deps),
     pods: createInformer<Pod, "runtime" | "owner">(client, pods, { ...ofPools, transform: withoutContainers }),
     replicaSets: createInformer<ReplicaSet, "runtime" | "owner">(client, replicaSets, ofPools),
   };
@@ -144,6 +148,6 @@ function withoutContainers(pod: Pod): Pod {
 
 /** Script, arguments and environment are the bulk of a Run, and no controller reads them. */
 function withoutProgram(run: Run): Run {
-  const { source: _source, mode: _mode, env: _env, ...spec } = run.spec;
-  return { ...run, spec };
+  const { source: _source, mode, env: _env, ...spec } = run.spec;
+  return { ...run, spec: mode?.session === undefined ? spec : { ...spec, mode } };
 }

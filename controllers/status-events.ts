@@ -22,7 +22,7 @@ export interface StatusEvent extends StatusWarning {
 
 /** Returns a warning if a Run was unassigned from its Pod, or ended because its Pod or Runtime was deleted. */
 export function runWarning(old: RunStatus | undefined, status: RunStatus): StatusWarning | undefined {
-  if (status.phase === old?.phase || old?.phase === undefined) return undefined;
+  if (status.phase === old?.phase || old?.phase === undefined || old.phase === "Paused") return undefined;
   if (status.reason !== undefined && status.phase !== "Pending") {
     return { reason: status.reason, message: status.message ?? `the Run is ${status.phase}` };
   }

@@ -183,6 +183,10 @@ spec:
                           message: the controller terminates replicas; set spec.replicas to 0 to stop all of them
                           fieldPath: .termination
                           reason: FieldValueForbidden
+                        - rule: "!has(self.paused)"
+                          message: only a session can be paused; set spec.replicas to 0 to stop all replicas
+                          fieldPath: .paused
+                          reason: FieldValueForbidden
                         - rule: "!has(self.retryPolicy)"
                           message: the controller replaces replicas that fail; remove the field
                           fieldPath: .retryPolicy
@@ -199,6 +203,9 @@ spec:
                           fieldPath: .mode.task.entrypoint
                         - rule: "!has(self.mode) || !has(self.mode.task) || has(self.mode.task.args) || (has(self.source) && (has(self.source.inline) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))"
                           message: "a task requires a program: source.inline, source.repoURL, source.archive, source.upload, or a command in mode.task.args"
+                          fieldPath: .source
+                        - rule: "!has(self.source) || !has(self.mode) || !has(self.mode.session) || !has(self.mode.session.snapshot)"
+                          message: a session starts with the files of either source or mode.session.snapshot; remove one of them
                           fieldPath: .source
                       required:
                         - runtime
@@ -400,6 +407,15 @@ spec:
                                   type: string
                                   pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
+                                snapshot:
+                                  description: Name of the SessionSnapshot whose files the session starts with. You need permission to get it.
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  minLength: 1
+                                  maxLength: 253
+                                pauseOnDrain:
+                                  description: If true, the session is paused when its Pod starts to drain, instead of being lost with the Pod. The Runtime must have an artifact store.
+                                  type: boolean
                         workspace:
                           description: "Not allowed: a Function cannot use a workspace; remove the field, or create a Run."
                           type: object
@@ -937,6 +953,9 @@ spec:
                               description: Human-readable explanation of why the Run is terminated.
                               type: string
                               maxLength: 1024
+                        paused:
+                          description: "Not allowed: only a session can be paused; set spec.replicas to 0 to stop all replicas."
+                          type: boolean
                         retryPolicy:
                           description: "Not allowed: the controller replaces replicas that fail; remove the field."
                           type: object

@@ -152,6 +152,12 @@ spec:
                 - rule: "!has(self.workspace) || !has(self.mode) || !has(self.mode.session)"
                   message: a session cannot use a workspace
                   fieldPath: .workspace
+                - rule: "!has(self.paused) || (has(self.mode) && has(self.mode.session))"
+                  message: only a session can be paused
+                  fieldPath: .paused
+                - rule: "!has(self.source) || !has(self.mode) || !has(self.mode.session) || !has(self.mode.session.snapshot)"
+                  message: a session starts with the files of either source or mode.session.snapshot; remove one of them
+                  fieldPath: .source
               required:
                 - runtime
               properties:
@@ -352,6 +358,15 @@ spec:
                           type: string
                           pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                           maxLength: 32
+                        snapshot:
+                          description: Name of the SessionSnapshot whose files the session starts with. You need permission to get it.
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                        pauseOnDrain:
+                          description: If true, the session is paused when its Pod starts to drain, instead of being lost with the Pod. The Runtime must have an artifact store.
+                          type: boolean
                 workspace:
                   description: Workspace in which the Run executes. A workspace does not isolate its users, so they must trust each other.
                   type: object
@@ -889,6 +904,9 @@ spec:
                       description: Human-readable explanation of why the Run is terminated.
                       type: string
                       maxLength: 1024
+                paused:
+                  description: Set this to true to pause a session, which stops its processes, saves its files to the artifact store and releases its Pod. Set it to false to resume the session.
+                  type: boolean
                 retryPolicy:
                   description: How to retry the Run after a failed attempt.
                   type: object
@@ -949,6 +967,7 @@ spec:
                     - Running
                     - Ready
                     - Finalizing
+                    - Paused
                     - Succeeded
                     - Failed
                     - Timeout
@@ -1164,6 +1183,104 @@ spec:
                       description: PEM certificates to trust when connecting to the endpoint.
                       type: string
                       maxLength: 16384
+                snapshot:
+                  description: Saved files of a session. It is set from when the session is paused until it is Ready again.
+                  type: object
+                  x-kubernetes-validations:
+                    - rule: "self.driver == 'Filesystem' ? has(self.location.filesystem) : has(self.location.s3)"
+                      message: location must match driver
+                  required:
+                    - name
+                    - driver
+                    - type
+                    - location
+                    - sizeBytes
+                    - digest
+                  properties:
+                    name:
+                      description: File name of the artifact.
+                      type: string
+                      minLength: 1
+                      maxLength: 255
+                    driver:
+                      description: Type of the store that holds the artifact.
+                      type: string
+                      enum:
+                        - Filesystem
+                        - S3
+                    type:
+                      description: Whether the artifact is a file or a directory. A directory is stored as a tar.gz archive.
+                      type: string
+                      enum:
+                        - File
+                        - Directory
+                    location:
+                      description: Where the artifact is stored. Exactly one field must be set, and it must match `driver`.
+                      type: object
+                      x-kubernetes-validations:
+                        - rule: has(self.filesystem) != has(self.s3)
+                          message: exactly one of filesystem and s3 must be set
+                      properties:
+                        filesystem:
+                          description: Location of the artifact in a filesystem store.
+                          type: object
+                          required:
+                            - path
+                          properties:
+                            path:
+                              description: Path of the artifact, relative to the root of the store.
+                              type: string
+                              pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                              minLength: 1
+                              maxLength: 4096
+                            volumeClaimName:
+                              description: Name of the PersistentVolumeClaim that holds the store.
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              minLength: 1
+                              maxLength: 253
+                        s3:
+                          description: Location of the artifact in an S3 store.
+                          type: object
+                          required:
+                            - bucket
+                            - key
+                          properties:
+                            bucket:
+                              description: Name of the bucket.
+                              type: string
+                              minLength: 1
+                              maxLength: 255
+                            key:
+                              description: Key of the object.
+                              type: string
+                              minLength: 1
+                              maxLength: 4096
+                    sizeBytes:
+                      description: Size of the stored artifact in bytes.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    digest:
+                      description: SHA-256 digest of the stored artifact.
+                      type: string
+                      pattern: ^sha256:[0-9a-f]{64}$
+                      maxLength: 71
+                    contentType:
+                      description: Media type of the artifact.
+                      type: string
+                      maxLength: 255
+                    executable:
+                      description: Whether the file was executable. The executable bit is restored when the artifact is downloaded.
+                      type: boolean
+                    modifiedAt:
+                      description: Modification time of the file. It is restored when the artifact is downloaded.
+                      type: string
+                      format: date-time
+                    createdAt:
+                      description: Time at which the artifact was stored.
+                      type: string
+                      format: date-time
                 history:
                   description: Phase transitions, oldest first. The latest transitions are not listed if other fields, such as timestamps, already show them. Run `krt explain` to see the complete timeline.
                   type: array
@@ -1246,7 +1363,7 @@ spec:
                         description: Generation of the object for which the condition was set.
                         type: integer
               x-kubernetes-validations:
-                - rule: "!oldSelf.hasValue() ? self.phase == 'Pending' : self.phase in {'Pending': ['Pending', 'Scheduled', 'Running', 'Ready', 'Finalizing', 'Succeeded', 'Failed', 'Timeout', 'Cancelled'], 'Scheduled': ['Pending', 'Scheduled', 'Running', 'Ready', 'Finalizing', 'Succeeded', 'Failed', 'Timeout', 'Cancelled'], 'Running': ['Pending', 'Scheduled', 'Running', 'Ready', 'Finalizing', 'Succeeded', 'Failed', 'Timeout', 'Cancelled'], 'Ready': ['Ready', 'Finalizing', 'Succeeded', 'Failed', 'Timeout', 'Cancelled'], 'Finalizing': ['Finalizing', 'Succeeded', 'Failed', 'Timeout', 'Cancelled'], 'Succeeded': ['Succeeded'], 'Failed': ['Failed'], 'Timeout': ['Timeout'], 'Cancelled': ['Cancelled']}[oldSelf.value().phase]"
+                - rule: "!oldSelf.hasValue() ? self.phase == 'Pending' : self.phase in {'Pending': ['Pending', 'Scheduled', 'Running', 'Ready', 'Finalizing', 'Paused', 'Succeeded', 'Failed', 'Timeout', 'Cancelled'], 'Scheduled': ['Pending', 'Scheduled', 'Running', 'Ready', 'Finalizing', 'Paused', 'Succeeded', 'Failed', 'Timeout', 'Cancelled'], 'Running': ['Pending', 'Scheduled', 'Running', 'Ready', 'Finalizing', 'Paused', 'Succeeded', 'Failed', 'Timeout', 'Cancelled'], 'Ready': ['Pending', 'Scheduled', 'Running', 'Ready', 'Finalizing', 'Paused', 'Succeeded', 'Failed', 'Timeout', 'Cancelled'], 'Finalizing': ['Finalizing', 'Succeeded', 'Failed', 'Timeout', 'Cancelled'], 'Paused': ['Pending', 'Scheduled', 'Running', 'Ready', 'Finalizing', 'Paused', 'Succeeded', 'Failed', 'Timeout', 'Cancelled'], 'Succeeded': ['Succeeded'], 'Failed': ['Failed'], 'Timeout': ['Timeout'], 'Cancelled': ['Cancelled']}[oldSelf.value().phase]"
                   message: this phase transition is not allowed by the run statechart (see docs/statecharts/run.md)
                   fieldPath: .phase
                   reason: FieldValueForbidden

@@ -22,6 +22,7 @@ type Move<Type> = (context: AttemptContext, event: Extract<AttemptEvent, { type:
 export const handBack: Move<"REFUSE"> = (_, { message }) => ({ outcome: { kind: "HandedBack", message } });
 export const cancel: Move<"CANCEL"> = (_, { message }) => ({ outcome: { kind: "Cancelled", message } });
 export const timeOut: Move<"TIMEOUT"> = (_, { message }) => ({ outcome: failure({ reason: "Timeout", message }) });
+export const pause: Move<"SAVED"> = (_, { snapshot }) => ({ outcome: { kind: "Paused", snapshot } });
 export const lose: Move<"RESUME"> = () => ({ outcome: executorRestarted });
 export const clearOutcome: Move<"FENCED"> = () => ({ outcome: undefined });
 export const fail: Move<"FAILED"> = (_, event) => ({ outcome: failure(event) });

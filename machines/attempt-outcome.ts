@@ -10,6 +10,7 @@ export type AttemptOutcome =
   | { kind: "Succeeded"; exitCode: number; outputs: Outputs; artifactRefs: ArtifactRef[] }
   | { kind: "Failed"; reason: RunFailureReason; message: string; exitCode?: number; outputs?: Outputs }
   | { kind: "Cancelled"; message: string; outputs?: Outputs }
+  | { kind: "Paused"; snapshot: ArtifactRef }
   | { kind: "HandedBack"; message: string };
 
 /**
@@ -73,6 +74,8 @@ export function outcomeEvent(outcome: AttemptOutcome, retry: Retry, now: number)
       const { kind: _, ...cancelled } = outcome;
       return { type: "CANCEL", ...cancelled, now };
     }
+    case "Paused":
+      return { type: "PAUSE", snapshot: outcome.snapshot, now };
     case "HandedBack":
       return { type: "HAND_BACK", message: outcome.message, now };
   }

@@ -6,7 +6,7 @@ import { step } from "./lib/settle.ts";
 
 /** Describes an attempt's outcome, including the outputs of an unsuccessful attempt. */
 function describeOutcome(outcome: AttemptOutcome): string {
-  if (outcome.kind === "Succeeded" || outcome.kind === "HandedBack") return outcome.kind;
+  if (outcome.kind === "Succeeded" || outcome.kind === "HandedBack" || outcome.kind === "Paused") return outcome.kind;
   const { kind, message, outputs } = outcome;
   return `${kind} ${message}${outputs === undefined ? "" : ` ${JSON.stringify(outputs)}`}`;
 }

@@ -139,7 +139,7 @@ const chart = base.createStateConfig({
               },
             },
             Staging: {
-              description: "The agent is downloading the artifact inputs.",
+              description: "The agent is downloading the artifact inputs, and the snapshot of a session.",
               on: {
                 STAGED: {
                   target: "Starting",
@@ -150,7 +150,8 @@ const chart = base.createStateConfig({
                 FAILED: {
                   target: "Reporting",
                   actions: [remember(moves.fail), "report"],
-                  description: "An artifact input is missing, invalid or unsafe, or the artifact store is unavailable.",
+                  description:
+                    "An artifact input or snapshot is missing, invalid or unsafe, or the artifact store is unavailable.",
                   meta: { writer: "agent", reason: ["ArtifactInputFailed", "ArtifactStoreUnavailable"] },
                 },
               },
@@ -172,6 +173,13 @@ const chart = base.createStateConfig({
                 Executing: {
                   description: "The program is running.",
                   on: {
+                    SAVED: {
+                      target: "Killing",
+                      actions: [remember(moves.pause), "kill"],
+                      description:
+                        "The session's files are saved. The agent stops the remaining processes before it reports the pause, so a session never runs on two Pods.",
+                      meta: { writer: "agent" },
+                    },
                     EXIT: [
                       {
                         guard: { type: "exitedWithZero", params: ({ event }) => event },

@@ -85,13 +85,36 @@ export function retry(fields: RunFields, failure: Failure & { retry: Retry }): R
 export function serve(fields: RunFields, at: { endpoint: RunEndpoint; now: number }): RunFields {
   const message = "accepting requests";
   const ready = { type: "Ready", status: "True", reason: "Serving", message } as const;
-  return { ...fields, endpoint: at.endpoint, conditions: [...setCondition(fields.conditions, ready, at.now)] };
+  const { snapshot: _, ...rest } = silent(fields);
+  return { ...rest, endpoint: at.endpoint, conditions: [...setCondition(rest.conditions, ready, at.now)] };
 }
 
 /** Records that the Run accepts no new requests. */
 export function finalize(fields: RunFields, asked: { message: string; now: number }): RunFields {
   const ready = { type: "Ready", status: "False", reason: "Finalizing", message: clip(asked.message) } as const;
   return { ...fields, conditions: [...setCondition(fields.conditions, ready, asked.now)] };
+}
+
+/** Releases the Pod of a session whose files are saved. */
+export function pause(fields: RunFields, { snapshot }: { snapshot: ArtifactRef }): RunFields {
+  const { endpoint: _endpoint, startTime: _startTime, conditions: _conditions, ...rest } = withoutAssignment(fields);
+  return { ...rest, snapshot };
+}
+
+/** Records why a session is still open. */
+export function failToPause(fields: RunFields, { message }: { message: string }): RunFields {
+  return { ...fields, reason: "PauseFailed", message: clip(message) };
+}
+
+/** Records the generation at once, because the resume can fail before this status is written. */
+export function resume(fields: RunFields, { generation }: { generation: number }): RunFields {
+  return { ...silent(fields), observedGeneration: generation };
+}
+
+/** Returns a session to Paused, with the files that were saved when it was paused. */
+export function failToResume(fields: RunFields, { message }: { message: string }): RunFields {
+  const { startTime: _, ...rest } = withoutAssignment(fields);
+  return { ...rest, reason: "ResumeFailed", message: clip(message) };
 }
 
 /** Ends a Run that succeeded. */
@@ -152,7 +175,7 @@ function ended(
   message: string,
   now: number,
 ): RunFields {
-  const { nextAttemptTime: _, endpoint: _endpoint, ...rest } = fields;
+  const { nextAttemptTime: _, endpoint: _endpoint, snapshot: _snapshot, ...rest } = fields;
   const start = parseTime(rest.startTime);
   // A session or function that was accepting requests no longer does.
   const first = setCondition(

@@ -38,6 +38,12 @@ export type RunEvent =
   | { type: "SERVE"; endpoint: RunEndpoint; now: number }
   /** Agent: a drain was requested. The Run accepts no new requests, and ends when the accepted requests have finished. */
   | { type: "FINALIZE"; message: string; now: number }
+  /** Agent: a pause was requested, the session's files are saved, and its processes have exited. */
+  | { type: "PAUSE"; snapshot: ArtifactRef; now: number }
+  /** Agent: a pause was requested, but the session's files could not be saved. */
+  | { type: "PAUSE_FAILED"; message: string; now: number }
+  /** Controller: this generation of the spec no longer asks for a pause. */
+  | { type: "RESUME"; generation: number; now: number }
   /** Agent: the attempt failed; `retry` is the Run's policy (`retryOf(spec)`). */
   | {
       type: "FAIL";
@@ -49,7 +55,7 @@ export type RunEvent =
       retry: Retry;
       now: number;
     }
-  /** Scheduler while Pending, agent afterwards: termination was requested, and the Run's processes have exited. */
+  /** Scheduler while Pending, controller while Paused, agent otherwise: termination was requested, and nothing is running. */
   | { type: "CANCEL"; message: string; outputs?: Record<string, string>; now: number }
   /** Controller: the Pod is permanently lost, or its agent has been unresponsive for too long. */
   | { type: "POD_LOST"; reason: LostReason; message: string; retry: Retry; now: number }
@@ -87,6 +93,8 @@ const base = setup({
     timedOut: (_, { reason }: { reason: RunFailureReason }) => reason === "Timeout",
     /** The endpoint differs from the stored status. */
     movedTo: ({ context }, { endpoint }: { endpoint: RunEndpoint }) => !jsonEqual(context.status.endpoint, endpoint),
+    /** The Run is a session that was paused, and has not been Ready since. */
+    isResuming: ({ context }) => context.status.snapshot !== undefined,
     /** It was assigned to a Pod at least once. */
     wasScheduled: ({ context }) => (context.status.assignmentEpoch ?? 0) > 0,
   },
@@ -139,14 +147,23 @@ const chart = base.createStateConfig({
           description: "The Run's resource requests can never be satisfied.",
           meta: { writer: "scheduler", reason: "InvalidResources" },
         },
-        RUNTIME_DELETED: {
-          guard: "wasScheduled",
-          target: "Failed",
-          actions: write(moves.fail, { reason: "RuntimeDeleted" }),
-          description:
-            "The Run's Runtime was deleted. This applies only to Runs that were scheduled before; other Runs wait for the Runtime.",
-          meta: { writer: "controller", reason: "RuntimeDeleted" },
-        },
+        RUNTIME_DELETED: [
+          {
+            guard: "isResuming",
+            target: "Paused",
+            actions: write(moves.failToResume),
+            description: "The session cannot be resumed without its Runtime. Its saved files are kept.",
+            meta: { writer: "controller", reason: "ResumeFailed" },
+          },
+          {
+            guard: "wasScheduled",
+            target: "Failed",
+            actions: write(moves.fail, { reason: "RuntimeDeleted" }),
+            description:
+              "The Run's Runtime was deleted. This applies only to Runs that were scheduled before; other Runs wait for the Runtime.",
+            meta: { writer: "controller", reason: "RuntimeDeleted" },
+          },
+        ],
       },
     },
     Scheduled: {
@@ -204,6 +221,13 @@ const chart = base.createStateConfig({
         },
         FAIL: [
           {
+            guard: "isResuming",
+            target: "Paused",
+            actions: write(moves.failToResume),
+            description: "The session could not be started again. Its saved files are kept.",
+            meta: { writer: "agent", reason: "ResumeFailed" },
+          },
+          {
             guard: { type: "retryAllowed", params: ({ event }) => event },
             target: "Pending",
             actions: write(moves.retry),
@@ -258,6 +282,13 @@ const chart = base.createStateConfig({
         ],
         POD_LOST: [
           {
+            guard: "isResuming",
+            target: "Paused",
+            actions: write(moves.failToResume),
+            description: "The Pod was lost before the session was Ready again. Its saved files are kept.",
+            meta: { writer: "controller", reason: "ResumeFailed" },
+          },
+          {
             guard: { type: "retryAllowed", params: ({ event }) => event },
             target: "Pending",
             actions: write(moves.retry),
@@ -285,7 +316,7 @@ const chart = base.createStateConfig({
       states: {
         Ready: {
           description:
-            "The session or function is accepting requests. It never moves to another Pod, because its state exists only on this Pod.",
+            "The session or function is accepting requests. Its state exists only on this Pod, so a session must be paused before it can move to another Pod.",
           on: {
             SERVE: {
               guard: { type: "movedTo", params: ({ event }) => event },
@@ -298,6 +329,18 @@ const chart = base.createStateConfig({
               actions: write(moves.finalize),
               description: "A drain was requested.",
               meta: { writer: "agent", reason: "Finalizing" },
+            },
+            PAUSE: {
+              target: "Paused",
+              actions: write(moves.pause),
+              description:
+                "A pause was requested. The session's files are saved and its processes have exited, so the assignment is cleared.",
+              meta: { writer: "agent" },
+            },
+            PAUSE_FAILED: {
+              actions: write(moves.failToPause),
+              description: "A pause was requested, but the files could not be saved. The session stays open.",
+              meta: { writer: "agent", reason: "PauseFailed" },
             },
           },
         },
@@ -351,6 +394,24 @@ const chart = base.createStateConfig({
           actions: write(moves.cancel),
           description: "Termination was requested, and the Run's processes have exited.",
           meta: { writer: "agent", reason: "Cancelled" },
+        },
+      },
+    },
+    Paused: {
+      description: "The session has no Pod and no processes. Its files are in the artifact store.",
+      on: {
+        RESUME: {
+          target: "Pending",
+          actions: write(moves.resume),
+          description:
+            "spec.paused is no longer true. The session is scheduled again, and starts with its saved files.",
+          meta: { writer: "controller" },
+        },
+        CANCEL: {
+          target: "Cancelled",
+          actions: write(moves.cancel),
+          description: "Termination was requested. The saved files are discarded.",
+          meta: { writer: "controller", reason: "Cancelled" },
         },
       },
     },

@@ -87,7 +87,7 @@ const statechart = base.createStateConfig({
         TRANSFER: {
           target: "Transferring",
           actions: "transfer",
-          description: "A file operation starts immediately.",
+          description: "A file operation or a call to the code interpreter starts immediately.",
           meta,
         },
         RESUME: {
@@ -156,12 +156,12 @@ const statechart = base.createStateConfig({
           },
         },
         Transferring: {
-          description: "The agent is reading or changing files.",
+          description: "The agent is reading or changing files, or waiting for an interpreter.",
           on: {
             STOP: {
               target: "Stopping",
               actions: [remember(keepCause), "abort"],
-              description: "The file operation is interrupted.",
+              description: "The file operation or the code is interrupted.",
               meta,
             },
           },

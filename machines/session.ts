@@ -1,4 +1,5 @@
-import { emit, type SnapshotFrom, setup } from "xstate";
+import { assertEvent, emit, type SnapshotFrom, setup } from "xstate";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { TransitionMeta } from "./lib/meta.ts";
 import { remember } from "./lib/write.ts";
 
@@ -10,6 +11,12 @@ export type SessionEvent =
   | { type: "DRAIN"; message: string }
   /** All accepted requests have finished, and the Run is Finalizing. */
   | { type: "FINISHED" }
+  /** The Run asks for a pause. */
+  | { type: "PAUSE" }
+  /** The files are in the artifact store. */
+  | { type: "SAVED"; snapshot: ArtifactRef }
+  /** The files could not be saved, and the Run's status reports why. */
+  | { type: "SAVE_FAILED" }
   /** No client was connected for the lease timeout, or no request arrived for the idle timeout. */
   | { type: "EXPIRE"; message: string };
 
@@ -19,6 +26,10 @@ export type SessionEffect =
   | { type: "finalize"; message: string }
   /** The attempt succeeds, and its results are stored. */
   | { type: "complete" }
+  /** Stop the session's operations, and save its files. Results in SAVED or SAVE_FAILED. */
+  | { type: "save" }
+  /** The attempt ends with a pause. */
+  | { type: "pause"; snapshot: ArtifactRef }
   /** The attempt ends with a timeout. */
   | { type: "expire"; message: string };
 
@@ -40,6 +51,11 @@ const base = setup({
   actions: {
     finalize: emit(({ context }) => ({ type: "finalize" as const, message: context.message ?? "" })),
     complete: emit({ type: "complete" }),
+    save: emit({ type: "save" }),
+    pause: emit(({ event }) => {
+      assertEvent(event, "SAVED");
+      return { type: "pause" as const, snapshot: event.snapshot };
+    }),
     expire: emit(({ context }) => ({ type: "expire" as const, message: context.message ?? "" })),
   },
 });
@@ -51,7 +67,7 @@ const base = setup({
 export const sessionMachine = base.createMachine({
   id: "session",
   description:
-    "A session or function, as tracked by the agent in its Pod. It becomes ready, serves requests, and then drains or expires.",
+    "A session or function, as tracked by the agent in its Pod. It becomes ready, serves requests, and then drains, expires or is paused.",
   context: {},
   initial: "Opening",
   states: {
@@ -74,6 +90,12 @@ export const sessionMachine = base.createMachine({
           description: "A drain was requested. New requests are rejected.",
           meta: { writer: "agent", reason: "Finalizing" },
         },
+        PAUSE: {
+          target: "Saving",
+          actions: "save",
+          description: "A pause of the session was requested.",
+          meta: { writer: "agent" },
+        },
         EXPIRE: {
           target: "Expired",
           actions: [remember(why), "expire"],
@@ -93,6 +115,23 @@ export const sessionMachine = base.createMachine({
         },
       },
     },
+    Saving: {
+      description: "The agent rejects new operations, stops the running operations, and saves the session's files.",
+      on: {
+        SAVED: {
+          target: "Saved",
+          actions: "pause",
+          description: "The files are in the artifact store.",
+          meta: { writer: "agent" },
+        },
+        SAVE_FAILED: {
+          target: "Open",
+          description: "The files could not be saved. They stay on the Pod, and the session accepts operations again.",
+          meta: { writer: "agent", reason: "PauseFailed" },
+        },
+      },
+    },
+    Saved: { tags: ["terminal"], description: "The files are saved. The Run becomes Paused next." },
     Drained: { tags: ["terminal"], description: "All requests have finished. The results are stored next." },
     Expired: { tags: ["terminal"], description: "The session or function was unused for too long." },
   },

@@ -56,8 +56,8 @@ export function earlyRemovals(
 export function schemaPhases(chart: string): readonly string[] | undefined {
   const kind = lifecycles.find(({ name }) => name === chart)?.persistence?.kind;
   if (kind === undefined) return undefined;
-  const { phase } = kinds[kind].status.properties as { readonly phase: { readonly enum?: readonly string[] } };
-  return phase.enum ?? [];
+  const phase: { readonly enum?: readonly string[] } | undefined = kinds[kind].status?.properties.phase;
+  return phase?.enum ?? [];
 }
 
 /** Whether the note is that of the newest release. */

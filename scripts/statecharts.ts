@@ -80,7 +80,7 @@ ${markdownTable(["Statechart", "Description", "Stored in", "States", "Transition
   the current phase.
 
 Only sessions and functions use the Run phases \`Ready\` and \`Finalizing\`. Inside the agent, both follow the
-[session](session.md) statechart.
+[session](session.md) statechart. Only sessions use the phase \`Paused\`.
 `;
 }
 

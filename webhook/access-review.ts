@@ -1,5 +1,5 @@
 import { group, version } from "#api/labels.ts";
-import { persistentWorkspaces } from "#api/resources.ts";
+import { persistentWorkspaces, sessionSnapshots } from "#api/resources.ts";
 import { type Access, reviewAccess } from "#kube/access-review.ts";
 import type { Requester } from "#kube/requester.ts";
 import type { Transport } from "#kube/transport.ts";
@@ -22,6 +22,16 @@ export function reviewUse(
   workspace: { readonly namespace: string; readonly name: string },
 ): Promise<Access> {
   return reviewAccess(transport, requester, { ...workspace, group, version, ...useOfWorkspace }, reviewTimeoutMs);
+}
+
+/** Checks whether a user may get a SessionSnapshot. Throws the same errors as {@link reviewUse}. */
+export function reviewRestore(
+  transport: Transport,
+  requester: Requester,
+  snapshot: { readonly namespace: string; readonly name: string },
+): Promise<Access> {
+  const attributes = { ...snapshot, group, version, verb: "get", resource: sessionSnapshots.plural };
+  return reviewAccess(transport, requester, attributes, reviewTimeoutMs);
 }
 
 /** Checks whether a user may create objects of a kruntimes resource. Throws the same errors as {@link reviewUse}. */

@@ -2,10 +2,20 @@ import type { FunctionResource } from "#api/kinds/function.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
+import type { SessionSnapshot } from "#api/kinds/session-snapshot.ts";
 import type { Action, Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { actions, functions, persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import {
+  actions,
+  functions,
+  persistentWorkspaces,
+  runs,
+  runtimes,
+  sessionSnapshots,
+  workflowRuns,
+  workflows,
+} from "#api/resources.ts";
 import type { Work } from "#api/work.ts";
 import type { Access } from "#kube/access-review.ts";
 import { type ControllerRevision, controllerRevisions } from "#kube/builtin.ts";
@@ -15,7 +25,7 @@ import type { Clock } from "#kube/ports.ts";
 import type { Requester } from "#kube/requester.ts";
 import { type Client, pathOf, type ResourceType } from "#kube/resource.ts";
 import type { ApiRequest } from "#kube/transport.ts";
-import { reviewCreate, reviewUse } from "./access-review.ts";
+import { reviewCreate, reviewRestore, reviewUse } from "./access-review.ts";
 
 /**
  * The objects that rules look up. Lookups go to the API server unless noted otherwise, because a cache may not have the
@@ -26,6 +36,7 @@ export interface Lookups {
   run(namespace: string, name: string): Promise<Run | undefined>;
   function(namespace: string, name: string): Promise<FunctionResource | undefined>;
   workspace(namespace: string, name: string): Promise<PersistentWorkspace | undefined>;
+  sessionSnapshot(namespace: string, name: string): Promise<SessionSnapshot | undefined>;
   workflowRun(namespace: string, name: string): Promise<WorkflowRun | undefined>;
   workflow(namespace: string, name: string): Promise<Workflow | undefined>;
   action(namespace: string, name: string): Promise<Action | undefined>;
@@ -42,6 +53,8 @@ export interface Lookups {
   inSlices<T>(work: Work<T>): Promise<T>;
   /** Checks whether a user has the `use` permission on a workspace. */
   mayUse(requester: Requester, namespace: string, workspace: string): Promise<Access>;
+  /** Checks whether a user may get a SessionSnapshot. */
+  mayRestore(requester: Requester, namespace: string, snapshot: string): Promise<Access>;
   /** Checks whether a user may create WorkflowRuns, which is the default, or Runs. */
   mayStart(requester: Requester, namespace: string, resource?: "workflowruns" | "runs"): Promise<Access>;
 }
@@ -71,6 +84,7 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
     run: read(runs),
     function: read(functions),
     workspace: read(persistentWorkspaces),
+    sessionSnapshot: read(sessionSnapshots),
     workflowRun: read(workflowRuns),
     workflow: read(workflows),
     action: read(actions),
@@ -80,6 +94,7 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
     inSlices: (work) => inSlices(work, clock),
     mayStart: (requester, namespace, resource = "workflowruns") =>
       reviewCreate(client().transport, requester, namespace, resource),
+    mayRestore: (requester, namespace, name) => reviewRestore(client().transport, requester, { namespace, name }),
     mayUse: (requester, namespace, name) => reviewUse(client().transport, requester, { namespace, name }),
   };
 }

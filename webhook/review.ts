@@ -15,6 +15,7 @@ import { usageWarnings } from "./live-templates.ts";
 import type { Lookups } from "./lookups.ts";
 import { runtimeErrors } from "./run-runtime.ts";
 import { judgeSchedule } from "./schedule-permission.ts";
+import { judgeSnapshot } from "./session-snapshot.ts";
 import { admitted, type Verdict, verdictOf } from "./verdict.ts";
 import { workflowActionErrors } from "./workflow-action.ts";
 import { workflowRunErrors } from "./workflow-run.ts";
@@ -70,7 +71,10 @@ async function judgeRun(
   { lookups, controller }: ReviewDeps,
 ): Promise<Verdict> {
   const [use, ...found] = await Promise.all([
-    run.spec.workspace === undefined ? admitted : judgeUse({ namespace, run, requester }, lookups, controller),
+    // A session cannot use a workspace, so a Run needs at most one of these permissions.
+    run.spec.workspace === undefined
+      ? judgeSnapshot(run, namespace, requester, lookups)
+      : judgeUse({ namespace, run, requester }, lookups, controller),
     runtimeErrors(run, namespace, lookups),
     nameClashErrors(run, namespace, lookups),
   ]);

@@ -2,6 +2,7 @@ import type { FieldError } from "#api/field-error.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { isListed, listedIn, referencesOf } from "#api/references.ts";
+import { invalid } from "#api/validation/rule.ts";
 import { unreadable } from "#workflows/artifacts.ts";
 import type { Lookups } from "./lookups.ts";
 
@@ -10,10 +11,22 @@ import type { Lookups } from "./lookups.ts";
  * yet is not an error, because its agents repeat the check.
  */
 export async function runtimeErrors(run: Run, namespace: string, lookups: Lookups): Promise<FieldError[]> {
-  const asks = referencesOf(run).length > 0 || (run.spec.artifactInputs ?? []).length > 0;
+  const { artifactInputs = [], mode } = run.spec;
+  const asks = referencesOf(run).length > 0 || artifactInputs.length > 0 || mode?.session?.pauseOnDrain;
   const runtime = asks ? await lookups.runtime(namespace, run.spec.runtime) : undefined;
   if (runtime === undefined) return [];
-  return [...referenceErrors(run, runtime.spec), ...artifactErrors(run, runtime.spec)];
+  return [
+    ...referenceErrors(run, runtime.spec),
+    ...artifactErrors(run, runtime.spec),
+    ...pauseErrors(run, runtime.spec),
+  ];
+}
+
+/** Otherwise, the user would find out only when the session is lost. */
+function pauseErrors({ spec }: Run, runtime: RuntimeSpec): FieldError[] {
+  if (!spec.mode?.session?.pauseOnDrain || runtime.artifactStore !== undefined) return [];
+  const message = `Runtime ${spec.runtime} has no artifactStore to save the session's files to`;
+  return [invalid("spec.mode.session.pauseOnDrain", message, "Set spec.artifactStore of the Runtime.")];
 }
 
 /** Runs may use only the Secrets and ConfigMaps that the Runtime lists. */

@@ -31,7 +31,7 @@ export interface CustomResourceVersion {
   readonly additionalPrinterColumns: readonly Column[];
   readonly selectableFields?: readonly { readonly jsonPath: string }[];
   readonly subresources: {
-    readonly status: Record<string, never>;
+    readonly status?: Record<string, never>;
     readonly scale?: {
       readonly specReplicasPath: string;
       readonly statusReplicasPath: string;
@@ -72,7 +72,7 @@ export function customResourceDefinition(entry: KindEntry, transition?: CelRule)
             ? { selectableFields: entry.selectable.map((jsonPath) => ({ jsonPath })) }
             : {}),
           subresources: {
-            status: {},
+            ...(entry.status && { status: {} }),
             ...(entry.scale
               ? {
                   scale: {
@@ -91,8 +91,8 @@ export function customResourceDefinition(entry: KindEntry, transition?: CelRule)
 }
 
 function objectSchema(entry: KindEntry, transition: CelRule | undefined): Structural {
-  const status = structural(entry.status, "$.status");
-  if (transition !== undefined) {
+  const status = entry.status && structural(entry.status, "$.status");
+  if (status !== undefined && transition !== undefined) {
     status["x-kubernetes-validations"] = [...(status["x-kubernetes-validations"] ?? []), transition];
   }
   return {
@@ -104,7 +104,7 @@ function objectSchema(entry: KindEntry, transition: CelRule | undefined): Struct
       kind: { description: `Always \`${entry.resource.kind}\`.`, type: "string" },
       metadata: metadataSchema(entry),
       spec: withGoFields(entry.resource.kind, structural(entry.spec, "$.spec")),
-      status,
+      ...(status && { status }),
     },
   };
 }

@@ -3,6 +3,7 @@ import { FunctionSpec, FunctionStatus } from "../kinds/function.ts";
 import { PersistentWorkspaceSpec, PersistentWorkspaceStatus } from "../kinds/persistent-workspace.ts";
 import { RunSpec, RunStatus } from "../kinds/run.ts";
 import { RuntimeSpec, RuntimeStatus } from "../kinds/runtime.ts";
+import { SessionSnapshotSpec } from "../kinds/session-snapshot.ts";
 import { ActionSpec, ActionStatus, WorkflowSpec, WorkflowStatus } from "../kinds/workflow.ts";
 import { WorkflowActionSpec, WorkflowActionStatus } from "../kinds/workflow-action.ts";
 import { WorkflowRunSpec, WorkflowRunStatus } from "../kinds/workflow-run.ts";
@@ -15,6 +16,7 @@ import {
   persistentWorkspaces,
   runs,
   runtimes,
+  sessionSnapshots,
   workflowActions,
   workflowRuns,
   workflows,
@@ -43,7 +45,8 @@ export interface KindEntry {
   readonly shortNames: readonly string[];
   readonly description: string;
   readonly spec: TSchema;
-  readonly status: TSchema;
+  /** Absent if the kind has no status. */
+  readonly status?: TSchema;
   readonly columns: readonly Column[];
   /** Paths that field selectors may use, in addition to metadata.name and metadata.namespace. */
   readonly selectable: readonly string[];
@@ -279,12 +282,30 @@ const workflowAction: KindEntry = {
   },
 };
 
+const sessionSnapshot: KindEntry = {
+  resource: sessionSnapshots,
+  shortNames: [],
+  description:
+    "A SessionSnapshot keeps a copy of a session's files in an artifact store, so that new sessions can start from them. Create it with krt or an SDK.",
+  spec: SessionSnapshotSpec,
+  columns: [
+    text("Runtime", ".spec.runtime", "Runtime whose artifact store holds the files."),
+    text("Session", ".spec.session", "Session whose files were saved."),
+    count("Bytes", ".spec.ref.sizeBytes", "Size of the snapshot in bytes."),
+    count("TTL", ".spec.ttlSeconds", "Number of seconds after its creation before the snapshot is deleted."),
+    age,
+  ],
+  selectable: [],
+  conditions: {},
+};
+
 /** Every kind of the group, in the order of the reference. */
 export const kinds = {
   Run: run,
   Runtime: runtime,
   Function: functionKind,
   PersistentWorkspace: persistentWorkspace,
+  SessionSnapshot: sessionSnapshot,
   Workflow: workflow,
   Action: action,
   WorkflowRun: workflowRun,

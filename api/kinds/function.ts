@@ -24,6 +24,7 @@ const rejectedFields = {
   workspace: "a Function cannot use a workspace; remove the field, or create a Run",
   timeout: "replicas run until they are replaced; to limit each call, set mode.function.callTimeout",
   termination: "the controller terminates replicas; set spec.replicas to 0 to stop all of them",
+  paused: "only a session can be paused; set spec.replicas to 0 to stop all replicas",
   retryPolicy: "the controller replaces replicas that fail; remove the field",
   ttlSecondsAfterFinished: "the controller deletes replicas that have finished; remove the field",
 } as const;

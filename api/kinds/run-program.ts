@@ -193,6 +193,17 @@ export const Mode = Type.Object(
               "Timeout for commands that do not specify a timeout. Defaults to 5m. It applies to terminals only if you set this field. Background commands have no default timeout.",
             ),
           ),
+          snapshot: Type.Optional(
+            ObjectName(
+              "Name of the SessionSnapshot whose files the session starts with. You need permission to get it.",
+            ),
+          ),
+          pauseOnDrain: Type.Optional(
+            Type.Boolean({
+              description:
+                "If true, the session is paused when its Pod starts to drain, instead of being lost with the Pod. The Runtime must have an artifact store.",
+            }),
+          ),
         },
         { description: "Keeps the Run open for commands and file operations. Files persist between operations." },
       ),

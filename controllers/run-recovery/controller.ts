@@ -15,7 +15,7 @@ import { after, done, type Outcome } from "#kube/outcome.ts";
 import { withHistory } from "#machines/history.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { restoreRun, runMachine, runStatus } from "#machines/run.ts";
-import { nextDeadline, observe, type Seen } from "./observe.ts";
+import { mustPauseForDrain, nextDeadline, observe, type Seen } from "./observe.ts";
 import { Sightings } from "./sightings.ts";
 
 /** The observed state, and whether it includes more than the caches contain. */
@@ -23,7 +23,7 @@ interface Gathered extends Seen {
   readonly cacheIsStale: boolean;
 }
 
-/** Unassigns Runs from lost Pods, and ends Runs whose Runtime was deleted. */
+/** Unassigns Runs from lost Pods, ends Runs whose Runtime was deleted, resumes sessions, and pauses sessions on draining Pods. */
 export function createRunRecovery(deps: ControllerDeps, informers: Informers): Controller {
   const { client, clock } = deps;
   const runClient = client.of(runs);
@@ -62,7 +62,22 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
     return !isTerminal(phase) && (phase !== "Pending" || assignmentEpoch > 0) && phase !== undefined;
   }
 
-  function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+  async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    const outcome = await recover(key, signal);
+    await pauseForDrain(key);
+    return outcome;
+  }
+
+  /** The request goes into the spec, so that the session stays paused until its user resumes it. */
+  async function pauseForDrain(key: string): Promise<void> {
+    const run = informers.runs.get(key);
+    if (run === undefined) return;
+    const { namespace, resourceVersion } = run.metadata;
+    if (!mustPauseForDrain(run, informers.pods.get(`${namespace}/${run.status?.assignedPod}`))) return;
+    await orNothing(runClient.patch(run.metadata, { metadata: { resourceVersion }, spec: { paused: true } }));
+  }
+
+  function recover(key: string, signal: AbortSignal): Promise<Outcome> {
     return drive<Gathered, RunStatus, never>(
       {
         gather: () => gather(key),

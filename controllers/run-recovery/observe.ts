@@ -1,7 +1,8 @@
 import type { Run, RunStatus } from "#api/kinds/run.ts";
+import { hasPauseRequestFailed } from "#api/pausing.ts";
 import { isTerminal, retryOf, silenceMs, timeoutOf } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
-import { hasEnded, isEvicted, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
+import { hasEnded, isDeleting, isDraining, isEvicted, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { LostReason, RunEvent } from "#machines/run.ts";
 
@@ -23,10 +24,13 @@ export interface Seen {
  * S3  Running, far beyond its timeout                                                -> POD_LOST NodeLost
  * S4  Pending again, Runtime deleted                                                 -> RUNTIME_DELETED
  * S5  Pending for the first time, no Runtime                                         -> wait: it may come
+ * S6  Paused, termination requested                                                  -> CANCEL
+ * S7  Paused, spec.paused no longer true, and this request has not failed yet        -> RESUME
  */
 export function observe(seen: Seen, status: RunStatus, now: number): RunEvent | undefined {
   const { run, runtimeExists } = seen;
   if (isTerminal(status.phase)) return undefined;
+  if (status.phase === "Paused") return observePaused({ ...run, status }, now);
   if (status.phase === "Pending") {
     if (runtimeExists || (status.assignmentEpoch ?? 0) === 0) return undefined;
     return { type: "RUNTIME_DELETED", message: `Runtime ${run.spec.runtime} was deleted`, now };
@@ -36,6 +40,22 @@ export function observe(seen: Seen, status: RunStatus, now: number): RunEvent | 
   // The Pod was deleted along with its Runtime, so another attempt could not be scheduled.
   const reason = runtimeExists ? lost.reason : "RuntimeDeleted";
   return { type: "POD_LOST", reason, message: lost.message, retry: retryOf(run.spec), now };
+}
+
+function observePaused(run: Run, now: number): RunEvent | undefined {
+  const { termination, paused } = run.spec;
+  if (termination !== undefined) {
+    return { type: "CANCEL", message: termination.message ?? "closed while it was paused", now };
+  }
+  if (paused || hasPauseRequestFailed(run)) return undefined;
+  return { type: "RESUME", generation: run.metadata.generation ?? 0, now };
+}
+
+/** Whether a session has asked to be paused when its Pod drains, and that has begun. */
+export function mustPauseForDrain({ spec, status }: Run, pod: Pod | undefined): boolean {
+  if (!spec.mode?.session?.pauseOnDrain || spec.paused || spec.termination !== undefined) return false;
+  if (status?.phase !== "Ready" || pod === undefined || pod.metadata.uid !== status.assignedPodUID) return false;
+  return isDraining(pod) || isDeleting(pod);
 }
 
 interface Lost {

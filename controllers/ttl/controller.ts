@@ -1,6 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
-import { keyOf, type Resource } from "#api/meta.ts";
-import { runs, workflowRuns } from "#api/resources.ts";
+import { type KubeObject, keyOf } from "#api/meta.ts";
+import { runs, sessionSnapshots, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
@@ -12,7 +12,9 @@ import type { ResourceType } from "#kube/resource.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 
 /** An object that is deleted some time after its end. */
-type Finishable = Resource<{ ttlSecondsAfterFinished?: number }, { phase: string; completionTime?: string }>;
+type Finishable = KubeObject & { readonly spec: { ttlSecondsAfterFinished?: number; ttlSeconds?: number } };
+
+const ttlOf = ({ spec }: Finishable) => spec.ttlSecondsAfterFinished ?? spec.ttlSeconds;
 
 /** Returns the milliseconds until the object should be deleted. Zero or less means now. */
 export function timeLeft(ttlSeconds: number, finishedAt: number, now: number): number {
@@ -66,6 +68,13 @@ export function createWorkflowRunTtl(deps: ControllerDeps, informers: Informers)
   });
 }
 
+/** Deletes SessionSnapshots `ttlSeconds` after their creation. The agents then sweep their files from the artifact store. */
+export function createSnapshotTtl(deps: ControllerDeps, informers: Informers): Controller {
+  return createTtl("snapshot-ttl", deps, sessionSnapshots, informers.sessionSnapshots, ({ metadata }) =>
+    parseTime(metadata.creationTimestamp),
+  );
+}
+
 function createTtl<T extends Finishable>(
   name: string,
   deps: ControllerDeps,
@@ -80,7 +89,7 @@ function createTtl<T extends Finishable>(
   const client = deps.client.of(resource);
   const controller = createController({ name, reconcile, workers: 4, ...deps });
   informer.onChange((_, next) => {
-    if (next?.spec.ttlSecondsAfterFinished !== undefined && finishedAt(next) !== undefined) {
+    if (next !== undefined && ttlOf(next) !== undefined && finishedAt(next) !== undefined) {
       controller.enqueue(keyOf(next));
     }
   });
@@ -109,7 +118,7 @@ function createTtl<T extends Finishable>(
 
   function dueIn(object: T): number | undefined {
     const finished = finishedAt(object);
-    const { ttlSecondsAfterFinished: ttl } = object.spec;
+    const ttl = ttlOf(object);
     if (finished === undefined || ttl === undefined || object.metadata.deletionTimestamp !== undefined)
       return undefined;
     return timeLeft(ttl, finished, deps.clock.now());

@@ -1,1 +1,1 @@
-export { createRunTtl, createWorkflowRunTtl } from "./controller.ts";
+export { createRunTtl, createSnapshotTtl, createWorkflowRunTtl } from "./controller.ts";

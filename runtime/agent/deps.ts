@@ -1,6 +1,7 @@
 import type { RunEndpoint } from "#api/kinds/run.ts";
 import type { Amounts } from "#api/quantity.ts";
 import type { Files } from "#files/port.ts";
+import type { Trees } from "#files/trees.ts";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import type { ArtifactLimits } from "#runtime/artifacts/limits.ts";
@@ -48,6 +49,7 @@ export interface AgentDeps {
   readonly logger: Logger;
   readonly executor: ExecutorClient;
   readonly files: Files;
+  readonly trees: Trees;
   /** Absent when the Runtime has no artifactStore. */
   readonly store: ArtifactStore | undefined;
   /** Absent when the Runtime keeps no logs. */

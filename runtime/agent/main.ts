@@ -1,6 +1,7 @@
 import { dirname } from "node:path";
 import { diskOf } from "#files/direct-disk.ts";
 import { openSystemFiles } from "#files/system-files.ts";
+import { systemTrees } from "#files/system-trees.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { createLogger, systemClock, systemRandom } from "#kube/system.ts";
@@ -70,7 +71,8 @@ export async function main(args: readonly string[]): Promise<void> {
     return;
   }
   const executor = new RemoteExecutor(directChannel(flags.socket, grpcChannel(flags.socket), systemClock));
-  const files = await openSystemFiles(flags.workspaceRoot, await diskOf(flags.workspaceRoot));
+  const disk = await diskOf(flags.workspaceRoot);
+  const files = await openSystemFiles(flags.workspaceRoot, disk);
   // On Kubernetes, the temporary directory is private to the agent, and survives a container restart.
   if (flags.port !== undefined) await removeLeftClones();
   const serviceEndpoint = openServices(flags, { ...ports, keeper, store, find: (uid) => agent.service(uid) });
@@ -80,6 +82,7 @@ export async function main(args: readonly string[]): Promise<void> {
       keeper,
       executor,
       files,
+      trees: systemTrees(files, disk),
       store,
       git: createSystemGit({ clock: systemClock, files, environment: process.env }),
       references: flags.references === undefined ? noReferences : systemReferences(flags.references),

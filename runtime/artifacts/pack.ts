@@ -65,7 +65,8 @@ async function* fileEntry(
 
 interface Described {
   readonly path: string;
-  readonly type: "File" | "Directory";
+  readonly type: "File" | "Directory" | "SymbolicLink";
+  readonly linkpath?: string | undefined;
   readonly mode: number;
   readonly size: number;
   readonly modifiedAt: number;
@@ -74,13 +75,14 @@ interface Described {
 /** The last second that fits in a header's eleven octal digits. A later time means that a clock is wrong. */
 const latest = (8 ** 11 - 1) * 1000;
 
-function header({ path, type, mode, size, modifiedAt }: Described): Buffer {
+/** Returns the header blocks of one entry of a tar archive. */
+export function header({ path, type, linkpath, mode, size, modifiedAt }: Described): Buffer {
   const mtime = new Date(Math.min(Math.max(0, modifiedAt), latest));
   const fields = { type, mode, size, uid: 0, gid: 0, mtime };
   // Names of 100 bytes or more always use an extended header, because programs disagree on how the plain header splits them.
   const short = Buffer.byteLength(path) < maxPlainNameBytes;
-  const plain = new Header({ ...fields, path: short ? path : "long-name" });
-  const extended = plain.encode() || !short;
+  const plain = new Header({ ...fields, path: short ? path : "long-name", ...(linkpath && { linkpath: "long-name" }) });
+  const extended = plain.encode() || !short || linkpath !== undefined;
   const block = plain.block ?? Buffer.alloc(0);
-  return extended ? Buffer.concat([new Pax({ path, size }).encode(), block]) : block;
+  return extended ? Buffer.concat([new Pax({ path, size, ...(linkpath && { linkpath }) }).encode(), block]) : block;
 }

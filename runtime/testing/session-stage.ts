@@ -41,7 +41,18 @@ export class SessionStage {
     const { clock, executor, files } = this;
     const base = { runUid: "u", attempt: 1, bootId: executor.bootId, workingDir: "/w", args: [], env: { OF: "run" } };
     const limits = { parallelism: 1, queueSize: 1, timeoutMs: 60_000, terminalTimeoutMs: undefined };
-    return new Session({ clock, executor, files, base, logger: silentLogger, changed, mask: String, ...limits });
+    const snapshot = () => Promise.reject(new Error("there is no artifact store"));
+    return new Session({
+      clock,
+      executor,
+      files,
+      base,
+      logger: silentLogger,
+      changed,
+      mask: String,
+      snapshot,
+      ...limits,
+    });
   }
 
   async open(): Promise<Session> {

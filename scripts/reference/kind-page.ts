@@ -28,14 +28,14 @@ export function kindPage(entry: KindEntry): string {
       [
         ["API version", `\`${crd.spec.group}/${version.name}\``],
         ["Resource", [plural, ...entry.shortNames].map(code).join(", ")],
-        ["Subresources", Object.keys(version.subresources).map(code).join(", ")],
+        ["Subresources", Object.keys(version.subresources).map(code).join(", ") || "None"],
         ["Field selectors", ["metadata.name", ...entry.selectable.map((path) => path.slice(1))].map(code).join(", ")],
         ...(entry.name === undefined ? [] : [["Name", nameText(entry)]]),
       ],
     ),
     "",
     ...fieldSection("Spec", "spec", structural(entry.spec)),
-    ...fieldSection("Status", "status", structural(entry.status)),
+    ...(entry.status === undefined ? [] : fieldSection("Status", "status", structural(entry.status))),
     ...ruleSection(entry),
     ...section(
       "Unsupported fields",
@@ -135,7 +135,7 @@ function ownBounds(node: Structural): string[] {
 }
 
 function ruleSection({ spec, status }: KindEntry): string[] {
-  const rows = [...rulesOf("spec", structural(spec)), ...rulesOf("status", structural(status))].map(
+  const rows = [...rulesOf("spec", structural(spec)), ...(status ? rulesOf("status", structural(status)) : [])].map(
     ([path, { rule, message }]) => [code(path), cell(message), code(rule)],
   );
   return section(

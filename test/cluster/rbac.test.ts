@@ -73,6 +73,7 @@ const table: Record<string, Permissions> = {
       ),
       "functions.kruntimes.io [list watch patch]",
       "workflowactions.kruntimes.io [get list watch delete]",
+      "sessionsnapshots.kruntimes.io [get list watch delete]",
       ...written.map((plural) => `${plural}.kruntimes.io/status [update]`),
       "runtimes.kruntimes.io/finalizers [update]",
       "workflowruns.kruntimes.io/finalizers [update]",
@@ -95,6 +96,7 @@ const table: Record<string, Permissions> = {
       ...["runs", "runtimes", "functions", "persistentworkspaces", "workflowruns", "workflows", "actions"].map(
         (plural) => `${plural}.kruntimes.io [get]`,
       ),
+      "sessionsnapshots.kruntimes.io [get]",
       "controllerrevisions.apps [get]",
       "subjectaccessreviews.authorization.k8s.io [create]",
     ],
@@ -144,6 +146,7 @@ test("an agent has permissions only in its namespace, and cannot access Secrets 
     [
       `runs.kruntimes.io ${read}`,
       "workflowruns.kruntimes.io [get list]",
+      "sessionsnapshots.kruntimes.io [get list]",
       "functions.kruntimes.io [list]",
       "persistentworkspaces.kruntimes.io [get list watch patch act-as-agent]",
       "runs.kruntimes.io/status [update]",

@@ -3,6 +3,7 @@ import { encodeRecord } from "#api/log-record.ts";
 import { podVolumes } from "#api/pod-layout.ts";
 import { type Files, FilesError } from "#files/port.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
+import { memoryTrees } from "#files/testing/memory-trees.ts";
 import { createClient } from "#kube/client.ts";
 import { nodeLayout } from "#local/node/layout.ts";
 import type { Process, Processes, StartRequest } from "#local/node/processes.ts";
@@ -124,6 +125,7 @@ export class SimNode {
         logger: world.logger(life),
         executor: life.guard("executor", this.#defect.executor?.(pod.executor) ?? pod.executor),
         files: life.guard("files", this.#defect.files?.(pod.files) ?? pod.files),
+        trees: memoryTrees(life.guard("files", pod.files)),
         store:
           artifactRoot === undefined
             ? undefined

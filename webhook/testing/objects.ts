@@ -83,5 +83,7 @@ export const lookups = (given: Partial<Lookups>): Lookups => ({
   run: never("a Run"),
   function: async () => undefined,
   mayUse: never("a review"),
+  mayRestore: never("a review"),
+  sessionSnapshot: never("a SessionSnapshot"),
   ...given,
 });

@@ -14,6 +14,7 @@ const looks: Readonly<Record<string, Look>> = {
   Running: "running",
   Ready: "good",
   Finalizing: "running",
+  Paused: "paused",
   Suspended: "paused",
   Stopping: "ending",
   Terminating: "ending",

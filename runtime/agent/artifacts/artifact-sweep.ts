@@ -1,11 +1,12 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { functions, runs, workflowRuns } from "#api/resources.ts";
+import { functions, runs, sessionSnapshots, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import type { Client, ListOptions, ResourceType } from "#kube/resource.ts";
 import { runUidOf } from "#stores/location.ts";
 import type { ArtifactStore } from "#stores/port.ts";
+import { isSnapshotEntry } from "#stores/snapshots.ts";
 import { isUploadEntry, uploadTarget } from "#stores/uploads.ts";
 
 export interface SweepDeps {
@@ -20,9 +21,9 @@ export interface SweepDeps {
 const pageSize = 500;
 
 /**
- * Removes the artifacts of deleted Runs that no existing WorkflowRun and no unfinished Run references, and the uploads that no Run
- * and no revision of a Function references. It considers only
- * artifacts whose owner marker names this cluster and namespace, and skips those stored in the last `minAgeMs`. Any read error
+ * Removes the artifacts of deleted Runs that no existing WorkflowRun and no unfinished Run references, the uploads that no Run
+ * and no revision of a Function references, and the snapshots that no SessionSnapshot and no paused session references. It considers
+ * only artifacts whose owner marker names this cluster and namespace, and skips those stored in the last `minAgeMs`. Any read error
  * ends the sweep before anything is removed.
  *
  * @returns the UIDs of the Runs whose artifacts were removed
@@ -72,8 +73,11 @@ async function keepReferenced({ client, namespace, store }: SweepDeps, unclaimed
     unclaimed.delete(metadata.uid);
     if (spec.source?.upload !== undefined) unclaimed.delete(uploadTarget(store, spec.source.upload.digest).runUid);
     if (!isTerminal(status?.phase)) keep((spec.artifactInputs ?? []).map(({ ref }) => ref));
+    if (status?.snapshot !== undefined) keep([status.snapshot]);
   }
   await keepRecorded();
+  if (![...unclaimed].some(isSnapshotEntry)) return;
+  for await (const { spec } of pages(client, sessionSnapshots, options)) keep([spec.ref]);
 }
 
 /** Removes from `unclaimed` the uploads that Functions refer to, and the uploads that a client has reused during the scan. */

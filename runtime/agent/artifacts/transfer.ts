@@ -17,16 +17,19 @@ import { ArtifactInvalidError, type ArtifactStore, isRetryable, StoreUnavailable
 import { type AgentDeps, type AttemptDeps, storeTimeoutMs } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
 
-/** Runs a download when the Pod has a slot for it. If the store is down, it retries until the Run times out. */
-export function withStore(
+/**
+ * Runs a transfer when the Pod has a slot for it.
+ * @param until when to give up if the store is down, in milliseconds since the epoch. Default: when the Run times out.
+ */
+export function withStore<T>(
   { deps, pools }: AttemptDeps,
   run: Run,
   signal: AbortSignal,
-  download: (store: ArtifactStore | undefined) => Promise<void>,
-): Promise<void> {
-  return whileStoreIsDown(deps, run, signal, () =>
-    pools.transfer.run((hold) => download(stallGuarded(deps, run, signal, hold)), signal),
-  );
+  transfer: (store: ArtifactStore | undefined) => Promise<T>,
+  until?: number,
+): Promise<T> {
+  const work = () => pools.transfer.run((hold) => transfer(stallGuarded(deps, run, signal, hold)), signal);
+  return whileStoreIsDown(deps, run, signal, work, until);
 }
 
 /** Stages the Run's artifact inputs. If the store is down, it retries until the Run times out. */
@@ -37,7 +40,8 @@ export async function stage(
   signal: AbortSignal,
 ): Promise<AttemptEvent> {
   const { artifactInputs: inputs = [] } = run.spec;
-  if (inputs.length === 0) return { type: "STAGED" };
+  // The saved files of a paused session already contain the inputs.
+  if (inputs.length === 0 || run.status?.snapshot !== undefined) return { type: "STAGED" };
   const request = { inputs, layout, owner: stagingOwner(run), limits: deps.artifactLimits.tree, signal };
   try {
     await withStore({ deps, pools }, run, signal, (store) => stageInputs(deps.files, store, request));
@@ -191,13 +195,19 @@ function stallGuarded(
   return store === undefined ? undefined : withStallTimeout(store, { clock, signal, stallMs, hold });
 }
 
-function whileStoreIsDown<T>(deps: AgentDeps, run: Run, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+function whileStoreIsDown<T>(
+  deps: AgentDeps,
+  run: Run,
+  signal: AbortSignal,
+  work: () => Promise<T>,
+  until = deadlineOf(run) ?? deps.clock.now() + storeTimeoutMs,
+): Promise<T> {
   return retryTransient(work, {
     clock: deps.clock,
     random: deps.random,
     signal,
     isTransient: isRetryable,
-    until: deadlineOf(run) ?? deps.clock.now() + storeTimeoutMs,
+    until,
     baseMs: 200,
     maxMs: 10_000,
   });

@@ -18,6 +18,7 @@ import { collect, stage, upload } from "../artifacts/transfer.ts";
 import { killGraceMs } from "../deps.ts";
 import type { Service } from "../services/service.ts";
 import { isService } from "../services/services.ts";
+import { restoreSession } from "../sessions/snapshots.ts";
 import { Attempt, type AttemptContext } from "./attempt.ts";
 import { AttemptService } from "./attempt-service.ts";
 import { reportOutcome, writeClaim } from "./attempt-status.ts";
@@ -55,6 +56,8 @@ export class AttemptRunner {
   /** Settles when the Run's files have been removed, or the removal has failed. */
   #removed: Promise<void> = Promise.resolve();
   #cancelTimeout: Cancel | undefined;
+  /** The value of `spec.timeout` for which the timer was set. The timeout of a session can change. */
+  #timeout: string | undefined;
   #killCause: "cancelled" | "timed-out" = "cancelled";
   /** Describes how the program ended when it was killed, for the status message. */
   #howKilled: string | undefined;
@@ -65,6 +68,7 @@ export class AttemptRunner {
 
   constructor(run: Run, context: RunnerContext) {
     this.runUid = run.metadata.uid;
+    this.#timeout = run.spec.timeout;
     this.epoch = run.status?.assignmentEpoch ?? 0;
     this.requests = requestsOf(run.spec) ?? {};
     this.#attempt = new Attempt(run, context.deps);
@@ -140,8 +144,12 @@ export class AttemptRunner {
       return;
     }
     this.#attempt.run = run;
+    if (run.spec.timeout !== this.#timeout && run.status?.startTime !== undefined) this.#armTimeout();
     const { termination } = run.spec;
-    if (termination === undefined) return;
+    if (termination === undefined) {
+      this.#service.host?.noteChange();
+      return;
+    }
     this.#noteEnding();
     // After an agent restart, a service has no host until it is open again; it then observes the Run once more.
     const isServing = this.#service.host !== undefined || (isService(run) && this.#snapshot.value === "Executing");
@@ -195,7 +203,10 @@ export class AttemptRunner {
         });
         return;
       case "stage":
-        this.#runEffect((signal) => stage(this.#context, this.run, this.#attempt.layout, signal));
+        this.#runEffect(async (signal) => {
+          const failed = await restoreSession(this.#context, this.run, this.#attempt.layout, signal);
+          return failed ?? stage(this.#context, this.run, this.#attempt.layout, signal);
+        });
         return;
       case "start":
         this.#runEffect((signal) => {
@@ -271,9 +282,10 @@ export class AttemptRunner {
 
   #armTimeout(): void {
     const { clock } = this.#context.deps;
+    this.#timeout = this.run.spec.timeout;
+    this.#cancelTimeout?.();
     const deadline = deadlineOf(this.run);
     if (deadline === undefined) return;
-    this.#cancelTimeout?.();
     this.#cancelTimeout = clock.after(Math.max(0, deadline - clock.now()), () => this.#timeOut());
   }
 
@@ -317,7 +329,8 @@ export class AttemptRunner {
   #kill(): void {
     const { deps, life } = this.#context;
     this.#noteEnding();
-    this.#service.host?.close(this.#termination ?? "the session has ended");
+    const isPaused = this.#snapshot.context.outcome?.kind === "Paused";
+    this.#service.host?.close(this.#termination ?? (isPaused ? "the session was paused" : "the session has ended"));
     this.#work.abort(new Error("the attempt was stopped"));
     this.#work = new AbortController();
     const pending = [...this.#pending];

@@ -1,10 +1,13 @@
+import { shouldPause } from "#api/pausing.ts";
 import type { AttemptEvent } from "#machines/attempt.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { programEnvironment } from "#runtime/references/environment.ts";
 import { Lookup } from "#runtime/references/lookup.ts";
 import { loadFailure } from "../functions/create.ts";
 import type { ServiceHost } from "../services/service-host.ts";
-import { createService } from "../services/services.ts";
+import { createService, type ServiceContext } from "../services/services.ts";
+import { saveForPause } from "../sessions/pause.ts";
+import { saveSession } from "../sessions/snapshots.ts";
 import type { Attempt, AttemptContext } from "./attempt.ts";
 import { writeStatus } from "./attempt-status.ts";
 import { executeRequest, killAttempt } from "./execute.ts";
@@ -34,7 +37,14 @@ export class AttemptService {
 
   async open(base: ExecuteRequest): Promise<AttemptEvent> {
     const attempt = this.#attempt;
-    const files = { layout: attempt.layout, log: () => attempt.log.open(attempt.id), mask: attempt.log.mask };
+    const files: ServiceContext = {
+      layout: attempt.layout,
+      log: () => attempt.log.open(attempt.id),
+      mask: attempt.log.mask,
+      snapshot: (signal) => saveSession(this.#context, attempt, signal),
+      shouldPause: () => shouldPause(attempt.run),
+      saveForPause: (session) => saveForPause(this.#context, attempt, session),
+    };
     this.#host = createService(this.#context.deps, attempt.run, base, files, async (eventAt, isDone) => {
       const written = await writeStatus(this.#context, attempt, eventAt, isDone);
       if (written.kind === "written") attempt.run = written.run;
@@ -50,7 +60,7 @@ export class AttemptService {
     }
   }
 
-  /** Waits until the service has drained or expired. After an agent restart, this opens the service again first. */
+  /** Waits until the service has drained, expired or been saved for a pause. After an agent restart, this opens the service again first. */
   async follow(listener: ServiceListener): Promise<void> {
     const { deps, life } = this.#context;
     const attempt = this.#attempt;
@@ -68,6 +78,7 @@ export class AttemptService {
     }
     const end = await this.#host?.ended;
     if (end?.kind === "expired") return listener.send({ type: "TIMEOUT", message: end.message });
+    if (end?.kind === "saved") return listener.send({ type: "SAVED", snapshot: end.snapshot });
     // Background processes must exit before artifacts are collected and the slot is reused.
     await killAttempt(deps, attempt.id, "cancelled", life);
     listener.onProcessesExited();

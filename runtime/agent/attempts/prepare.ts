@@ -132,6 +132,8 @@ async function writeSource(
 ): Promise<string | undefined> {
   const { files, git } = deps;
   const { source, mode } = run.spec;
+  // The saved files of a paused session already contain the source.
+  if (run.status?.snapshot !== undefined) return undefined;
   if (source?.inline !== undefined) {
     // A function's source is written to the directory in which its handler looks for other modules and files.
     const path =

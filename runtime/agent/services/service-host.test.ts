@@ -34,6 +34,8 @@ async function hosted(limits = {}) {
     limits,
     announce: () => notify("ready"),
     finalize: notify,
+    shouldPause: () => false,
+    save: async () => undefined,
   });
   void host.ended.then(({ kind }) => notify(kind));
   expect(await host.open()).toBe(true);

@@ -1,4 +1,5 @@
 import { formatDuration } from "#api/duration.ts";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
 import { step } from "#machines/lib/settle.ts";
 import {
@@ -14,6 +15,8 @@ import type { Service, ServiceLimits } from "./service.ts";
 export interface SeenService {
   /** Why a drain was requested. Undefined if none was. */
   readonly drain: string | undefined;
+  /** Whether a pause was requested. */
+  readonly pause?: boolean;
   /** Whether the Run's phase is Finalizing. */
   readonly isFinalizing: boolean;
   readonly busy: number;
@@ -35,6 +38,7 @@ export function observeService(
   }
   if (snapshot.value !== "Open") return undefined;
   if (seen.drain !== undefined) return { type: "DRAIN", message: seen.drain };
+  if (seen.pause) return { type: "PAUSE" };
   if (isOver(seen.aloneSince, leaseMs, now)) {
     return { type: "EXPIRE", message: `no client was connected for ${formatDuration(leaseMs ?? 0)}` };
   }
@@ -54,14 +58,20 @@ export interface ServiceHostDeps {
   readonly announce: () => Promise<boolean>;
   /** Marks the Run Finalizing. Returns false if this agent no longer owns the Run. */
   readonly finalize: (message: string) => Promise<boolean>;
+  readonly shouldPause: () => boolean;
+  /** Saves the files for a pause. Returns undefined if that failed, in which case the service continues. */
+  readonly save: (service: Service) => Promise<ArtifactRef | undefined>;
 }
 
 /** How a service ended without being stopped. */
-export type ServiceEnd = { readonly kind: "drained" } | { readonly kind: "expired"; readonly message: string };
+export type ServiceEnd =
+  | { readonly kind: "drained" }
+  | { readonly kind: "expired"; readonly message: string }
+  | { readonly kind: "saved"; readonly snapshot: ArtifactRef };
 
 /**
  * The logic that sessions and functions share. It executes the effects of the `session` statechart for one {@link Service}, from
- * when its files are ready until it is drained, expires or is aborted.
+ * when its files are ready until it is drained, expires, is paused or is aborted.
  */
 export class ServiceHost {
   readonly service: Service;
@@ -101,6 +111,11 @@ export class ServiceHost {
     this.#look();
   }
 
+  /** Handles a new version of the Run, which may request a pause. */
+  noteChange(): void {
+    this.#look();
+  }
+
   /** Aborts the service. */
   close(reason: string): void {
     this.#isClosed = true;
@@ -117,6 +132,7 @@ export class ServiceHost {
     this.#idleSince = busy > 0 ? undefined : (this.#idleSince ?? now);
     const seen = {
       drain: this.#drain,
+      pause: this.#deps.shouldPause(),
       isFinalizing: this.#isFinalizing,
       busy,
       aloneSince: this.#aloneSince,
@@ -150,6 +166,17 @@ export class ServiceHost {
           this.#isFinalizing = isOwned;
           this.#look();
         }, this.#ended.reject);
+        return;
+      case "save":
+        void this.#deps.save(this.service).then((snapshot) => {
+          this.#send(snapshot === undefined ? { type: "SAVE_FAILED" } : { type: "SAVED", snapshot });
+          // A client gets the full time limits to react to a failed pause.
+          this.#aloneSince = this.#idleSince = undefined;
+          this.#look();
+        }, this.#ended.reject);
+        return;
+      case "pause":
+        this.#ended.resolve({ kind: "saved", snapshot: effect.snapshot });
         return;
       case "complete":
         this.#ended.resolve({ kind: "drained" });

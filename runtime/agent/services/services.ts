@@ -1,4 +1,5 @@
 import { parseDuration } from "#api/duration.ts";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run, RunEndpoint } from "#api/kinds/run.ts";
 import { modeOf } from "#api/runs.ts";
 import type { RunLayout } from "#files/layout.ts";
@@ -19,18 +20,29 @@ const defaultQueueSize = 32;
 /** Whether the Run serves requests instead of running a program to its end. */
 export const isService = (run: Run): boolean => modeOf(run.spec) !== "task";
 
+/** What a service needs from its attempt. */
+export interface ServiceContext {
+  readonly layout: RunLayout;
+  readonly log: () => RunLog;
+  /** Hides the values of Secrets in error messages. */
+  readonly mask: TextMask;
+  /** Stores the files of a session that stays open. */
+  readonly snapshot: (signal: AbortSignal) => Promise<ArtifactRef>;
+  readonly shouldPause: () => boolean;
+  readonly saveForPause: (session: Session) => Promise<ArtifactRef | undefined>;
+}
+
 /**
  * Creates the service that handles a Run's requests.
  *
  * @param base the settings with which its processes start
- * @param context its files, its log, and the mask for its error messages
  * @param write writes a transition of the Run; returns false if this agent no longer owns the Run
  */
 export function createService(
   deps: AgentDeps,
   run: Run,
   base: ExecuteRequest,
-  context: { readonly layout: RunLayout; readonly log: () => RunLog; readonly mask: TextMask },
+  context: ServiceContext,
   write: (event: (now: number) => RunEvent, isDone: (live: Run) => boolean) => Promise<boolean>,
 ): ServiceHost {
   const { clock, logger, executor, files, serviceEndpoint } = deps;
@@ -45,13 +57,18 @@ export function createService(
   const seconds = (value: number | undefined) => (value === undefined ? undefined : value * 1000);
   const leaseMs = seconds(session?.leaseTimeoutSeconds);
   const idleMs = seconds(session?.idleTimeoutSeconds ?? called?.idleTimeoutSeconds);
+  const snapshot = async (signal: AbortSignal) => ({
+    snapshot: { runtime: deps.self.runtime, ref: await context.snapshot(signal) },
+  });
   const make = (changed: () => void): Service =>
     called === undefined
-      ? new Session({ clock, logger, executor, files, base, changed, mask: context.mask, ...settings })
+      ? new Session({ clock, logger, executor, files, base, changed, mask: context.mask, snapshot, ...settings })
       : createFunction(deps, run, called, { base, ...context, changed });
   return new ServiceHost(make, {
     clock,
     limits: { ...(leaseMs !== undefined && { leaseMs }), ...(idleMs !== undefined && { idleMs }) },
+    shouldPause: context.shouldPause,
+    save: async (service) => (service instanceof Session ? context.saveForPause(service) : undefined),
     async announce() {
       if (serviceEndpoint === undefined)
         throw new Error("the agent of this Pod has no port for sessions and functions");

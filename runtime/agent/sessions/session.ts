@@ -6,8 +6,9 @@ import {
   type ServerMessage,
   sessionCloseCodes,
 } from "#api/session-api.ts";
-import type { Logger } from "#kube/ports.ts";
+import { type Logger, sleep } from "#kube/ports.ts";
 import { failure, type MessageSocket } from "#kube/transport.ts";
+import { killGraceMs } from "#runtime/agent/deps.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
 import { checkMessage } from "./check-message.ts";
@@ -21,6 +22,14 @@ export interface SessionDeps extends OperationsDeps {
   readonly mask: TextMask;
 }
 
+/** A command whose output a stalled client does not read is never reported as finished, so a pause waits only this long. */
+const stopTimeoutMs = killGraceMs + 3000;
+const stopCheckMs = 10;
+const pausing = {
+  reason: "Finalizing",
+  message: "the session is being paused and is not accepting new operations",
+} as const;
+
 /**
  * A session. The executor runs its commands, and the agent handles its files. The executor buffers a command's output until the
  * client has received it, and remembers which IDs it has started. A restarted agent therefore resumes where it stopped, and no
@@ -31,6 +40,8 @@ export class Session implements Service {
   readonly #operations: Operations;
   readonly #clients = new Set<MessageSocket>();
   readonly #life = new AbortController();
+  #held = 0;
+  #isSuspended = false;
 
   constructor(deps: SessionDeps) {
     this.#deps = deps;
@@ -40,11 +51,45 @@ export class Session implements Service {
   /** Background commands may never end, so they do not delay a drain, and they prevent idling only while a client is connected. */
   get busy(): number {
     const countsBackground = !this.#operations.isDraining && this.connected > 0;
-    return this.#operations.unfinished.filter(({ background }) => countsBackground || !background).length;
+    const operations = this.#operations.unfinished.filter(({ background }) => countsBackground || !background);
+    return operations.length + (this.#operations.isDraining ? 0 : this.#held);
   }
 
   get connected(): number {
     return this.#clients.size;
+  }
+
+  /** Aborted when the session ends. */
+  get closed(): AbortSignal {
+    return this.#life.signal;
+  }
+
+  /** Counts a connection to a port as a client and as activity until the returned function is called. */
+  hold(socket: MessageSocket): () => void {
+    this.#clients.add(socket);
+    this.#held++;
+    this.#deps.changed();
+    return () => {
+      this.#clients.delete(socket);
+      this.#held--;
+      this.#deps.changed();
+    };
+  }
+
+  /** Rejects new operations, and stops the unfinished operations so that they no longer change files. */
+  async suspend(): Promise<void> {
+    const { clock } = this.#deps;
+    this.#isSuspended = true;
+    // The newest operation comes first, so that no queued command starts in a slot that becomes free.
+    for (const operation of this.#operations.unfinished.reverse()) operation.send({ type: "STOP", cause: "cancelled" });
+    const end = clock.monotonic() + stopTimeoutMs;
+    while (this.#operations.unfinished.length > 0 && clock.monotonic() < end && !this.closed.aborted) {
+      await sleep(clock, stopCheckMs, this.closed);
+    }
+  }
+
+  unsuspend(): void {
+    this.#isSuspended = false;
   }
 
   open(): Promise<void> {
@@ -116,7 +161,9 @@ export class Session implements Service {
     switch (message.type) {
       case "send":
       case "attach": {
-        const operation = message.type === "send" ? this.#operations.begin(id, message.operation) : known;
+        if (known === undefined && this.#isSuspended) return reply({ type: "failed", id, seq: 0, ...pausing });
+        const operation =
+          message.type === "send" ? this.#operations.begin(id, message.operation, message.after) : known;
         if (operation === undefined || "reason" in operation) {
           const why = operation ?? { reason: "NotFound" as const, message: `operation ${id} not found` };
           return reply({ type: "failed", id, seq: 0, ...why });

@@ -32,6 +32,7 @@ const signs: Readonly<Record<TreeNode["phase"], readonly [sign: string, color: P
   Running: ["●", "yellow"],
   Ready: ["●", "yellow"],
   Finalizing: ["●", "yellow"],
+  Paused: ["‖", "cyan"],
   Suspended: ["‖", "cyan"],
   Stopping: ["◍", "yellow"],
   Succeeded: ["✔", "green"],

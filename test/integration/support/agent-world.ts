@@ -6,6 +6,7 @@ import { platformCrds } from "#apiserver/crds.ts";
 import { type ApiServer, createApiServer } from "#apiserver/index.ts";
 import type { Files } from "#files/port.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
+import { memoryTrees } from "#files/testing/memory-trees.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client } from "#kube/resource.ts";
@@ -116,6 +117,7 @@ export class AgentWorld {
       logger: this.logger,
       executor: guarded("executor", this.executor),
       files: guarded("files", this.files),
+      trees: memoryTrees(guarded("files", this.files)),
       store: this.hasStore ? guarded("store", this.store) : undefined,
       git: { fetch: () => Promise.reject(new Error("no git here")) },
       references: guarded("references", this.references),

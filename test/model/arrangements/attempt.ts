@@ -1,12 +1,13 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import type { Run } from "#api/kinds/run.ts";
+import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { RunFailureReason } from "#api/reasons.ts";
 import { runs } from "#api/resources.ts";
 import { runLayout } from "#files/layout.ts";
 import { type AttemptEvent, newAttempt } from "#machines/attempt.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { AgentWorld } from "#test/integration/support/agent-world.ts";
+import { artifact } from "../samples/samples.ts";
 import { arranged, type Scene, type Stage } from "./arranged.ts";
 import { Gates } from "./gates.ts";
 import { namespace } from "./pool.ts";
@@ -49,7 +50,7 @@ class AttemptStage implements Stage {
   }
 
   /** Creates a Run with an input to stage, on a ready agent that has not seen it yet. */
-  async start(exitCode: number): Promise<void> {
+  async start(exitCode: number, spec: Partial<RunSpec> = {}): Promise<void> {
     const { world } = this;
     const stored = await world.store.put({ runUid: "producer", name: "input" }, bytes("data"), { maxBytes: 100 });
     const ref: ArtifactRef = { name: "input", driver: "Filesystem", type: "File", ...stored };
@@ -57,7 +58,7 @@ class AttemptStage implements Stage {
     world.start();
     await this.until(() => world.agent?.ready === true);
     this.gates.close(gateOf.Assigned ?? "");
-    await world.createRun(name, { timeout: "1m", artifactInputs: [{ ref, path: "in" }] });
+    await world.createRun(name, { timeout: "1m", artifactInputs: [{ ref, path: "in" }], ...spec });
     await this.patch({ metadata: { finalizers: [keeper] } });
     this.#run = await world.assign(name);
     await this.until(() => this.gates.waiting("executor.health") > 0);
@@ -194,10 +195,26 @@ function afterRestart(execution: "Known" | "NeverStarted" | "Lost"): Scene<Attem
   };
 }
 
+/** A session starts without a call to the executor, so no gate holds it in Starting. */
+const pausedSession: Scene<AttemptStage, AttemptEvent> = {
+  name: "a session that is paused",
+  start: newAttempt(),
+  events: ({ value }) =>
+    value === "Executing"
+      ? [{ type: "SAVED", snapshot: artifact("files.tar", "snapshot-1") }]
+      : (success[String(value)] ?? []).slice(0, 1),
+  async build() {
+    const stage = new AttemptStage();
+    await stage.start(0, { mode: { session: {} } });
+    return stage;
+  },
+};
+
 export const attemptArrangements = arranged<AttemptStage, AttemptEvent>({
   scenes: [
     scene("a program that ends well", 0),
     scene("a program that ends badly", 3),
+    pausedSession,
     afterRestart("Known"),
     afterRestart("NeverStarted"),
     afterRestart("Lost"),
@@ -217,6 +234,10 @@ export const attemptArrangements = arranged<AttemptStage, AttemptEvent>({
     STAGED: (stage) => stage.goOn("Staging", "Starting"),
     STARTED: (stage) => stage.goOn("Starting", "Executing"),
     EXIT: (stage, { exitCode }) => stage.goOn("Executing", exitCode === 0 ? "Collecting" : "Salvaging"),
+    async SAVED(stage) {
+      stage.hold("Killing");
+      await stage.patch({ spec: { paused: true } });
+    },
     async COLLECTED(stage, { artifacts }) {
       if (artifacts > 0) await stage.world.files.writeFile(`${stage.layout.artifacts}/file`, Buffer.from("text"));
       stage.goOn("Collecting", artifacts > 0 ? "Uploading" : "Reporting");

@@ -9,7 +9,9 @@ import type { Pod } from "#kube/builtin.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { type RunEvent, restoreRun } from "#machines/run.ts";
+import { ArtifactInvalidError } from "#stores/port.ts";
 import { AgentWorld } from "#test/integration/support/agent-world.ts";
+import { artifact } from "../samples/samples.ts";
 import { arranged, type Scene, type Stage } from "./arranged.ts";
 import { Gates } from "./gates.ts";
 import { namespace, Pool } from "./pool.ts";
@@ -86,6 +88,10 @@ class RunStage implements Stage {
   terminate(mode: "Immediate" | "Drain" = "Immediate"): Promise<unknown> {
     const termination = { mode, message };
     return this.world.client.of(runs).patch({ name, namespace }, { spec: { termination } });
+  }
+
+  setPaused(paused: boolean): Promise<unknown> {
+    return this.world.client.of(runs).patch({ name, namespace }, { spec: { paused } });
   }
 
   /** Runs this program for the attempt that is waiting to start. */
@@ -198,6 +204,27 @@ function sessionEvents(snapshot: AnyMachineSnapshot): RunEvent[] {
   }
 }
 
+/** Returns the events of a session that is paused, and whose resume then fails or is not requested. */
+function pauseEvents(snapshot: AnyMachineSnapshot): RunEvent[] {
+  const { snapshot: saved, reason } = statusOf(snapshot);
+  if (snapshot.value === "Ready") {
+    const paused = { type: "PAUSE", snapshot: artifact("files.tar", "snapshot-1"), now } as const;
+    return reason === undefined ? [paused, { type: "PAUSE_FAILED", message, now }] : [];
+  }
+  if (snapshot.value === "Paused") {
+    const cancel = { type: "CANCEL", message, now } as const;
+    return reason === undefined ? [{ type: "RESUME", generation: 3, now }, cancel] : [cancel];
+  }
+  if (saved !== undefined && snapshot.value === "Pending") {
+    return [...sessionEvents(snapshot), { type: "RUNTIME_DELETED", message, now }];
+  }
+  if (saved === undefined || snapshot.value !== "Running") return sessionEvents(snapshot);
+  return [
+    { type: "FAIL", reason: "ArtifactInputFailed", message, retry: once, now },
+    { type: "POD_LOST", reason: "PodDeleted", message, retry: once, now },
+  ];
+}
+
 function scene(sceneName: string, spec: Partial<RunSpec>, of: Scene["events"]): Scene<RunStage, RunEvent> {
   return {
     name: sceneName,
@@ -218,6 +245,7 @@ export const runArrangements = arranged<RunStage, RunEvent>({
       events({ ...once, maxAttempts: 2 }, snapshot),
     ),
     scene("a session", { timeout, mode: { session: {} } }, sessionEvents),
+    scene("a session that is paused", { mode: { session: {} } }, pauseEvents),
     scene("a Run that asks for half a place", { resources: { requests: { runs: "500m" } } }, ({ value }) =>
       value === "Pending" ? [{ type: "INVALID", reason: "InvalidResources", message, now } satisfies RunEvent] : [],
     ),
@@ -228,6 +256,21 @@ export const runArrangements = arranged<RunStage, RunEvent>({
     async FINALIZE(stage) {
       await stage.command();
       await stage.terminate("Drain");
+    },
+    async PAUSE(stage) {
+      await stage.setPaused(true);
+    },
+    async PAUSE_FAILED(stage) {
+      stage.gates.close("store.put");
+      await stage.setPaused(true);
+      await stage.until(() => stage.gates.waiting("store.put") > 0);
+      stage.gates.fail("store.put", new ArtifactInvalidError(message));
+    },
+    async RESUME(stage) {
+      await stage.until(async () => (await stage.state()) === "Paused");
+      stage.world.crash();
+      stage.gates.close("store.open");
+      await stage.setPaused(false);
     },
     WAIT: (stage) => stage.exists(),
     async ASSIGN(stage) {
@@ -264,7 +307,10 @@ export const runArrangements = arranged<RunStage, RunEvent>({
     SUCCEED: (stage) => stage.runProgram({ durationMs: 10 }),
     FAIL: async (stage, { reason, exitCode = 0 }) => {
       if (reason === "AttemptLost") stage.world.executor.boot();
-      else if ((await stage.state()) === "Running")
+      else if (reason === "ArtifactInputFailed") {
+        await stage.until(() => stage.gates.waiting("store.open") > 0);
+        stage.gates.fail("store.open", new ArtifactInvalidError(message));
+      } else if ((await stage.state()) === "Running")
         await stage.runProgram({ durationMs: reason === "Timeout" ? 10 * minute : 10, exitCode });
     },
   },

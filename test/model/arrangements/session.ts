@@ -1,7 +1,9 @@
 import type { RunEndpoint } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { newSession, type SessionEvent } from "#machines/session.ts";
+import { ArtifactInvalidError } from "#stores/port.ts";
 import { AgentWorld } from "#test/integration/support/agent-world.ts";
+import { artifact } from "../samples/samples.ts";
 import { arranged, noAction, type Stage } from "./arranged.ts";
 import { Gates } from "./gates.ts";
 import { namespace } from "./pool.ts";
@@ -54,10 +56,8 @@ class SessionStage implements Stage {
 
 const events: Readonly<Record<string, readonly SessionEvent[]>> = {
   Opening: [{ type: "ANNOUNCED" }],
-  Open: [
-    { type: "DRAIN", message },
-    { type: "EXPIRE", message },
-  ],
+  Open: [{ type: "DRAIN", message }, { type: "EXPIRE", message }, { type: "PAUSE" }],
+  Saving: [{ type: "SAVED", snapshot: artifact("files.tar", "snapshot-1") }, { type: "SAVE_FAILED" }],
   Draining: [{ type: "FINISHED" }],
 };
 
@@ -77,6 +77,15 @@ export const sessionArrangements = arranged<SessionStage, SessionEvent>({
   arrange: {
     ANNOUNCED: (stage) => stage.endpoint.resolve({ protocol: "HTTP", url: "unix:/services" }),
     DRAIN: (stage) => stage.drain(),
+    async PAUSE({ gates, world }) {
+      gates.close("store.put");
+      await world.client.of(runs).patch({ name, namespace }, { spec: { paused: true } });
+    },
+    SAVED: (stage) => stage.gates.open("store.put"),
+    async SAVE_FAILED(stage) {
+      await stage.until(() => stage.gates.waiting("store.put") > 0);
+      stage.gates.fail("store.put", new ArtifactInvalidError(message));
+    },
     // The session receives no requests.
     EXPIRE: noAction,
     FINISHED: (stage) => stage.gates.open("executor.execute"),

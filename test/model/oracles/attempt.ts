@@ -44,7 +44,7 @@ export const attemptOracle: Oracle = {
     Preparing: always("PREPARED", ...limited),
     Staging: always("STAGED", ...limited),
     Starting: always("STARTED", ...limited),
-    Executing: always("EXIT", ...limited),
+    Executing: always("EXIT", "SAVED", ...limited),
     Collecting: always("COLLECTED", "FAILED", ...interruptible),
     Uploading: always("UPLOADED", "FAILED", ...interruptible),
     Killing: { GONE: true, FENCED: (before) => has(before, "outcome") },
@@ -66,6 +66,8 @@ export const attemptOracle: Oracle = {
     ],
     UPLOADED: ["Reporting"],
     FAILED: ({ before }) => [active.includes(before.phase) ? "Killing" : "Reporting"],
+    // A session never runs on two Pods, so its processes are killed before the pause is reported.
+    SAVED: ["Killing"],
     TIMEOUT: ["Killing"],
     CANCEL: ({ before }) => [before.phase === "Assigned" ? "Reporting" : "Killing"],
     FENCED: fenced,

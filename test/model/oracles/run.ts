@@ -22,8 +22,9 @@ const terminal = ["Succeeded", "Failed", "Timeout", "Cancelled"];
 
 /** The design's "Writers" of the Run, by the effect of a status write. */
 function writersOf({ before, event, after }: Move): readonly string[] {
+  if (before.phase === "Paused") return ["controller"];
   if (before.phase === "Pending") {
-    return after.phase === "Failed" && after.reason === "RuntimeDeleted" ? ["controller"] : ["scheduler"];
+    return event.type === "RUNTIME_DELETED" ? ["controller"] : ["scheduler"];
   }
   const reason = "reason" in event ? String(event.reason) : String(after.reason);
   if (podReasons.includes(reason)) return ["controller"];
@@ -49,6 +50,7 @@ function afterFailure({ before, event }: Move): readonly string[] {
   const retry = field(event, "retry") as Retry;
   if (serving.includes(before.phase)) return [reason === "Timeout" ? "Timeout" : "Failed"];
   if (before.phase !== "Running") return ["Pending"];
+  if (has(before, "snapshot")) return ["Paused"];
   const listed = retry.reasons.length === 0 || retry.reasons.some((each) => each === reason);
   if (listed && !final.includes(reason) && number(before.attempt) < retry.maxAttempts) return ["Pending"];
   return [reason === "Timeout" ? "Timeout" : "Failed"];
@@ -71,9 +73,10 @@ export const runOracle: Oracle = {
     Scheduled: always("CLAIM", "TAKE_BACK", "HAND_BACK", "POD_LOST", "CANCEL"),
     Running: always("SUCCEED", "SERVE", "FAIL", "POD_LOST", "CANCEL"),
     Ready: {
-      ...always("FINALIZE", "FAIL", "POD_LOST", "CANCEL"),
+      ...always("FINALIZE", "PAUSE", "PAUSE_FAILED", "FAIL", "POD_LOST", "CANCEL"),
       SERVE: (before, event) => JSON.stringify(before.endpoint) !== JSON.stringify(field(event, "endpoint")),
     },
+    Paused: always("RESUME", "CANCEL"),
     Finalizing: always("SUCCEED", "FAIL", "POD_LOST", "CANCEL"),
   },
   leadsTo: {
@@ -89,7 +92,10 @@ export const runOracle: Oracle = {
     POD_LOST: afterFailure,
     CANCEL: ["Cancelled"],
     INVALID: ["Failed"],
-    RUNTIME_DELETED: ["Failed"],
+    RUNTIME_DELETED: ({ before }) => [has(before, "snapshot") ? "Paused" : "Failed"],
+    PAUSE: ["Paused"],
+    PAUSE_FAILED: ["Ready"],
+    RESUME: ["Pending"],
   },
   writersOf,
   check: (move) => {
@@ -105,6 +111,12 @@ export const runOracle: Oracle = {
       ...finished({ terminal }, move, "Succeeded"),
       "a placed Run has its Pod and its UID": !placed || (has(after, "assignedPod") && has(after, "assignedPodUID")),
       "a Pending Run has no Pod": after.phase !== "Pending" || (!has(after, "assignedPod") && !has(after, "startTime")),
+      "a Paused Run has saved files and no Pod":
+        after.phase !== "Paused" ||
+        (has(after, "snapshot") && !has(after, "assignedPod") && !has(after, "assignedPodUID")),
+      "saved files are kept until the session is Ready again or has ended":
+        !has(before, "snapshot") ||
+        has(after, "snapshot") !== (after.phase === "Ready" || terminal.includes(after.phase)),
       "an attempt is spent exactly by a claim": number(after.attempt) === number(before.attempt) + (claimed ? 1 : 0),
       "the epoch rises exactly with an assignment":
         number(after.assignmentEpoch) === number(before.assignmentEpoch) + (assigned ? 1 : 0),

@@ -1,22 +1,40 @@
 import { always, claims, field, type Oracle } from "./oracle.ts";
 
 /** The effect that the agent receives only on entering each state. */
-const orders: Readonly<Record<string, string>> = { Draining: "finalize", Drained: "complete", Expired: "expire" };
+const orders: Readonly<Record<string, string>> = {
+  Draining: "finalize",
+  Drained: "complete",
+  Expired: "expire",
+  Saving: "save",
+  Saved: "pause",
+};
+
+const terminal = ["Drained", "Expired", "Saved"];
 
 export const sessionOracle: Oracle = {
-  terminal: ["Drained", "Expired"],
+  terminal,
   handles: {
     // All other requests wait until clients can find the session.
     Opening: always("ANNOUNCED"),
-    Open: always("DRAIN", "EXPIRE"),
+    Open: always("DRAIN", "EXPIRE", "PAUSE"),
+    // A session does not expire while its files are being saved, because that would lose them.
+    Saving: always("SAVED", "SAVE_FAILED"),
     // A draining session no longer expires, because the caller wants its results.
     Draining: always("FINISHED"),
   },
-  leadsTo: { ANNOUNCED: ["Open"], DRAIN: ["Draining"], FINISHED: ["Drained"], EXPIRE: ["Expired"] },
+  leadsTo: {
+    ANNOUNCED: ["Open"],
+    DRAIN: ["Draining"],
+    FINISHED: ["Drained"],
+    EXPIRE: ["Expired"],
+    PAUSE: ["Saving"],
+    SAVED: ["Saved"],
+    SAVE_FAILED: ["Open"],
+  },
   writersOf: () => ["agent"],
   check: ({ before, after, event, effects }) =>
     claims({
-      "nothing leaves an end": !["Drained", "Expired"].includes(before.phase) || before.phase === after.phase,
+      "nothing leaves an end": !terminal.includes(before.phase) || before.phase === after.phase,
       "each state but the first two orders its work, once":
         String(effects) === (before.phase === after.phase ? "" : (orders[after.phase] ?? "")),
       "why it ends is kept":

@@ -37,6 +37,9 @@ export const runSamples: Samples<RunEvent> = {
     { type: "SERVE", endpoint: { ...endpoint, caBundle: "new" }, now: at(64) },
   ],
   FINALIZE: [{ type: "FINALIZE", message, now: at(65) }],
+  PAUSE: [{ type: "PAUSE", snapshot: artifact("files.tar", "snapshot-1"), now: at(66) }],
+  PAUSE_FAILED: [{ type: "PAUSE_FAILED", message, now: at(66) }],
+  RESUME: [{ type: "RESUME", generation: 3, now: at(67) }],
   FAIL: [
     { type: "FAIL", reason: "ExitNonZero", message, exitCode: 3, retry: once, now: at(100) },
     { type: "FAIL", reason: "ExitNonZero", message, exitCode: 3, retry: twice, now: at(100) },
@@ -86,6 +89,9 @@ export const runWalk: Walk = {
     const { value, context } = snapshot as RunSnapshot;
     const { attempt, attempts, reason, message, nextAttemptTime, assignmentEpoch, endpoint: at } = context.status;
     const history = Math.min(attempts?.length ?? 0, 10);
-    return [value, attempt, history, reason, message, nextAttemptTime, (assignmentEpoch ?? 0) > 0, at?.caBundle];
+    // A session can be resumed any number of times, and its past does not affect what happens to it.
+    if (context.status.snapshot !== undefined) return [value, reason];
+    const counted = Math.min(attempt ?? 0, 3);
+    return [value, counted, history, reason, message, nextAttemptTime, (assignmentEpoch ?? 0) > 0, at?.caBundle];
   },
 };

@@ -41,6 +41,7 @@ webhooks:
 {{- end }}
 {{- $changed := dict "name" "spec-changed" "expression" "request.operation == 'CREATE' || object.spec != oldObject.spec" }}
 {{- $inWorkspace := "request.resource.resource == 'runs' && has(object.spec.workspace)" }}
+{{- $fromSnapshot := "request.resource.resource == 'runs' && has(object.spec.mode) && has(object.spec.mode.session) && has(object.spec.mode.session.snapshot)" }}
 {{- /* The controller validates these again, so they can be admitted while the webhook is unavailable. */}}
 {{- $revalidated := list "workflows" "actions" "workflowruns" "workflowactions" }}
 {{- $others := include "kruntimes.resources" . | splitList ", " }}
@@ -48,9 +49,11 @@ webhooks:
 {{- $webhooks := list
   (dict "name" "run-in-workspace.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "runs")
     "matchConditions" (list (dict "name" "in-a-workspace" "expression" $inWorkspace)))
+  (dict "name" "run-from-snapshot.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "runs")
+    "matchConditions" (list (dict "name" "from-a-snapshot" "expression" $fromSnapshot)))
   (dict "name" "objects.kruntimes.io" "failurePolicy" .Values.webhook.failurePolicy "operations" (list "CREATE" "UPDATE")
     "resources" $others
-    "matchConditions" (list $changed (dict "name" "not-asked-already" "expression" (printf "request.operation == 'UPDATE' || !(%s)" $inWorkspace))))
+    "matchConditions" (list $changed (dict "name" "not-asked-already" "expression" (printf "request.operation == 'UPDATE' || !(%s || %s)" $inWorkspace $fromSnapshot))))
   (dict "name" "functions.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "functions")
     "matchConditions" (list $changed))
   (dict "name" "schedules.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "workflows")

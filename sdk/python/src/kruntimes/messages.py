@@ -139,6 +139,12 @@ InterruptOperation = TypedDict(
     },
 )
 
+SnapshotOperation = TypedDict(
+    "SnapshotOperation",
+    {
+    },
+)
+
 SessionOperation = TypedDict(
     "SessionOperation",
     {
@@ -157,6 +163,7 @@ SessionOperation = TypedDict(
         "restartContext": "NotRequired[RestartContextOperation]",
         "removeContext": "NotRequired[RemoveContextOperation]",
         "interrupt": "NotRequired[InterruptOperation]",
+        "snapshot": "NotRequired[SnapshotOperation]",
     },
 )
 
@@ -283,6 +290,54 @@ CodeContextJson = TypedDict(
     },
 )
 
+SessionResultSnapshotRefLocationFilesystem = TypedDict(
+    "SessionResultSnapshotRefLocationFilesystem",
+    {
+        "path": "str",
+        "volumeClaimName": "NotRequired[str]",
+    },
+)
+
+SessionResultSnapshotRefLocationS3 = TypedDict(
+    "SessionResultSnapshotRefLocationS3",
+    {
+        "bucket": "str",
+        "key": "str",
+    },
+)
+
+SessionResultSnapshotRefLocation = TypedDict(
+    "SessionResultSnapshotRefLocation",
+    {
+        "filesystem": "NotRequired[SessionResultSnapshotRefLocationFilesystem]",
+        "s3": "NotRequired[SessionResultSnapshotRefLocationS3]",
+    },
+)
+
+SessionResultSnapshotRef = TypedDict(
+    "SessionResultSnapshotRef",
+    {
+        "name": "str",
+        "driver": "Literal['Filesystem', 'S3']",
+        "type": "Literal['File', 'Directory']",
+        "location": "SessionResultSnapshotRefLocation",
+        "sizeBytes": "int",
+        "digest": "str",
+        "contentType": "NotRequired[str]",
+        "executable": "NotRequired[bool]",
+        "modifiedAt": "NotRequired[str]",
+        "createdAt": "NotRequired[str]",
+    },
+)
+
+SessionResultSnapshot = TypedDict(
+    "SessionResultSnapshot",
+    {
+        "runtime": "str",
+        "ref": "SessionResultSnapshotRef",
+    },
+)
+
 SessionResult = TypedDict(
     "SessionResult",
     {
@@ -295,6 +350,7 @@ SessionResult = TypedDict(
         "executionCount": "NotRequired[int]",
         "context": "NotRequired[CodeContextJson]",
         "contexts": "NotRequired[list[CodeContextJson]]",
+        "snapshot": "NotRequired[SessionResultSnapshot]",
     },
 )
 

@@ -419,6 +419,39 @@ class SessionFile:
 
 
 @dataclass(frozen=True)
+class Snapshot:
+    """A copy of a session's files, from which new sessions can start."""
+
+    name: str
+    """The name of the snapshot."""
+    session: str
+    """The name of the session whose files were saved."""
+    runtime: str
+    """The name of the Runtime whose artifact store holds the files."""
+    size_bytes: int
+    """The stored size in bytes."""
+    created_at: str
+    """When the snapshot was taken, in RFC 3339 format."""
+    labels: dict[str, str] = field(default_factory=dict)
+    """The labels of the snapshot."""
+    ttl_seconds: int | None = None
+    """The number of seconds after its creation before the snapshot is deleted."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            name=value["name"],
+            session=value["session"],
+            runtime=value["runtime"],
+            size_bytes=value["sizeBytes"],
+            created_at=value["createdAt"],
+            labels=value.get("labels", {}),
+            ttl_seconds=value.get("ttlSeconds"),
+        )
+
+
+@dataclass(frozen=True)
 class StepInfo:
     """The state of a step."""
 

@@ -1,0 +1,43 @@
+import { errorMessage } from "#api/error-message.ts";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import { hasPauseRequestFailed } from "#api/pausing.ts";
+import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import { writeStatus } from "../attempts/attempt-status.ts";
+import { storeTimeoutMs } from "../deps.ts";
+import type { Session } from "./session.ts";
+import { clientRetryMs, requireStore, saveSession } from "./snapshots.ts";
+
+/**
+ * Stops the operations of a session and saves its files. The attempt stays open at the executor until then, so that the session
+ * can continue if the save fails.
+ *
+ * @returns undefined if the save failed, after the Run's status reports why
+ */
+export async function saveForPause(
+  context: AttemptContext,
+  attempt: Attempt,
+  session: Session,
+): Promise<ArtifactRef | undefined> {
+  const { deps } = context;
+  const signal = AbortSignal.any([session.closed, context.life]);
+  try {
+    requireStore(deps.store, deps); // before any command is stopped
+    await session.suspend();
+    // A session on a draining Pod has no second chance.
+    const retryMs = attempt.run.spec.mode?.session?.pauseOnDrain ? storeTimeoutMs : clientRetryMs;
+    return await saveSession(context, attempt, signal, retryMs);
+  } catch (error) {
+    signal.throwIfAborted();
+    session.unsuspend();
+    const message = `could not save the session's files: ${errorMessage(error)}`;
+    const written = await writeStatus(
+      context,
+      attempt,
+      (now) => ({ type: "PAUSE_FAILED", message, now }),
+      hasPauseRequestFailed,
+    );
+    if (written.kind === "fenced") throw error;
+    attempt.run = written.run;
+    return undefined;
+  }
+}

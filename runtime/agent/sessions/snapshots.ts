@@ -1,0 +1,72 @@
+/** Saves and restores the files of a session, within the Pod's limits on transfers. */
+import { errorMessage } from "#api/error-message.ts";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { Run } from "#api/kinds/run.ts";
+import { sessionSnapshots } from "#api/resources.ts";
+import type { RunLayout } from "#files/layout.ts";
+import { orNothing } from "#kube/or-nothing.ts";
+import type { AttemptEvent } from "#machines/attempt.ts";
+import { loadSnapshot, storeSnapshot } from "#runtime/snapshots/transfer.ts";
+import { ArtifactInvalidError, type ArtifactStore, StoreUnavailableError } from "#stores/port.ts";
+import { withStore } from "../artifacts/transfer.ts";
+import { isTransientApiError } from "../attempts/run-status-writer.ts";
+import type { AgentDeps, AttemptDeps } from "../deps.ts";
+import { retryTransient } from "../retry.ts";
+
+/** How long a client waits for a store that is down, in milliseconds. */
+export const clientRetryMs = 30_000;
+
+/** @throws ArtifactInvalidError if the Runtime has no store */
+export function requireStore(store: ArtifactStore | undefined, { self }: AgentDeps): ArtifactStore {
+  if (store !== undefined) return store;
+  throw new ArtifactInvalidError(
+    `Runtime ${self.runtime} has no artifact store, which snapshots and paused sessions need; set spec.artifactStore of the Runtime`,
+  );
+}
+
+/** @param retryMs how long to retry while the store is down */
+export function saveSession(
+  context: AttemptDeps,
+  { run, layout }: { readonly run: Run; readonly layout: RunLayout },
+  signal: AbortSignal,
+  retryMs = clientRetryMs,
+): Promise<ArtifactRef> {
+  const { deps } = context;
+  const { files, trees, random, clock } = deps;
+  const save = (store: ArtifactStore | undefined) =>
+    storeSnapshot({ files, trees, layout }, requireStore(store, deps), random.uuid(), signal);
+  return withStore(context, run, signal, save, clock.now() + retryMs);
+}
+
+/** Restores the files of a session that is resumed, or that starts from a snapshot. Returns an event if that fails. */
+export async function restoreSession(
+  context: AttemptDeps,
+  run: Run,
+  layout: RunLayout,
+  signal: AbortSignal,
+): Promise<AttemptEvent | undefined> {
+  const { deps } = context;
+  const { files, trees, clock } = deps;
+  const paused = run.status?.snapshot;
+  const name = run.spec.mode?.session?.snapshot;
+  try {
+    const ref = paused ?? (name === undefined ? undefined : await findSnapshot(deps, name, signal));
+    if (ref === undefined) return undefined;
+    const load = (store: ArtifactStore | undefined) =>
+      loadSnapshot({ files, trees, layout }, requireStore(store, deps), ref, signal);
+    await withStore(context, run, signal, load, clock.now() + clientRetryMs);
+    return undefined;
+  } catch (error) {
+    signal.throwIfAborted();
+    const reason = error instanceof StoreUnavailableError ? "ArtifactStoreUnavailable" : "ArtifactInputFailed";
+    const what = paused === undefined ? `snapshot ${name}` : "the files of the paused session";
+    return { type: "FAILED", reason, message: `could not restore ${what}: ${errorMessage(error)}` };
+  }
+}
+
+async function findSnapshot({ client, clock, random, self }: AgentDeps, name: string, signal: AbortSignal) {
+  const get = () => orNothing(client.of(sessionSnapshots).get({ name, namespace: self.namespace }, signal));
+  const snapshot = await retryTransient(get, { clock, random, signal, isTransient: isTransientApiError });
+  if (snapshot === undefined) throw new ArtifactInvalidError("the SessionSnapshot was deleted");
+  return snapshot.spec.ref;
+}

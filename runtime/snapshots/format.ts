@@ -1,0 +1,51 @@
+/**
+ * The stored format of a snapshot: an uncompressed tar archive with the directories `work`, `home` and `artifacts`, and the file
+ * `outputs`. Compression would take several times as long as the transfer.
+ */
+import type { RunLayout } from "#files/layout.ts";
+import type { Files } from "#files/port.ts";
+import type { Trees } from "#files/trees.ts";
+import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
+import { ArtifactInvalidError } from "#stores/port.ts";
+
+/** The limits apply when a snapshot is saved and when it is restored. */
+export const snapshotLimits: TreeLimits = { bytes: 10 * 1024 ** 3, entries: 1_000_000, depth: 100 };
+
+/** The files of one session. */
+export interface SessionFiles {
+  readonly files: Files;
+  readonly trees: Trees;
+  readonly layout: RunLayout;
+}
+
+/** Returns the saved directories by their names in the archive. */
+export const savedDirectories = ({ workingDirectory, home, artifacts }: RunLayout): ReadonlyMap<string, string> =>
+  new Map(Object.entries({ work: workingDirectory, home, artifacts }));
+
+export const outputsName = "outputs";
+
+/**
+ * The directories of each session have different paths. In an archive, an absolute link into a saved directory therefore starts
+ * with this prefix and the directory's name.
+ */
+export const linkPrefix = "/.kruntimes-snapshot/";
+
+/** Replaces the directory `from` at the start of a path. Returns undefined if the path is not in that directory. */
+export const rebase = (path: string, from: string, to: string): string | undefined =>
+  path === from || path.startsWith(`${from}/`) ? to + path.slice(from.length) : undefined;
+
+/** Returns a function that counts an entry, and throws ArtifactInvalidError when the entries exceed a limit. */
+export function limitCounter(limits: TreeLimits): (path: string, sizeBytes: number) => void {
+  let entries = 0;
+  let bytes = 0;
+  return (path, sizeBytes) => {
+    bytes += sizeBytes;
+    if (bytes > limits.bytes) throw tooMuch(`${showBytes(limits.bytes)} of files`);
+    if (++entries > limits.entries) throw tooMuch(`${limits.entries} files and directories`);
+    // The first segment is the name of the saved directory.
+    if (path.split("/").length > limits.depth + 1) throw tooMuch(`${limits.depth} levels of directories`);
+  };
+}
+
+const tooMuch = (limit: string) =>
+  new ArtifactInvalidError(`a snapshot can contain at most ${limit}; remove the files that you do not need`);

@@ -1,0 +1,74 @@
+import { readOutputsFile } from "#files/runs.ts";
+import type { FoundEntry } from "#files/trees.ts";
+import { header } from "#runtime/artifacts/pack.ts";
+import { outputReadBytes } from "#runtime/outputs/parse.ts";
+import { ArtifactInvalidError } from "#stores/port.ts";
+import {
+  limitCounter,
+  linkPrefix,
+  outputsName,
+  rebase,
+  type SessionFiles,
+  savedDirectories,
+  snapshotLimits,
+} from "./format.ts";
+
+const blockBytes = 512;
+/** Files are read straight into chunks of this size, so that the store handles few chunks. */
+const chunkBytes = 1024 * 1024;
+const types = { File: "File", Directory: "Directory", Symlink: "SymbolicLink" } as const;
+
+/** Packs the files of a session. @throws ArtifactInvalidError, FilesError */
+export async function* packSnapshot(session: SessionFiles, limits = snapshotLimits): AsyncGenerator<Uint8Array> {
+  const count = limitCounter(limits);
+  let chunk = Buffer.allocUnsafe(chunkBytes);
+  let used = 0;
+  const take = () => {
+    const full = chunk.subarray(0, used);
+    [chunk, used] = [Buffer.allocUnsafe(chunkBytes), 0];
+    return full;
+  };
+  for await (const { path, kind, mode, modifiedAt, sizeBytes: size, target, read } of entriesOf(session)) {
+    count(path, size);
+    const head = header({
+      path,
+      type: types[kind],
+      linkpath: target && portable(target, session),
+      mode,
+      size,
+      modifiedAt,
+    });
+    if (used + head.length > chunkBytes) yield take();
+    used += head.copy(chunk, used);
+    for (let position = 0; position < size; ) {
+      if (used === chunkBytes) yield take();
+      const length = (await read?.(chunk.subarray(used, used + size - position), position)) ?? 0;
+      if (length === 0) throw new ArtifactInvalidError(`"${path}" became shorter while it was being saved; try again`);
+      position += length;
+      used += length;
+    }
+    // Every entry starts at a whole block of the chunk, so its padding always fits.
+    const end = Math.ceil(used / blockBytes) * blockBytes;
+    chunk.fill(0, used, end);
+    used = end;
+  }
+  yield chunk.subarray(0, used);
+  yield Buffer.alloc(2 * blockBytes);
+}
+
+async function* entriesOf({ files, trees, layout }: SessionFiles): AsyncGenerator<FoundEntry> {
+  for (const [name, directory] of savedDirectories(layout)) {
+    if ((await files.stat(directory)) === undefined) continue;
+    yield { path: name, kind: "Directory", mode: 0o755, modifiedAt: 0, sizeBytes: 0 };
+    for await (const entry of trees.read(directory)) yield { ...entry, path: `${name}/${entry.path}` };
+  }
+  const outputs = Buffer.from(await readOutputsFile(files, layout, outputReadBytes));
+  const read = async (buffer: Buffer, position: number) => outputs.copy(buffer, 0, position);
+  yield { path: outputsName, kind: "File", mode: 0o644, modifiedAt: 0, sizeBytes: outputs.length, read };
+}
+
+function portable(target: string, { files, layout }: SessionFiles): string {
+  const path = rebase(target, files.realRoot, files.root) ?? target;
+  const inside = [...savedDirectories(layout)].map(([name, directory]) => rebase(path, directory, linkPrefix + name));
+  return inside.find((each) => each !== undefined) ?? target;
+}

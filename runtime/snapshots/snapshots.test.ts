@@ -1,0 +1,143 @@
+import { execFileSync } from "node:child_process";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { readAll } from "#files/bytes.ts";
+import { directDisk } from "#files/direct-disk.ts";
+import { type Disk, pooledDisk } from "#files/disk.ts";
+import { runLayout } from "#files/layout.ts";
+import { prepareRun } from "#files/runs.ts";
+import { openSystemFiles } from "#files/system-files.ts";
+import { systemTrees } from "#files/system-trees.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { header } from "#runtime/artifacts/pack.ts";
+import { createFilesystemStore } from "#stores/filesystem/store.ts";
+import { only } from "#stores/streams.ts";
+import { memoryVolume } from "#stores/testing/memory-store.ts";
+import { snapshotLimits } from "./format.ts";
+import { packSnapshot } from "./pack.ts";
+import { loadSnapshot, storeSnapshot } from "./transfer.ts";
+import { unpackSnapshot } from "./unpack.ts";
+
+/** Two sessions on one volume, and a directory outside it. */
+async function arrange(disk: Disk = directDisk) {
+  const outside = await mkdtemp(`${tmpdir()}/snapshots-`);
+  onTestFinished(async () => {
+    execFileSync("chmod", ["-R", "u+rwX", outside]);
+    await rm(outside, { recursive: true });
+  });
+  execFileSync("bash", ["-c", "mkdir volume && echo secret > secret"], { cwd: outside });
+  const files = await openSystemFiles(`${outside}/volume`, disk);
+  const session = async (runUid: string) => {
+    const layout = runLayout(files.root, { runUid, attempt: 1 });
+    await prepareRun(files, layout);
+    const env = { PATH: process.env.PATH, HOME: layout.home, OUT: layout.outputs, OUTSIDE: outside };
+    const sh = (script: string) =>
+      execFileSync("bash", ["-ec", script], { cwd: layout.workingDirectory, env, encoding: "latin1" });
+    return { files, trees: systemTrees(files, disk), layout, sh };
+  };
+  return { outside, first: await session("first"), second: await session("second") };
+}
+
+describe.each([
+  ["a local disk", directDisk],
+  ["a network volume", pooledDisk],
+])("on %s", (_, disk) => {
+  test("a snapshot restores contents, names, modes, times and links", async () => {
+    const { first, second } = await arrange(disk);
+    first.sh(`
+      mkdir -p empty readonly "deep/$(printf 'd%.0s' {1..150})" ~/.cache
+      head -c 3000000 /dev/urandom > large; : > zero; echo run > script; echo a > readonly/file; echo a > "$(printf 'new\\nline')"
+      echo a > $'latin\\xe9'; echo a > grüße; echo a > 123; ln script hard; echo home > ~/.cache/file; echo a=1 > $OUT
+      ln -s script relative; ln -s /usr/bin/env system; ln -s $'latin\\xe9' odd; ln -s nowhere dangling
+      chmod 750 script; chmod 400 large; chmod 555 readonly; touch -d 2020-01-02 script readonly`);
+    second.sh("echo old > left-over");
+    await unpackSnapshot(second, packSnapshot(first));
+    const listing = `find . ~ -mindepth 1 \\( -type l -printf '%P %l\\n' -o -printf '%P %y %m %Ts\\n' \\) | sort
+      find . -type f -print0 | sort -z | xargs -0 cksum; cat ~/.cache/file $OUT`;
+    expect(second.sh(listing)).toBe(first.sh(listing));
+  });
+});
+
+test("links are saved as links, and pipes and setuid bits are dropped", async () => {
+  const { first, second, outside } = await arrange();
+  first.sh("ln -s $OUTSIDE/secret file; ln -s $OUTSIDE directory; mkfifo pipe; echo a > suid; chmod 4755 suid");
+  const archive = Buffer.from(await readAll(packSnapshot(first)));
+  expect(archive.includes("\0secret\n")).toBe(false);
+  await unpackSnapshot(second, only(archive));
+  expect(second.sh("ls; readlink directory; stat -c %a suid")).toBe(`directory\nfile\nsuid\n${outside}\n755\n`);
+});
+
+test("an absolute link into the session leads into the new session", async () => {
+  const { first, second } = await arrange();
+  first.sh("echo first > ~/file; ln -s ~/file link");
+  await unpackSnapshot(second, packSnapshot(first));
+  expect(second.sh("readlink link")).toBe(`${second.layout.home}/file\n`);
+});
+
+test("a saved directory that was replaced by a link is not followed", async () => {
+  const { first } = await arrange();
+  first.sh("rmdir ~; ln -s $OUTSIDE ~");
+  await expect(readAll(packSnapshot(first))).rejects.toMatchObject({ name: "FilesError" });
+});
+
+test("tar can read a snapshot", async () => {
+  const { first } = await arrange();
+  first.sh("mkdir a; echo hello > a/b");
+  const input = await readAll(packSnapshot(first));
+  expect(execFileSync("tar", ["-xO", "work/a/b"], { input }).toString()).toBe("hello\n");
+});
+
+test.each([
+  [{ bytes: 3 }, "at most 3 bytes of files"],
+  [{ entries: 2 }, "at most 2 files and directories"],
+  [{ depth: 1 }, "at most 1 levels of directories"],
+])("the limit %j applies to saving and to restoring", async (limit, message) => {
+  const { first, second } = await arrange();
+  first.sh("mkdir a; echo hello > a/b");
+  const limits = { ...snapshotLimits, ...limit };
+  await expect(readAll(packSnapshot(first, limits))).rejects.toThrow(message);
+  await expect(unpackSnapshot(second, packSnapshot(first), limits)).rejects.toThrow(message);
+});
+
+type Planted = readonly [path: string, type: "File" | "Directory" | "SymbolicLink"];
+const hex = (text: string) => `\uFFFD${Buffer.from(text).toString("hex")}`;
+
+test.each<[string, ...Planted[]]>([
+  ["a parent directory", ["work/../../../secret", "File"]],
+  ["a directory named ..", ["work/..", "Directory"]],
+  ["an absolute path", ["/secret", "File"]],
+  ["an escaped slash", [`work/${hex("../../../secret")}`, "File"]],
+  ["a file below a link", ["work/link", "SymbolicLink"], ["work/link/secret", "File"]],
+  ["a directory that replaces a link", ["work/link", "SymbolicLink"], ["work/link", "Directory"]],
+  ["a file that replaces a link", ["work/link", "SymbolicLink"], ["work/link", "File"]],
+  ["a link in place of a saved directory", ["home", "SymbolicLink"]],
+])("an archive with %s is rejected", async (_, ...planted) => {
+  const { second, outside } = await arrange();
+  const blocks = [["work", "Directory"] as const, ...planted].map(([path, type]) =>
+    header({
+      path,
+      type,
+      linkpath: type === "SymbolicLink" ? outside : undefined,
+      mode: 0o755,
+      size: 0,
+      modifiedAt: 0,
+    }),
+  );
+  const unpacking = unpackSnapshot(second, only(Buffer.concat([...blocks, Buffer.alloc(1024)])));
+  await expect(unpacking).rejects.toThrow(/not a file name|does not follow|already exists|not a snapshot/);
+  expect(await readFile(`${outside}/secret`, "utf8")).toBe("secret\n");
+});
+
+test("a snapshot is not restored in another namespace, or with a different digest", async () => {
+  const { first, second } = await arrange();
+  const files = memoryVolume({ now: () => 0 });
+  const storeOf = (namespace: string) =>
+    createFilesystemStore({ files, owner: { clusterUid: "cluster", namespace }, random: seededRandom(1) });
+  const { signal } = new AbortController();
+  const ref = await storeSnapshot(first, storeOf("ours"), "1", signal);
+  await loadSnapshot(second, storeOf("ours"), ref, signal);
+  await expect(loadSnapshot(second, storeOf("theirs"), ref, signal)).rejects.toThrow("namespace");
+  const damaged = { ...ref, digest: `sha256:${"0".repeat(64)}` };
+  await expect(loadSnapshot(second, storeOf("ours"), damaged, signal)).rejects.toThrow("damaged");
+});

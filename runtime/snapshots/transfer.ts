@@ -1,0 +1,44 @@
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import { measure } from "#stores/measure.ts";
+import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
+import { snapshotTarget } from "#stores/snapshots.ts";
+import { type SessionFiles, snapshotLimits } from "./format.ts";
+import { packSnapshot } from "./pack.ts";
+import { unpackSnapshot } from "./unpack.ts";
+
+/** The limit on the files, and 2 KiB for the headers and padding of each entry. */
+const maxBytes = snapshotLimits.bytes + 2048 * snapshotLimits.entries;
+
+/** @throws ArtifactInvalidError, FilesError, StoreUnavailableError */
+export async function storeSnapshot(
+  session: SessionFiles,
+  store: ArtifactStore,
+  uuid: string,
+  signal: AbortSignal,
+): Promise<ArtifactRef> {
+  const target = snapshotTarget(uuid);
+  const stored = await store.put(target, packSnapshot(session), { maxBytes, signal });
+  return { name: target.name, driver: store.driver, type: "File", contentType: "application/x-tar", ...stored };
+}
+
+/**
+ * Unpacks a snapshot while it downloads. The digest is only known at the end, so after an error, the files must not be used.
+ *
+ * @throws ArtifactInvalidError, ArtifactMissingError, FilesError, StoreUnavailableError
+ */
+export async function loadSnapshot(
+  session: SessionFiles,
+  store: ArtifactStore,
+  ref: ArtifactRef,
+  signal: AbortSignal,
+): Promise<void> {
+  const opened = await store.open(ref);
+  try {
+    const { bytes, result } = measure(ref.name, opened.read(), { maxBytes, signal });
+    await unpackSnapshot(session, bytes);
+    if (result().digest === ref.digest) return;
+    throw new ArtifactInvalidError(`its digest is ${result().digest} instead of ${ref.digest}, so it is damaged`);
+  } finally {
+    await opened.close();
+  }
+}

@@ -1,0 +1,66 @@
+import { readAll } from "#files/bytes.ts";
+import type { RunLayout } from "#files/layout.ts";
+import type { TreeEntry, TreeWriter } from "#files/trees.ts";
+import { readTar } from "#runtime/artifacts/read-tar.ts";
+import { outputReadBytes } from "#runtime/outputs/parse.ts";
+import { ArtifactInvalidError } from "#stores/port.ts";
+import {
+  limitCounter,
+  linkPrefix,
+  outputsName,
+  rebase,
+  type SessionFiles,
+  savedDirectories,
+  snapshotLimits,
+} from "./format.ts";
+
+const kinds = new Map<string, TreeEntry["kind"]>([
+  ["File", "File"],
+  ["Directory", "Directory"],
+  ["SymbolicLink", "Symlink"],
+]);
+
+/**
+ * Replaces the files of a session with the files of a snapshot. A user can make a SessionSnapshot refer to any artifact, so the
+ * archive is not trusted.
+ *
+ * @throws ArtifactInvalidError, FilesError. Errors of the source pass through unchanged.
+ */
+export async function unpackSnapshot(
+  { files, trees, layout }: SessionFiles,
+  bytes: AsyncIterable<Uint8Array>,
+  limits = snapshotLimits,
+): Promise<void> {
+  const count = limitCounter(limits);
+  const directories = savedDirectories(layout);
+  let current: { readonly prefix: string; readonly writer: TreeWriter } | undefined;
+  try {
+    await readTar(bytes, async ({ path, type, linkPath, mode, sizeBytes, modifiedAt = 0 }, content) => {
+      count(path, sizeBytes);
+      const kind = kinds.get(type);
+      const directory = directories.get(path);
+      if (kind === "Directory" && directory !== undefined) {
+        await current?.writer.close();
+        // An earlier try may have left files behind.
+        await files.remove(directory);
+        await files.makeDirectory(directory);
+        current = { prefix: `${path}/`, writer: await trees.write(directory) };
+      } else if (kind === "File" && path === outputsName && sizeBytes <= outputReadBytes) {
+        await files.writeFile(layout.outputs, await readAll(content));
+      } else if (kind !== undefined && current !== undefined && path.startsWith(current.prefix)) {
+        const target = linkPath && local(linkPath, layout);
+        const entry = { path: path.slice(current.prefix.length), kind, mode, modifiedAt, sizeBytes, target };
+        await current.writer.add(entry, content);
+      } else {
+        throw new ArtifactInvalidError(`the archive is not a snapshot: it contains the ${type} "${path}"`);
+      }
+    });
+  } finally {
+    await current?.writer.close();
+  }
+}
+
+function local(target: string, layout: RunLayout): string {
+  const inside = [...savedDirectories(layout)].map(([name, directory]) => rebase(target, linkPrefix + name, directory));
+  return inside.find((each) => each !== undefined) ?? target;
+}
