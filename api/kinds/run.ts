@@ -264,6 +264,12 @@ export const RunSpec = Type.Object(
         { description: "Requests termination of the Run. The request cannot be withdrawn." },
       ),
     ),
+    paused: Type.Optional(
+      Type.Boolean({
+        description:
+          "Set this to true to pause a session, which stops its processes, saves its files to the artifact store and releases its Pod. Set it to false to resume the session.",
+      }),
+    ),
     retryPolicy: Type.Optional(RetryPolicy),
     ttlSecondsAfterFinished: Type.Optional(
       Type.Integer({
@@ -330,6 +336,16 @@ export const RunSpec = Type.Object(
         rule: "!has(self.workspace) || !has(self.mode) || !has(self.mode.session)",
         message: "a session cannot use a workspace",
         fieldPath: ".workspace",
+      },
+      {
+        rule: "!has(self.paused) || (has(self.mode) && has(self.mode.session))",
+        message: "only a session can be paused",
+        fieldPath: ".paused",
+      },
+      {
+        rule: "!has(self.source) || !has(self.mode) || !has(self.mode.session) || !has(self.mode.session.snapshot)",
+        message: "a session starts with the files of either source or mode.session.snapshot; remove one of them",
+        fieldPath: ".source",
       },
     ],
   },
@@ -409,6 +425,10 @@ export const RunStatus = Type.Object(
       AtomicList(ArtifactRef, { description: "Artifacts that the Run stored.", maxItems: 32 }),
     ),
     endpoint: Type.Optional(RunEndpoint),
+    snapshot: Type.Optional({
+      ...ArtifactRef,
+      description: "Saved files of a session. It is set from when the session is paused until it is Ready again.",
+    }),
     ...HistoryFields(),
     conditions: Type.Optional(Conditions()),
   },

@@ -6,7 +6,15 @@ import { Type } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { Closed, Count, Flag, PassedOn } from "#api/contract.ts";
 import { apiVersion } from "#api/labels.ts";
-import { functions, runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import {
+  functions,
+  runs,
+  runtimes,
+  sessionSnapshots,
+  workflowActions,
+  workflowRuns,
+  workflows,
+} from "#api/resources.ts";
 import { Enum } from "#api/schema.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { addRoute, type Route } from "#process/routes.ts";
@@ -22,6 +30,7 @@ const served: readonly (readonly [{ readonly kind: string; readonly plural: stri
   [runs, "get", "list", "create", "patch"],
   [workflowRuns, "get", "list", "create", "delete"],
   [workflowActions, "get", "list", "create"],
+  [sessionSnapshots, "get", "list", "create", "delete"],
   [functions, "get", "list"],
   [workflows, "get"],
   [runtimes, "get"],

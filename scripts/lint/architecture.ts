@@ -114,6 +114,7 @@ export const adapters: readonly string[] = [
   "lib/files/anchor.ts",
   "lib/files/remove-tree.ts",
   "lib/files/system-files.ts",
+  "lib/files/system-trees.ts",
   "runtime/references/system-references.ts",
   "runtime/source/directory-size.ts",
   "runtime/source/install-checkout.ts",

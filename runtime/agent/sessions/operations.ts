@@ -8,8 +8,9 @@ import { dequeuedEvent } from "./command-result.ts";
 import { type CommandDeps, Commands } from "./commands.ts";
 import { FileOperations, type FileOperationsDeps } from "./file-operations.ts";
 import { Operation, type OperationIdentity } from "./operation.ts";
+import { type SnapshotDeps, takeSnapshot } from "./snapshot-operation.ts";
 
-export interface OperationsDeps extends CommandDeps, Pick<FileOperationsDeps, "files"> {
+export interface OperationsDeps extends CommandDeps, SnapshotDeps, Pick<FileOperationsDeps, "files"> {
   readonly parallelism: number;
   readonly queueSize: number;
   /** The default timeout of a command, in milliseconds. */
@@ -171,6 +172,10 @@ export class Operations {
         this.commands.kill(operation, effect.cause);
         break;
       case "transfer":
+        if (request.snapshot !== undefined) {
+          void takeSnapshot(this.#deps, operation, AbortSignal.any([transfer.signal, this.#closed]));
+          break;
+        }
         if (isCodeOperation(request)) void this.interpreters.perform(operation, request, transfer.signal);
         else void this.files.perform(operation, request, transfer.signal);
         break;

@@ -10,9 +10,9 @@ rules:
   - apiGroups: [kruntimes.io]
     resources: [runs, persistentworkspaces]
     verbs: [get, list, watch]
-  # To check which artifacts are still referenced, before garbage collection and when an artifact is read.
+  # To check which artifacts and snapshots are still referenced, before garbage collection and when one is read.
   - apiGroups: [kruntimes.io]
-    resources: [workflowruns]
+    resources: [workflowruns, sessionsnapshots]
     verbs: [get, list]
   # To check which uploads are still referenced.
   - apiGroups: [kruntimes.io]

@@ -16,6 +16,10 @@
 - apiGroups: [kruntimes.io]
   resources: [workflowactions]
   verbs: [delete]
+# To delete snapshots after their TTL.
+- apiGroups: [kruntimes.io]
+  resources: [sessionsnapshots]
+  verbs: [get, list, watch, delete]
 - apiGroups: [kruntimes.io]
   resources: [runs/status, runtimes/status, functions/status, persistentworkspaces/status, workflows/status, actions/status, workflowruns/status, workflowactions/status]
   verbs: [update]

@@ -1,6 +1,6 @@
 {{- define "kruntimes.webhook.rules" -}}
 - apiGroups: [kruntimes.io]
-  resources: [runs, runtimes, functions, persistentworkspaces, workflowruns, workflows, actions]
+  resources: [runs, runtimes, functions, persistentworkspaces, sessionsnapshots, workflowruns, workflows, actions]
   verbs: [get]
 - apiGroups: [apps]
   resources: [controllerrevisions]
