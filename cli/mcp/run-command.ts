@@ -26,7 +26,7 @@ const maxOutputLength = 50_000;
 const hasBash = new WeakMap<Sandbox, boolean>();
 
 /** Models write for plain bash, so the default shell's imitation of `sh` would change their `echo`. */
-async function shellOf(session: Sandbox): Promise<string | undefined> {
+export async function shellOf(session: Sandbox): Promise<string | undefined> {
   if (!hasBash.has(session)) hasBash.set(session, (await session.exec(["bash", "-c", ""])).exitCode === 0);
   return hasBash.get(session) ? "bash" : undefined;
 }
@@ -50,14 +50,14 @@ export function describeFailure(error: unknown): ToolText {
   return { text: withOutput(error.message, error), isError: true };
 }
 
-function withOutput(headline: string, { stdout, stderr }: Output): string {
+export function withOutput(headline: string, { stdout, stderr }: Output): string {
   const parts = [headline];
   if (stdout !== "") parts.push(`standard output:\n${shorten(stdout)}`);
   if (stderr !== "") parts.push(`standard error:\n${shorten(stderr)}`);
   return parts.join("\n");
 }
 
-function shorten(text: string): string {
+export function shorten(text: string): string {
   if (text.length <= maxOutputLength) return text;
   const half = maxOutputLength / 2;
   // A cut can split a surrogate pair, and strict JSON parsers reject half of one.

@@ -77,6 +77,12 @@ test("the platform's SBOM lists its Debian files and the bundled packages", asyn
   expect(components.map(({ name }) => name)).toEqual(["git", "kruntimes", "undici"]);
 });
 
+test("an image's SBOM lists the packages that pip installed", async () => {
+  const installed = "usr/local/lib/python3.11/dist-packages/scikit_learn-1.9.1.dist-info/INSTALLER";
+  const { components } = await sbomOfImage([{ "var/lib/dpkg/status": paragraph("bash", "5"), [installed]: "pip" }]);
+  expect(components.map(({ purl }) => purl)).toContain("pkg:pypi/scikit-learn@1.9.1");
+});
+
 test("rejects an image whose contents cannot be determined", async () => {
   await expect(sbomOfImage([{ "etc/os-release": "" }])).rejects.toThrow("does not list its Debian packages");
 });

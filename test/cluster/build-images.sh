@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Builds the platform and built-in Runtime images from their Dockerfiles without a registry, on a Debian base that is built here
-# from packages. If the cluster of cluster:up is running, imports the images into it.
+# from packages. If the cluster of cluster:up is running, imports the images into it. The large data image is built only with
+# the argument --data.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
@@ -27,7 +28,9 @@ if ! has_image "$base"; then
   say "a Debian to build on is there"
 fi
 PATH="$root/node_modules/.bin:$PATH" node "$root/scripts/bundle.ts" "$root/dist"
-for each in kruntimes:Dockerfile kruntimes-bash:images/bash.Dockerfile kruntimes-python:images/python.Dockerfile; do
+wanted=(kruntimes:Dockerfile kruntimes-bash:images/bash.Dockerfile kruntimes-python:images/python.Dockerfile)
+[ "${1:-}" != --data ] || wanted+=(kruntimes-python-data:images/python-data.Dockerfile)
+for each in "${wanted[@]}"; do
   image="localhost/${each%%:*}:test"
   build_image "$image" "$root/${each#*:}" "$root" --build-arg "DEBIAN=$base"
   say "$image is built"

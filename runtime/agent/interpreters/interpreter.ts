@@ -32,6 +32,8 @@ interface Call {
   readonly open: Set<OutputStream>;
   isStarted: boolean;
   isInterrupted: boolean;
+  /** An interrupt is on its way. More would pile up if the interpreter does not read its input. */
+  isSignalling?: boolean;
 }
 
 /** The amount of the latest output that is kept between calls. Each piece counts as at least 64 characters. */
@@ -101,11 +103,15 @@ export class Interpreter {
     const call = this.#call;
     if (call === undefined) return;
     call.isInterrupted = true;
-    if (!call.isStarted) return;
+    if (!call.isStarted || call.isSignalling) return;
+    call.isSignalling = true;
     // Python and subprocesses react to the signal, and JavaScript reacts to the request.
     const signal = { ...this.#id, signal: "SIGINT", requestId: `${++this.#signals}` };
     this.#send(() => this.#deps.executor.signal(signal));
     this.#request({ type: "interrupt", count: call.count });
+    void this.#sent.then(() => {
+      call.isSignalling = false;
+    });
   }
 
   /**
@@ -118,7 +124,8 @@ export class Interpreter {
     this.#ready.resolve();
     this.#call?.done.resolve();
     this.#call = undefined;
-    await discard(this.#deps.executor, this.#id);
+    // The end of a session kills all its processes. If only the agent stops, the next agent must find the interpreter.
+    if (!this.#deps.closed.aborted) await discard(this.#deps.executor, this.#id);
   }
 
   #request(request: InterpreterRequest): void {

@@ -102,7 +102,7 @@ async function openSession(env: Record<string, string> = {}) {
     restartAgent() {
       const old = agent;
       breakConnections();
-      agent = startAgent().finally(async () => (await old).close("restart"));
+      agent = old.then((session) => session.close("the agent is stopping")).then(startAgent);
     },
     async close() {
       for (const client of clients) client.disconnect();
@@ -297,6 +297,7 @@ describe("JavaScript", () => {
       "3\n",
     ],
     ["accepts exports", ["export const x = 1; export function y() { return 2 }", "x + y()"], "3"],
+    ["reads braces as an object", ["{ a: 1, b: 2 }"], "{ a: 1, b: 2 }"],
     ["leaves strings alone", ["`const await import('x')`"], "const await import('x')"],
     ["has no value after a declaration", ["const nothing = 1"], undefined],
   ])("%s", async (_, sources, text) => {

@@ -1,6 +1,7 @@
 /** The code interpreter of a session. The agent and the interpreter do the work, and this module collects their events. */
 import type { SessionOperation, SessionResult } from "#api/session-api.ts";
 import type { CodeContext, CodeError, CodeEvent } from "#api/sessions/code.ts";
+import { millisecondsOf } from "#sdk/durations.ts";
 import type { CodeExecution, CodeInterpreter, CodeResult, RunCodeOptions } from "./code.ts";
 import { withOutput } from "./errors.ts";
 import type { RemoteOperation } from "./remote-operation.ts";
@@ -24,7 +25,7 @@ export function codeInterpreter(
       const { context, timeoutSeconds: _, signal, onStdout, onStderr, onResult, ...fields } = options;
       signal?.throwIfAborted();
       const request = { source, ...fields, context: context && nameOf(context) };
-      const ms = options.timeoutSeconds && options.timeoutSeconds * 1000;
+      const ms = millisecondsOf(options, "timeout");
       const operation = send("runCode", { ...request, timeoutMs: ms && Math.ceil(ms) }, signal);
       return collect(operation, { signal, onStdout, onStderr, onResult });
     },

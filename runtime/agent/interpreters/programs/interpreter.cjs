@@ -103,6 +103,17 @@ function parse(source, filename) {
   }
 }
 
+/** As in the Node.js REPL, `{ a: 1 }` is an object and not a block. */
+function withObjectInParentheses(source) {
+  if (!source.trimStart().startsWith("{") || !source.trimEnd().endsWith("}")) return source;
+  try {
+    parse(`(${source})`);
+    return `(${source})`;
+  } catch {
+    return source;
+  }
+}
+
 /**
  * Turns code into an async function that returns `[last value]`. Top-level declarations become assignments to globals, so they
  * outlive the call and can be declared again. Line numbers do not change.
@@ -220,7 +231,7 @@ async function run({ source, env, count }) {
   current = call;
   send({ type: "started" });
   try {
-    const last = (await compile(source, `<cell-${count}>`)(helpersFor(call)))?.[0];
+    const last = (await compile(withObjectInParentheses(source), `<cell-${count}>`)(helpersFor(call)))?.[0];
     const value = types.isPromise(last) ? await last : last;
     if (value !== undefined && !call.isOver) sendResult(value, true);
     finish(call);

@@ -1,0 +1,89 @@
+/** The code interpreter through `krt` and its MCP server, with the compiled agent. */
+import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Client } from "@modelcontextprotocol/client";
+import { StdioClientTransport } from "@modelcontextprotocol/client/stdio";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { runtimes } from "#api/resources.ts";
+import type { Environment } from "#cli/environment.ts";
+import { systemCopies } from "#cli/system/copy-files.ts";
+import { bashRuntime, TestCluster } from "./support/cluster.ts";
+import { programOf } from "./support/entry.ts";
+import { krtHere } from "./support/krt-in-process.ts";
+
+let cluster: TestCluster;
+let directory = "";
+
+beforeAll(async () => {
+  cluster = await TestCluster.start();
+  const { artifactStore: _, ...spec } = bashRuntime().spec;
+  await cluster.create(runtimes, { ...bashRuntime(), spec });
+  await cluster.ready("bash", 1);
+  directory = await mkdtemp(join(tmpdir(), "code-"));
+});
+afterAll(async () => {
+  await cluster.stop();
+  await rm(directory, { recursive: true, force: true });
+});
+
+const krt = (args: readonly string[], change: Partial<Environment> = {}) =>
+  krtHere(join(cluster.directory, "kubeconfig"), ["session", ...args], { copies: systemCopies, ...change });
+
+const png = Buffer.from("89504e470d0a1a0a0000000d49484452", "hex");
+const picture = `class Picture:\n    def _repr_png_(self): return bytes.fromhex("${png.toString("hex")}")\n`;
+
+test("krt runs code, saves images and manages contexts", async () => {
+  await krt(["start", "--name", "lab"]);
+  onTestFinished(async () => void (await krt(["close", "--now", "lab"])));
+  const run = (...args: readonly string[]) => krt(["run-code", "lab", ...args]);
+  expect(await run("x = 6; print('set')")).toMatchObject({ code: 0, out: "set\n" });
+  expect(await run("x * 7")).toMatchObject({ code: 0, out: "42\n" });
+  expect(await run("1 / 0")).toMatchObject({ code: 1, err: expect.stringContaining("ZeroDivisionError") });
+  expect(await run()).toMatchObject({ code: 2, err: expect.stringContaining("--file") });
+  const timedOut = await run("while True: pass", "--timeout", "100ms");
+  expect(timedOut).toMatchObject({ code: 1, err: expect.stringContaining("exceeded its timeout") });
+
+  const images = join(directory, "images");
+  await run(`${picture}display(Picture())\nPicture()`, "--images", images);
+  expect(await readdir(images)).toEqual(["image-1.png", "image-2.png"]);
+  expect((await run("Picture()")).err).toContain("--images");
+
+  expect((await krt(["create-context", "lab", "web", "-l", "javascript"])).code).toBe(0);
+  await writeFile(join(directory, "code.js"), "const x = await import('node:os'); typeof x.EOL");
+  expect((await run("--in", "web", "-f", join(directory, "code.js"))).out).toBe("string\n");
+  expect((await krt(["list-contexts", "lab"])).out).toMatch(/\nweb +javascript +Idle/);
+  await krt(["restart-context", "lab", "web"]);
+  expect((await run("--in", "web", "typeof x")).out).toBe("undefined\n");
+  expect((await krt(["interrupt", "lab", "web"])).code).toBe(0);
+  await krt(["remove-context", "lab", "web"]);
+  expect((await run("--in", "web", "1")).err).toContain('context "web" not found');
+});
+
+test("Ctrl-C interrupts the code, and keeps the variables", async () => {
+  await krt(["start", "--name", "busy"]);
+  onTestFinished(async () => void (await krt(["close", "--now", "busy"])));
+  const interrupt = new AbortController();
+  const source = "import time; kept = 1; open('started', 'w').close(); time.sleep(600)";
+  const running = krt(["run-code", "busy", source], { interrupted: interrupt.signal });
+  await expect.poll(async () => (await krt(["exec", "busy", "test -e started"])).code).toBe(0);
+  interrupt.abort();
+  await running;
+  expect((await krt(["run-code", "busy", "kept", "--timeout", "1m"])).out).toBe("1\n");
+});
+
+test("the MCP tool keeps variables, and returns images as image content", async () => {
+  const client = new Client({ name: "test", version: "1" });
+  const env = { ...process.env, KUBECONFIG: join(cluster.directory, "kubeconfig") } as Record<string, string>;
+  await client.connect(new StdioClientTransport({ command: process.execPath, args: [programOf("krt"), "mcp"], env }));
+  onTestFinished(() => client.close());
+  const run = (code: string, more = {}) => client.callTool({ name: "run_code", arguments: { code, ...more } });
+  await run(`${picture}x = 6`);
+  expect((await run("print('hello'); display(Picture()); x * 7")).content).toEqual([
+    { type: "text", text: "the code finished\nstandard output:\nhello\n\nresults:\n(image 1)\n42" },
+    { type: "image", mimeType: "image/png", data: png.toString("base64") },
+  ]);
+  const failure = (text: string) => ({ isError: true, content: [{ text: expect.stringContaining(text) }] });
+  expect(await run("x", { restart: true })).toMatchObject(failure("NameError: name 'x' is not defined"));
+  expect(await run("import os; os._exit(3)")).toMatchObject(failure("exited with code 3"));
+});
