@@ -111,3 +111,24 @@ runtimes:
       emptyDir: { sizeLimit: 10Gi }
     # How long a Pod that is being replaced can continue its work.
     drainTimeout: 5m
+  # A Runtime for the code interpreter, with IPython, the usual data packages and Node.js.
+  python-data:
+    # Creates this Runtime.
+    enabled: false
+    # The image in which Runs execute.
+    image: { repository: kruntimes/python-data, tag: "", digest: "", pullPolicy: "" }
+    # Interpreter for scripts that have no shebang line: `bash`, `python` or `node`.
+    interpreter: python
+    # Number of warm Pods.
+    replicas: 1
+    # Number of Runs that each Pod can execute at the same time.
+    runs: 4
+    # Resource requests and limits of the container that executes Runs.
+    resources:
+      requests: { cpu: 500m, memory: 1Gi }
+      limits: { memory: 4Gi }
+    # The volume to mount at `/workspace`, as a Kubernetes volume source.
+    workspace:
+      emptyDir: { sizeLimit: 10Gi }
+    # How long a Pod that is being replaced can continue its work.
+    drainTimeout: 5m

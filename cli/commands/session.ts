@@ -19,6 +19,7 @@ import { checkExecFlags, commandIn } from "../sessions/exec-words.ts";
 import { attachTerminal, detach, follow, requireTerminal, terminalSize } from "../sessions/interactive.ts";
 import { defaultOpenTimeoutMs, type OpenTimeoutFlags, reportWaiting, withOpenTimeout } from "../sessions/opening.ts";
 import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
+import { addSessionCode } from "./session-code.ts";
 
 interface StartFlags extends ClusterFlags, OpenTimeoutFlags {
   readonly runtime: string;
@@ -207,6 +208,8 @@ export const addSession: AddCommand = (parent, env, end) => {
   withExamples(withClusterOptions(list), env, "session list", [
     ["List the commands in the session lab", "session list lab"],
   ]);
+
+  addSessionCode(group, env, end, inSession);
 
   const close = subcommand("close", "Closes sessions. Running commands finish first, and then artifacts are stored.")
     .argument("<NAME...>", "names of sessions")

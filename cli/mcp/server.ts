@@ -5,6 +5,7 @@ import { describeWaiting } from "#sdk/sessions/opening.ts";
 import type { Session } from "#sdk/sessions/session.ts";
 import { reportProgress } from "./progress.ts";
 import { maxPageBytes, readForModel } from "./read-file.ts";
+import { describeCodeFailure, runCode, runCodeTool } from "./run-code.ts";
 import { commandArguments, describeFailure, runCommand } from "./run-command.ts";
 import type { SandboxAccess } from "./sandbox.ts";
 
@@ -58,6 +59,10 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
       return textResult(text, isError);
     },
   );
+  server.registerTool("run_code", runCodeTool, (given, context) => {
+    const run = (session: Session) => runCode(session, given, context.mcpReq.signal);
+    return use(context, "running the code", run).catch(describeCodeFailure);
+  });
   server.registerTool(
     "write_file",
     {

@@ -243,6 +243,9 @@ const sessions: readonly BlockTest[] = [
       limit 8`,
     output: "krt: session session-... is waiting (InsufficientCapacity): ...",
   },
+  { page: "docs/code-interpreter.md", contains: "prices", script: program, output: "12\nIndexError\nworking" },
+  { page: "docs/code-interpreter.md", contains: "run-code lab", script: withSession, output: "42" },
+  { page: "docs/code-interpreter.md", contains: "createContext", script: program, output: "python,javascript,report" },
   { page: "docs/session-files.md", contains: "greet.sh", script: program, output: "hello again" },
   {
     page: "docs/session-files.md",

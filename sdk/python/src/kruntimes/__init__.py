@@ -6,6 +6,7 @@ Start with `from kruntimes import connect`.
 from .aio import AsyncCluster, connect_async
 from .aio_session import AsyncSession
 from .client import Cluster, connect
+from .code_results import CodeExecution, CodeResult
 from .errors import (
     ArtifactDamagedError,
     ArtifactNotReadableError,
@@ -27,7 +28,7 @@ from .errors import (
     UnreachableError,
     WaitTimeoutError,
 )
-from .models import Artifact, CommandResult, Function, LogLine, Revision, Task
+from .models import Artifact, CodeContext, CodeError, CodeTable, CommandResult, Function, LogLine, Revision, Task
 from .session import Session
 
 __all__ = [
@@ -38,6 +39,11 @@ __all__ = [
     "AsyncSession",
     "CallError",
     "Cluster",
+    "CodeContext",
+    "CodeError",
+    "CodeExecution",
+    "CodeResult",
+    "CodeTable",
     "CommandResult",
     "Function",
     "FunctionAnswerError",

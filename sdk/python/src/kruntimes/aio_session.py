@@ -6,12 +6,14 @@ from .aio_api import AsyncApi
 from .aio_commands import AsyncCommandMethods
 from .aio_connection import AsyncSessionConnection
 from .aio_files import AsyncFileMethods
+from .aio_interpreter import AsyncInterpreterMethods
 from .aio_runs import drain_run
 
 
 class AsyncSession(
     AsyncCommandMethods,
     AsyncFileMethods,
+    AsyncInterpreterMethods,
 ):
     """A sandbox in which you run commands, and whose files persist between commands. Create it with
     `open_session()`.
