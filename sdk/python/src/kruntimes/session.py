@@ -7,12 +7,14 @@ from .sync_api import Api
 from .sync_commands import CommandMethods
 from .sync_connection import SessionConnection
 from .sync_files import FileMethods
+from .sync_interpreter import InterpreterMethods
 from .sync_runs import drain_run
 
 
 class Session(
     CommandMethods,
     FileMethods,
+    InterpreterMethods,
 ):
     """A sandbox in which you run commands, and whose files persist between commands. Create it with
     `open_session()`.
