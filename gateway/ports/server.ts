@@ -112,7 +112,7 @@ function sendFailure(response: ServerResponse, error: unknown, logger: Logger): 
     "cache-control": "no-store",
     "x-content-type-options": "nosniff",
     [failureHeader]: status.reason ?? "Unknown",
-    ...(status.code === 429 && { "retry-after": 1 }),
+    ...(status.code === 429 && { "retry-after": "1" }),
   });
   response.end(JSON.stringify(status));
 }
