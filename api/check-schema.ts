@@ -23,7 +23,7 @@ export const isRecord = (value: unknown): value is Fields =>
 /** Returns the first problem, or undefined if the value is valid. */
 export function checkSchema(schema: TSchema, value: unknown, formats: Formats = {}): SchemaProblem | undefined {
   if (!matches(schema, value, formats)) {
-    const found = value === undefined ? "is required" : `${abbreviate(JSON.stringify(value))} is not valid`;
+    const found = value === undefined ? "is required" : `${describeValue(value)} is not valid`;
     return { field: "", message: `${found}; use ${expectation(schema)}` };
   }
   if (typeof value === "string") {
@@ -40,6 +40,15 @@ export function checkSchema(schema: TSchema, value: unknown, formats: Formats = 
 }
 
 const abbreviate = (text: string): string => (text.length <= 60 ? text : `${text.slice(0, 57)}...`);
+
+/** Returns the beginning of a value as JSON, for an error message. */
+export function describeValue(value: unknown): string {
+  try {
+    return abbreviate(String(JSON.stringify(value)));
+  } catch {
+    return Array.isArray(value) ? "[..." : "{..."; // nested too deeply for the stack
+  }
+}
 
 const below = (name: string, { field, message }: SchemaProblem): SchemaProblem => ({
   field: field === "" || field.startsWith("[") ? name + field : `${name}.${field}`,
@@ -70,6 +79,12 @@ function checkFields(schema: TSchema, value: Fields, formats: Formats): SchemaPr
 
 const isWithin = (size: number, least = -Infinity, most = Infinity): boolean => size >= least && size <= most;
 
+/** JSON Schema counts code points, and each takes one or two units of a string. Most strings do not need to be counted. */
+function hasLength(text: string, least = 0, most = Infinity): boolean {
+  if (text.length >= 2 * least && text.length <= most) return true;
+  return text.length <= 2 * most && isWithin([...text].length, least, most);
+}
+
 /** Whether the value itself matches. Its items and fields are checked separately. */
 function matches(schema: TSchema, value: unknown, formats: Formats): boolean {
   if (schema.anyOf) return schema.anyOf.some((one: TSchema) => checkSchema(one, value, formats) === undefined);
@@ -79,7 +94,7 @@ function matches(schema: TSchema, value: unknown, formats: Formats): boolean {
     case "string":
       return (
         typeof value === "string" &&
-        isWithin(value.length, schema.minLength, schema.maxLength) &&
+        hasLength(value, schema.minLength, schema.maxLength) &&
         (schema.pattern === undefined || compiled(schema.pattern).test(value))
       );
     case "integer":

@@ -4,7 +4,12 @@
  */
 import { type ObjectOptions, type Static, type TObject, type TProperties, type TSchema, Type } from "@sinclair/typebox";
 
-type Immutable<T> = T extends object ? { readonly [K in keyof T]: Immutable<T[K]> } : T;
+/** Kubernetes objects keep their own types. */
+type Immutable<T> = T extends { readonly metadata: object }
+  ? T
+  : T extends object
+    ? { readonly [K in keyof T]: Immutable<T[K]> }
+    : T;
 
 /** The read-only type of the values that match a schema. */
 export type Infer<T extends TSchema> = Immutable<Static<T>>;

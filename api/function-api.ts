@@ -1,5 +1,7 @@
 /** The aggregated API at `functions.kruntimes.io/v1alpha1`, which calls functions through the Kubernetes API server. */
 
+export type { FunctionMetrics } from "./gateway/function-metrics.ts";
+
 export const functionsGroup = "functions.kruntimes.io";
 export const functionsVersion = "v1alpha1";
 export const functionsRoot = `/apis/${functionsGroup}`;
@@ -21,14 +23,3 @@ export const locationHeader = "kruntimes-location";
 
 /** The reason of the 503 response to a call that waited for a replica in vain. The call did not start. */
 export const noReplicaReady = "NoReplicaReady";
-
-/** The recent calls of a function, through all replicas of the gateway and the extension API. */
-export interface FunctionMetrics {
-  /** The period that the numbers cover. */
-  readonly windowSeconds: number;
-  readonly calls: number;
-  /** Calls that ended with a 5xx status, were rejected by kruntimes because the function was busy, or were interrupted. */
-  readonly errors: number;
-  /** Estimated percentiles of the time until the response ended. Absent if there were no calls. */
-  readonly latencyMs?: { readonly p50: number; readonly p95: number; readonly p99: number };
-}

@@ -1,5 +1,6 @@
-import type { LogStream } from "./log-record.ts";
-import type { ApiStatus } from "./meta.ts";
+import type { LogItem } from "./gateway/logs.ts";
+
+export type { LogItem, LogSnapshot } from "./gateway/logs.ts";
 
 /** The aggregated API group for logs (`../extension-api`), shared by its servers and clients. */
 export const logsGroup = "logs.kruntimes.io";
@@ -21,27 +22,6 @@ export const groupedStreamType = `${streamType}; grouped=true`;
 
 /** The cursor that precedes the first record of any Run. It selects the whole log. */
 export const startCursor = "start";
-
-/** One record of a Run's log, as the API returns it. */
-export interface LogItem {
-  /** The Run's attempt number, starting at 1. */
-  readonly attempt: number;
-  /** The position in the attempt's log, as in `LogRecord`. Absent in messages from the log service itself. */
-  readonly seq?: number;
-  /** RFC 3339 with microseconds. */
-  readonly time: string;
-  /** `system` records are messages from kruntimes, never output of the Run. */
-  readonly stream: LogStream;
-  /** The line without its newline. It is base64-encoded if `encoding` is set. */
-  readonly message: string;
-  /** The line continues in the next record of the same stream, or it is the last line and has no newline. */
-  readonly partial?: true;
-  readonly encoding?: "base64";
-  /** Set on the last record of a stream that ended before the Run's log did, to explain why. */
-  readonly status?: ApiStatus;
-  /** An opaque value that you pass back to resume after this record. Present when the log is followed. */
-  readonly cursor?: string;
-}
 
 /**
  * Consecutive complete lines of one stream, sent instead of one item per line. For a 100-byte line, the header and the cursor
@@ -82,11 +62,4 @@ export function bareItemsIn({ attempt, seq, time, stream, messages, cursor }: Lo
       ? { attempt, seq: seq + index, time, stream, message, cursor }
       : { attempt, seq: seq + index, time, stream, message },
   );
-}
-
-/** The response to a request that does not follow the log. */
-export interface LogSnapshot {
-  readonly items: readonly LogItem[];
-  /** An opaque value that you pass back to resume after the last item. */
-  readonly cursor: string;
 }

@@ -5,6 +5,7 @@ import type { Cancel, Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { drained } from "#process/drained.ts";
+import { addRoute } from "#process/routes.ts";
 import { type ArtifactEntry, artifactsOfRun, artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
 import { ArtifactNotReadableError, createArtifacts } from "#sdk/artifacts/artifacts.ts";
 import type { DownloadFiles, PartialFile } from "#sdk/artifacts/download.ts";
@@ -26,42 +27,52 @@ export function addArtifactRoutes(
   callerOf: CallerOf,
   { clock, random, limits }: { readonly clock: Clock; readonly random: Random; readonly limits: UserLimits },
 ): void {
-  app.get<{ Params: ArtifactPath }>("/api/artifacts/:resource/:namespace/:name/*", async (request, reply) => {
-    const caller = await callerOf(request);
-    limits.hold("stream", caller, reply.raw);
-    const { client } = caller;
-    const entry = await entryOf(client, request.params);
-    const permissions = await permissionsInUse(client, request.params);
-    const body = new PassThrough();
-    // An error before the download starts is reported in the response. After that, the connection is simply closed.
-    body.on("error", () => {});
-    const first = Promise.withResolvers<void>();
-    const fail = (error: Error) => {
-      first.reject(error instanceof ArtifactNotReadableError ? notFound(error.message) : error);
-      body.destroy(error);
-    };
-    const leaving = new AbortController();
-    const cancelChecks = whileAuthorized(caller, permissions, clock, fail);
-    body.once("close", () => {
-      cancelChecks();
-      leaving.abort();
-    });
-    const artifacts = createArtifacts({ client, files: oneStream(body, first.resolve), clock, random });
-    artifacts.download(entry, entry.name, { signal: leaving.signal }).then(first.resolve, fail);
-    await first.promise;
-    const { name, type, sizeBytes } = entry.ref;
-    const fileName = type === "Directory" && !/\.(tgz|tar\.gz)$/.test(name) ? `${name}.tar.gz` : name;
-    return (
-      reply
-        .header("content-length", sizeBytes)
-        .header("content-disposition", `attachment; filename*=UTF-8''${encodeURIComponent(fileName)}`)
-        // Otherwise nginx would read ahead, and keep sending after the download was aborted.
-        .header("x-accel-buffering", "no")
-        // Never let the browser treat an artifact as a console page.
-        .type("application/octet-stream")
-        .send(body)
-    );
-  });
+  addRoute(
+    app,
+    {
+      method: "GET",
+      url: "/api/artifacts/:resource/:namespace/:name/*",
+      operationId: "getArtifact",
+      summary: "Downloads an artifact of a Run or a WorkflowRun",
+      responses: { 200: { description: "The contents of the artifact.", mediaType: "application/octet-stream" } },
+    },
+    async (request, reply) => {
+      const caller = await callerOf(request);
+      limits.hold("stream", caller, reply.raw);
+      const { client } = caller;
+      const entry = await entryOf(client, request.params);
+      const permissions = await permissionsInUse(client, request.params);
+      const body = new PassThrough();
+      // An error before the download starts is reported in the response. After that, the connection is simply closed.
+      body.on("error", () => {});
+      const first = Promise.withResolvers<void>();
+      const fail = (error: Error) => {
+        first.reject(error instanceof ArtifactNotReadableError ? notFound(error.message) : error);
+        body.destroy(error);
+      };
+      const leaving = new AbortController();
+      const cancelChecks = whileAuthorized(caller, permissions, clock, fail);
+      body.once("close", () => {
+        cancelChecks();
+        leaving.abort();
+      });
+      const artifacts = createArtifacts({ client, files: oneStream(body, first.resolve), clock, random });
+      artifacts.download(entry, entry.name, { signal: leaving.signal }).then(first.resolve, fail);
+      await first.promise;
+      const { name, type, sizeBytes } = entry.ref;
+      const fileName = type === "Directory" && !/\.(tgz|tar\.gz)$/.test(name) ? `${name}.tar.gz` : name;
+      return (
+        reply
+          .header("content-length", sizeBytes)
+          .header("content-disposition", `attachment; filename*=UTF-8''${encodeURIComponent(fileName)}`)
+          // Otherwise nginx would read ahead, and keep sending after the download was aborted.
+          .header("x-accel-buffering", "no")
+          // Never let the browser treat an artifact as a console page.
+          .type("application/octet-stream")
+          .send(body)
+      );
+    },
+  );
 }
 
 /**

@@ -1,3 +1,4 @@
+import { checkSchema, isRecord } from "#api/check-schema.ts";
 import { errorMessage } from "#api/error-message.ts";
 import { type LogItem, logsGroup, startCursor } from "#api/log-api.ts";
 import type { ApiStatus } from "#api/meta.ts";
@@ -14,8 +15,8 @@ import {
   loginExpiredCode,
   type Selection,
   type ServerMessage,
-  watchable,
 } from "../protocol.ts";
+import { asks } from "../socket-schemas.ts";
 import { type Caller, whenAccessEnds } from "./authentication.ts";
 import type { ClusterProbe } from "./cluster-probe.ts";
 import { tokenExpiry } from "./login.ts";
@@ -190,24 +191,10 @@ export function statusOf(error: unknown): ApiStatus {
 }
 
 function parseAsk(text: string): Ask {
-  const ask = JSON.parse(text) as Partial<Record<string, unknown>> | null;
-  if (typeof ask !== "object" || ask === null || !Number.isSafeInteger(ask.id))
-    throw new RangeError("the WebSocket message has no valid id");
-  if (ask.end === true) return ask as unknown as Ask;
-  const { watch, log } = ask as { watch?: Partial<Selection>; log?: Partial<LogTopic> };
-  if (watch !== undefined) {
-    if (!watchable.some((one) => one === watch.resource)) throw new RangeError(`${watch.resource} cannot be watched`);
-    requireTexts(watch, ["resource", "namespace", "name", "labelSelector", "fieldSelector", "detail"]);
-    return ask as unknown as Ask;
-  }
-  if (typeof log?.name !== "string" || typeof log.namespace !== "string")
-    throw new RangeError("the WebSocket message must request either a watch or a log");
-  return ask as unknown as Ask;
-}
-
-function requireTexts(selection: object, known: readonly string[]): void {
-  for (const [name, value] of Object.entries(selection)) {
-    if (!known.includes(name) || typeof value !== "string")
-      throw new RangeError(`${name} is not a known field, or its value is not a string`);
-  }
+  const ask: unknown = JSON.parse(text);
+  const schema = Object.entries(asks).find(([field]) => isRecord(ask) && field in ask)?.[1];
+  if (schema === undefined) throw new RangeError("the WebSocket message must have one of watch, log and end");
+  const problem = checkSchema(schema, ask);
+  if (problem !== undefined) throw new RangeError(`${problem.field}: ${problem.message}`);
+  return ask as Ask;
 }

@@ -1,49 +1,93 @@
+import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
 import { stringify } from "yaml";
+import { MapOf } from "#api/schema.ts";
 import { apiVersionOf } from "#kube/builtin.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { lifecycles } from "#machines/index.ts";
 import { type ChartModel, describe } from "#machines/lib/describe.ts";
+import { addRoute } from "#process/routes.ts";
 import { type Watchable, watchable } from "../protocol.ts";
+import { PlannedJob } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";
 import { plannedJobs, runInputs } from "./planned-jobs.ts";
 import { resourceOf } from "./resources.ts";
 
-interface ObjectPath {
-  readonly resource: string;
-  readonly namespace: string;
-  readonly name: string;
-}
-
 /** Adds the routes for one-time reads: the plan of a workflow, an object as YAML, and the statecharts. */
 export function addObjectRoutes(app: FastifyInstance, callerOf: CallerOf): void {
-  app.get<{ Params: { namespace: string; name: string } }>("/api/plan/:namespace/:name", async (request) => {
-    const { client } = await callerOf(request);
-    return plannedJobs(client, request.params.namespace, request.params.name);
-  });
+  addRoute(
+    app,
+    {
+      method: "GET",
+      url: "/api/plan/:namespace/:name",
+      operationId: "getPlan",
+      summary: "Returns the jobs of a WorkflowRun as they were defined",
+      responses: { 200: { description: "The jobs in dependency order.", schema: Type.Array(PlannedJob) } },
+    },
+    async (request) => {
+      const { client } = await callerOf(request);
+      return plannedJobs(client, request.params.namespace, request.params.name);
+    },
+  );
 
-  app.get<{ Params: { namespace: string; name: string } }>("/api/inputs/:namespace/:name", async (request) => {
-    const { client } = await callerOf(request);
-    return runInputs(client, request.params.namespace, request.params.name);
-  });
+  addRoute(
+    app,
+    {
+      method: "GET",
+      url: "/api/inputs/:namespace/:name",
+      operationId: "getInputs",
+      summary: "Returns the inputs of a WorkflowRun",
+      responses: { 200: { description: "The values by name.", schema: MapOf(Type.Unknown()) } },
+    },
+    async (request) => {
+      const { client } = await callerOf(request);
+      return runInputs(client, request.params.namespace, request.params.name);
+    },
+  );
 
-  app.get<{ Params: ObjectPath }>("/api/yaml/:resource/:namespace/:name", async (request, reply) => {
-    const { client } = await callerOf(request);
-    const { resource, namespace, name } = request.params;
-    if (!watchable.some((one) => one === resource)) {
-      throw new StatusError(failure(404, "NotFound", `${resource} cannot be shown`));
-    }
-    const type = resourceOf(resource as Watchable);
-    const { metadata: all, ...rest } = await client.of(type).get({ namespace, name });
-    const { managedFields: _, ...metadata } = all as typeof all & { managedFields?: unknown };
-    // Use the conventional field order of manifests.
-    const object = { apiVersion: apiVersionOf(type), kind: type.kind, metadata, ...rest };
-    return reply.type("text/plain; charset=utf-8").send(stringify(object));
-  });
+  addRoute(
+    app,
+    {
+      method: "GET",
+      url: "/api/yaml/:resource/:namespace/:name",
+      operationId: "getYaml",
+      summary: "Returns an object as YAML",
+      responses: { 200: { description: "The manifest.", mediaType: "text/plain" } },
+    },
+    async (request, reply) => {
+      const { client } = await callerOf(request);
+      const { resource, namespace, name } = request.params;
+      if (!watchable.some((one) => one === resource)) {
+        throw new StatusError(failure(404, "NotFound", `${resource} cannot be shown`));
+      }
+      const type = resourceOf(resource as Watchable);
+      const { metadata: all, ...rest } = await client.of(type).get({ namespace, name });
+      const { managedFields: _, ...metadata } = all as typeof all & { managedFields?: unknown };
+      // Use the conventional field order of manifests.
+      const object = { apiVersion: apiVersionOf(type), kind: type.kind, metadata, ...rest };
+      return reply.type("text/plain; charset=utf-8").send(stringify(object));
+    },
+  );
 
   let charts: Record<string, ChartModel> | undefined;
-  app.get("/api/charts", { config: { anonymous: true } }, async () => {
-    charts ??= Object.fromEntries(lifecycles.map(({ name, machine }) => [name, describe(machine)]));
-    return charts;
-  });
+  addRoute(
+    app,
+    {
+      method: "GET",
+      url: "/api/charts",
+      operationId: "getStatecharts",
+      summary: "Returns the statecharts of the lifecycles",
+      responses: {
+        200: {
+          description: "The states and transitions of each statechart, by its name.",
+          schema: MapOf(Type.Object({})),
+        },
+      },
+    },
+    async () => {
+      charts ??= Object.fromEntries(lifecycles.map(({ name, machine }) => [name, describe(machine)]));
+      return charts;
+    },
+    { config: { isPublic: true } },
+  );
 }

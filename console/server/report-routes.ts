@@ -1,6 +1,9 @@
+import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
+import { LogReport } from "#api/gateway/logs.ts";
 import type { Clock, Random } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { addRoute } from "#process/routes.ts";
 import { createLogs } from "#sdk/logs/logs.ts";
 import { readLogReport } from "#sdk/workflows/read-report.ts";
 import type { CallerOf } from "./authentication.ts";
@@ -17,13 +20,21 @@ interface Deps {
 
 /** Serves the annotations, errors and summary of a step, so that the page does not have to download every log. */
 export function addReportRoutes(app: FastifyInstance, callerOf: CallerOf, { clock, random, limits }: Deps): void {
-  app.get<{ Params: Record<"namespace" | "runName" | "attempt", string> }>(
-    "/api/report/:namespace/:runName/:attempt",
+  addRoute(
+    app,
+    {
+      method: "GET",
+      url: "/api/report/:namespace/:runName/:attempt",
+      operationId: "getLogReport",
+      summary: "Returns the annotations, errors and summary in the log of a step",
+      params: Type.Object({
+        attempt: Type.String({ pattern: "^[1-9][0-9]{0,5}$", "x-expected": "a positive number" }),
+      }),
+      responses: { 200: { description: "The report.", schema: LogReport } },
+    },
     async (request, reply) => {
       const caller = await callerOf(request);
       const { namespace, runName, attempt } = request.params;
-      if (!/^[1-9]\d{0,5}$/.test(attempt))
-        throw new StatusError(failure(400, "BadRequest", `the attempt must be a positive number, not "${attempt}"`));
       limits.hold("stream", caller, reply.raw);
       const reading = new AbortController();
       const cancelTimer = clock.after(timeoutMs, () => reading.abort());

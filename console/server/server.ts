@@ -15,6 +15,7 @@ import { addFunctionRoutes } from "./function-routes.ts";
 import { Live, statusOf } from "./live.ts";
 import { LoginCookies } from "./login-cookies.ts";
 import { addObjectRoutes } from "./object-routes.ts";
+import { addOpenApiRoute } from "./openapi.ts";
 import { requireIntent, requireLocalHost, requireSameOrigin, securityHeaders } from "./page-rules.ts";
 import { addReportRoutes } from "./report-routes.ts";
 import { addRunRoutes } from "./run-routes.ts";
@@ -27,13 +28,6 @@ import { addStartRoutes } from "./start-routes.ts";
 import { TerminalRelay } from "./terminal-relay.ts";
 import { UserLimits } from "./user-limits.ts";
 import { addWorkflowRoutes } from "./workflow-routes.ts";
-
-declare module "fastify" {
-  interface FastifyContextConfig {
-    /** The route needs no login. If it reads a body, it must set a small `bodyLimit`, because it takes no slot. */
-    readonly anonymous?: boolean;
-  }
-}
 
 export interface ConsoleOptions extends Introduction {
   /** 0 picks a free port. */
@@ -96,7 +90,7 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
     const isWrite = request.method !== "GET";
     if (isApi) reply.header("cache-control", "no-store");
     if (isWrite) requireIntent(request.headers);
-    if (request.routeOptions.config.anonymous || !(isApi || isWrite)) return;
+    if (request.routeOptions.config.isPublic || !(isApi || isWrite)) return;
     const caller = await callerOf(request);
     if (isWrite) limits.hold("write", caller, reply.raw);
     protect(reply.raw);
@@ -108,6 +102,7 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
     return reply.code(refusal.code).send(refusal);
   });
   app.setNotFoundHandler((request, reply) => servePage(request, reply, assets));
+  addOpenApiRoute(app);
   addSessionRoutes(app, { ...options, cookies, callerOf });
   addSingleSignOnRoutes(app, { ...options, cookies });
   addObjectRoutes(app, callerOf);

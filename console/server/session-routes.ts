@@ -1,8 +1,9 @@
 import type { FastifyInstance } from "fastify";
 import type { Clock, Random } from "#kube/ports.ts";
-import { failure, StatusError } from "#kube/transport.ts";
+import { StatusError } from "#kube/transport.ts";
+import { addRoute } from "#process/routes.ts";
 import { userOf } from "#sdk/cluster/user.ts";
-import type { OverflowCookies, SessionInfo } from "../protocol.ts";
+import { LoginRequest, OverflowCookies, SessionInfo } from "../schemas.ts";
 import { type CallerOf, tokenExpired } from "./authentication.ts";
 import type { Authenticator } from "./authenticator.ts";
 import { sessionMs } from "./login.ts";
@@ -28,36 +29,66 @@ const maxLoginBytes = 48 * 1024;
 /** Adds the routes for logging in, logging out and getting the current user. */
 export function addSessionRoutes(app: FastifyInstance, deps: Deps): void {
   const { authenticator, cookies, callerOf, clock, random, server, namespace } = deps;
-  const anonymous = { config: { anonymous: true }, bodyLimit: maxLoginBytes };
+  const anonymous = { config: { isPublic: true }, bodyLimit: maxLoginBytes };
 
-  app.get("/api/session", async (request): Promise<SessionInfo> => {
-    const { client, login } = await callerOf(request);
-    const user = await userOf(client).catch((error: unknown) => {
-      throw error instanceof StatusError && error.code === 401 ? tokenExpired(login) : error;
-    });
-    return {
-      server,
-      namespace,
-      own: authenticator.own,
-      ...(user !== undefined && { user }),
-      ...(login.refreshAt !== undefined && { refreshInMs: Math.max(0, login.refreshAt - clock.now()) }),
-    };
-  });
+  addRoute(
+    app,
+    {
+      method: "GET",
+      url: "/api/session",
+      operationId: "getLogin",
+      summary: "Returns the current login",
+      responses: { 200: { description: "The user is logged in.", schema: SessionInfo } },
+    },
+    async (request) => {
+      const { client, login } = await callerOf(request);
+      const user = await userOf(client).catch((error: unknown) => {
+        throw error instanceof StatusError && error.code === 401 ? tokenExpired(login) : error;
+      });
+      return {
+        server,
+        namespace,
+        own: authenticator.own,
+        ...(user !== undefined && { user }),
+        ...(login.refreshAt !== undefined && { refreshInMs: Math.max(0, login.refreshAt - clock.now()) }),
+      };
+    },
+  );
 
-  app.post("/api/session", anonymous, async (request, reply) => {
-    const { token } = (request.body ?? {}) as { token?: unknown };
-    if (typeof token !== "string" || token.trim() === "") {
-      throw new StatusError(failure(400, "BadRequest", "the token is missing; paste a token to log in"));
-    }
-    const secret = token.trim();
-    const user = await authenticator.login(secret);
-    const login = { id: random.uuid(), user, secret, expiresAt: clock.now() + sessionMs };
-    const { header, overflow } = await cookies.store(login);
-    reply.header("set-cookie", header);
-    return overflow.length === 0 ? reply.code(204).send() : ({ cookies: overflow } satisfies OverflowCookies);
-  });
+  addRoute(
+    app,
+    {
+      method: "POST",
+      url: "/api/session",
+      operationId: "logIn",
+      summary: "Logs in with a token",
+      body: LoginRequest,
+      responses: {
+        200: { description: "The page must store these cookies to complete the login.", schema: OverflowCookies },
+        204: { description: "The user is logged in." },
+      },
+    },
+    async (request, reply) => {
+      const secret = request.body.token.trim();
+      const user = await authenticator.login(secret);
+      const login = { id: random.uuid(), user, secret, expiresAt: clock.now() + sessionMs };
+      const { header, overflow } = await cookies.store(login);
+      reply.header("set-cookie", header);
+      return overflow.length === 0 ? reply.code(204).send() : { cookies: overflow };
+    },
+    anonymous,
+  );
 
-  app.delete("/api/session", anonymous, async (_request, reply) =>
-    reply.header("set-cookie", cookies.clear()).code(204).send(),
+  addRoute(
+    app,
+    {
+      method: "DELETE",
+      url: "/api/session",
+      operationId: "logOut",
+      summary: "Logs out",
+      responses: { 204: { description: "The cookies of the login are cleared." } },
+    },
+    async (_request, reply) => reply.header("set-cookie", cookies.clear()).code(204).send(),
+    anonymous,
   );
 }

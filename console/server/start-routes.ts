@@ -1,33 +1,53 @@
+import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
+import { Text } from "#api/contract.ts";
 import { formatFieldError } from "#api/field-error.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { addRoute } from "#process/routes.ts";
 import { compileInputs, inputValues } from "#workflows/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
+import { StartRequest } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";
 
 /** Adds the route that starts a Workflow with the inputs that the user typed. */
 export function addStartRoutes(app: FastifyInstance, callerOf: CallerOf): void {
-  app.post<{ Params: { namespace: string; name: string } }>("/api/start/:namespace/:name", async (request) => {
-    const { client } = await callerOf(request);
-    const { namespace, name } = request.params;
-    const { inputs = {} } = (request.body ?? {}) as { inputs?: Readonly<Record<string, unknown>> };
-    const { spec } = await client.of(workflows).get({ namespace, name });
-    const compiled = compileInputs(plainTriggers(spec).inputs, "spec.inputs");
-    const read = inputValues(compiled.inputs, inputs, `Workflow ${name}`, "inputs");
-    if (!read.ok) {
-      throw new StatusError(failure(422, "Invalid", read.errors.map(formatFieldError).join("\n")));
-    }
-    // Defaults are left to the cluster, which has the Workflow that is run.
-    const given = Object.keys(inputs).map((input) => [input, read.values[input]]);
-    const created = await client.of(workflowRuns).create(
-      {
-        // The server generates the name.
-        metadata: { namespace, generateName: `${name}-` },
-        spec: { workflowRef: { name }, ...(given.length > 0 && { inputs: Object.fromEntries(given) }) },
+  addRoute(
+    app,
+    {
+      method: "POST",
+      url: "/api/start/:namespace/:name",
+      operationId: "startWorkflow",
+      summary: "Starts a Workflow",
+      body: StartRequest,
+      responses: {
+        200: {
+          description: "The WorkflowRun was created.",
+          schema: Type.Object({ name: Text("The name of the WorkflowRun.") }),
+        },
       },
-      { fieldValidation: "Strict" },
-    );
-    return { name: created.metadata.name };
-  });
+    },
+    async (request) => {
+      const { client } = await callerOf(request);
+      const { namespace, name } = request.params;
+      const { inputs = {} } = request.body;
+      const { spec } = await client.of(workflows).get({ namespace, name });
+      const compiled = compileInputs(plainTriggers(spec).inputs, "spec.inputs");
+      const read = inputValues(compiled.inputs, inputs, `Workflow ${name}`, "inputs");
+      if (!read.ok) {
+        throw new StatusError(failure(422, "Invalid", read.errors.map(formatFieldError).join("\n")));
+      }
+      // Defaults are left to the cluster, which has the Workflow that is run.
+      const given = Object.keys(inputs).map((input) => [input, read.values[input]]);
+      const created = await client.of(workflowRuns).create(
+        {
+          // The server generates the name.
+          metadata: { namespace, generateName: `${name}-` },
+          spec: { workflowRef: { name }, ...(given.length > 0 && { inputs: Object.fromEntries(given) }) },
+        },
+        { fieldValidation: "Strict" },
+      );
+      return { name: created.metadata.name };
+    },
+  );
 }

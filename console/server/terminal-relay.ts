@@ -1,3 +1,4 @@
+import { checkSchema } from "#api/check-schema.ts";
 import { errorMessage } from "#api/error-message.ts";
 import { runs } from "#api/resources.ts";
 import {
@@ -10,6 +11,7 @@ import {
 import type { Cancel, Clock } from "#kube/ports.ts";
 import { type MessageSocket, SocketClosedError, StatusError, TransportError } from "#kube/transport.ts";
 import { loginExpiredCode, type TerminalFrame, type TerminalNotice } from "../protocol.ts";
+import { RelayedFrame } from "../socket-schemas.ts";
 import { type Caller, whenAccessEnds } from "./authentication.ts";
 import type { Page } from "./live.ts";
 import { tokenExpiry } from "./login.ts";
@@ -48,8 +50,9 @@ export class TerminalRelay implements Conversation {
 
   /** The session's agent validates the message. @throws RangeError if the frame is invalid */
   onMessage(text: string): void {
-    const { message, data = "" } = (JSON.parse(text) ?? {}) as Partial<TerminalFrame<ClientMessage>>;
-    if (typeof message?.type !== "string" || typeof data !== "string") throw new RangeError("invalid terminal frame");
+    const frame: unknown = JSON.parse(text);
+    if (checkSchema(RelayedFrame, frame) !== undefined) throw new RangeError("invalid terminal frame");
+    const { message, data = "" } = frame as TerminalFrame<ClientMessage>;
     if (this.#socket === undefined) throw new RangeError("the session is not connected yet");
     const bytes = encodeMessage(message, data === "" ? undefined : Buffer.from(data, "base64"));
     this.#unsentBytes += bytes.byteLength;

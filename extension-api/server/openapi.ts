@@ -1,10 +1,11 @@
+import { LogItem, LogSnapshot } from "#api/gateway/logs.ts";
 import { logsGroup, logsRoot, logsVersion, streamType } from "#api/log-api.ts";
 import { defaultTailLines, maxTailLines } from "../logs/query.ts";
 
 const path = `${logsRoot}/${logsVersion}/namespaces/{namespace}/runs/{name}/log`;
 const operationId = "readLogsKruntimesIoV1alpha1NamespacedRunLog";
 const kind = { group: logsGroup, version: logsVersion, kind: "RunLog" };
-const summary = "The log of a Run. It contains only the output of that Run's program.";
+const summary = LogSnapshot.description;
 
 interface Parameter {
   readonly name: string;
@@ -57,32 +58,14 @@ const codes: Readonly<Record<number, string>> = {
 const record = "io.kruntimes.logs.v1alpha1.RunLogRecord";
 const log = "io.kruntimes.logs.v1alpha1.RunLog";
 
-const text = (description: string) => ({ type: "string", description });
-
 /** Returns the schemas by name. References begin with `prefix`. */
 const schemas = (prefix: string) => ({
-  [record]: {
-    type: "object",
-    description: "One record of the log of a Run.",
-    required: ["attempt", "time", "stream", "message"],
-    properties: {
-      attempt: { type: "integer", format: "int64", description: "attempt number, starting at 1" },
-      seq: { type: "integer", format: "int64", description: "position of the record in the attempt, starting at 1" },
-      time: { ...text("when the output was written"), format: "date-time" },
-      stream: text("stdout, stderr, or system for messages from kruntimes"),
-      message: text("the line without its newline"),
-      partial: { type: "boolean", description: "true if the line continues in the next record of the same stream" },
-      encoding: text("base64 if the output is not valid UTF-8"),
-      cursor: text("opaque value; pass it as the cursor parameter to continue after this record"),
-    },
-  },
+  [record]: LogItem,
   [log]: {
-    type: "object",
-    description: summary,
-    required: ["items", "cursor"],
+    ...LogSnapshot,
     properties: {
-      items: { type: "array", description: "the records", items: { $ref: `${prefix}${record}` } },
-      cursor: text("opaque value; pass it as the cursor parameter to continue after the last record"),
+      ...LogSnapshot.properties,
+      items: { ...LogSnapshot.properties.items, items: { $ref: `${prefix}${record}` } },
     },
     "x-kubernetes-group-version-kind": [kind],
   },

@@ -1,5 +1,5 @@
-import { Value } from "@sinclair/typebox/value";
 import type { AgentLink } from "#agent-link/port.ts";
+import { checkSchema } from "#api/check-schema.ts";
 import { errorMessage } from "#api/error-message.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { runtimes } from "#api/resources.ts";
@@ -37,10 +37,9 @@ export async function relayUpload(
   { namespace, name }: { readonly namespace: string; readonly name: string },
   body: unknown,
 ): Promise<UploadResponse> {
-  const problem = Value.Errors(UploadRequest, body).First();
+  const problem = checkSchema(UploadRequest, body);
   if (problem !== undefined) {
-    const field = problem.path.slice(1).replaceAll("/", ".") || "the request body";
-    throw new StatusError(failure(400, "BadRequest", `${field} is not valid: ${problem.message}`));
+    throw new StatusError(failure(400, "BadRequest", `${problem.field || "the request body"}: ${problem.message}`));
   }
   const { spec } = await deps.client.of(runtimes).get({ namespace, name });
   if (spec.artifactStore === undefined) {

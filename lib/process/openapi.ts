@@ -4,26 +4,50 @@ import type { FastifyInstance } from "fastify";
 import { isRecord } from "#api/check-schema.ts";
 import { Count, Model, Text } from "#api/contract.ts";
 import { jsonEqual } from "#api/json.ts";
-import { type Content, isBodyRequired, type Route } from "./routes.ts";
+import { addRoute, type Content, isBodyRequired, type Route } from "./routes.ts";
 
 /** A route, and whether the server lets anyone use it. */
 export interface ServedRoute extends Route {
   readonly isPublic?: boolean | undefined;
 }
 
+export interface OpenApiOptions {
+  /** The path of the document. */
+  readonly url: string;
+  readonly info: { readonly title: string; readonly version: string; readonly description: string };
+  /** The security scheme of the routes that are not public, and its name. */
+  readonly security: readonly [name: string, scheme: object];
+  /** Routes that were added earlier, or that are served without Fastify. */
+  readonly otherRoutes: readonly ServedRoute[];
+}
+
 /**
- * Returns a list that receives every route that is added to the server from now on. Adding a route without its schemas throws, so
- * that no route can be missing from the contract.
+ * Serves a document that describes every route that is added to the server from now on. Adding a route without its schemas throws,
+ * so that no route can be missing from the document.
  */
-export function collectRoutes(server: FastifyInstance): readonly ServedRoute[] {
-  const routes: ServedRoute[] = [];
-  server.addHook("onRoute", ({ method, url, config }) => {
-    if (config?.contract === undefined) throw new Error(`${method} ${url} has no schema; add it with addRoute`);
-    // Fastify adds a route again for HEAD, and for a trailing slash.
-    if (routes.at(-1)?.operationId === config.contract.operationId) return;
-    routes.push({ ...config.contract, isPublic: config.isPublic });
+export function serveOpenApi(server: FastifyInstance, options: OpenApiOptions): void {
+  const routes = new Map<Route, ServedRoute>();
+  // Fastify can report a route more than once, for HEAD and for a trailing slash.
+  server.addHook("onRoute", ({ method, url, config: { contract, isPublic } = {} }) => {
+    if (contract === undefined) throw new Error(`${method} ${url} has no schema; add it with addRoute`);
+    routes.set(contract, { ...contract, isPublic });
   });
-  return routes;
+  let document: object | undefined;
+  addRoute(
+    server,
+    {
+      method: "GET",
+      url: options.url,
+      operationId: "getOpenApi",
+      summary: "Returns this document",
+      responses: { 200: { description: "The OpenAPI document.", schema: Type.Object({}) } },
+    },
+    () => {
+      document ??= documentOf(options, [...options.otherRoutes, ...routes.values()]);
+      return document;
+    },
+    { config: { isPublic: true } },
+  );
 }
 
 const Status = Model("Status", "A failure, in the format of the Kubernetes API.", {
@@ -37,22 +61,8 @@ const failed: Content = { description: "The request failed. The `reason` field i
 
 const allMethods = ["Get", "Head", "Put", "Post", "Delete", "Options", "Patch"];
 
-export interface ApiDescription {
-  readonly info: { readonly title: string; readonly version: string; readonly description: string };
-  /** The security scheme of the routes that are not public, and its name. */
-  readonly security: readonly [name: string, scheme: object];
-}
-
-export interface OpenApiDocument {
-  readonly openapi: string;
-  readonly info: ApiDescription["info"];
-  readonly security: readonly object[];
-  readonly paths: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
-  readonly components: { readonly securitySchemes: object; readonly schemas: Readonly<Record<string, unknown>> };
-}
-
 /** @throws Error if two routes have the same operation ID, or two different schemas have the same title */
-export function openApiDocument({ info, security }: ApiDescription, routes: readonly ServedRoute[]): OpenApiDocument {
+function documentOf({ info, security }: OpenApiOptions, routes: readonly ServedRoute[]): object {
   const paths: Record<string, Record<string, unknown>> = {};
   const schemas: Record<string, unknown> = {};
   const ids = new Set<string>();

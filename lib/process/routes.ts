@@ -9,7 +9,7 @@ declare module "fastify" {
   interface FastifyContextConfig {
     /** Set by {@link addRoute}. */
     readonly contract?: Route;
-    /** The route needs no credentials. The server's limits for users do not apply to it, so it must respond at once. */
+    /** The route needs no credentials. No limit for users applies to it, so it must respond at once, and limit its body to a small size. */
     readonly isPublic?: boolean;
   }
 }

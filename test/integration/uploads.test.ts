@@ -80,8 +80,8 @@ test("an upload is rejected with advice, or with the field that is wrong", async
   );
   await expect(throughApi("missing")(ref)).rejects.toMatchObject({ code: 404 });
   await expect((await throughGateway("bash", "wrong"))(ref)).rejects.toMatchObject({ code: 401 });
-  await expect(send({ ...ref, sizeBytes: maxUploadBytes + 1 })).rejects.toThrow("sizeBytes is not valid");
-  await expect(send({ ...ref, digest: "../a" })).rejects.toThrow("digest is not valid");
-  await expect(send({ ...ref, part: { offset: 1, data: "" } })).rejects.toThrow("part.offset is not valid");
+  await expect(send({ ...ref, sizeBytes: maxUploadBytes + 1 })).rejects.toThrow(/^sizeBytes: .* is not valid/);
+  await expect(send({ ...ref, digest: "../a" })).rejects.toThrow(/^digest: .* is not valid/);
+  await expect(send({ ...ref, part: { offset: 1, data: "" } })).rejects.toThrow(/^part.offset: .* is not valid/);
   await expect(send({ ...ref, part: { offset: 0, data: "YQ==" } })).rejects.toMatchObject({ code: 400 });
 });

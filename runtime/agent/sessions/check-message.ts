@@ -1,5 +1,5 @@
 import { Type } from "@sinclair/typebox";
-import { checkSchema, isRecord } from "#api/check-schema.ts";
+import { checkSchema, describeValue, isRecord } from "#api/check-schema.ts";
 import type { TSchema } from "#api/schema.ts";
 import { type ClientMessage, clientMessages, SessionOperation } from "#api/sessions/messages.ts";
 import { checkSessionPath } from "./paths.ts";
@@ -19,8 +19,7 @@ export function checkMessage(message: ClientMessage): string | undefined {
   if (!isRecord(value)) return "a message must be a JSON object";
   const schema = messages.get(value.type);
   if (schema === undefined) {
-    const type = typeof value.type === "string" ? value.type : JSON.stringify(value.type);
-    return `type: ${type} is unknown; use one of ${[...messages.keys()].join(", ")}`;
+    return `type: ${describeValue(value.type)} is unknown; use one of ${[...messages.keys()].join(", ")}`;
   }
   const problem = checkSchema(schema, value, formats);
   return problem && `${problem.field}: ${problem.message}`;

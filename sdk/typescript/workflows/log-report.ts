@@ -1,29 +1,9 @@
 /** Extracts what people look for in the log of a step: its annotations, its errors and its summary. */
+import type { Annotation, Excerpt, LogReport } from "#api/gateway/logs.ts";
 import { LineReader, type LogLine, type LogPiece } from "../logs/line-reader.ts";
-import { type AnnotationLevel, CommandReader, type WorkflowCommand } from "./commands.ts";
+import { CommandReader, type WorkflowCommand } from "./commands.ts";
 
-/** A message, with the number of the log line that it comes from. */
-export interface Excerpt {
-  readonly text: string;
-  readonly line: number;
-}
-
-export interface Annotation extends Excerpt {
-  readonly level: AnnotationLevel;
-}
-
-export interface LogReport {
-  /** The first `::error::`, `::warning::` and `::notice::` lines, up to {@link maxAnnotations} of each level. */
-  readonly annotations: readonly Annotation[];
-  /** The number of annotations beyond that limit. */
-  readonly omitted: number;
-  /** The first ordinary lines that look like the error message of a compiler, a test runner or an interpreter. */
-  readonly likelyErrors: readonly Excerpt[];
-  /** The last line of standard error or, if there is none, of standard output. */
-  readonly lastLine?: Excerpt;
-  /** The Markdown that the step wrote to `$KRUNTIME_STEP_SUMMARY`. */
-  readonly summary?: string;
-}
+export type { Annotation, Excerpt, LogReport };
 
 /** GitHub Actions has the same limit for each step. */
 export const maxAnnotations = 10;

@@ -1,0 +1,174 @@
+/** The requests and responses of the console's routes. The page imports only their types, through protocol.ts. */
+import { Type } from "@sinclair/typebox";
+import { Count, Flag, type Infer, Model, Resource, Text } from "#api/contract.ts";
+import type { StepSpec } from "#api/kinds/job.ts";
+import { type WorkflowActionSpec, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
+import { Enum, MapOf, Time } from "#api/schema.ts";
+
+export const LoginRequest = Type.Object(
+  {
+    token: Type.String({
+      description: "A Kubernetes bearer token.",
+      pattern: "\\S",
+      "x-expected": "a Kubernetes token to log in",
+    }),
+  },
+  { "x-expected": "a Kubernetes token to log in" },
+);
+
+export const SessionInfo = Model("SessionInfo", "The login of the viewer.", {
+  user: Type.Optional(Text("The viewer's user name in the cluster. Absent if the cluster does not report it.")),
+  server: Text("The address of the API server."),
+  namespace: Text("The namespace that the page shows first."),
+  own: Flag("Whether the console runs on the viewer's machine, with the viewer's kubeconfig."),
+  refreshInMs: Type.Optional(
+    Type.Number({
+      description: "When the page should refresh its token, in milliseconds from now. Absent without a refresh token.",
+    }),
+  ),
+});
+export type SessionInfo = Infer<typeof SessionInfo>;
+
+export const OverflowCookie = Model(
+  "OverflowCookie",
+  "An encrypted part of a login that is too large for response headers, so the page has to store it.",
+  {
+    name: Text("The name of the cookie."),
+    value: Text("Empty to delete a cookie that is left over from a longer token."),
+    path: Text("The path of the cookie."),
+    maxAgeMs: Type.Number({ description: "The lifetime of the cookie in milliseconds." }),
+  },
+);
+export type OverflowCookie = Infer<typeof OverflowCookie>;
+
+export const OverflowCookies = Type.Object({ cookies: Type.Array(OverflowCookie) });
+export type OverflowCookies = Infer<typeof OverflowCookies>;
+
+export const Logins = Model("Logins", "The login methods other than a token.", {
+  singleSignOn: Flag("Whether users can log in through `GET /login?to=PATH`."),
+  linkOnly: Type.Optional(
+    Type.Literal(true, {
+      description: "The console was started by `krt console`, so only the link that it printed logs a user in.",
+    }),
+  ),
+});
+export type Logins = Infer<typeof Logins>;
+
+export const PlannedStep = Model("PlannedStep", "A step as it was defined.", {
+  name: Text("The ID of the step."),
+  title: Type.Optional(
+    Text("The step's `name` as it was written, if that differs from its ID. It can contain expressions."),
+  ),
+  chart: Enum(["step", "step-gate", "step-action"], { description: "The statechart that drives the step." }),
+  answers: Type.Optional(
+    Resource<NonNullable<NonNullable<StepSpec["suspend"]>["outputs"]>>("The values that a gate asks for, by name."),
+  ),
+});
+export type PlannedStep = Infer<typeof PlannedStep>;
+
+const job = {
+  id: Text("The ID of the job."),
+  needs: Type.Array(Type.String(), { description: "The IDs of the jobs that the job depends on." }),
+};
+
+export const PlannedJob = Model("PlannedJob", "A job of a WorkflowRun as it was defined.", {
+  ...job,
+  title: Type.Optional(Text("The job's `name`, which can contain expressions.")),
+  steps: Type.Array(PlannedStep),
+});
+export type PlannedJob = Infer<typeof PlannedJob>;
+
+export const WorkflowOutline = Model("WorkflowOutline", "The graph and the schedule of a Workflow.", {
+  jobs: Type.Array(Type.Object({ ...job, detail: Text("A few words about what the job does.") }), {
+    description: "The jobs in dependency order.",
+  }),
+  upcoming: Type.Array(Time("A scheduled time."), { description: "The next scheduled times." }),
+});
+export type WorkflowOutline = Infer<typeof WorkflowOutline>;
+
+export const Permissions = Model("Permissions", "What the user may create in a namespace.", {
+  act: Flag("Whether the user may create WorkflowActions."),
+  start: Flag("Whether the user may create WorkflowRuns."),
+});
+export type Permissions = Infer<typeof Permissions>;
+
+export const RunPermissions = Model("RunPermissions", "What the user may do with one Run.", {
+  cancel: Flag("Whether the user may cancel the Run."),
+  connect: Flag("Whether the user may connect to the session."),
+  call: Flag("Whether the user may call the function."),
+});
+export type RunPermissions = Infer<typeof RunPermissions>;
+
+export const FunctionPermissions = Model("FunctionPermissions", "What the user may do with one Function.", {
+  call: Flag("Whether the user may call the Function."),
+  rollback: Flag("Whether the user may roll the Function back."),
+});
+export type FunctionPermissions = Infer<typeof FunctionPermissions>;
+
+export const StartRequest = Type.Object({
+  inputs: Type.Optional(MapOf(Type.Unknown(), { description: "The inputs as the user typed them." })),
+});
+export type StartRequest = Infer<typeof StartRequest>;
+
+export const ActionRequest = Type.Object({
+  action: Enum(workflowActionVerbs, { description: "What to do with the WorkflowRun." }),
+  parameters: Type.Optional(
+    Resource<Pick<WorkflowActionSpec, "resume" | "stop" | "retry">>(
+      "The field `resume`, `stop` or `retry` of the WorkflowAction. The API server validates it.",
+    ),
+  ),
+});
+
+export const ActionResult = Type.Object({
+  action: Text("The name of the WorkflowAction."),
+  message: Type.Optional(Text("What the action did.")),
+});
+
+export const CancelRequest = Type.Object({
+  message: Type.Optional(Type.String({ description: "Why the Run is cancelled.", maxLength: 1024 })),
+});
+
+export const RollbackRequest = Type.Object({ revision: Count("The revision to restore.") });
+
+export const FilesRequest = Type.Object({
+  path: Type.Optional(
+    Type.String({ description: "The directory. Defaults to the working directory.", maxLength: 4096 }),
+  ),
+  after: Type.Optional(Type.String({ description: "The value of `next` in the previous page.", maxLength: 4096 })),
+});
+
+export const TestCall = Type.Object({
+  body: Type.Optional(Text("The input for the function.")),
+  contentType: Type.Optional(
+    Type.String({
+      description: "The media type of the input. Defaults to `application/json`.",
+      pattern: "^[ -~]{0,256}$",
+      "x-expected": "at most 256 printable ASCII characters",
+    }),
+  ),
+});
+export type TestCall = Required<Infer<typeof TestCall>>;
+
+export const TestCallResult = Model(
+  "TestCallResult",
+  "The outcome of a call. A stream that fails partway has both a response and a failure.",
+  {
+    durationMs: Type.Number({ description: "The duration of the call in milliseconds." }),
+    response: Type.Optional(
+      Type.Object({
+        code: Count("The HTTP status code."),
+        contentType: Text("The media type of the body."),
+        sizeBytes: Count("The number of bytes that were read."),
+        text: Type.Optional(Text("The body. Absent if it is not UTF-8.")),
+      }),
+    ),
+    failure: Type.Optional(
+      Type.Object({
+        message: Text("What failed."),
+        advice: Type.Optional(Text("What to do.")),
+        trace: Type.Optional(Text("The stack trace of the handler.")),
+      }),
+    ),
+  },
+);
+export type TestCallResult = Infer<typeof TestCallResult>;
