@@ -65,7 +65,7 @@ function expectDocumented(paths: readonly string[]): void {
 }
 
 test("the TypeScript SDK requests only documented paths", async () => {
-  const paths = await matchesIn("sdk/typescript/gateway", /\bat`([^`]+)`/g);
+  const paths = await matchesIn("sdk/typescript/gateway", /\bat`([^`?]+)/g);
   expectDocumented([...paths, decodeURI(callPath("n", "{}")).replace("/v1/namespaces/n", "")]);
 });
 

@@ -161,31 +161,8 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from typing_extensions import Self`;
   const classes = [...models].sort(([a], [b]) => a.localeCompare(b, "en")).map(([, model]) => dataclass(model));
-  return `${[header, ...classes, footer].join("\n\n\n")}\n`;
+  return `${[header, ...classes].join("\n\n\n")}\n`;
 }
-
-const footer = `task_of = Task.from_json
-
-
-def function_of(value: dict[str, Any]) -> Function:
-    spec, status = value["spec"], value.get("status", {})
-    replicas, autoscaling = spec.get("replicas", 1), spec.get("autoscaling", {})
-    return Function(
-        name=value["metadata"]["name"],
-        runtime=spec["template"]["spec"]["runtime"],
-        phase=status.get("phase", "Pending"),
-        ready_replicas=status.get("readyReplicas", 0),
-        min_replicas=autoscaling.get("minReplicas", replicas),
-        max_replicas=autoscaling.get("maxReplicas", replicas),
-        revision=status.get("revision"),
-        deployed_revision=status.get("deployedRevision"),
-        revisions=tuple(
-            Revision(one["number"], one.get("deployed", False), one["creationTime"], one.get("failure", {}).get("message"))
-            for one in status.get("revisions", [])
-        ),
-        reason=status.get("reason"),
-        message=status.get("message"),
-    )`;
 
 /** Describes the JSON of each message as a TypedDict, so that mypy checks the SDK against the protocol. */
 function messagesModule(): string {
