@@ -586,27 +586,3 @@ class WorkflowRunInfo:
             start_time=value.get("startTime"),
             completion_time=value.get("completionTime"),
         )
-
-
-task_of = Task.from_json
-
-
-def function_of(value: dict[str, Any]) -> Function:
-    spec, status = value["spec"], value.get("status", {})
-    replicas, autoscaling = spec.get("replicas", 1), spec.get("autoscaling", {})
-    return Function(
-        name=value["metadata"]["name"],
-        runtime=spec["template"]["spec"]["runtime"],
-        phase=status.get("phase", "Pending"),
-        ready_replicas=status.get("readyReplicas", 0),
-        min_replicas=autoscaling.get("minReplicas", replicas),
-        max_replicas=autoscaling.get("maxReplicas", replicas),
-        revision=status.get("revision"),
-        deployed_revision=status.get("deployedRevision"),
-        revisions=tuple(
-            Revision(one["number"], one.get("deployed", False), one["creationTime"], one.get("failure", {}).get("message"))
-            for one in status.get("revisions", [])
-        ),
-        reason=status.get("reason"),
-        message=status.get("message"),
-    )
