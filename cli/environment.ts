@@ -1,6 +1,7 @@
 import type { Cancel, Clock, Logger, Random } from "#kube/ports.ts";
 import type { DownloadFiles } from "#sdk/artifacts/download.ts";
 import type { Connection } from "#sdk/cluster/connection.ts";
+import type { CopyFiles } from "#sdk/sessions/folder-copy.ts";
 
 /** An output stream, such as standard output or standard error. */
 export interface Output {
@@ -72,23 +73,6 @@ export interface Input {
    * @param raw on a terminal, delivers every key press immediately, including Ctrl-C
    */
   open(raw: boolean): { readonly bytes: AsyncIterable<Uint8Array>; close(): void };
-}
-
-/** Local files for `krt session cp`. Methods throw Node errors with a `code`. */
-export interface CopyFiles {
-  /** Returns undefined if the path does not exist. With `keep`, a link is `Other`, like a pipe, a socket or a device. */
-  kind(path: string, links?: "follow" | "keep"): Promise<"File" | "Directory" | "Other" | undefined>;
-  /** Returns the path of a directory without links, and its sorted entries. `validName` is false for a name that is not UTF-8. */
-  list(path: string): Promise<{
-    readonly realPath: string;
-    readonly entries: readonly { readonly name: string; readonly validName: boolean }[];
-  }>;
-  read(path: string): AsyncIterable<Uint8Array>;
-  /** Returns the permission bits, or undefined on a system that has none. */
-  mode(path: string): Promise<number | undefined>;
-  /** Writes a file atomically. If the path is a link to a file, that file is replaced. */
-  write(path: string, content: AsyncIterable<Uint8Array>, mode: number): Promise<void>;
-  makeDirectory(path: string): Promise<void>;
 }
 
 /** The state directories of temporary clusters. */

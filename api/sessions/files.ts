@@ -10,6 +10,8 @@ export const SessionFile = Model("SessionFile", "A file, directory or link in a 
   sizeBytes: Count("The size in bytes."),
   mode: Count("The permission bits."),
   modifiedAt: Time("The time of the last change, in RFC 3339 format."),
+  uid: Type.Optional(Count("The ID of the user that owns the file.")),
+  gid: Type.Optional(Count("The ID of the group that owns the file.")),
   target: Type.Optional(Text("The target of a symbolic link.")),
   validName: Type.Optional(
     Type.Literal(false, {
@@ -19,6 +21,33 @@ export const SessionFile = Model("SessionFile", "A file, directory or link in a 
   ),
 });
 export type SessionFile = Infer<typeof SessionFile>;
+
+export const FileEvent = Model("FileEvent", "A change in a watched directory.", {
+  type: Enum(["Created", "Modified", "Removed", "Dropped"], {
+    description:
+      "`Created`, `Modified` or `Removed`. `Dropped` means that changes in the directory `path` are not reported or were lost, so list it to see its state.",
+  }),
+  path: Text("The path relative to the watched directory, which itself is `.`."),
+  kind: SessionFile.properties.kind,
+});
+export type FileEvent = Infer<typeof FileEvent>;
+
+export const SkippedEntry = Model(
+  "SkippedEntry",
+  "An entry of a folder that was not copied, such as a link or a socket.",
+  {
+    path: Text("The path of the entry in the source."),
+    reason: Text("Why the entry was skipped."),
+  },
+);
+export type SkippedEntry = Infer<typeof SkippedEntry>;
+
+export const FolderResult = Model("FolderResult", "The result of uploading or downloading a folder.", {
+  fileCount: Count("The number of files that were copied."),
+  sizeBytes: Count("The total size of those files."),
+  skipped: Type.Array(SkippedEntry, { description: "The entries that were skipped." }),
+});
+export type FolderResult = Infer<typeof FolderResult>;
 
 const file = SessionPath("The path of the file.");
 const directory = SessionPath("The path of the directory.");
@@ -53,6 +82,26 @@ export const files = {
       },
       { description: "Lists a directory." },
     ),
+    stat: Closed(
+      { path: file, followLinks: Type.Optional(Flag("Whether to describe the target of a link instead of the link.")) },
+      { description: "Describes a file, directory or link." },
+    ),
+    watch: Closed(
+      {
+        path: directory,
+        recursive: Type.Optional(Flag("Whether to watch subdirectories too.")),
+        exclude: Type.Optional(
+          Type.Array(Type.String({ pattern: "^[^/]{1,255}$", "x-expected": "a file name without a slash" }), {
+            description: "Names of files and directories to ignore at any depth.",
+            maxItems: 100,
+          }),
+        ),
+      },
+      {
+        description:
+          "Reports changes in a directory until it is cancelled. Each chunk of output is a JSON array of `FileEvent` objects. The first array is empty, and means that the watch is ready.",
+      },
+    ),
     makeDirectory: Closed({ path: directory }, { description: "Creates a directory and its parents." }),
     remove: Closed({ path: file }, { description: "Removes a file, or a directory with its contents." }),
     rename: Closed(fromTo, { description: "Moves a file or directory." }),
@@ -67,6 +116,7 @@ export const files = {
   },
   results: {
     files: Type.Array(SessionFile, { description: "One page of a directory." }),
+    file: SessionFile,
     next: Text("Set if there are more files. Pass it as `after` to get the next page."),
     sizeBytes: Count("The total size of a file that was read."),
   },

@@ -140,7 +140,9 @@ export type SessionEvent = (typeof events)[keyof typeof events]["static"];
 export const serverMessages = {
   ...messages(
     {
-      accepted: message("The session has accepted the operation.", {}),
+      accepted: message("The session has accepted the operation.", {
+        background: Type.Optional(Flag("Set in the response to `attach` if the operation runs in the background.")),
+      }),
       taken: message("The session has received input, which does not need to be resent.", {
         offset: Count("The number of bytes that the session has received."),
       }),

@@ -1,4 +1,4 @@
-import { OperationFailedError } from "#sdk/sessions/errors.ts";
+import type { CopyProblem } from "#sdk/sessions/folder-copy.ts";
 import { printable } from "#sdk/text.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -12,25 +12,10 @@ export class CopyReport {
     this.#write = write;
   }
 
-  /** Reports an entry of a kind that `cp` does not copy. The command still succeeds. */
-  skip(path: string, reason: string): void {
-    this.#write(`krt: ${printable(`skipped ${path}: ${reason}`)}\n`);
-  }
-
-  /** Reports an entry that should have been copied. The command fails at the end. */
-  fail(path: string, reason: string): void {
-    this.#failures++;
-    this.#write(`krt: ${printable(`could not copy ${path}: ${reason}`)}\n`);
-  }
-
-  /** Copies one entry, and reports an error that affects only that entry. */
-  async attempt(path: string, copy: () => Promise<void>): Promise<void> {
-    try {
-      await copy();
-    } catch (error) {
-      if (!affectsOneEntry(error)) throw error;
-      this.fail(path, error.message);
-    }
+  /** A failure makes the command fail at the end. A skipped entry does not. */
+  add({ path, reason, isFailure }: CopyProblem): void {
+    if (isFailure) this.#failures++;
+    this.#write(`krt: ${printable(`${isFailure ? "could not copy" : "skipped"} ${path}: ${reason}`)}\n`);
   }
 
   /** @throws CliError if an entry failed */
@@ -42,14 +27,3 @@ export class CopyReport {
     });
   }
 }
-
-function affectsOneEntry(error: unknown): error is Error {
-  if (error instanceof OperationFailedError) {
-    return ["Invalid", "NotFound", "AlreadyExists", "FileFailed"].includes(error.reason);
-  }
-  return isLocalError(error) && error.code !== "ENOSPC";
-}
-
-/** Whether a file system call on this machine failed. */
-export const isLocalError = (error: unknown): error is NodeJS.ErrnoException =>
-  error instanceof Error && "syscall" in error;

@@ -42,7 +42,7 @@ export function fakeEnvironment(files: InputFiles = fakeFiles({})) {
     err,
     files,
     input: { isTerminal: false, open: never },
-    copies: { kind: never, list: never, read: never, mode: never, write: never, makeDirectory: never },
+    copies: { kind: never, realPath: never, list: never, read: never, mode: never, write: never, makeDirectory: never },
     stateDirectories: { make: never, remove: never, removeOnAbruptExit: never },
     openLogFile: async () => ({ logger: silentLogger, tail: () => [], close: () => {} }),
     clock: new VirtualClock(),

@@ -7,8 +7,10 @@ import {
   type ExecutionEvent,
   type ExecutionId,
   ExecutionNotFoundError,
+  type ExecutionSummary,
   type ExecutorClient,
   ExecutorUnavailableError,
+  executionKey,
 } from "#runtime/executor-client.ts";
 import { lastEventOf, startFailureOf } from "./command-result.ts";
 import type { Operation, OperationEvent } from "./operation.ts";
@@ -31,6 +33,8 @@ export interface CommandInput {
 }
 
 const killGraceMs = 2000;
+/** Keeps a list of all commands below the size limit of a message. */
+const maxDescriptionLength = 500;
 const retryMs = 50;
 /** An executor that does not answer for this long has lost its commands. */
 const executorTimeoutMs = 60_000;
@@ -40,6 +44,8 @@ export class Commands {
   readonly #deps: CommandDeps;
   readonly #paths: SessionPaths;
   readonly #closed: AbortSignal;
+  /** Resolves when the executor has accepted or rejected the command. */
+  readonly #starts = new WeakMap<Operation, Promise<unknown>>();
 
   /** @param closed aborted when the session closes */
   constructor(deps: CommandDeps, paths: SessionPaths, closed: AbortSignal) {
@@ -49,13 +55,13 @@ export class Commands {
   }
 
   /** The commands of this session that the executor still has from before a restart of the agent. */
-  async findExisting(): Promise<Pick<Operation, "id" | "digest">[]> {
+  async findExisting(): Promise<Pick<Operation, "id" | "digest" | "text">[]> {
     const { runUid, attempt } = this.#deps.base;
-    return (await this.#deps.executor.list()).flatMap(({ operation, ...id }) => {
+    return (await this.#deps.executor.list()).flatMap(({ operation, description = "", ...id }) => {
       if (operation === undefined || id.runUid !== runUid || id.attempt !== attempt) return [];
       if (operation.startsWith("interpreter:")) return [];
       const dot = operation.lastIndexOf(".");
-      return [{ id: operation.slice(0, dot), digest: operation.slice(dot + 1) }];
+      return [{ id: operation.slice(0, dot), digest: operation.slice(dot + 1), text: description.slice(0, 200) }];
     });
   }
 
@@ -66,6 +72,22 @@ export class Commands {
       operation.state !== "Done" &&
       (error instanceof ExecutionNotFoundError || error instanceof ExecutorUnavailableError);
     return this.#retry(() => this.#deps.executor.input({ ...this.#id(operation), ...input }), isWaiting);
+  }
+
+  /** Returns those of the commands whose process is running, each with its record at the executor. */
+  async running(commands: readonly Operation[]): Promise<[Operation, ExecutionSummary][]> {
+    await Promise.allSettled(commands.map((command) => this.#starts.get(command)));
+    const summaries = await this.#retry(() => this.#deps.executor.list());
+    const byKey = new Map(summaries.map((summary) => [executionKey(summary), summary]));
+    return commands.flatMap((command) => {
+      const summary = byKey.get(executionKey(this.#id(command)));
+      return summary === undefined || summary.exit !== undefined ? [] : [[command, summary]];
+    });
+  }
+
+  async signal(operation: Operation, signal: string, requestId: string): Promise<void> {
+    await Promise.allSettled([this.#starts.get(operation)]);
+    await this.#retry(() => this.#deps.executor.signal({ ...this.#id(operation), signal, requestId }));
   }
 
   /** Lets the executor discard the output that the client has received. */
@@ -94,10 +116,13 @@ export class Commands {
         workingDir: this.#paths.commandDirectory(directory),
         args: command.argv ?? shellArguments(command.shell ?? ""),
         env: { ...base.env, ...(terminal && { TERM: "xterm-256color" }), ...command.env },
+        description: (command.shell ?? command.argv?.join(" ") ?? "").slice(0, maxDescriptionLength).toWellFormed(),
         ...(input && { input }),
         ...(terminal && { terminal }),
       };
-      await this.#retry(() => executor.execute(request));
+      const start = this.#retry(() => executor.execute(request));
+      this.#starts.set(operation, start);
+      await start;
       operation.send({ type: "STARTED" });
     } catch (error) {
       operation.add({ type: "failed", seq: 1, ...startFailureOf(error) });

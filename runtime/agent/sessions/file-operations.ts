@@ -7,10 +7,11 @@ import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { abortable } from "#stores/streams.ts";
 import { Extraction } from "./extract.ts";
-import { Listings, maxDirectoryEntries } from "./listings.ts";
+import { describeFile, Listings, maxDirectoryEntries } from "./listings.ts";
 import type { Operation } from "./operation.ts";
 import { InvalidOperationError, isWithin, quote, SessionPaths } from "./paths.ts";
 import { Upload } from "./upload.ts";
+import { Watches } from "./watches.ts";
 import { Appender, contentOf, existingFile, replaceFile, replaceWithLink } from "./write-file.ts";
 
 /** Output that a reader has not acknowledged, in events: 4 MiB. */
@@ -37,6 +38,7 @@ export class FileOperations {
   readonly #life: AbortSignal;
   readonly #listings: Listings;
   readonly #appender: Appender;
+  readonly #watches: Watches;
   readonly #uploads = new Map<string, Upload>();
 
   constructor({ files, clock, base }: FileOperationsDeps, life: AbortSignal) {
@@ -45,6 +47,7 @@ export class FileOperations {
     this.#life = life;
     this.#listings = new Listings(files, clock, life);
     this.#appender = new Appender(files);
+    this.#watches = new Watches(files, clock);
   }
 
   /** Returns the receiver for the input of a write operation. */
@@ -74,18 +77,21 @@ export class FileOperations {
   }
 
   async #do(
-    { id }: Operation,
-    { readFile, listFiles, writeFile, makeDirectory, remove, rename, copy, extract }: SessionOperation,
+    operation: Operation,
+    { readFile, listFiles, writeFile, makeDirectory, remove, rename, copy, extract, stat, watch }: SessionOperation,
     signal: AbortSignal,
     print: (data: Uint8Array) => Promise<void>,
   ): Promise<SessionResult> {
     const [files, paths] = [this.#files, this.paths];
-    const input = this.#uploads.get(id)?.bytes() ?? none();
+    const input = this.#uploads.get(operation.id)?.bytes() ?? none();
     if (readFile !== undefined) return this.#read(readFile, print, signal);
     if (writeFile !== undefined) return { sizeBytes: await this.#write(writeFile, input) };
     if (listFiles !== undefined) {
       return this.#listings.page(await paths.resolve(listFiles.path), listFiles.limit, listFiles.after);
     }
+    if (stat !== undefined) return this.#stat(stat);
+    if (watch !== undefined)
+      return this.#watches.watch(operation, await paths.resolve(watch.path), watch, print, signal);
     if (makeDirectory !== undefined) await files.makeDirectory(await paths.resolve(makeDirectory.path));
     if (remove !== undefined) await files.remove(await this.#entry(remove.path));
     if (rename !== undefined) {
@@ -121,6 +127,20 @@ export class FileOperations {
       return { sizeBytes: file.info.sizeBytes };
     } finally {
       await file.close();
+    }
+  }
+
+  async #stat({ path, followLinks }: Request<"stat">): Promise<SessionResult> {
+    const missing = new FilesError("Missing", path, `${quote(path)}: no such file or directory`);
+    try {
+      const resolved = await this.paths.resolve(path, followLinks || namesDirectory(path) ? "follow" : "keep");
+      const info = await this.#files.stat(resolved);
+      if (info === undefined || (namesDirectory(path) && info.kind !== "Directory")) throw missing;
+      const entry = { ...info, name: posix.basename(resolved), validName: true };
+      return { file: await describeFile(this.#files, posix.dirname(resolved), entry) };
+    } catch (error) {
+      // Nothing exists below a regular file.
+      throw isFilesError(error, "WrongKind") ? missing : error;
     }
   }
 

@@ -54,7 +54,7 @@ export class Listings {
         if (bytes >= maxPageBytes) break;
         position++;
         if (entry === undefined) continue;
-        const file = await this.#describe(directory, entry);
+        const file = await describeFile(this.#files, directory, entry);
         bytes += Buffer.byteLength(JSON.stringify(file));
         files.push(file);
       }
@@ -65,17 +65,6 @@ export class Listings {
     }
     if (kept === undefined) this.#keep(directory, keys);
     return { files, next: Buffer.from(keys[position - 1] ?? "", "latin1").toString() };
-  }
-
-  async #describe(directory: string, entry: Entry): Promise<SessionFile> {
-    const { name, kind, sizeBytes, mode, modifiedAt, validName } = entry;
-    const target = kind === "Symlink" && validName ? await this.#files.readLink(`${directory}/${name}`) : undefined;
-    return {
-      ...{ name, kind, sizeBytes, mode },
-      modifiedAt: timestamp(modifiedAt),
-      ...(target !== undefined && { target }),
-      ...(!validName && { validName }),
-    };
   }
 
   #keep(directory: string, keys: readonly string[]): void {
@@ -94,6 +83,18 @@ export class Listings {
     this.#snapshots.get(directory)?.cancelExpiry();
     this.#snapshots.delete(directory);
   }
+}
+
+/** Returns an entry of a directory as clients see it. */
+export async function describeFile(files: Files, directory: string, entry: Entry): Promise<SessionFile> {
+  const { name, kind, sizeBytes, mode, modifiedAt, uid, gid, validName } = entry;
+  const target = kind === "Symlink" && validName ? await files.readLink(`${directory}/${name}`) : undefined;
+  return {
+    ...{ name, kind, sizeBytes, mode, uid, gid },
+    modifiedAt: timestamp(modifiedAt),
+    ...(target !== undefined && { target }),
+    ...(!validName && { validName }),
+  };
 }
 
 const latin1 = (text: string): string => Buffer.from(text).toString("latin1");

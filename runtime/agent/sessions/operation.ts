@@ -79,6 +79,11 @@ export class Operation {
     return this.#acknowledged;
   }
 
+  /** Whether a client is attached. */
+  get hasReaders(): boolean {
+    return this.#readers > 0;
+  }
+
   /** Whether the client has received the result. */
   get #isDelivered(): boolean {
     return this.state === "Done" && this.#events.length === 0;

@@ -6,6 +6,9 @@ type Bytes = AsyncIterable<Uint8Array>;
 /** Numbers temporary files. All sessions share the counter, because they can share a workspace. */
 let temporaryCount = 0;
 
+/** Whether a name belongs to a file that is still being written. */
+export const isTemporaryName = (name: string): boolean => /^\.session-new-\d+-\d+$/.test(name);
+
 /** Returns the file that a write would change, or undefined if the path is free. */
 export async function existingFile(files: Files, path: string): Promise<FileInfo | undefined> {
   const info = await files.stat(path);

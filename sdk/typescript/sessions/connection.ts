@@ -70,6 +70,8 @@ export class SessionConnection {
 
   /** Starts an operation. Without content, it attaches to an existing operation. */
   begin(id: string, content: SessionOperation | undefined): RemoteOperation {
+    const known = this.#operations.get(id);
+    if (known !== undefined && content === undefined) return known;
     const operation = new RemoteOperation(
       id,
       content,
@@ -78,7 +80,7 @@ export class SessionConnection {
         if (this.#operations.get(id) === operation) this.#operations.delete(id);
       },
     );
-    const refusal = this.#over ?? (content && checkSize(id, content));
+    const refusal = this.#over ?? checkId(id) ?? (content && checkSize(id, content));
     if (refusal !== undefined) {
       operation.fail(refusal);
       return operation;
@@ -188,6 +190,13 @@ export class SessionConnection {
     for (const { reject } of [this.#connected, ...this.#lists.splice(0)]) reject(why);
     for (const operation of this.#operations.values()) operation.fail(why);
   }
+}
+
+/** The server answers a malformed ID by closing the connection, which would fail every other operation too. */
+function checkId(id: string): OperationFailedError | undefined {
+  if (/^[\w.-]{1,128}$/.test(id)) return undefined;
+  const message = `the ID ${JSON.stringify(id)} is not valid; use 1 to 128 letters, digits, '-', '_' or '.'`;
+  return new OperationFailedError("Invalid", message);
 }
 
 /** The server answers a message that is too large by closing the connection, which would fail every other operation too. */

@@ -34,6 +34,7 @@ export class RemoteOperation {
   #changed = Promise.withResolvers<void>();
   #received = 0;
   #isRead = false;
+  #isBackground: boolean;
   #isOver = false;
   #isCancelled = false;
   #isAbandoned = false;
@@ -45,6 +46,7 @@ export class RemoteOperation {
     this.id = id;
     this.content = content;
     this.#send = send;
+    this.#isBackground = content?.command?.background === true;
     this.input = new RemoteInput(id, content === undefined, send);
     this.result = this.#end.promise;
     this.started = this.#started.promise;
@@ -60,7 +62,9 @@ export class RemoteOperation {
   begin(): void {
     const { id } = this;
     // An abandoned operation must not start now if the server never received it.
-    const content = this.#isAbandoned ? undefined : this.content;
+    // A watch that a restarted agent started again would miss changes without reporting it.
+    const isWatching = this.content?.watch !== undefined && this.#received > 0;
+    const content = this.#isAbandoned || isWatching ? undefined : this.content;
     const after = this.#received > 0 ? { after: this.#received } : {};
     this.#send(
       content === undefined ? { type: "attach", id, ...after } : { type: "send", id, operation: content, ...after },
@@ -93,6 +97,7 @@ export class RemoteOperation {
     if (this.#isOver) return;
     switch (message.type) {
       case "accepted":
+        this.#isBackground ||= message.background === true;
         // A command takes input once it runs.
         if (this.content?.command === undefined || this.#received > 0) this.input.open();
         return;
@@ -115,7 +120,7 @@ export class RemoteOperation {
     if (message.type === "output" && this.#isAbandoned) this.#acknowledge(message.seq);
     else if (message.type === "output") {
       this.#pieces.push({ stream: message.stream, data, seq: message.seq, ...(afterGap && { afterGap }) });
-      if (this.content?.command?.background && !this.#isRead) this.#discardUnread();
+      if (this.#isBackground && !this.#isRead) this.#discardUnread();
       this.#wake();
     } else {
       this.#over();
@@ -138,7 +143,7 @@ export class RemoteOperation {
     } finally {
       // A reader that waits for one line, such as "listening", and then leaves must not block a background command.
       this.#isRead = false;
-      if (this.content?.command?.background) this.#discardUnread();
+      if (this.#isBackground) this.#discardUnread();
     }
   }
 

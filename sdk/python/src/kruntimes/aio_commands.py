@@ -6,9 +6,10 @@ from collections.abc import AsyncGenerator, Mapping, Sequence
 
 from .aio_concurrency import AsyncWorker
 from .aio_connection import AsyncOperation, AsyncSessionFeature
+from .arguments import either, seconds
 from .commands import CommandExit, TerminalSize, checked_size, command_of, exit_of
 from .content import AsyncContent
-from .errors import OperationError, SessionEndedError
+from .errors import OperationFailedError, SessionEndedError
 from .models import CommandResult
 from .operations import OutputPiece
 
@@ -35,7 +36,7 @@ class AsyncSessionCommand:
     async def result(self) -> CommandExit:
         """Waits for the command to exit. Unless it runs in the background, read its output first.
 
-        Raises `OperationError` if the command was cancelled or timed out, and `SessionEndedError` if the session has
+        Raises `OperationFailedError` if the command was cancelled or timed out, and `SessionEndedError` if the session has
         ended.
         """
         return exit_of(self.id, await self._operation.result())
@@ -84,22 +85,19 @@ class AsyncCommandMethods(AsyncSessionFeature):
         directory, and `env` adds environment variables. If you send a command again with the same `id`, it runs only
         once.
 
-        After `timeout_seconds`, including the time in the queue, this method raises `OperationError` with the
+        After `timeout_seconds`, including the time in the queue, this method raises `OperationFailedError` with the
         output so far in `stdout` and `stderr`. `timeout` and `key` are older names for `timeout_seconds` and `id`.
         """
-        if timeout is not None and timeout_seconds is not None:
-            raise TypeError("timeout is an older name for timeout_seconds; pass only one of them")
-        if key is not None and id is not None:
-            raise TypeError("key is an older name for id; pass only one of them")
-        seconds = timeout_seconds if timeout is None else timeout
-        request = command_of(command, shell, env, seconds, directory=directory, input=input is not None)
+        _, id = either("id", id, key=key or None)
+        limit = seconds("timeout_seconds", timeout_seconds, timeout=timeout)
+        request = command_of(command, shell, env, limit, directory=directory, input=input is not None)
         output = {"stdout": bytearray(), "stderr": bytearray()}
 
         def text() -> tuple[str, str]:
             return output["stdout"].decode(errors="replace"), output["stderr"].decode(errors="replace")
 
         try:
-            async with self._connection.operation(request, key or id) as operation:
+            async with self._connection.operation(request, id) as operation:
                 if isinstance(input, (str, bytes)):
                     operation.enqueue(input, end=True)
                 elif input is not None:
@@ -108,7 +106,7 @@ class AsyncCommandMethods(AsyncSessionFeature):
                 async for piece in operation.output():
                     output[piece.stream] += piece.data
                 end = exit_of(operation.id, await operation.result())
-        except (OperationError, SessionEndedError) as error:
+        except (OperationFailedError, SessionEndedError) as error:
             error.stdout, error.stderr = text()
             raise
         stdout, stderr = text()
@@ -136,8 +134,9 @@ class AsyncCommandMethods(AsyncSessionFeature):
         """
         if not isinstance(input, bool):
             raise TypeError("input must be True or False; send the data with write(), or use exec()")
+        limit = seconds("timeout_seconds", timeout_seconds)
         request = command_of(
-            command, shell, env, timeout_seconds, directory=directory, input=input, terminal=terminal, background=background
+            command, shell, env, limit, directory=directory, input=input, terminal=terminal, background=background
         )
         operation = self._connection.begin(request, id)
         try:
@@ -148,8 +147,8 @@ class AsyncCommandMethods(AsyncSessionFeature):
         return AsyncSessionCommand(operation, has_input=input or terminal is not None)
 
     async def attach(self, id: str) -> AsyncSessionCommand:
-        """Attaches to a command that another client started. If there is no such command, `result()` raises
-        `OperationError` with the reason `NotFound`.
+        """Attaches to a command, which another client may have started. If there is no such command, `result()` raises
+        `OperationFailedError` with the reason `NotFound`.
         """
         operation = self._connection.begin(None, id)
         await operation.answered()

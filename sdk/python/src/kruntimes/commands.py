@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, TypedDict
 
-from .arguments import checked_env, milliseconds
-from .errors import OperationError
+from .arguments import checked_env
+from .errors import OperationFailedError
 
 
 class TerminalSize(TypedDict):
@@ -33,7 +34,7 @@ class CommandExit:
 
 def exit_of(id: str, result: Mapping[str, Any]) -> CommandExit:
     if "exitCode" not in result:
-        raise OperationError("Conflict", f"operation {id} is not a command")
+        raise OperationFailedError("Conflict", f"operation {id} is not a command")
     return CommandExit(result["exitCode"], result.get("signal"), result.get("message"))
 
 
@@ -49,7 +50,7 @@ def command_of(
             raise TypeError("shell applies only to a command string; remove it, or pass the command as a string")
         command = [shell, "-c", command]
     program = {"shell": command} if isinstance(command, str) else {"argv": list(command)}
-    timeout = None if timeout_seconds is None else milliseconds(timeout_seconds)
+    timeout = None if timeout_seconds is None else math.ceil(round(timeout_seconds * 1000, 3))
     return {"command": given(**program, **fields, env=env and checked_env(env), timeoutMs=timeout)}
 
 

@@ -54,6 +54,23 @@ ListFilesOperation = TypedDict(
     },
 )
 
+StatOperation = TypedDict(
+    "StatOperation",
+    {
+        "path": "str",
+        "followLinks": "NotRequired[bool]",
+    },
+)
+
+WatchOperation = TypedDict(
+    "WatchOperation",
+    {
+        "path": "str",
+        "recursive": "NotRequired[bool]",
+        "exclude": "NotRequired[list[str]]",
+    },
+)
+
 MakeDirectoryOperation = TypedDict(
     "MakeDirectoryOperation",
     {
@@ -152,6 +169,8 @@ SessionOperation = TypedDict(
         "readFile": "NotRequired[ReadFileOperation]",
         "writeFile": "NotRequired[WriteFileOperation]",
         "listFiles": "NotRequired[ListFilesOperation]",
+        "stat": "NotRequired[StatOperation]",
+        "watch": "NotRequired[WatchOperation]",
         "makeDirectory": "NotRequired[MakeDirectoryOperation]",
         "remove": "NotRequired[RemoveOperation]",
         "rename": "NotRequired[RenameOperation]",
@@ -236,6 +255,7 @@ AcceptedMessage = TypedDict(
     {
         "type": "Literal['accepted']",
         "id": "str",
+        "background": "NotRequired[bool]",
     },
 )
 
@@ -275,6 +295,8 @@ SessionFileJson = TypedDict(
         "sizeBytes": "int",
         "mode": "int",
         "modifiedAt": "str",
+        "uid": "NotRequired[int]",
+        "gid": "NotRequired[int]",
         "target": "NotRequired[str]",
         "validName": "NotRequired[Literal[False]]",
     },
@@ -345,6 +367,7 @@ SessionResult = TypedDict(
         "signal": "NotRequired[str]",
         "message": "NotRequired[str]",
         "files": "NotRequired[list[SessionFileJson]]",
+        "file": "NotRequired[SessionFileJson]",
         "next": "NotRequired[str]",
         "sizeBytes": "NotRequired[int]",
         "executionCount": "NotRequired[int]",

@@ -155,6 +155,48 @@ class CommandResult:
 
 
 @dataclass(frozen=True)
+class FileEvent:
+    """A change in a watched directory."""
+
+    type: str
+    """`Created`, `Modified` or `Removed`. `Dropped` means that changes in the directory `path` are not reported or were lost, so list it to see its state."""
+    path: str
+    """The path relative to the watched directory, which itself is `.`."""
+    kind: str
+    """`File`, `Directory`, `Symlink` or `Other`."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            type=value["type"],
+            path=value["path"],
+            kind=value["kind"],
+        )
+
+
+@dataclass(frozen=True)
+class FolderResult:
+    """The result of uploading or downloading a folder."""
+
+    file_count: int
+    """The number of files that were copied."""
+    size_bytes: int
+    """The total size of those files."""
+    skipped: tuple[SkippedEntry, ...] = ()
+    """The entries that were skipped."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            file_count=value["fileCount"],
+            size_bytes=value["sizeBytes"],
+            skipped=tuple(SkippedEntry.from_json(item) for item in value.get("skipped", ())),
+        )
+
+
+@dataclass(frozen=True)
 class Function:
     """The state of a Function at one point in time. It does not update when the Function changes."""
 
@@ -362,6 +404,36 @@ class PortUrl:
 
 
 @dataclass(frozen=True)
+class ProcessInfo:
+    """A command that is running in a session."""
+
+    id: str
+    """The ID of the command, which you pass to `attach` and `signal`."""
+    command: str
+    """The command string or the arguments, cut to 500 characters."""
+    background: bool
+    """Whether the command runs in the background."""
+    terminal: bool
+    """Whether the command runs on a terminal."""
+    start_time: str
+    """When the command started, in RFC 3339 format."""
+    pid: int | None = None
+    """The process ID, as `ps` shows it in the session. A custom server may not report it."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            id=value["id"],
+            command=value["command"],
+            background=value["background"],
+            terminal=value["terminal"],
+            start_time=value["startTime"],
+            pid=value.get("pid"),
+        )
+
+
+@dataclass(frozen=True)
 class Revision:
     """A version of a function's code and settings."""
 
@@ -399,6 +471,10 @@ class SessionFile:
     """The permission bits."""
     modified_at: str
     """The time of the last change, in RFC 3339 format."""
+    uid: int | None = None
+    """The ID of the user that owns the file."""
+    gid: int | None = None
+    """The ID of the group that owns the file."""
     target: str | None = None
     """The target of a symbolic link."""
     valid_name: bool | None = None
@@ -413,8 +489,28 @@ class SessionFile:
             size_bytes=value["sizeBytes"],
             mode=value["mode"],
             modified_at=value["modifiedAt"],
+            uid=value.get("uid"),
+            gid=value.get("gid"),
             target=value.get("target"),
             valid_name=value.get("validName"),
+        )
+
+
+@dataclass(frozen=True)
+class SkippedEntry:
+    """An entry of a folder that was not copied, such as a link or a socket."""
+
+    path: str
+    """The path of the entry in the source."""
+    reason: str
+    """Why the entry was skipped."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            path=value["path"],
+            reason=value["reason"],
         )
 
 

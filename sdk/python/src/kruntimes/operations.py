@@ -10,7 +10,8 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, Literal
 
-from .errors import OperationError
+from .errors import OperationFailedError
+from .messages import OutputMessage, ServerMessage, StartedMessage
 
 MAX_INPUT_BYTES = 512 * 1024
 """The maximum number of input bytes in one message. Only one such message is in flight at a time."""
@@ -41,7 +42,7 @@ def encode(message: Mapping[str, Any], data: bytes | memoryview | None = None) -
     return head if data is None else b"".join((head, b"\n", data))
 
 
-def decode(frame: str | bytes) -> tuple[dict[str, Any], bytes]:
+def decode(frame: str | bytes) -> tuple[ServerMessage, bytes]:
     head, _, data = (frame.encode() if isinstance(frame, str) else frame).partition(b"\n")
     return json.loads(head), data
 
@@ -49,7 +50,7 @@ def decode(frame: str | bytes) -> tuple[dict[str, Any], bytes]:
 def checked_id(id: str) -> str:
     """The server answers a malformed ID by closing the connection, which would fail every other operation too."""
     if not isinstance(id, str) or not re.fullmatch(r"[A-Za-z0-9_.-]{1,128}", id):
-        raise OperationError("Invalid", f"the ID {id!r} is not valid; use 1 to 128 letters, digits, '-', '_' or '.'")
+        raise OperationFailedError("Invalid", f"the ID {id!r} is not valid; use 1 to 128 letters, digits, '-', '_' or '.'")
     return id
 
 
@@ -121,7 +122,7 @@ class OperationState:
         size = len(encode({"id": self.id, **self._first_message()}))
         if size > MAX_MESSAGE_BYTES:
             advice = "write large data to a file, or pass it as input"
-            raise OperationError("Invalid", f"the operation has {size} bytes, and the limit is {MAX_MESSAGE_BYTES}; {advice}")
+            raise OperationFailedError("Invalid", f"the operation has {size} bytes, and the limit is {MAX_MESSAGE_BYTES}; {advice}")
 
     @property
     def is_over(self) -> bool:
@@ -170,27 +171,26 @@ class OperationState:
             self._acknowledge(seq)
         return piece
 
-    def on_message(self, message: Mapping[str, Any], data: bytes) -> None:
-        kind = message["type"]
-        if kind == "accepted":
+    def on_message(self, message: ServerMessage, data: bytes) -> None:
+        if message["type"] == "accepted":
             self.is_accepted = True
             self._is_background |= bool(message.get("background"))
             # A command accepts input only after it has started.
             if self._received > 0 or "command" not in (self.content or {}):
                 self.input.open()
-        elif kind == "taken":
+        elif message["type"] == "taken":
             if not self.input.on_taken(message["offset"]):
-                self.abandon(OperationError("Lost", "the operation was lost because the Pod's agent restarted"))
-        elif kind == "failed":
-            self.finish(error=OperationError(message["reason"], message["message"]))
+                self.abandon(OperationFailedError("Lost", "the operation was lost because the Pod's agent restarted"))
+        elif message["type"] == "failed":
+            self.finish(error=OperationFailedError(message["reason"], message["message"]))
             self._acknowledge(message["seq"])
-        elif kind == "completed":
+        elif message["type"] == "completed":
             self.finish(result=message["result"])
             self._acknowledge(message["seq"])
-        elif message.get("seq", 0) > self._received:
+        elif (message["type"] == "started" or message["type"] == "output") and message["seq"] > self._received:
             self._on_progress(message, data)
 
-    def _on_progress(self, message: Mapping[str, Any], data: bytes) -> None:
+    def _on_progress(self, message: StartedMessage | OutputMessage, data: bytes) -> None:
         seq = message["seq"]
         after_gap, self._received = seq > self._received + 1, seq
         # The event `started` may have been discarded, so any event shows that the command runs.
@@ -227,6 +227,7 @@ class OperationState:
 
     def _first_message(self) -> dict[str, Any]:
         # An abandoned operation must not start now if the server never received it.
-        if self.content is None or self.error is not None:
+        # A watch that a restarted agent started again would miss changes without reporting it.
+        if self.content is None or self.error is not None or ("watch" in self.content and self._received > 0):
             return {"type": "attach", "after": self._received}
         return {"type": "send", "operation": self.content, "after": self._received}

@@ -7,9 +7,10 @@ from collections.abc import Generator, Mapping, Sequence
 
 from .sync_concurrency import Worker
 from .sync_connection import Operation, SessionFeature
+from .arguments import either, seconds
 from .commands import CommandExit, TerminalSize, checked_size, command_of, exit_of
 from .content import Content
-from .errors import OperationError, SessionEndedError
+from .errors import OperationFailedError, SessionEndedError
 from .models import CommandResult
 from .operations import OutputPiece
 
@@ -36,7 +37,7 @@ class SessionCommand:
     def result(self) -> CommandExit:
         """Waits for the command to exit. Unless it runs in the background, read its output first.
 
-        Raises `OperationError` if the command was cancelled or timed out, and `SessionEndedError` if the session has
+        Raises `OperationFailedError` if the command was cancelled or timed out, and `SessionEndedError` if the session has
         ended.
         """
         return exit_of(self.id, self._operation.result())
@@ -85,22 +86,19 @@ class CommandMethods(SessionFeature):
         directory, and `env` adds environment variables. If you send a command again with the same `id`, it runs only
         once.
 
-        After `timeout_seconds`, including the time in the queue, this method raises `OperationError` with the
+        After `timeout_seconds`, including the time in the queue, this method raises `OperationFailedError` with the
         output so far in `stdout` and `stderr`. `timeout` and `key` are older names for `timeout_seconds` and `id`.
         """
-        if timeout is not None and timeout_seconds is not None:
-            raise TypeError("timeout is an older name for timeout_seconds; pass only one of them")
-        if key is not None and id is not None:
-            raise TypeError("key is an older name for id; pass only one of them")
-        seconds = timeout_seconds if timeout is None else timeout
-        request = command_of(command, shell, env, seconds, directory=directory, input=input is not None)
+        _, id = either("id", id, key=key or None)
+        limit = seconds("timeout_seconds", timeout_seconds, timeout=timeout)
+        request = command_of(command, shell, env, limit, directory=directory, input=input is not None)
         output = {"stdout": bytearray(), "stderr": bytearray()}
 
         def text() -> tuple[str, str]:
             return output["stdout"].decode(errors="replace"), output["stderr"].decode(errors="replace")
 
         try:
-            with self._connection.operation(request, key or id) as operation:
+            with self._connection.operation(request, id) as operation:
                 if isinstance(input, (str, bytes)):
                     operation.enqueue(input, end=True)
                 elif input is not None:
@@ -109,7 +107,7 @@ class CommandMethods(SessionFeature):
                 for piece in operation.output():
                     output[piece.stream] += piece.data
                 end = exit_of(operation.id, operation.result())
-        except (OperationError, SessionEndedError) as error:
+        except (OperationFailedError, SessionEndedError) as error:
             error.stdout, error.stderr = text()
             raise
         stdout, stderr = text()
@@ -137,8 +135,9 @@ class CommandMethods(SessionFeature):
         """
         if not isinstance(input, bool):
             raise TypeError("input must be True or False; send the data with write(), or use exec()")
+        limit = seconds("timeout_seconds", timeout_seconds)
         request = command_of(
-            command, shell, env, timeout_seconds, directory=directory, input=input, terminal=terminal, background=background
+            command, shell, env, limit, directory=directory, input=input, terminal=terminal, background=background
         )
         operation = self._connection.begin(request, id)
         try:
@@ -149,8 +148,8 @@ class CommandMethods(SessionFeature):
         return SessionCommand(operation, has_input=input or terminal is not None)
 
     def attach(self, id: str) -> SessionCommand:
-        """Attaches to a command that another client started. If there is no such command, `result()` raises
-        `OperationError` with the reason `NotFound`.
+        """Attaches to a command, which another client may have started. If there is no such command, `result()` raises
+        `OperationFailedError` with the reason `NotFound`.
         """
         operation = self._connection.begin(None, id)
         operation.answered()

@@ -16,7 +16,8 @@ from .sync_api import Api, Feature
 from .sync_concurrency import Worker, sleep
 from .sync_runs import get_run
 from .content import Content, chunks_of
-from .errors import OperationError, SessionEndedError, StatusError, UnreachableError
+from .errors import OperationFailedError, SessionEndedError, StatusError, TransportError
+from .messages import ServerMessage
 from .monitor import Monitor
 from .operations import OperationState, OutputPiece, decode, encode
 
@@ -57,8 +58,10 @@ class SessionConnection:
         """Starts an operation. Without content, it attaches to an existing operation."""
         state = OperationState(content, id, self._send)
         with self.monitor:
-            if state.id in self._operations:
-                raise OperationError("Conflict", f"this client already follows operation {state.id}; use that handle")
+            if known := self._operations.get(state.id):
+                if content not in (None, known.content):
+                    raise OperationFailedError("Conflict", f"the ID {state.id} is already used for a different operation")
+                return Operation(self, known)
             self._start()
             self._operations[state.id] = state
             state.begin()
@@ -89,6 +92,10 @@ class SessionConnection:
             self._lists.append(request)
             self._send(encode({"type": "list"}))
         return Operation(self, request).result()
+
+    def connect(self) -> None:
+        """Connects now instead of at the first operation. Raises the reason if that is not possible."""
+        self.list_operations()
 
     def on_disconnect(self, callback: Callable[[], None]) -> None:
         """Calls a function that does not block, once this client has disconnected or learns that the session has ended."""
@@ -130,12 +137,9 @@ class SessionConnection:
 
     def _keep_connected(self) -> None:
         try:
+            # Even an idle client reconnects, because a connection renews the session's lease.
             while True:
                 self._serve(self._open_socket())
-                with self.monitor:
-                    if not (self._operations or self._lists or self._on_disconnect):
-                        self._is_running = False
-                        return
                 sleep(0.02)
         except BaseException as error:
             # Unless the session has ended, a later operation tries again.
@@ -151,11 +155,11 @@ class SessionConnection:
         while self._closed is None:
             try:
                 return self._api.socket(request, "v1.sessions.kruntimes.io")
-            except (StatusError, UnreachableError) as error:
+            except (StatusError, TransportError) as error:
                 if isinstance(error, StatusError):
                     self._raise_if_permanent(error)
                 if monotonic() > until:
-                    raise UnreachableError(f"could not reach session {self._name}: {error}") from error
+                    raise TransportError(f"could not reach session {self._name}: {error}") from error
             sleep(pause)
             pause = min(2 * pause, 2)
         raise self._closed
@@ -177,7 +181,7 @@ class SessionConnection:
                 self._socket = socket
                 for state in self._operations.values():
                     state.begin()
-                if self._lists:
+                for _ in self._lists:
                     self._send(encode({"type": "list"}))
             Worker(self._write, socket)
             while True:
@@ -205,11 +209,11 @@ class SessionConnection:
                 with self.monitor:
                     del outbox[0]
 
-    def _on_message(self, message: Mapping[str, Any], data: bytes) -> None:
+    def _on_message(self, message: ServerMessage, data: bytes) -> None:
         if message["type"] == "operations":
             if self._lists:
                 self._lists.pop(0).finish(result=message)
-        elif state := self._operations.get(message.get("id", "")):
+        elif state := self._operations.get(message["id"]):
             state.on_message(message, data)
             if state.is_finished:
                 del self._operations[state.id]
@@ -245,24 +249,27 @@ class Operation:
 
     def output(self) -> Generator[OutputPiece, None]:
         """Yields the unread output until the operation ends. Reading slowly slows down the operation."""
-        state = self._state
         with self._monitor:
-            state.add_reader(1)
+            self._state.add_reader(1)
         try:
-            while True:
-                self._monitor.until(lambda: state.unread or state.is_over)
-                with self._monitor:
-                    piece = state.read()
-                if piece is not None:
-                    yield piece
-                elif state.is_over:
-                    return
+            while piece := self.read():
+                yield piece
         finally:
             with self._monitor:
-                state.add_reader(-1)
+                self._state.add_reader(-1)
+
+    def read(self) -> OutputPiece | None:
+        """Waits for the next chunk of output. Returns None when the operation has ended."""
+        state = self._state
+        while True:
+            self._monitor.until(lambda: state.unread or state.is_over)
+            with self._monitor:
+                piece = state.read()
+                if piece is not None or state.is_over:
+                    return piece
 
     def result(self) -> Mapping[str, Any]:
-        """Waits for the result. Raises `OperationError`, or the error that ended the connection."""
+        """Waits for the result. Raises `OperationFailedError`, or the error that ended the connection."""
         self._monitor.until(lambda: self._state.is_over)
         if self._state.error is not None:
             raise self._state.error
@@ -309,5 +316,5 @@ class Operation:
         """Cancels an unfinished operation, and discards the rest of its output."""
         if not self._state.is_over:
             with self._monitor:
-                self._state.abandon(error or OperationError("Cancelled", "the operation was cancelled"))
+                self._state.abandon(error or OperationFailedError("Cancelled", "the operation was cancelled"))
             self._connection.flush()

@@ -5,15 +5,18 @@ from __future__ import annotations
 
 import os
 from collections.abc import Generator
+from typing import Literal, overload
 
 from .sync_connection import SessionFeature
 from .commands import given
 from .content import Content
+from .errors import OperationFailedError
+from .models import SessionFile
 
 
 class FileMethods(SessionFeature):
     def read_file(self, path: str | os.PathLike[str]) -> bytes:
-        """Returns the contents of a file. Raises `OperationError` with the reason `NotFound` if it does not exist."""
+        """Returns the contents of a file. Raises `OperationFailedError` with the reason `NotFound` if it does not exist."""
         with self._connection.operation({"readFile": {"path": os.fspath(path)}}) as operation:
             chunks = [piece.data for piece in operation.output()]
             operation.result()
@@ -39,16 +42,40 @@ class FileMethods(SessionFeature):
         """
         self._connection.run({"writeFile": given(path=os.fspath(path), mode=mode, append=append)}, content)
 
-    def list_files(self, path: str | os.PathLike[str] = ".") -> list[str]:
-        """Returns the sorted names of the entries in a directory."""
-        names: list[str] = []
+    @overload
+    def list_files(self, path: str | os.PathLike[str] = ".", *, details: Literal[False] = False) -> list[str]: ...
+
+    @overload
+    def list_files(self, path: str | os.PathLike[str] = ".", *, details: Literal[True]) -> list[SessionFile]: ...
+
+    def list_files(self, path: str | os.PathLike[str] = ".", *, details: bool = False) -> list[str] | list[SessionFile]:
+        """Returns the sorted names of the entries in a directory. With `details`, it returns a `SessionFile` for each."""
+        files: list[SessionFile] = []
         request: dict[str, str | int] = {"path": os.fspath(path), "limit": 1000}
         while True:
             page = self._connection.run({"listFiles": request})
-            names += [file["name"] for file in page.get("files", [])]
+            files += [SessionFile.from_json(file) for file in page.get("files", [])]
             if "next" not in page:
-                return names
+                return files if details else [file.name for file in files]
             request = {**request, "after": page["next"]}
+
+    def stat(self, path: str | os.PathLike[str], *, follow_links: bool = False) -> SessionFile:
+        """Describes a file or directory. For a symbolic link, it describes the link itself unless you set `follow_links`.
+
+        Raises `OperationFailedError` with the reason `NotFound` if the path does not exist.
+        """
+        result = self._connection.run({"stat": given(path=os.fspath(path), followLinks=follow_links)})
+        return SessionFile.from_json(result["file"])
+
+    def exists(self, path: str | os.PathLike[str]) -> bool:
+        """Returns whether a file or directory exists. A symbolic link exists if its target does."""
+        try:
+            self.stat(path, follow_links=True)
+        except OperationFailedError as error:
+            if error.reason == "NotFound":
+                return False
+            raise
+        return True
 
     def make_directory(self, path: str | os.PathLike[str]) -> None:
         """Creates a directory and its parents."""
