@@ -19,6 +19,7 @@ import { checkExecFlags, commandIn } from "../sessions/exec-words.ts";
 import { attachTerminal, detach, follow, requireTerminal, terminalSize } from "../sessions/interactive.ts";
 import { defaultOpenTimeoutMs, type OpenTimeoutFlags, reportWaiting, withOpenTimeout } from "../sessions/opening.ts";
 import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
+import { addSessionInspection } from "./session-inspect.ts";
 import { addSessionCode } from "./session-code.ts";
 
 interface StartFlags extends ClusterFlags, OpenTimeoutFlags {
@@ -210,6 +211,8 @@ export const addSession: AddCommand = (parent, env, end) => {
   ]);
 
   addSessionCode(group, env, end, inSession);
+
+  addSessionInspection(group, env, end, inSession);
 
   const close = subcommand("close", "Closes sessions. Running commands finish first, and then artifacts are stored.")
     .argument("<NAME...>", "names of sessions")

@@ -3,6 +3,7 @@ import { z } from "zod";
 import type { Clock } from "#kube/ports.ts";
 import { describeWaiting } from "#sdk/sessions/opening.ts";
 import type { Session } from "#sdk/sessions/session.ts";
+import { addProcessTools } from "./processes.ts";
 import { reportProgress } from "./progress.ts";
 import { maxPageBytes, readForModel } from "./read-file.ts";
 import { describeCodeFailure, runCode, runCodeTool } from "./run-code.ts";
@@ -50,7 +51,7 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
       title: "Run a command",
       description:
         "Runs a command in bash, or in sh if the sandbox has no bash. Returns the exit code, standard output and standard error. " +
-        "Each call starts a new shell. To start a server, redirect its output to a file and end the command with &.",
+        "Each call starts a new shell. To start a server, use start_process.",
       inputSchema: commandArguments,
     },
     async (given, context) => {
@@ -117,5 +118,6 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
       return textResult(lines.length === 0 ? "no files" : lines.join("\n"));
     },
   );
+  addProcessTools(server, use, clock);
   return server;
 }

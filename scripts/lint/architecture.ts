@@ -133,6 +133,7 @@ export const adapters: readonly string[] = [
   "workflows/github/runner/testing/",
   "sdk/typescript/artifacts/download-files.ts",
   "sdk/typescript/artifacts/http-over.ts",
+  "sdk/typescript/sessions/copy-files.ts",
   "sdk/typescript/source/list-folder.ts",
   "sdk/typescript/source/pack-folder.ts",
   "runtime/agent/uploads/upload-route.ts",

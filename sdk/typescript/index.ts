@@ -26,6 +26,8 @@ export {
   workflows,
 } from "#api/resources.ts";
 export type { OperationInfo, SessionFailure, SessionFile, TerminalSize } from "#api/session-api.ts";
+export type { FileEvent, FolderResult, SkippedEntry } from "#api/sessions/files.ts";
+export type { ProcessInfo, SignalName } from "#api/sessions/processes.ts";
 export type { ResourceClient, ResourceType } from "#kube/resource.ts";
 export { isAlreadyExists, isConflict, isForbidden, isNotFound, StatusError, TransportError } from "#kube/transport.ts";
 export { DeletedError } from "#kube/watch-object.ts";
@@ -81,6 +83,8 @@ export type {
   SpawnOptions,
 } from "#sdk/sessions/sandbox.ts";
 export type { Session } from "#sdk/sessions/session.ts";
+export type { DirectoryWatch, FolderOptions, SessionFiles, WatchOptions } from "#sdk/sessions/session-files.ts";
+export type { SessionProcesses } from "#sdk/sessions/session-processes.ts";
 export type { RunOptions, TaskClient } from "#sdk/tasks/client.ts";
 export { TaskFailedError, type TaskSpec } from "#sdk/tasks/task.ts";
 export type { ActionOptions, ResumeOptions, RetryOptions, StopOptions } from "#sdk/workflows/action-client.ts";

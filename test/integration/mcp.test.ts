@@ -50,7 +50,17 @@ test("a client of an earlier revision that starts krt mcp has a sandbox until it
   const env = { ...process.env, KUBECONFIG: join(cluster.directory, "kubeconfig") } as Record<string, string>;
   await client.connect(new V1StdioTransport({ command: process.execPath, args: [programOf("krt"), "mcp"], env }));
   const { tools } = await client.listTools();
-  expect(tools.map(({ name }) => name)).toEqual(["run_command", "run_code", "write_file", "read_file", "list_files"]);
+  expect(tools.map(({ name }) => name)).toEqual([
+    "run_command",
+    "run_code",
+    "write_file",
+    "read_file",
+    "list_files",
+    "start_process",
+    "read_process_output",
+    "list_processes",
+    "signal_process",
+  ]);
   const call = (name: string, args: Record<string, unknown>) => textOf(client.callTool({ name, arguments: args }));
   await call("write_file", { path: "src/a.sh", content: "echo hello; exit 3" });
   expect(await call("run_command", { command: "sh a.sh", directory: "src" })).toEqual({

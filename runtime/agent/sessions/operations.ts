@@ -8,6 +8,7 @@ import { dequeuedEvent } from "./command-result.ts";
 import { type CommandDeps, Commands } from "./commands.ts";
 import { FileOperations, type FileOperationsDeps } from "./file-operations.ts";
 import { Operation, type OperationIdentity } from "./operation.ts";
+import { isProcessRequest, performProcessRequest } from "./processes.ts";
 import { type SnapshotDeps, takeSnapshot } from "./snapshot-operation.ts";
 
 export interface OperationsDeps extends CommandDeps, SnapshotDeps, Pick<FileOperationsDeps, "files"> {
@@ -82,9 +83,9 @@ export class Operations {
   /** Resumes the commands that the executor still has from before a restart of the agent. */
   async resume(): Promise<void> {
     await this.interpreters.discardExisting();
-    for (const { id, digest } of await this.commands.findExisting()) {
+    for (const { id, digest, text } of await this.commands.findExisting()) {
       const kind = { terminal: digest.endsWith(terminalSuffix), background: digest.includes(backgroundSuffix) };
-      this.#add({ id, digest, text: "", isCommand: true, ...kind }, {}).send({ type: "RESUME" });
+      this.#add({ id, digest, text, isCommand: true, ...kind }, {}).send({ type: "RESUME" });
     }
   }
 
@@ -95,7 +96,7 @@ export class Operations {
   begin(id: string, request: SessionOperation, after = 0): Operation | Rejection {
     const { command } = request;
     const terminal = command?.terminal !== undefined;
-    const background = command?.background === true;
+    const background = command?.background === true || request.watch !== undefined;
     const suffix = (background ? backgroundSuffix : "") + (terminal ? terminalSuffix : "");
     const digest = hash("sha256", JSON.stringify(request), "base64url").slice(0, 12) + suffix;
     const known = this.#byId.get(id);
@@ -177,6 +178,7 @@ export class Operations {
           break;
         }
         if (isCodeOperation(request)) void this.interpreters.perform(operation, request, transfer.signal);
+        else if (isProcessRequest(request)) void performProcessRequest(this, operation, request);
         else void this.files.perform(operation, request, transfer.signal);
         break;
       case "abort":

@@ -5,10 +5,13 @@ import type {
   SessionOperation,
   SessionResult,
 } from "#api/session-api.ts";
+import type { ProcessInfo, SignalName } from "#api/sessions/processes.ts";
 import type { Random } from "#kube/ports.ts";
+import { millisecondsOf } from "../durations.ts";
 import type { SessionConnection } from "./connection.ts";
 import { OperationFailedError, withOutput } from "./errors.ts";
 import { codeInterpreter } from "./remote-code.ts";
+import { fileMethods } from "./remote-files.ts";
 import { bytesOf } from "./remote-input.ts";
 import type { RemoteOperation } from "./remote-operation.ts";
 import type { CommandOptions, Content, OutputPiece, Sandbox, SessionCommand, SpawnOptions } from "./sandbox.ts";
@@ -31,6 +34,12 @@ export class ConnectedSession implements Sandbox {
   readonly restartContext = this.#code.restartContext;
   readonly removeContext = this.#code.removeContext;
   readonly interrupt = this.#code.interrupt;
+  readonly #files = fileMethods(this, (content, signal) => this.#begin(content, signal));
+  readonly stat = this.#files.stat;
+  readonly exists = this.#files.exists;
+  readonly watch = this.#files.watch;
+  readonly uploadFolder = this.#files.uploadFolder;
+  readonly downloadFolder = this.#files.downloadFolder;
 
   /** @param drain asks the session's Run to end */
   constructor(connection: SessionConnection, random: Random, drain: () => Promise<unknown>) {
@@ -67,14 +76,16 @@ export class ConnectedSession implements Sandbox {
   }
 
   #beginCommand(command: string | readonly string[], options: SpawnOptions): RemoteOperation {
-    const { directory, env, timeoutMs, signal, input, terminal, background, shell, id, ...unknown } = options;
+    const { timeoutMs: _, timeoutSeconds: __, ...others } = options;
+    const { directory, env, signal, input, terminal, background, shell, id, ...unknown } = others;
+    const timeoutMs = millisecondsOf(options, "timeout");
     warnAboutUnknownOptions(unknown);
     signal?.throwIfAborted();
     const content = {
       ...programOf(command, shell),
       ...(directory !== undefined && { directory }),
       ...(env !== undefined && { env }),
-      ...(timeoutMs !== undefined && { timeoutMs }),
+      ...(timeoutMs !== undefined && { timeoutMs: Math.ceil(timeoutMs) }),
       ...(input && { input }),
       ...(terminal !== undefined && { terminal }),
       ...(background && { background }),
@@ -90,6 +101,14 @@ export class ConnectedSession implements Sandbox {
     return this.#connection.list();
   }
 
+  async listProcesses(): Promise<readonly ProcessInfo[]> {
+    return (await this.#do({ listProcesses: {} })).processes ?? [];
+  }
+
+  async signal(id: string, name: SignalName = "SIGTERM"): Promise<void> {
+    await this.#do({ signal: { id, name } });
+  }
+
   async readFile(path: string): Promise<Buffer> {
     const pieces: Buffer[] = [];
     for await (const piece of this.readStream(path)) pieces.push(piece);
@@ -102,7 +121,7 @@ export class ConnectedSession implements Sandbox {
       for await (const { data } of operation.output()) yield data;
       await operation.result;
     } finally {
-      if (!operation.isOver) this.#connection.cancel(operation.id);
+      operation.abandon(new Error("the stream was closed"));
     }
   }
 

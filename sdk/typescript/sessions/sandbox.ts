@@ -1,5 +1,7 @@
 import type { OperationInfo, SessionFile, TerminalSize } from "#api/session-api.ts";
 import type { CodeInterpreter } from "./code.ts";
+import type { SessionFiles } from "./session-files.ts";
+import type { SessionProcesses } from "./session-processes.ts";
 
 /** A string, bytes, or a stream of bytes. A stream is read only as fast as the session accepts it. */
 export type Content = string | Uint8Array | AsyncIterable<Uint8Array>;
@@ -14,7 +16,9 @@ export interface CommandOptions {
   readonly input?: Content | undefined;
   /** The shell that runs a command string, such as `sh` or `/bin/zsh`. Default: bash if the image has it, and `sh` otherwise. */
   readonly shell?: string | undefined;
-  /** Timeout in milliseconds, including the time in the queue. Default: the session's `operationTimeout`. */
+  /** Timeout in seconds, including the time in the queue. Default: the session's `operationTimeout`. */
+  readonly timeoutSeconds?: number | undefined;
+  /** The same timeout in milliseconds. Set only one of the two. */
   readonly timeoutMs?: number | undefined;
   /** Aborting this signal cancels the command. */
   readonly signal?: AbortSignal | undefined;
@@ -84,7 +88,7 @@ export interface SessionCommand {
 }
 
 /** A sandbox in which you run commands, and whose files persist between commands. */
-export interface Sandbox extends CodeInterpreter, AsyncDisposable {
+export interface Sandbox extends SessionFiles, SessionProcesses, CodeInterpreter, AsyncDisposable {
   /**
    * Runs a command and waits for it to exit. A non-zero exit code is not an error.
    *
@@ -98,7 +102,7 @@ export interface Sandbox extends CodeInterpreter, AsyncDisposable {
   ): Promise<CommandResult & { readonly stdout: string; readonly stderr: string }>;
   /** Starts a command and returns immediately, so that you can stream its input and output. */
   spawn(command: string | readonly string[], options?: SpawnOptions): SessionCommand;
-  /** Attaches to a command that another client started. */
+  /** Attaches to a command, which another client may have started. */
   attach(id: string): SessionCommand;
   /** Lists the session's current operations. */
   operations(): Promise<readonly OperationInfo[]>;

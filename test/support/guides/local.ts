@@ -246,6 +246,24 @@ const sessions: readonly BlockTest[] = [
   { page: "docs/code-interpreter.md", contains: "prices", script: program, output: "12\nIndexError\nworking" },
   { page: "docs/code-interpreter.md", contains: "run-code lab", script: withSession, output: "42" },
   { page: "docs/code-interpreter.md", contains: "createContext", script: program, output: "python,javascript,report" },
+  {
+    page: "docs/session-processes.md",
+    contains: "listProcesses",
+    script: program,
+    output: "web exec python3 ...\n...exitCode: 143...",
+  },
+  {
+    page: "docs/session-files.md",
+    contains: "session.watch",
+    script: program,
+    output: "Created out\nCreated out/report.txt",
+  },
+  {
+    page: "docs/session-files.md",
+    contains: "uploadFolder",
+    script: (block) => `mkdir -p data; echo 1,2 > data/sales.csv\n${program(block)}cat results/counts.txt`,
+    output: "{ fileCount: 1, sizeBytes: 18, skipped: [] }\n1 input/sales.csv",
+  },
   { page: "docs/session-files.md", contains: "greet.sh", script: program, output: "hello again" },
   {
     page: "docs/session-files.md",

@@ -4,9 +4,12 @@ Start with `from kruntimes import connect`.
 """
 
 from .aio import AsyncCluster, connect_async
+from .aio_commands import AsyncSessionCommand
+from .aio_directory_watch import AsyncDirectoryWatch
 from .aio_session import AsyncSession
 from .client import Cluster, connect
 from .code_results import CodeExecution, CodeResult
+from .commands import CommandExit, TerminalSize
 from .errors import (
     ArtifactDamagedError,
     ArtifactNotReadableError,
@@ -29,14 +32,20 @@ from .errors import (
     WaitTimeoutError,
 )
 from .models import Artifact, CodeContext, CodeError, CodeTable, CommandResult, Function, LogLine, Revision, Task
+from .models import FileEvent, FolderResult, OperationInfo, ProcessInfo, SessionFile, SkippedEntry
+from .operations import OutputPiece
 from .session import Session
+from .sync_commands import SessionCommand
+from .sync_directory_watch import DirectoryWatch
 
 __all__ = [
     "Artifact",
     "ArtifactDamagedError",
     "ArtifactNotReadableError",
     "AsyncCluster",
+    "AsyncDirectoryWatch",
     "AsyncSession",
+    "AsyncSessionCommand",
     "CallError",
     "Cluster",
     "CodeContext",
@@ -44,7 +53,11 @@ __all__ = [
     "CodeExecution",
     "CodeResult",
     "CodeTable",
+    "CommandExit",
     "CommandResult",
+    "DirectoryWatch",
+    "FileEvent",
+    "FolderResult",
     "Function",
     "FunctionAnswerError",
     "FunctionCodeError",
@@ -56,13 +69,20 @@ __all__ = [
     "NotConfiguredError",
     "OperationError",
     "OperationFailedError",
+    "OperationInfo",
+    "OutputPiece",
+    "ProcessInfo",
     "Revision",
     "Session",
+    "SessionCommand",
     "SessionEndedError",
+    "SessionFile",
     "SessionOpenTimeoutError",
+    "SkippedEntry",
     "StatusError",
     "Task",
     "TaskFailedError",
+    "TerminalSize",
     "TransportError",
     "UnreachableError",
     "WaitTimeoutError",

@@ -5,14 +5,20 @@ from __future__ import annotations
 from .aio_api import AsyncApi
 from .aio_commands import AsyncCommandMethods
 from .aio_connection import AsyncSessionConnection
+from .aio_directory_watch import AsyncWatchMethods
 from .aio_files import AsyncFileMethods
+from .aio_folders import AsyncFolderMethods
+from .aio_processes import AsyncProcessMethods
 from .aio_interpreter import AsyncInterpreterMethods
 from .aio_runs import drain_run
 
 
 class AsyncSession(
     AsyncCommandMethods,
+    AsyncProcessMethods,
+    AsyncFolderMethods,
     AsyncFileMethods,
+    AsyncWatchMethods,
     AsyncInterpreterMethods,
 ):
     """A sandbox in which you run commands, and whose files persist between commands. Create it with

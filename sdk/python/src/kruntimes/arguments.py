@@ -16,12 +16,6 @@ def checked_env(env: Mapping[str, str]) -> dict[str, str]:
     return dict(env)
 
 
-def milliseconds(timeout: float) -> int:
-    if not isinstance(timeout, (int, float)):
-        raise TypeError(f"timeout is {timeout!r}, but it must be a number of seconds, such as 300")
-    return round(timeout * 1000)
-
-
 def duration(timeout: str) -> str:
     if not isinstance(timeout, str):
         raise TypeError(f'timeout is {timeout!r}, but it must be a duration string, such as "30s" or "5m"')
