@@ -27,6 +27,20 @@ CommandOperation = TypedDict(
     },
 )
 
+ListProcessesOperation = TypedDict(
+    "ListProcessesOperation",
+    {
+    },
+)
+
+SignalOperation = TypedDict(
+    "SignalOperation",
+    {
+        "id": "str",
+        "name": "Literal['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGABRT', 'SIGKILL', 'SIGUSR1', 'SIGUSR2', 'SIGPIPE', 'SIGALRM', 'SIGTERM', 'SIGCONT', 'SIGSTOP', 'SIGTSTP', 'SIGTTIN', 'SIGTTOU', 'SIGWINCH']",
+    },
+)
+
 ReadFileOperation = TypedDict(
     "ReadFileOperation",
     {
@@ -166,6 +180,8 @@ SessionOperation = TypedDict(
     "SessionOperation",
     {
         "command": "NotRequired[CommandOperation]",
+        "listProcesses": "NotRequired[ListProcessesOperation]",
+        "signal": "NotRequired[SignalOperation]",
         "readFile": "NotRequired[ReadFileOperation]",
         "writeFile": "NotRequired[WriteFileOperation]",
         "listFiles": "NotRequired[ListFilesOperation]",
@@ -287,6 +303,18 @@ OutputMessage = TypedDict(
     },
 )
 
+ProcessInfoJson = TypedDict(
+    "ProcessInfoJson",
+    {
+        "id": "str",
+        "pid": "NotRequired[int]",
+        "command": "str",
+        "background": "bool",
+        "terminal": "bool",
+        "startTime": "str",
+    },
+)
+
 SessionFileJson = TypedDict(
     "SessionFileJson",
     {
@@ -366,6 +394,7 @@ SessionResult = TypedDict(
         "exitCode": "NotRequired[int]",
         "signal": "NotRequired[str]",
         "message": "NotRequired[str]",
+        "processes": "NotRequired[list[ProcessInfoJson]]",
         "files": "NotRequired[list[SessionFileJson]]",
         "file": "NotRequired[SessionFileJson]",
         "next": "NotRequired[str]",

@@ -6,14 +6,20 @@ from __future__ import annotations
 from .sync_api import Api
 from .sync_commands import CommandMethods
 from .sync_connection import SessionConnection
+from .sync_directory_watch import WatchMethods
 from .sync_files import FileMethods
+from .sync_folders import FolderMethods
+from .sync_processes import ProcessMethods
 from .sync_interpreter import InterpreterMethods
 from .sync_runs import drain_run
 
 
 class Session(
     CommandMethods,
+    ProcessMethods,
+    FolderMethods,
     FileMethods,
+    WatchMethods,
     InterpreterMethods,
 ):
     """A sandbox in which you run commands, and whose files persist between commands. Create it with
