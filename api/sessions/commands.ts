@@ -44,6 +44,14 @@ export const OperationInfo = Model("OperationInfo", "An operation that the sessi
 });
 export type OperationInfo = Infer<typeof OperationInfo>;
 
+export const CommandExit = Model("CommandExit", "How a command that you started with `spawn` ended.", {
+  exitCode: Type.Integer({
+    description: "The exit code. If a signal ended the command, this is 128 plus the signal number.",
+  }),
+  signal: Type.Optional(Text("The signal that ended the command, such as `SIGKILL`.")),
+  message: Type.Optional(Text("Explains why the command could not start, or reports that it ran out of memory.")),
+});
+
 export const commands = {
   operations: { command: CommandOperation },
   results: {

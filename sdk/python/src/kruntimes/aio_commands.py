@@ -7,10 +7,10 @@ from collections.abc import AsyncGenerator, Mapping, Sequence
 from .aio_concurrency import AsyncWorker
 from .aio_connection import AsyncOperation, AsyncSessionFeature
 from .arguments import either, seconds
-from .commands import CommandExit, TerminalSize, checked_size, command_of, exit_of
+from .commands import TerminalSize, checked_size, command_of, exit_of
 from .content import AsyncContent
 from .errors import OperationFailedError, SessionEndedError
-from .models import CommandResult
+from .models import CommandExit, CommandResult
 from .operations import OutputPiece
 
 

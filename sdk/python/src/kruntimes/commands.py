@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from typing import Any, TypedDict
 
 from .arguments import checked_env
 from .errors import OperationFailedError
+from .models import CommandExit
 
 
 class TerminalSize(TypedDict):
@@ -20,22 +20,10 @@ class TerminalSize(TypedDict):
     """The height in lines."""
 
 
-@dataclass(frozen=True)
-class CommandExit:
-    """How a command that you started with `spawn` ended, whether it succeeded or failed."""
-
-    exit_code: int
-    """The exit code. If a signal ended the command, this is 128 plus the signal number."""
-    signal: str | None = None
-    """The signal that ended the command, such as `SIGKILL`."""
-    message: str | None = None
-    """Explains why the command could not start (exit codes 126 and 127), or reports that it ran out of memory."""
-
-
 def exit_of(id: str, result: Mapping[str, Any]) -> CommandExit:
     if "exitCode" not in result:
         raise OperationFailedError("Conflict", f"operation {id} is not a command")
-    return CommandExit(result["exitCode"], result.get("signal"), result.get("message"))
+    return CommandExit.from_json(result)
 
 
 def command_of(

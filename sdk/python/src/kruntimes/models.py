@@ -128,6 +128,27 @@ class CodeTable:
 
 
 @dataclass(frozen=True)
+class CommandExit:
+    """How a command that you started with `spawn` ended."""
+
+    exit_code: int
+    """The exit code. If a signal ended the command, this is 128 plus the signal number."""
+    signal: str | None = None
+    """The signal that ended the command, such as `SIGKILL`."""
+    message: str | None = None
+    """Explains why the command could not start, or reports that it ran out of memory."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            exit_code=value["exitCode"],
+            signal=value.get("signal"),
+            message=value.get("message"),
+        )
+
+
+@dataclass(frozen=True)
 class CommandResult:
     """The result of a command in a session, whether it succeeded or failed."""
 

@@ -8,10 +8,10 @@ from collections.abc import Generator, Mapping, Sequence
 from .sync_concurrency import Worker
 from .sync_connection import Operation, SessionFeature
 from .arguments import either, seconds
-from .commands import CommandExit, TerminalSize, checked_size, command_of, exit_of
+from .commands import TerminalSize, checked_size, command_of, exit_of
 from .content import Content
 from .errors import OperationFailedError, SessionEndedError
-from .models import CommandResult
+from .models import CommandExit, CommandResult
 from .operations import OutputPiece
 
 
