@@ -9,7 +9,7 @@ from .aio_directory_watch import AsyncDirectoryWatch
 from .aio_session import AsyncSession
 from .client import Cluster, connect
 from .code_results import CodeExecution, CodeResult
-from .commands import CommandExit, TerminalSize
+from .commands import TerminalSize
 from .errors import (
     ArtifactDamagedError,
     ArtifactNotReadableError,
@@ -32,7 +32,7 @@ from .errors import (
     WaitTimeoutError,
 )
 from .models import Artifact, CodeContext, CodeError, CodeTable, CommandResult, Function, LogLine, Revision, Task
-from .models import FileEvent, FolderResult, OperationInfo, ProcessInfo, SessionFile, SkippedEntry
+from .models import CommandExit, FileEvent, FolderResult, OperationInfo, ProcessInfo, SessionFile, SkippedEntry
 from .operations import OutputPiece
 from .session import Session
 from .sync_commands import SessionCommand
