@@ -6,6 +6,7 @@ Start with `from kruntimes import connect`.
 from .aio import AsyncCluster, connect_async
 from .aio_commands import AsyncSessionCommand
 from .aio_directory_watch import AsyncDirectoryWatch
+from .aio_ports import AsyncPortForward
 from .aio_session import AsyncSession
 from .client import Cluster, connect
 from .code_results import CodeExecution, CodeResult
@@ -34,7 +35,9 @@ from .errors import (
 from .models import Artifact, CodeContext, CodeError, CodeTable, CommandResult, Function, LogLine, Revision, Task
 from .models import CommandExit, FileEvent, FolderResult, OperationInfo, ProcessInfo, SessionFile, SkippedEntry
 from .operations import OutputPiece
+from .models import PortUrl
 from .session import Session
+from .sync_ports import PortForward
 from .sync_commands import SessionCommand
 from .sync_directory_watch import DirectoryWatch
 
@@ -44,6 +47,7 @@ __all__ = [
     "ArtifactNotReadableError",
     "AsyncCluster",
     "AsyncDirectoryWatch",
+    "AsyncPortForward",
     "AsyncSession",
     "AsyncSessionCommand",
     "CallError",
@@ -72,6 +76,8 @@ __all__ = [
     "OperationInfo",
     "OutputPiece",
     "ProcessInfo",
+    "PortForward",
+    "PortUrl",
     "Revision",
     "Session",
     "SessionCommand",

@@ -10,6 +10,7 @@ from .aio_files import AsyncFileMethods
 from .aio_folders import AsyncFolderMethods
 from .aio_processes import AsyncProcessMethods
 from .aio_interpreter import AsyncInterpreterMethods
+from .aio_ports import AsyncPortMethods
 from .aio_runs import drain_run
 
 
@@ -18,6 +19,7 @@ class AsyncSession(
     AsyncProcessMethods,
     AsyncFolderMethods,
     AsyncFileMethods,
+    AsyncPortMethods,
     AsyncWatchMethods,
     AsyncInterpreterMethods,
 ):
