@@ -11,6 +11,7 @@ from .sync_files import FileMethods
 from .sync_folders import FolderMethods
 from .sync_processes import ProcessMethods
 from .sync_interpreter import InterpreterMethods
+from .sync_ports import PortMethods
 from .sync_runs import drain_run
 
 
@@ -19,6 +20,7 @@ class Session(
     ProcessMethods,
     FolderMethods,
     FileMethods,
+    PortMethods,
     WatchMethods,
     InterpreterMethods,
 ):
