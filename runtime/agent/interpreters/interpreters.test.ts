@@ -76,7 +76,8 @@ async function openSession(env: Record<string, string> = {}) {
   const limits = { parallelism: 1, queueSize: 1, timeoutMs: 100_000, terminalTimeoutMs: undefined };
   async function startAgent() {
     const deps = { clock, executor, files, base, logger: silentLogger, changed() {}, mask: String };
-    const session = new Session({ ...deps, ...limits });
+    const snapshot = () => Promise.reject(new Error("there is no artifact store"));
+    const session = new Session({ ...deps, ...limits, snapshot });
     await session.open();
     return session;
   }

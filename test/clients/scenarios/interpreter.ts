@@ -25,7 +25,9 @@ export const sessionScenarios: Scenarios = {
     const streamed = { stdout: "", results: 0 };
     const execution = await session.runCode(report, {
       env: { ONCE: "child" },
-      onStdout: (text: string) => void (streamed.stdout += text),
+      onStdout: (text: string) => {
+        streamed.stdout += text;
+      },
       onResult: () => void streamed.results++,
     });
     expect(execution).toMatchObject({ stdout: "größe\n", stderr: "child\n", text: "42", executionCount: 2 });
