@@ -1,16 +1,16 @@
-import { openSession } from "#sdk/sessions/open.ts";
+import { apiServerSessions } from "#sdk/sessions/api-server-route.ts";
+import { sessionClient } from "#sdk/sessions/client.ts";
 import { aborted } from "../aborted.ts";
 import { inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { mcpOpenTimeoutMs, type OpenTimeoutFlags, withOpenTimeout } from "../sessions/opening.ts";
+import { checkSandboxFlags, type SandboxFlags, withSandboxOptions } from "../mcp/flags.ts";
+import { mcpOpenTimeoutMs } from "../sessions/opening.ts";
 import { type AddCommand, wholeNumber, withExamples } from "./command.ts";
 import { addMcpConfig } from "./mcp-config.ts";
 
-interface Flags extends ClusterFlags, OpenTimeoutFlags {
-  readonly isolated?: true;
-  readonly runtime: string;
+interface Flags extends ClusterFlags, SandboxFlags {
   readonly http?: number;
 }
 
@@ -26,20 +26,24 @@ export const addMcp: AddCommand = (parent, env, end) => {
       "Runs a Model Context Protocol (MCP) server with tools to run commands and to read and write files. Each client gets a separate session, " +
         "which ends when the client disconnects. The server uses standard input and output by default. With --http, it serves multiple clients on this machine.",
     )
-    .option("-r, --runtime <name>", "Runtime that provides the sandbox", "bash")
-    .option("--isolated", "use a fresh Pod for each sandbox, and delete it afterwards")
     .option(
       "--http <port>",
       "serve HTTP on this port at 127.0.0.1; clients authenticate with $KRT_MCP_TOKEN, or with a generated token that is printed at startup",
       wholeNumber(0, 65_535),
     )
-    .action(async ({ runtime, http, isolated, openTimeout = mcpOpenTimeoutMs, ...flags }: Flags) => {
+    .action(async (flags: Flags) => {
+      checkSandboxFlags(flags);
+      const { runtime = "bash", http, isolated, label: labels, session, openTimeout = mcpOpenTimeoutMs } = flags;
       await inCluster(flags, env, async (cluster) => {
         const { idleTimeoutSeconds, Sandbox } = await import("../mcp/sandbox.ts");
-        const limits = { leaseTimeoutSeconds, idleTimeoutSeconds, openTimeoutMs: openTimeout };
+        const { openSession, joinSession } = sessionClient(apiServerSessions(cluster));
+        const openTimeoutSeconds = openTimeout / 1000;
+        const settings = { runtime, labels, leaseTimeoutSeconds, idleTimeoutSeconds, openTimeoutSeconds };
         const createSandbox = () =>
           new Sandbox((options) =>
-            openSession({ runtime, isolation: isolated && "Pod", ...limits, ...options }, cluster),
+            session === undefined
+              ? openSession({ isolation: isolated && "Pod", ...settings, ...options })
+              : joinSession(session, { openTimeoutSeconds, ...options }),
           );
         if (http === undefined) {
           const { serveMcpStdio } = await import("../mcp/stdio.ts");
@@ -63,9 +67,10 @@ export const addMcp: AddCommand = (parent, env, end) => {
       });
       end(exitCodes.succeeded);
     });
-  withExamples(withClusterOptions(withOpenTimeout(command, mcpOpenTimeoutMs)), env, "mcp", [
+  withExamples(withClusterOptions(withSandboxOptions(command)), env, "mcp", [
     ["Print the configuration for an MCP client", "mcp config --runtime python"],
     ["Serve one client on standard input and output", "mcp --runtime python"],
+    ["Work in the existing session lab, and leave it open", "mcp --session lab"],
     ["Serve multiple clients over HTTP", "mcp --http 8931"],
   ]);
   addMcpConfig(command, env, end);

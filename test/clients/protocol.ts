@@ -42,7 +42,8 @@ export interface Tagged {
 export function mapDeep(value: unknown, convert: (value: Tagged) => unknown): unknown {
   if (value === null || (typeof value !== "object" && typeof value !== "function")) return value;
   if (Array.isArray(value)) return value.map((item) => mapDeep(item, convert));
-  const members = () => Object.entries(value).map(([name, member]) => [name, mapDeep(member, convert)]);
+  const members = () =>
+    Object.getOwnPropertyNames(value).map((name) => [name, mapDeep(Reflect.get(value, name), convert)]);
   return convert(value) ?? Object.fromEntries(members());
 }
 

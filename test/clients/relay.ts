@@ -10,7 +10,7 @@ type HasMethods<T> = [Extract<T[keyof T], Method>] extends [never] ? false : tru
 export type Relayed<T> = T extends string | number | Uint8Array | readonly unknown[]
   ? T
   : HasMethods<T> extends true
-    ? { readonly [Name in keyof T]: RelayedMember<T[Name]> }
+    ? { readonly [Name in keyof T]: Name extends typeof Symbol.asyncIterator ? T[Name] : RelayedMember<T[Name]> }
     : T;
 
 /** Every method is asynchronous, including `spawn`. You can iterate over a stream with or without awaiting it first. */

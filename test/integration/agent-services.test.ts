@@ -1,5 +1,6 @@
 /** Sessions and functions end correctly, even under an agent that did not start them. */
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { parseDuration } from "#api/duration.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
@@ -26,8 +27,8 @@ async function inherit(spec: Partial<RunSpec>): Promise<void> {
   await world.until(() => world.agent?.ready === true);
 }
 
-async function end() {
-  await world.until(async () => isTerminal((await world.status("a")).phase), 60_000);
+async function end(limitMs = 60_000) {
+  await world.until(async () => isTerminal((await world.status("a")).phase), limitMs);
   return world.status("a");
 }
 
@@ -52,4 +53,22 @@ test("a session succeeds when it is drained", async () => {
 test("an idle session expires", async () => {
   await inherit(session);
   expect(await end()).toMatchObject({ phase: "Timeout", message: "no requests were received for 10s" });
+});
+
+test.each([
+  ["added", undefined, "5m"],
+  ["extended", "2m", "5m"],
+  ["shortened", "1h", "2m"],
+])("a session ends at its new timeout after the timeout is %s", async (_, before, after) => {
+  await inherit({ mode: { session: {} }, ...(before && { timeout: before }) });
+  await world.client.of(runs).patch({ name: "a", namespace: "default" }, { spec: { timeout: after } });
+  const { phase, duration } = await end(600_000);
+  expect(phase).toBe("Timeout");
+  expect(parseDuration(duration)).toBeCloseTo(parseDuration(after) ?? 0, -4);
+});
+
+test("a session outlives a timeout that was removed", async () => {
+  await inherit({ ...session, timeout: "5s" });
+  await world.client.of(runs).patch({ name: "a", namespace: "default" }, { spec: { timeout: null } });
+  expect(await end()).toMatchObject({ message: "no requests were received for 10s" });
 });

@@ -8,8 +8,9 @@ import { systemClock, systemRandom } from "#kube/system.ts";
 import type { MessageSocket, Transport } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { cancelRun } from "#sdk/runs/runs.ts";
+import { apiServerSessions } from "#sdk/sessions/api-server-route.ts";
 import { type OpenSessionOptions, openSession } from "#sdk/sessions/open.ts";
-import { joinSession } from "#sdk/sessions/session.ts";
+import { connectSession } from "#sdk/sessions/session.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
 
 let cluster: TestCluster;
@@ -145,7 +146,7 @@ test("large files transfer in both directions", async () => {
 
 test("another client can continue an operation", async () => {
   await using session = await open();
-  const other = await joinSession(session.run, contextOf(cluster.transport));
+  const other = await connectSession(session.name, apiServerSessions(contextOf(cluster.transport)));
   const first = session.spawn("read line; echo got $line", { input: true, id: "reader" });
   await first.write("");
   await expect

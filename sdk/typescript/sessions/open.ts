@@ -2,12 +2,11 @@ import { formatDuration } from "#api/duration.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { type CreateOptions, metadataOf } from "#sdk/cluster/create-options.ts";
-import { createHandle } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";
-import { executedRun } from "#sdk/runs/handle.ts";
-import { cancelRun, createRun } from "#sdk/runs/runs.ts";
+import { millisecondsOf } from "#sdk/durations.ts";
+import { apiServerSessions } from "./api-server-route.ts";
 import { checkOpeningOptions, finishOpening, type NewSession, type OpeningOptions } from "./opening.ts";
-import { joinSession, type Session, whenReady } from "./session.ts";
+import { type ClientSession, connectSession, type Session, type SessionRoute } from "./session.ts";
 
 /** Options for opening a session. */
 export interface OpenSessionOptions extends CreateOptions, OpeningOptions {
@@ -21,21 +20,30 @@ export interface OpenSessionOptions extends CreateOptions, OpeningOptions {
   readonly idleTimeoutSeconds?: number | undefined;
   /** Ends the session after this many seconds without a connected client. Default: no limit. */
   readonly leaseTimeoutSeconds?: number | undefined;
-  /** The maximum lifetime of the session, in milliseconds. */
+  /** Ends the session after this many seconds, even if it is in use. You can change the timeout later. Default: no limit. */
+  readonly timeoutSeconds?: number | undefined;
+  /** The same setting as `timeoutSeconds`, in milliseconds. */
   readonly timeoutMs?: number | undefined;
   /** Set this to `Pod` to run the session on a dedicated Pod, which is deleted when the session ends. */
   readonly isolation?: "Pod" | undefined;
+  /** The name of a snapshot whose files the session starts with. */
+  readonly snapshot?: string | undefined;
+  /** Pauses the session when its Pod drains, instead of losing it. The Runtime needs an artifact store. */
+  readonly pauseOnDrain?: boolean | undefined;
   /** Additional fields for the spec of the session's Run. */
   readonly spec?: Partial<RunSpec> | undefined;
 }
 
 /** Builds the Run for a session. */
 export function sessionRun(options: OpenSessionOptions): Unnamed<Run> {
-  const { runtime, env, timeoutMs, spec, parallelism, idleTimeoutSeconds, leaseTimeoutSeconds } = options;
+  const { runtime, env, spec, parallelism, idleTimeoutSeconds, leaseTimeoutSeconds } = options;
+  const timeoutMs = millisecondsOf(options, "timeout");
   const session = {
     ...(parallelism !== undefined && { parallelism }),
     ...(idleTimeoutSeconds !== undefined && { idleTimeoutSeconds }),
     ...(leaseTimeoutSeconds !== undefined && { leaseTimeoutSeconds }),
+    ...(options.snapshot !== undefined && { snapshot: options.snapshot }),
+    ...(options.pauseOnDrain !== undefined && { pauseOnDrain: options.pauseOnDrain }),
   };
   return {
     metadata: metadataOf("session-", options),
@@ -51,16 +59,23 @@ export function sessionRun(options: OpenSessionOptions): Unnamed<Run> {
 }
 
 /** Creates a session, waits until it is Ready, and connects to it. If that fails, the session is cancelled. */
-export async function openSession(options: OpenSessionOptions, context: ClientContext): Promise<Session> {
+export async function openOnRoute<S extends ClientSession>(
+  options: OpenSessionOptions,
+  route: SessionRoute<S>,
+): Promise<S> {
   checkOpeningOptions(options);
-  const { name } = (await createRun(sessionRun(options), context)).metadata;
-  const created: NewSession<Session> = {
+  const name = await route.create(sessionRun(options), options.signal);
+  const created: NewSession<S> = {
     name,
     async connect(signal, onStatus) {
-      await whenReady(name, context, signal, onStatus);
-      return joinSession(createHandle(executedRun, name, context), context, signal);
+      await route.whenReady(name, signal, onStatus);
+      return connectSession(name, route, signal);
     },
-    cancel: (message) => cancelRun(name, message, context),
+    cancel: (message) => route.cancel(name, message),
   };
-  return finishOpening(created, options, context.clock);
+  return finishOpening(created, options, route.context.clock);
 }
+
+/** Opens a session through the API server. */
+export const openSession = (options: OpenSessionOptions, context: ClientContext): Promise<Session> =>
+  openOnRoute(options, apiServerSessions(context));

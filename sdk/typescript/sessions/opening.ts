@@ -1,7 +1,8 @@
-/** Logic that both clients share for waiting until a new session has a Pod, and for handling its abort signal. */
+/** Logic that both clients share for waiting until a session has a Pod, and for handling its abort signal. */
 import { formatDuration } from "#api/duration.ts";
 import type { Clock } from "#kube/ports.ts";
-import { SessionOpenTimeoutError } from "./errors.ts";
+import { millisecondsOf } from "#sdk/durations.ts";
+import { SessionEndedError, SessionOpenTimeoutError } from "./errors.ts";
 
 /** Why a session is not ready yet, as the status of its Run reports it. */
 export interface SessionWaiting {
@@ -16,7 +17,9 @@ export interface SessionWaiting {
 export interface OpeningOptions {
   /** Cancels the session when it is aborted, both before and after the session is ready. */
   readonly signal?: AbortSignal | undefined;
-  /** How long to wait for the session to become ready, in milliseconds. Default: no limit. */
+  /** How many seconds to wait for the session to become ready. Default: no limit. */
+  readonly openTimeoutSeconds?: number | undefined;
+  /** The same setting as `openTimeoutSeconds`, in milliseconds. */
   readonly openTimeoutMs?: number | undefined;
   /** Called when the session has to wait, and whenever the reason changes. Default: print a warning to standard error. */
   readonly onWaiting?: ((waiting: SessionWaiting) => void) | undefined;
@@ -50,46 +53,64 @@ export function onNewReason(name: string, report: (waiting: SessionWaiting) => v
   };
 }
 
+export const openingOptionNames = ["signal", "openTimeoutSeconds", "openTimeoutMs", "onWaiting"] as const;
+
 /** @throws RangeError for a timeout that a timer cannot hold */
-export function checkOpeningOptions({ signal, openTimeoutMs }: OpeningOptions): void {
-  signal?.throwIfAborted();
-  if (openTimeoutMs === undefined || (openTimeoutMs > 0 && openTimeoutMs < 2 ** 31)) return;
-  throw new RangeError(
-    `openTimeoutMs is ${openTimeoutMs}; use 1 to ${2 ** 31 - 1}, or omit it to wait without a limit`,
-  );
+export function checkOpeningOptions(options: OpeningOptions): void {
+  options.signal?.throwIfAborted();
+  const ms = millisecondsOf(options, "openTimeout");
+  if (ms === undefined || (ms > 0 && ms < 2 ** 31)) return;
+  const problem =
+    options.openTimeoutMs === undefined
+      ? `openTimeoutSeconds is ${options.openTimeoutSeconds}; use a positive number of at most 24 days`
+      : `openTimeoutMs is ${ms}; use 1 to ${2 ** 31 - 1}`;
+  throw new RangeError(`${problem}, or omit it to wait without a limit`);
 }
 
 /**
- * Connects to a session that was just created. If that fails, the session is cancelled, so that it does not take the next free slot.
+ * Waits for a session, and connects to it. If that fails and the session has `cancel`, the session is cancelled, so that it does
+ * not take the next free slot.
  *
  * @throws SessionOpenTimeoutError; the reason of the signal
  */
-export async function finishOpening<T extends { close(): Promise<void> }>(
-  created: NewSession<T>,
-  { signal, openTimeoutMs, onWaiting = warn }: OpeningOptions,
+export async function waitForSession<T>(
+  awaited: Omit<NewSession<T>, "cancel"> & Partial<NewSession<T>>,
+  options: OpeningOptions,
   clock: Clock,
 ): Promise<T> {
-  const { name } = created;
-  const report = onNewReason(name, onWaiting);
+  const { signal, onWaiting = warn } = options;
+  const openTimeoutMs = millisecondsOf(options, "openTimeout");
+  const report = onNewReason(awaited.name, onWaiting);
   let status: SessionStatus = {};
-  const timedOut = new AbortController();
-  const expire = (ms: number) => clock.after(ms, () => timedOut.abort(timeoutError(name, ms, status)));
+  const giveUp = new AbortController();
+  const expire = (ms: number) => clock.after(ms, () => giveUp.abort(timeoutError(awaited, ms, status)));
   const clearTimeout = openTimeoutMs === undefined ? undefined : expire(openTimeoutMs);
-  const stop = signal === undefined ? timedOut.signal : AbortSignal.any([signal, timedOut.signal]);
-  let session: T;
+  const stop = signal === undefined ? giveUp.signal : AbortSignal.any([signal, giveUp.signal]);
   try {
-    session = await created.connect(stop, (latest) => {
+    return await awaited.connect(stop, (latest) => {
       status = latest;
       report(latest);
+      if (latest.phase === "Paused")
+        giveUp.abort(new SessionEndedError(`session ${awaited.name} is paused; resume it first`));
     });
   } catch (error) {
     const cause: unknown = stop.aborted ? stop.reason : error;
-    await created.cancel("the client stopped waiting for the session to open").catch(() => {}); // the first error is the useful one
+    await awaited.cancel?.("the client stopped waiting for the session to open").catch(() => {}); // the first error is the useful one
     throw cause;
   } finally {
     clearTimeout?.();
   }
-  if (signal !== undefined) cancelOnAbort(session, signal, () => created.cancel("aborted by its creator"));
+}
+
+/** Connects to a session that was just created. Afterwards, aborting the signal cancels the session. */
+export async function finishOpening<T extends { close(): Promise<void> }>(
+  created: NewSession<T>,
+  options: OpeningOptions,
+  clock: Clock,
+): Promise<T> {
+  const session = await waitForSession(created, options, clock);
+  if (options.signal !== undefined)
+    cancelOnAbort(session, options.signal, () => created.cancel("aborted by its creator"));
   return session;
 }
 
@@ -110,11 +131,15 @@ function cancelOnAbort(session: { close(): Promise<void> }, signal: AbortSignal,
   };
 }
 
-function timeoutError(name: string, ms: number, status: SessionStatus): SessionOpenTimeoutError {
+function timeoutError(
+  { name, cancel }: Partial<NewSession<unknown>>,
+  ms: number,
+  status: SessionStatus,
+): SessionOpenTimeoutError {
   const { phase = "Pending", reason, message } = status;
   const why = [reason ?? phase, message].filter(Boolean).join(": ");
   return new SessionOpenTimeoutError(
-    `session ${name} was not ready after ${formatDuration(ms)} and was cancelled (${why})`,
+    `session ${name} was not ready after ${formatDuration(ms)}${cancel ? " and was cancelled" : ""} (${why})`,
     reason,
   );
 }

@@ -1,77 +1,93 @@
 import type { Run } from "#api/kinds/run.ts";
-import { runs } from "#api/resources.ts";
-import { isTerminal } from "#api/runs.ts";
-import { sessionPath, sessionProtocol } from "#api/session-api.ts";
-import { isNotFound } from "#kube/transport.ts";
-import { watchObject } from "#kube/watch-object.ts";
+import type { Unnamed } from "#api/meta.ts";
+import { sessionProtocol } from "#api/session-api.ts";
+import type { MessageSocket } from "#kube/transport.ts";
 import type { Handle } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";
-import { drainRun } from "#sdk/runs/runs.ts";
+import { apiServerSessions } from "./api-server-route.ts";
 import { ConnectedSession } from "./connected.ts";
 import { SessionConnection } from "./connection.ts";
-import { SessionEndedError } from "./errors.ts";
+import { describeStatus } from "./info.ts";
 import type { SessionStatus } from "./opening.ts";
+import { portMethods, type SessionPorts } from "./ports.ts";
 import type { Sandbox } from "./sandbox.ts";
+import { type SessionTimeout, sessionTimeout } from "./timeout.ts";
+
+/** A session, as both clients return it. */
+export interface ClientSession extends Sandbox, SessionPorts, SessionTimeout {
+  /** The name of the session, with which another client can join it. */
+  readonly name: string;
+}
 
 /** A session that you access through the API server. */
-export interface Session extends Sandbox {
+export interface Session extends ClientSession {
   /** A handle for the session's Run. Use it to read the status, wait for the session to end, and download artifacts. */
   readonly run: Handle<Run>;
 }
 
-/** Waits until a session accepts connections. @throws SessionEndedError if it never will */
-export async function whenReady(
-  name: string,
-  context: ClientContext,
-  signal?: AbortSignal,
-  onStatus?: (status: SessionStatus) => void,
-): Promise<Run> {
-  const until = ({ spec, status }: Run) => {
-    if (spec.mode?.session === undefined) throw new SessionEndedError(`Run "${name}" is not a session`);
-    return status?.phase === "Ready" || isTerminal(status?.phase);
-  };
-  const run = await watchObject(
-    runs,
-    { name, namespace: context.namespace },
-    { until, onChange: ({ status }) => onStatus?.(status ?? {}), ...(signal && { signal }) },
-    context,
-  );
-  if (run === undefined) throw signal?.reason;
-  if (run.status?.phase !== "Ready") throw new SessionEndedError(whyEnded(run));
-  return run;
+/** The requests for sessions that differ between the API server and the gateway. */
+export interface SessionRoute<S extends ClientSession = ClientSession> {
+  /** Serves all other requests. */
+  readonly context: ClientContext;
+  /** Creates a session, and returns its name. */
+  create(run: Unnamed<Run>, signal: AbortSignal | undefined): Promise<string>;
+  /** Waits until a session accepts connections. @throws SessionEndedError if it never will */
+  whenReady(name: string, signal: AbortSignal, onStatus: (status: SessionStatus) => void): Promise<unknown>;
+  status(name: string): Promise<SessionStatus>;
+  openSocket(name: string, protocol: string, signal: AbortSignal): Promise<MessageSocket>;
+  /** Returns the JSON at a path below the session's path. @param suffix begins with a slash, and can have a query */
+  get<T>(name: string, suffix: string): Promise<T>;
+  drain(name: string): Promise<unknown>;
+  cancel(name: string, message: string): Promise<unknown>;
+  /** Adds the members that only this route's sessions have, and explains this route's connection errors. */
+  complete(name: string, connecting: Promise<ClientSession>): Promise<S>;
 }
 
-function whyEnded({ metadata, status }: Run): string {
-  const { phase = "Pending", reason, message } = status ?? {};
-  return `session ${metadata.name} is ${[phase, reason, message].filter(Boolean).join(": ")}`;
-}
+export const acceptsConnections = ({ phase }: SessionStatus): boolean => phase === "Ready" || phase === "Finalizing";
 
 /** Connects to a session that is Ready. @throws StatusError if the request is rejected, SessionEndedError */
-export async function joinSession(run: Handle<Run>, context: ClientContext, signal?: AbortSignal): Promise<Session> {
+export function connectSession<S extends ClientSession>(
+  name: string,
+  route: SessionRoute<S>,
+  signal?: AbortSignal,
+): Promise<S> {
+  return route.complete(name, connect(name, route, signal));
+}
+
+async function connect(name: string, route: SessionRoute, signal: AbortSignal | undefined): Promise<ClientSession> {
+  const { context } = route;
   const { clock, random } = context;
   const connection = new SessionConnection({
     clock,
     random,
-    open(signal) {
-      const { transport } = context.client;
-      if (transport.openSocket === undefined) throw new TypeError("this transport does not support WebSockets");
-      return transport.openSocket({
-        path: sessionPath(context.namespace, run.name),
-        protocols: [sessionProtocol],
-        signal,
-      });
-    },
+    open: (signal) => route.openSocket(name, sessionProtocol, signal),
     async whyOver() {
-      const now = await run.get();
-      return now.status?.phase === "Ready" || now.status?.phase === "Finalizing" ? undefined : whyEnded(now);
+      const status = await route.status(name);
+      return acceptsConnections(status) ? undefined : describeStatus(name, status);
     },
   });
-  await connection.whenConnected(signal).catch((error: unknown) => {
-    // For an API group that is not served, the API server returns a 404 without an object name.
-    if (!isNotFound(error) || error.status.details?.name !== undefined) throw error;
-    throw new SessionEndedError(
-      "the cluster does not serve the Session API; install the Helm chart with runExtensionAPI.enabled=true",
-    );
+  await connection.whenConnected(signal);
+  return Object.assign(new ConnectedSession(connection, random, () => route.drain(name)), {
+    name,
+    ...sessionTimeout(name, context),
+    ...portMethods({
+      open: (protocol, signal) => route.openSocket(name, protocol, signal),
+      get: (suffix) => route.get(name, suffix),
+      disconnected: connection.disconnected,
+    }),
   });
-  return Object.assign(new ConnectedSession(connection, random, () => drainRun(run.name, context)), { run });
 }
+
+/** Makes the end of an `await using` block disconnect from a session instead of closing it. */
+export function leaveOpen<S extends ClientSession>(session: S): S {
+  return Object.assign(session, { [Symbol.asyncDispose]: async () => session.disconnect() });
+}
+
+export const joinSession = (run: Handle<Run>, context: ClientContext, signal?: AbortSignal): Promise<Session> =>
+  connectSession(run.name, apiServerSessions(context), signal);
+export const whenReady = (
+  name: string,
+  context: ClientContext,
+  signal: AbortSignal,
+  onStatus: (status: SessionStatus) => void,
+) => apiServerSessions(context).whenReady(name, signal, onStatus);

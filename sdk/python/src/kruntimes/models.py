@@ -518,6 +518,51 @@ class SessionFile:
 
 
 @dataclass(frozen=True)
+class SessionInfo:
+    """The state of a session at one moment."""
+
+    name: str
+    """The name of the session, with which you can join it."""
+    namespace: str
+    """The namespace of the session."""
+    runtime: str
+    """The Runtime on which the session runs."""
+    phase: str
+    """The phase of the session's Run. The session accepts commands while it is `Ready`."""
+    done: bool
+    """Whether the session has ended."""
+    labels: dict[str, str] = field(default_factory=dict)
+    """The labels of the session."""
+    reason: str | None = None
+    """A machine-readable reason for the phase."""
+    message: str | None = None
+    """A human-readable explanation of the phase."""
+    start_time: str | None = None
+    """The time at which the session started on its Pod."""
+    timeout_seconds: float | None = None
+    """The maximum lifetime of the session, counted from its start, if it has one."""
+    expiration_time: str | None = None
+    """The time at which the timeout ends the session, if it is running."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            name=value["name"],
+            namespace=value["namespace"],
+            runtime=value["runtime"],
+            phase=value["phase"],
+            done=value["done"],
+            labels=value.get("labels", {}),
+            reason=value.get("reason"),
+            message=value.get("message"),
+            start_time=value.get("startTime"),
+            timeout_seconds=value.get("timeoutSeconds"),
+            expiration_time=value.get("expirationTime"),
+        )
+
+
+@dataclass(frozen=True)
 class SkippedEntry:
     """An entry of a folder that was not copied, such as a link or a socket."""
 

@@ -1,15 +1,16 @@
-"""Decides what `open_session` does while a new session waits for a Pod. This module performs no I/O."""
+"""Decides what a client does while a session waits for a Pod. This module performs no I/O."""
 
 from __future__ import annotations
 
 import logging
-import uuid
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from time import monotonic
+from typing import Any
 
-from .errors import SessionEndedError, SessionOpenTimeoutError, StatusError
+from .arguments import checked_env
+from .errors import SessionEndedError, SessionOpenTimeoutError
+from .lifecycle import describe_status
 from .models import Task
-from .runs import name_for_key
 
 
 def warn_waiting(session: Task) -> None:
@@ -18,18 +19,33 @@ def warn_waiting(session: Task) -> None:
     )
 
 
+def session_spec(
+    other: Mapping[str, Any], env: Mapping[str, str], fields: Mapping[str, Any], settings: Mapping[str, Any]
+) -> dict[str, Any]:
+    """Builds the spec of a session's Run. `settings` are the fields of `mode.session`. Values that are None are omitted."""
+    variables = [{"name": name, "value": value} for name, value in checked_env(env).items()]
+    return {
+        **other,
+        **_without_none(fields),
+        "env": [*other.get("env", ()), *variables],
+        "mode": {"session": {**other.get("mode", {}).get("session", {}), **_without_none(settings)}},
+    }
+
+
+def _without_none(fields: Mapping[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in fields.items() if value is not None}
+
+
 class Opening:
-    def __init__(self, timeout: float | None, on_waiting: Callable[[Task], None]) -> None:
-        if timeout is not None and not timeout > 0:
-            raise ValueError(f"open_timeout is {timeout}; use a positive number, or None to wait without a limit")
-        self.key = uuid.uuid4().hex
-        self.name = name_for_key("session", self.key)
-        """The name follows from the idempotency key, so it is known even if the first request is interrupted."""
+    def __init__(self, timeout: float | None, on_waiting: Callable[[Task], None], is_new: bool = False) -> None:
+        """A session that `is_new` is cancelled after the timeout."""
+        if timeout == 0:
+            raise ValueError("open_timeout_seconds is 0; use a positive number, or None to wait without a limit")
         self._timeout = timeout
         self._deadline = None if timeout is None else monotonic() + timeout
         self._on_waiting = on_waiting
+        self._is_new = is_new
         self._reason: str | None = None
-        self.was_seen = False
 
     def remaining(self) -> float | None:
         """The seconds until the timeout."""
@@ -37,11 +53,12 @@ class Opening:
 
     def is_ready(self, session: Task) -> bool:
         """Raises if there is no point in waiting any longer."""
-        self.name, self.was_seen = session.name, True
         if session.phase == "Ready":
             return True
+        if session.phase == "Paused":
+            raise SessionEndedError(f"session {session.name} is paused; resume it first")
         if session.done:
-            raise SessionEndedError(f"session {session.name} is {session.phase}: {session.message}")
+            raise SessionEndedError(describe_status(session.name, session.phase, session.reason, session.message))
         if session.phase == "Pending" and session.reason not in (None, self._reason):
             self._reason = session.reason
             self._on_waiting(session)
@@ -49,9 +66,6 @@ class Opening:
 
     def timeout_error(self, session: Task) -> SessionOpenTimeoutError:
         why = ": ".join(filter(None, (session.reason or session.phase, session.message)))
-        message = f"session {session.name} was not ready after {self._timeout} s and was cancelled ({why})"
+        outcome = " and was cancelled" if self._is_new else ""
+        message = f"session {session.name} was not ready after {self._timeout} s{outcome} ({why})"
         return SessionOpenTimeoutError(message, session.reason)
-
-    def may_exist_after(self, error: BaseException) -> bool:
-        """The session may exist unless the server rejected the first request."""
-        return self.was_seen or not (isinstance(error, StatusError) and error.code < 500)

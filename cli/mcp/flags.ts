@@ -1,0 +1,44 @@
+/** The flags that select the sandbox, which `krt mcp` and `krt mcp config` share. */
+import type { Command } from "commander";
+import { formatDuration } from "#api/duration.ts";
+import { pairs } from "../commands/command.ts";
+import { CliError } from "../errors.ts";
+import { mcpOpenTimeoutMs, type OpenTimeoutFlags, withOpenTimeout } from "../sessions/opening.ts";
+
+export interface SandboxFlags extends OpenTimeoutFlags {
+  readonly runtime?: string;
+  readonly isolated?: true;
+  readonly label?: Readonly<Record<string, string>>;
+  readonly session?: string;
+}
+
+export const withSandboxOptions = (command: Command): Command =>
+  withOpenTimeout(command, mcpOpenTimeoutMs)
+    .option("-r, --runtime <name>", "Runtime that provides the sandbox (default: bash)")
+    .option("--isolated", "use a fresh Pod for each sandbox, and delete it afterwards")
+    .option("--label <key=value>", "set a label on the session of each sandbox (repeatable)", pairs)
+    .option("--session <name>", "use this existing session for all clients, and leave it open afterwards");
+
+export function checkSandboxFlags(flags: SandboxFlags): void {
+  const other = (["runtime", "isolated", "label"] as const).find((name) => flags[name] !== undefined);
+  if (flags.session === undefined || other === undefined) return;
+  throw new CliError(`--${other} cannot be combined with --session`, {
+    advice: `Pass --${other} when you start the session.`,
+  });
+}
+
+/** Turns the flags back into the arguments of `krt mcp`. */
+export function sandboxArguments({
+  runtime = "bash",
+  isolated,
+  label = {},
+  session,
+  openTimeout,
+}: SandboxFlags): string[] {
+  return [
+    ...(session === undefined ? ["--runtime", runtime] : ["--session", session]),
+    ...(isolated ? ["--isolated"] : []),
+    ...Object.entries(label).flatMap(([key, value]) => ["--label", `${key}=${value}`]),
+    ...(openTimeout === undefined ? [] : ["--open-timeout", formatDuration(openTimeout)]),
+  ];
+}

@@ -1,0 +1,66 @@
+/** Reaches sessions through the API server. */
+import type { Run } from "#api/kinds/run.ts";
+import { runs } from "#api/resources.ts";
+import { isTerminal } from "#api/runs.ts";
+import { sessionPath } from "#api/session-api.ts";
+import { isNotFound } from "#kube/transport.ts";
+import { watchObject } from "#kube/watch-object.ts";
+import { createHandle } from "#sdk/cluster/handle.ts";
+import type { ClientContext } from "#sdk/context.ts";
+import { executedRun } from "#sdk/runs/handle.ts";
+import { cancelRun, createRun, drainRun } from "#sdk/runs/runs.ts";
+import { SessionEndedError } from "./errors.ts";
+import { describeStatus } from "./info.ts";
+import type { SessionStatus } from "./opening.ts";
+import type { Session, SessionRoute } from "./session.ts";
+
+/** @param retried the same context with retries, for the requests that are safe to repeat */
+export function apiServerSessions(context: ClientContext, retried = context): SessionRoute<Session> {
+  const { client, namespace } = context;
+  const { transport } = client;
+  return {
+    context: retried,
+    create: async (run) => (await createRun(run, context)).metadata.name,
+    whenReady: (name, signal, onStatus) => whenReady(name, context, signal, onStatus),
+    status: async (name) => (await client.of(runs).get({ name, namespace })).status ?? {},
+    async openSocket(name, protocol, signal) {
+      if (transport.openSocket === undefined) throw new TypeError("this transport does not support WebSockets");
+      return transport.openSocket({ path: sessionPath(namespace, name), protocols: [protocol], signal });
+    },
+    get: (name, suffix) =>
+      retried.client.transport.request({ method: "GET", path: sessionPath(namespace, name) + suffix }),
+    drain: (name) => drainRun(name, retried),
+    cancel: (name, message) => cancelRun(name, message, context),
+    async complete(name, connecting) {
+      const session = await connecting.catch((error: unknown) => {
+        // For an API group that is not served, the API server returns a 404 without an object name.
+        if (!isNotFound(error) || error.status.details?.name !== undefined) throw error;
+        throw new SessionEndedError(
+          "the cluster does not serve the Session API; install the Helm chart with runExtensionAPI.enabled=true",
+        );
+      });
+      return Object.assign(session, { run: createHandle(executedRun, name, context) });
+    },
+  };
+}
+
+/** Waits until a session accepts connections. @throws SessionEndedError if it never will */
+async function whenReady(
+  name: string,
+  context: ClientContext,
+  signal: AbortSignal,
+  onStatus: (status: SessionStatus) => void,
+): Promise<void> {
+  const until = ({ spec, status }: Run) => {
+    if (spec.mode?.session === undefined) throw new SessionEndedError(`Run "${name}" is not a session`);
+    return status?.phase === "Ready" || isTerminal(status?.phase);
+  };
+  const run = await watchObject(
+    runs,
+    { name, namespace: context.namespace },
+    { until, onChange: ({ status }) => onStatus(status ?? {}), signal },
+    context,
+  );
+  if (run === undefined) throw signal.reason;
+  if (run.status?.phase !== "Ready") throw new SessionEndedError(describeStatus(name, run.status));
+}
