@@ -1,11 +1,10 @@
 import type { Command } from "commander";
 import { runs } from "#api/resources.ts";
-import { isTerminal, unfinishedRuns } from "#api/runs.ts";
-import { createHandle } from "#sdk/cluster/handle.ts";
-import { executedRun } from "#sdk/runs/handle.ts";
+import { isTerminal } from "#api/runs.ts";
+import { apiServerSessions } from "#sdk/sessions/api-server-route.ts";
+import { openedSession } from "#sdk/sessions/client.ts";
 import { type OpenSessionOptions, openSession } from "#sdk/sessions/open.ts";
-import { onNewReason } from "#sdk/sessions/opening.ts";
-import { joinSession, type Session, whenReady } from "#sdk/sessions/session.ts";
+import type { Session } from "#sdk/sessions/session.ts";
 import { aborted } from "../aborted.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { bareName } from "../cluster/object-name.ts";
@@ -17,14 +16,17 @@ import { tableLines } from "../output/table.ts";
 import { copy, parseCopy } from "../sessions/copy.ts";
 import { checkExecFlags, commandIn } from "../sessions/exec-words.ts";
 import { attachTerminal, detach, follow, requireTerminal, terminalSize } from "../sessions/interactive.ts";
+import { type ListFlags, listSessions } from "../sessions/list.ts";
 import { defaultOpenTimeoutMs, type OpenTimeoutFlags, reportWaiting, withOpenTimeout } from "../sessions/opening.ts";
 import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
+import { addSessionTimeout } from "./session-timeout.ts";
 import { addSessionInspection } from "./session-inspect.ts";
 import { addSessionCode } from "./session-code.ts";
 
 interface StartFlags extends ClusterFlags, OpenTimeoutFlags {
   readonly runtime: string;
   readonly name?: string;
+  readonly label?: Readonly<Record<string, string>>;
   readonly env?: Readonly<Record<string, string>>;
   readonly isolated?: true;
   readonly parallel?: number;
@@ -56,6 +58,7 @@ export const addSession: AddCommand = (parent, env, end) => {
   const start = subcommand("start", "Opens a session, and prints its name when it is ready for commands.")
     .option("-r, --runtime <name>", "Runtime to use", "bash")
     .option("--name <name>", "name of the session (default: a generated name)")
+    .option("--label <key=value>", "set a label on the session (repeatable)", pairs)
     .option("--env <name=value>", "set an environment variable for all commands in the session (repeatable)", pairs)
     .option("--isolated", "use a fresh Pod, and delete it when the session ends")
     .option("--parallel <number>", "maximum number of concurrent commands (default: 1)", wholeNumber(1, 32))
@@ -200,19 +203,30 @@ export const addSession: AddCommand = (parent, env, end) => {
   const list = subcommand("list", "Lists open sessions. If you give a name, lists the commands in that session.")
     .alias("ls")
     .argument("[NAME]", "name of a session")
-    .action(async (name: string | undefined, flags: ClusterFlags) => {
+    .option("-l, --selector <labels>", "only show sessions that match this label selector")
+    .option("--show-labels", "show the labels of each session")
+    .action(async (name: string | undefined, flags: ClusterFlags & ListFlags) => {
+      if (name !== undefined && (flags.selector !== undefined || flags.showLabels)) {
+        const advice = "Omit the name to list sessions.";
+        throw new CliError("--selector and --show-labels do not apply to the commands in a session", { advice });
+      }
       const lines =
-        name === undefined ? await inCluster(flags, env, listSessions) : await inSession(name, flags, listOperations);
+        name === undefined
+          ? await inCluster(flags, env, (cluster) => listSessions(cluster, flags))
+          : await inSession(name, flags, listOperations);
       env.out.write(lines.map((line) => `${line}\n`).join(""));
       end(exitCodes.succeeded);
     });
   withExamples(withClusterOptions(list), env, "session list", [
+    ["List the sessions that have a label", "session list -l user=u17"],
     ["List the commands in the session lab", "session list lab"],
   ]);
 
   addSessionCode(group, env, end, inSession);
 
   addSessionInspection(group, env, end, inSession);
+
+  addSessionTimeout(group, env, end);
 
   const close = subcommand("close", "Closes sessions. Running commands finish first, and then artifacts are stored.")
     .argument("<NAME...>", "names of sessions")
@@ -238,9 +252,8 @@ export const addSession: AddCommand = (parent, env, end) => {
 
   async function inSession<T>(text: string, flags: ClusterFlags, work: (session: Session) => Promise<T>): Promise<T> {
     return inCluster(flags, env, async (cluster) => {
-      const name = bareName(runs, text);
-      await whenReady(name, cluster, env.interrupted, onNewReason(name, reportWaiting(env)));
-      const session = await joinSession(createHandle(executedRun, name, cluster), cluster, env.interrupted);
+      const options = { signal: env.interrupted, onWaiting: reportWaiting(env) };
+      const session = await openedSession(bareName(runs, text), apiServerSessions(cluster), options);
       try {
         return await work(session);
       } finally {
@@ -256,6 +269,7 @@ function optionsOf(flags: StartFlags, environment: Environment): OpenSessionOpti
   return {
     runtime,
     name,
+    labels: flags.label,
     env,
     parallelism: parallel,
     idleTimeoutSeconds,
@@ -265,19 +279,6 @@ function optionsOf(flags: StartFlags, environment: Environment): OpenSessionOpti
     openTimeoutMs: openTimeout ?? defaultOpenTimeoutMs,
     onWaiting: reportWaiting(environment),
   };
-}
-
-async function listSessions({ client, namespace }: ClusterContext): Promise<readonly string[]> {
-  const { items } = await client.of(runs).list({ namespace, fieldSelector: unfinishedRuns });
-  const open = items.filter(({ spec }) => spec.mode?.session !== undefined);
-  const rows = open.map(({ metadata, spec, status }) => [
-    metadata.name,
-    status?.phase ?? "Pending",
-    spec.runtime,
-    status?.assignedPod ?? "",
-    metadata.creationTimestamp ?? "",
-  ]);
-  return tableLines(["NAME", "PHASE", "RUNTIME", "POD", "CREATED"], rows);
 }
 
 async function listOperations(session: Session): Promise<readonly string[]> {

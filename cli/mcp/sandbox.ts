@@ -50,7 +50,8 @@ export class Sandbox {
     this.#isClosed = true;
     this.#opening?.abort(new Error("the client has disconnected"));
     const session = await this.#session?.catch(() => undefined);
-    await session?.close();
+    // This only disconnects from a session that was joined.
+    await session?.[Symbol.asyncDispose]();
   }
 
   async #openSession(onWaiting: OnWaiting): Promise<Session> {

@@ -1,5 +1,7 @@
 import type { ClientDeps } from "./client-deps.ts";
 import { type FunctionClient, functionClient } from "./functions/client.ts";
+import { type SessionClient, sessionClient } from "./sessions/client.ts";
+import type { ClientSession, SessionRoute } from "./sessions/session.ts";
 import { type TaskClient, taskClient } from "./tasks/client.ts";
 import { type WorkflowClient, workflowClient } from "./workflows/client.ts";
 
@@ -7,19 +9,24 @@ import { type WorkflowClient, workflowClient } from "./workflows/client.ts";
  * The methods that both {@link connect} and {@link connectGateway} provide. Use this type in code that should work with either
  * client. The Python SDK has the same methods in snake_case.
  */
-export interface KruntimesClient extends TaskClient, WorkflowClient, FunctionClient, AsyncDisposable {
+export interface KruntimesClient extends TaskClient, WorkflowClient, FunctionClient, SessionClient, AsyncDisposable {
   /** The namespace in which the client creates and reads objects. */
   readonly namespace: string;
   /** Closes all connections. If you do not call this method, your program may take a few seconds longer to exit. */
   close(): Promise<void>;
 }
 
-export function kruntimesClient(deps: ClientDeps, close: () => Promise<void>): KruntimesClient {
+export function kruntimesClient<S extends ClientSession>(
+  deps: ClientDeps,
+  sessions: SessionRoute<S>,
+  close: () => Promise<void>,
+): SessionClient<S> & KruntimesClient {
   return {
     namespace: deps.context.namespace,
     ...taskClient(deps),
     ...workflowClient(deps),
     ...functionClient(deps.route, deps.context.namespace),
+    ...sessionClient(sessions),
     close,
     [Symbol.asyncDispose]: close,
   };

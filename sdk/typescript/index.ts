@@ -4,6 +4,7 @@
 export type { FunctionSummary, Revision } from "#api/gateway/functions.ts";
 export type { LogLine } from "#api/gateway/tasks.ts";
 export type { ActionResult, Gate, JobArtifact, JobInfo, StepInfo, WorkflowRunInfo } from "#api/gateway/workflows.ts";
+export type { SessionInfo } from "#api/gateway/session-info.ts";
 export type { Task } from "#api/gateway-api.ts";
 export type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 export type { FunctionResource, FunctionRevision, FunctionSpec, FunctionStatus } from "#api/kinds/function.ts";
@@ -59,6 +60,7 @@ export type { Scaling } from "#sdk/functions/scaling.ts";
 export { FunctionAnswerError } from "#sdk/functions/values.ts";
 export { NoGatewayError } from "#sdk/gateway/address.ts";
 export { connectGateway, type GatewayClient, type GatewayOptions } from "#sdk/gateway/connect.ts";
+export type { JoinSessionOptions, SessionClient } from "#sdk/sessions/client.ts";
 export type { ListOptions } from "#sdk/options.ts";
 export type {
   CodeContext,
@@ -82,7 +84,8 @@ export type {
   SessionCommand,
   SpawnOptions,
 } from "#sdk/sessions/sandbox.ts";
-export type { Session } from "#sdk/sessions/session.ts";
+export type { ClientSession, Session } from "#sdk/sessions/session.ts";
+export type { SessionTimeout } from "#sdk/sessions/timeout.ts";
 export type { DirectoryWatch, FolderOptions, SessionFiles, WatchOptions } from "#sdk/sessions/session-files.ts";
 export type { SessionProcesses } from "#sdk/sessions/session-processes.ts";
 export type { RunOptions, TaskClient } from "#sdk/tasks/client.ts";

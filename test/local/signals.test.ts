@@ -75,6 +75,8 @@ const usingTheCluster = [
     "session list-contexts a",
     ...["create", "restart", "remove"].map((verb) => `session ${verb}-context a b`),
     "session list",
+    "session extend a 1m",
+    "session set-timeout a 1m",
     "session close a",
   ],
   ...["run", "get", "watch", "suspend", "resume", "stop", "terminate", "retry"].map((verb) => `workflow ${verb} a`),

@@ -11,8 +11,10 @@ import { preferGateway } from "#sdk/functions/call-routes.ts";
 import { runOrFunctionHandle } from "#sdk/functions/run-handle.ts";
 import { executedRun } from "#sdk/runs/handle.ts";
 import { createRun } from "#sdk/runs/runs.ts";
-import { type OpenSessionOptions, openSession } from "#sdk/sessions/open.ts";
-import { joinSession, type Session } from "#sdk/sessions/session.ts";
+import { apiServerSessions } from "#sdk/sessions/api-server-route.ts";
+import type { JoinSessionOptions } from "#sdk/sessions/client.ts";
+import type { OpenSessionOptions } from "#sdk/sessions/open.ts";
+import { connectSession, type Session } from "#sdk/sessions/session.ts";
 import { createWorkflowRun, executedWorkflowRun } from "#sdk/workflows/handle.ts";
 import { type ClusterChoice, currentSearchContext, openConnection } from "./connection.ts";
 import { type CreateOptions, metadataOf } from "./create-options.ts";
@@ -43,17 +45,12 @@ export interface Cluster extends KruntimesClient {
    * `cancel` deletes the Function.
    */
   run(name: string): Handle<Run>;
-  /**
-   * Opens a session, which is a sandbox on a warm Pod, and waits until it is ready. Declare it with `await using` to close it
-   * at the end of the block.
-   *
-   * @throws StatusError if the API server rejects the request
-   * @throws SessionEndedError if the session fails to open
-   * @throws SessionOpenTimeoutError if the session is not ready within `openTimeoutMs`
-   */
+  /** The same as {@link SessionClient.openSession}, but the session also has a handle for its Run. */
   openSession(options: OpenSessionOptions): Promise<Session>;
+  /** The same as {@link SessionClient.joinSession}, but the session also has a handle for its Run. */
+  joinSession(name: string, options?: JoinSessionOptions): Promise<Session>;
   /**
-   * Connects to an existing session.
+   * Connects to an existing session. Unlike with `joinSession`, the end of an `await using` block closes the session.
    *
    * @throws StatusError if the API server rejects the request
    * @throws SessionEndedError if the session has ended
@@ -93,8 +90,10 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
     closing.abort(new TransportError(`the client of the cluster at ${server} was closed`));
     return connection.close();
   }
+  const route = apiServerRoute(retried, context, calls);
+  const sessions = apiServerSessions(context, retried);
   return {
-    ...kruntimesClient({ context: retried, once: context, route: apiServerRoute(retried, context, calls) }, close),
+    ...kruntimesClient({ context: retried, once: context, route }, sessions, close),
     server,
     async createRun(spec, options = {}) {
       options.signal?.throwIfAborted();
@@ -102,8 +101,7 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
       return createHandle(executedRun, metadata.name, context, options.signal);
     },
     run: (name) => runOrFunctionHandle(name, context),
-    openSession: (options) => openSession(options, context),
-    session: (name) => joinSession(createHandle(executedRun, name, context), context),
+    session: (name) => connectSession(name, sessions),
     async createWorkflowRun(spec, options = {}) {
       options.signal?.throwIfAborted();
       const prefix = `${spec.workflowRef?.name ?? "workflow"}-`;

@@ -1,5 +1,4 @@
 import type { Task } from "#api/gateway-api.ts";
-import { sessionProtocol } from "#api/session-api.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { silentLogger as logger } from "#kube/silent-logger.ts";
@@ -9,14 +8,9 @@ import { failure, StatusError } from "#kube/transport.ts";
 import { type KruntimesClient, kruntimesClient } from "#sdk/client.ts";
 import { type RetrySettings, retrying, retryTimeoutOf } from "#sdk/cluster/retrying.ts";
 import type { ClientContext } from "#sdk/context.ts";
-import { ConnectedSession } from "#sdk/sessions/connected.ts";
-import { SessionConnection } from "#sdk/sessions/connection.ts";
-import { SessionEndedError } from "#sdk/sessions/errors.ts";
-import { type OpenSessionOptions, sessionRun } from "#sdk/sessions/open.ts";
-import { checkOpeningOptions, finishOpening, type SessionStatus } from "#sdk/sessions/opening.ts";
-import type { Sandbox } from "#sdk/sessions/sandbox.ts";
 import { Gateway, type GatewayAddress } from "./gateway.ts";
 import { gatewayRoute } from "./route.ts";
+import { gatewaySessions } from "./session-route.ts";
 import { TaskApi } from "./task-api.ts";
 
 /** Options for {@link connectGateway}. */
@@ -42,20 +36,7 @@ export interface GatewayClient extends KruntimesClient {
    * @throws ArtifactDamagedError if the size or digest does not match
    */
   download(task: Pick<Task, "name" | "artifacts">, artifact: string, path: string): Promise<void>;
-  /**
-   * Opens a session, which is a sandbox on a warm Pod, and waits until it is ready.
-   *
-   * @throws SessionEndedError if the session fails to open
-   * @throws SessionOpenTimeoutError if the session is not ready within `openTimeoutMs`
-   */
-  openSession(
-    options: Omit<OpenSessionOptions, "name" | "labels" | "annotations">,
-  ): Promise<Sandbox & { readonly name: string }>;
 }
-
-const isOpen = ({ phase }: Task) => phase === "Ready" || phase === "Finalizing";
-const whyEnded = ({ name, phase, reason, message }: Task) =>
-  `session ${name} is ${[phase, reason, message].filter(Boolean).join(": ")}`;
 
 /**
  * Returns a client for the Runtime Gateway at a URL. Use it in programs that have a token but no kubeconfig. This function does
@@ -77,56 +58,16 @@ export function connectGateway(options: GatewayOptions): GatewayClient {
   const context: ClientContext = { client: createClient(transport), namespace, clock, random };
   const retried = retrying(context, retryTimeoutMs, gateway.closed);
   const close = async () => void (await Promise.all([gateway.close(), transport.close()]));
-
-  async function join(name: string, signal: AbortSignal, onStatus: (status: SessionStatus) => void) {
-    const path = at`/sessions/${name}`;
-    let hasReason = false;
-    const observe = (task: Task) => {
-      onStatus(task);
-      hasReason = task.reason !== undefined;
-      return isOpen(task);
-    };
-    const opened = await tasks.until(path, observe, signal, () => !hasReason);
-    if (opened.done) throw new SessionEndedError(whyEnded(opened));
-    const { openWebSocket } = await import("#kube/web-socket.ts");
-    const url = address.url.replace(/^http/, "ws").replace(/\/$/, "") + at`/sessions/${name}/connect`;
-    const target = {
-      url,
-      protocols: [sessionProtocol],
-      tls: { ca: address.ca },
-      what: `session ${name}`,
-      now: () => clock.now(),
-      onClose() {},
-    };
-    const connection = new SessionConnection({
-      clock,
-      random,
-      open: async (signal) => openWebSocket({ ...target, headers: await headers(), signal }),
-      whyOver: () => tasks.ask({ method: "GET", path }).then((now) => (isOpen(now) ? undefined : whyEnded(now))),
-    });
-    await connection.whenConnected(signal);
-    return Object.assign(new ConnectedSession(connection, random, () => tasks.ask({ method: "DELETE", path })), {
-      name,
-    });
-  }
+  const sessions = gatewaySessions({ tasks, context: retried, address, headers });
 
   return {
-    ...kruntimesClient({ context: retried, once: context, route }, close),
+    ...kruntimesClient({ context: retried, once: context, route }, sessions, close),
     wait: route.waitForTask,
     async download({ name, artifacts }, artifact, path) {
       const ref = artifacts.find((one) => one.name === artifact);
       if (ref === undefined)
         throw new StatusError(failure(404, "NotFound", `task ${name} has no artifact ${artifact}`));
       await tasks.download(at`/tasks/${name}/artifacts/${artifact}`, ref, path);
-    },
-    async openSession(options) {
-      checkOpeningOptions(options);
-      const { name } = await tasks.create("session", sessionRun(options).spec, { signal: options.signal });
-      return finishOpening(
-        { name, connect: (signal, onStatus) => join(name, signal, onStatus), cancel: () => tasks.cancelQuietly(name) },
-        options,
-        clock,
-      );
     },
   };
 }

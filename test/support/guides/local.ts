@@ -293,6 +293,25 @@ const sessions: readonly BlockTest[] = [
       withSession(`mkdir result; krt session exec lab 'mkdir out; echo copied > out/a'\n${block}cat result/a`),
     output: "copied",
   },
+  {
+    page: "docs/session-lifecycle.md",
+    contains: "--show-labels",
+    script: (block) => `${block}kubectl delete run chat-17`,
+    output: "chat-17 Ready ...user=u17...",
+  },
+  {
+    page: "docs/session-lifecycle.md",
+    contains: "joinSession",
+    script: (block) => `${program(block)}node program.mts\nkubectl delete run -l user=u17`,
+    output: "1\n2",
+  },
+  {
+    page: "docs/session-lifecycle.md",
+    contains: "krt session extend",
+    replace: { "chat-17": "lab" },
+    script: withSession,
+    output: "session lab has no timeout\nsession lab ends at ...",
+  },
   { page: "docs/mcp.md", contains: "krt local up" },
   { page: "docs/mcp.md", contains: "krt mcp config", output: '"mcpServers": {' },
   {

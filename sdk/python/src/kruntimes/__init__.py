@@ -32,7 +32,7 @@ from .errors import (
     UnreachableError,
     WaitTimeoutError,
 )
-from .models import Artifact, CodeContext, CodeError, CodeTable, CommandResult, Function, LogLine, Revision, Task
+from .models import Artifact, CodeContext, CodeError, CodeTable, CommandResult, Function, LogLine, Revision, SessionInfo, Task
 from .models import CommandExit, FileEvent, FolderResult, OperationInfo, ProcessInfo, SessionFile, SkippedEntry
 from .operations import OutputPiece
 from .models import PortUrl
@@ -82,6 +82,7 @@ __all__ = [
     "Session",
     "SessionCommand",
     "SessionEndedError",
+    "SessionInfo",
     "SessionFile",
     "SessionOpenTimeoutError",
     "SkippedEntry",

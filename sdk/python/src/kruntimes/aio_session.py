@@ -12,6 +12,7 @@ from .aio_processes import AsyncProcessMethods
 from .aio_interpreter import AsyncInterpreterMethods
 from .aio_ports import AsyncPortMethods
 from .aio_runs import drain_run
+from .aio_timeout import AsyncTimeoutMethods
 
 
 class AsyncSession(
@@ -19,6 +20,7 @@ class AsyncSession(
     AsyncProcessMethods,
     AsyncFolderMethods,
     AsyncFileMethods,
+    AsyncTimeoutMethods,
     AsyncPortMethods,
     AsyncWatchMethods,
     AsyncInterpreterMethods,

@@ -13,6 +13,7 @@ from .sync_processes import ProcessMethods
 from .sync_interpreter import InterpreterMethods
 from .sync_ports import PortMethods
 from .sync_runs import drain_run
+from .sync_timeout import TimeoutMethods
 
 
 class Session(
@@ -20,6 +21,7 @@ class Session(
     ProcessMethods,
     FolderMethods,
     FileMethods,
+    TimeoutMethods,
     PortMethods,
     WatchMethods,
     InterpreterMethods,
