@@ -31,7 +31,7 @@ test("a release of the charts as they are can be followed by the charts as they 
 
 test("a phase, or a chart, that goes together with its moves goes too early", () => {
   const phasesOf = (chart: string) =>
-    chart === "run" ? ["Pending", "Scheduled", "Running", "Ready", "Finalizing", "Succeeded"] : undefined;
+    chart === "run" ? ["Pending", "Scheduled", "Running", "Ready", "Finalizing", "Paused", "Succeeded"] : undefined;
   const { run, "workflow-run": workflowRun } = note.charts;
   if (run === undefined || workflowRun === undefined) throw new RangeError("charts");
   expect(earlyRemovals({ release: "1.0.0", charts: { run, "workflow-run": workflowRun } }, phasesOf)).toEqual([

@@ -1,5 +1,5 @@
-import type { RunLayout } from "#files/layout.ts";
-import { isDirectoryName, runParents } from "#files/layout.ts";
+import type { RunIdentity, RunLayout } from "#files/layout.ts";
+import { isDirectoryName, runLayout, runParents } from "#files/layout.ts";
 import { type Files, isFilesError, type Skeleton } from "#files/port.ts";
 
 const emptyDirectory: Skeleton = { mode: 0o755, entries: {} };
@@ -52,6 +52,22 @@ export async function removeRun(files: Files, layout: RunLayout): Promise<void> 
     await files.remove(layout.workingDirectory);
   }
   if (!files.skeletons?.remove(layout.runDirectory, skeletonOf(layout))) await files.remove(layout.runDirectory);
+}
+
+/**
+ * Like {@link removeRun}, for a session that was paused. Removing a large tree takes a while, and on a volume that Pods share, the
+ * resumed session would lose its files. The directories are therefore renamed first.
+ */
+export async function removePausedRun(
+  files: Files,
+  layout: RunLayout,
+  { runUid, attempt }: RunIdentity,
+): Promise<void> {
+  const aside = runLayout(files.root, { runUid: `${runUid}-paused-${attempt}`, attempt });
+  for (const directory of ["workingDirectory", "runDirectory"] as const) {
+    if ((await files.stat(layout[directory])) !== undefined) await files.rename(layout[directory], aside[directory]);
+  }
+  await removeRun(files, aside);
 }
 
 /** A quick check that the program left neither outputs nor artifacts. A false result is inconclusive. */

@@ -5,9 +5,9 @@ import { clip } from "./text.ts";
 
 const refused: Record<string, { status: unknown; error: string; want: string }> = {
   "a phase that this version does not know": {
-    status: { phase: "Paused" },
+    status: { phase: "Frozen" },
     error: "UnknownPhaseError",
-    want: 'status.phase "Paused" is not a state of the run statechart (Pending, Scheduled, Running, Ready, Finalizing, Succeeded, Failed, Timeout, Cancelled); the status was written by a newer version of kruntimes',
+    want: 'status.phase "Frozen" is not a state of the run statechart (Pending, Scheduled, Running, Ready, Finalizing, Paused, Succeeded, Failed, Timeout, Cancelled); the status was written by a newer version of kruntimes',
   },
   "no phase": {
     status: {},

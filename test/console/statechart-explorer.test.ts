@@ -79,7 +79,7 @@ test("clicking events runs the real machine, with its guards and its context", a
   await textsOf("svg .current .sc-name").toEqual(["Running"]);
   await button("Restart").click();
   await textsOf("output").toEqual(["Pending"]);
-  expect(await button(/RUNTIME_DELETED/).isDisabled()).toBe(true);
+  expect(await button(/RUNTIME_DELETED \[wasScheduled\]/).isDisabled()).toBe(true);
 });
 
 test("a button first sends the event that makes its guard true", async () => {

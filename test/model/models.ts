@@ -64,8 +64,8 @@ const models: Readonly<Record<string, Model>> = {
     oracle: runOracle,
     schema: RunStatus,
     minimums: {
-      states: 9,
-      transitions: 29,
+      states: 10,
+      transitions: 36,
       refusals: 4,
       coveringPaths: 4200,
       simplePaths: 26,

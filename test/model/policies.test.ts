@@ -147,10 +147,10 @@ test.each(Object.entries(fence))("%s", (_, { request, refused }) => {
 });
 
 test("an override works on a phase that the statechart lacks, and is audited", () => {
-  const request = { username: "somebody", object: run("Failed"), oldObject: run("Paused"), override: true };
+  const request = { username: "somebody", object: run("Failed"), oldObject: run("Frozen"), override: true };
   expect(review("runs-status", request)).toEqual({
     refused: [],
-    audited: ["Run from Paused to Failed"],
+    audited: ["Run from Frozen to Failed"],
   });
 });
 

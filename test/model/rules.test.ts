@@ -150,13 +150,13 @@ test.each(kinds)("a status of $kind begins as Pending", ({ kind, phases }) => {
 test("the rule admits what the last release admitted, and rejects what neither release allows", () => {
   const model = modelled.find(({ name }) => name === "run");
   if (model === undefined) throw new RangeError("run");
-  const before = { initial: "Pending", moves: { Scheduled: ["Paused"], Paused: ["Running"] }, reopens: {} };
+  const before = { initial: "Pending", moves: { Scheduled: ["Frozen"], Frozen: ["Running"] }, reopens: {} };
   const admits = evaluator(transitionRule(describe(model.machine), before).rule);
-  expect(admits({ phase: "Scheduled" }, { phase: "Paused" })).toBe(true);
-  expect(admits({ phase: "Paused" }, { phase: "Running" })).toBe(true);
+  expect(admits({ phase: "Scheduled" }, { phase: "Frozen" })).toBe(true);
+  expect(admits({ phase: "Frozen" }, { phase: "Running" })).toBe(true);
   expect(admits({ phase: "Scheduled" }, { phase: "Running" })).toBe(true);
-  expect(admits({ phase: "Paused" }, { phase: "Succeeded" })).toBe(false);
-  expect(admits({ phase: "Running" }, { phase: "Paused" })).toBe(false);
+  expect(admits({ phase: "Frozen" }, { phase: "Succeeded" })).toBe(false);
+  expect(admits({ phase: "Running" }, { phase: "Frozen" })).toBe(false);
 });
 
 test("a reopening edge is admitted only with the next attempt", () => {

@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { Amounts } from "#api/quantity.ts";
 import { deadlineOf, isTerminal, requestsOf } from "#api/runs.ts";
-import { removeRun } from "#files/runs.ts";
+import { removePausedRun, removeRun } from "#files/runs.ts";
 import { asError } from "#kube/outcome.ts";
 import { type Cancel, sleep } from "#kube/ports.ts";
 import {
@@ -88,6 +88,10 @@ export class AttemptRunner {
   /** Whether the Run is unclaimed and no claim is in flight. */
   get waiting(): boolean {
     return this.#snapshot.value === "Assigned";
+  }
+
+  get #isPaused(): boolean {
+    return this.#snapshot.context.outcome?.kind === "Paused";
   }
 
   get run(): Run {
@@ -230,7 +234,9 @@ export class AttemptRunner {
         return;
       case "cleanup":
         this.#removed = this.#background("could not remove the Run's files", () =>
-          removeRun(deps.files, this.#attempt.layout),
+          this.#isPaused
+            ? removePausedRun(deps.files, this.#attempt.layout, this.id)
+            : removeRun(deps.files, this.#attempt.layout),
         );
         return;
       case "forget":
@@ -329,8 +335,9 @@ export class AttemptRunner {
   #kill(): void {
     const { deps, life } = this.#context;
     this.#noteEnding();
-    const isPaused = this.#snapshot.context.outcome?.kind === "Paused";
-    this.#service.host?.close(this.#termination ?? (isPaused ? "the session was paused" : "the session has ended"));
+    this.#service.host?.close(
+      this.#termination ?? (this.#isPaused ? "the session was paused" : "the session has ended"),
+    );
     this.#work.abort(new Error("the attempt was stopped"));
     this.#work = new AbortController();
     const pending = [...this.#pending];
