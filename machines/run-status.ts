@@ -102,8 +102,8 @@ export function pause(fields: RunFields, { snapshot }: { snapshot: ArtifactRef }
 }
 
 /** Records why a session is still open. */
-export function failToPause(fields: RunFields, { message }: { message: string }): RunFields {
-  return { ...fields, reason: "PauseFailed", message: clip(message) };
+export function failToPause(fields: RunFields, failure: { message: string; generation: number }): RunFields {
+  return { ...fields, reason: "PauseFailed", message: clip(failure.message), observedGeneration: failure.generation };
 }
 
 /** Records the generation at once, because the resume can fail before this status is written. */

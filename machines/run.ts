@@ -40,8 +40,8 @@ export type RunEvent =
   | { type: "FINALIZE"; message: string; now: number }
   /** Agent: a pause was requested, the session's files are saved, and its processes have exited. */
   | { type: "PAUSE"; snapshot: ArtifactRef; now: number }
-  /** Agent: a pause was requested, but the session's files could not be saved. */
-  | { type: "PAUSE_FAILED"; message: string; now: number }
+  /** Agent: this generation of the spec requested a pause, but the session's files could not be saved. */
+  | { type: "PAUSE_FAILED"; message: string; generation: number; now: number }
   /** Controller: this generation of the spec no longer asks for a pause. */
   | { type: "RESUME"; generation: number; now: number }
   /** Agent: the attempt failed; `retry` is the Run's policy (`retryOf(spec)`). */
@@ -93,6 +93,9 @@ const base = setup({
     timedOut: (_, { reason }: { reason: RunFailureReason }) => reason === "Timeout",
     /** The endpoint differs from the stored status. */
     movedTo: ({ context }, { endpoint }: { endpoint: RunEndpoint }) => !jsonEqual(context.status.endpoint, endpoint),
+    /** The status does not report a failed pause for this generation of the spec yet. */
+    isNewFailure: ({ context: { status } }, { generation }: { generation: number }) =>
+      status.reason !== "PauseFailed" || status.observedGeneration !== generation,
     /** The Run is a session that was paused, and has not been Ready since. */
     isResuming: ({ context }) => context.status.snapshot !== undefined,
     /** It was assigned to a Pod at least once. */
@@ -338,6 +341,7 @@ const chart = base.createStateConfig({
               meta: { writer: "agent" },
             },
             PAUSE_FAILED: {
+              guard: { type: "isNewFailure", params: ({ event }) => event },
               actions: write(moves.failToPause),
               description: "A pause was requested, but the files could not be saved. The session stays open.",
               meta: { writer: "agent", reason: "PauseFailed" },

@@ -1,6 +1,7 @@
 import { errorMessage } from "#api/error-message.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { hasPauseRequestFailed } from "#api/pausing.ts";
+import { sleep } from "#kube/ports.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { writeStatus } from "../attempts/attempt-status.ts";
 import { storeTimeoutMs } from "../deps.ts";
@@ -11,7 +12,7 @@ import { clientRetryMs, requireStore, saveSession } from "./snapshots.ts";
  * Stops the operations of a session and saves its files. The attempt stays open at the executor until then, so that the session
  * can continue if the save fails.
  *
- * @returns undefined if the save failed, after the Run's status reports why
+ * @returns undefined if the save failed. The Run's status then reports why.
  */
 export async function saveForPause(
   context: AttemptContext,
@@ -29,15 +30,27 @@ export async function saveForPause(
   } catch (error) {
     signal.throwIfAborted();
     session.unsuspend();
-    const message = `could not save the session's files: ${errorMessage(error)}`;
-    const written = await writeStatus(
+    const isReported = await reportFailure(
       context,
       attempt,
-      (now) => ({ type: "PAUSE_FAILED", message, now }),
-      hasPauseRequestFailed,
+      `could not save the session's files: ${errorMessage(error)}`,
     );
-    if (written.kind === "fenced") throw error;
-    attempt.run = written.run;
+    // Without the report, the pause is tried again. Ending the session instead would lose its files.
+    if (!isReported) await sleep(deps.clock, clientRetryMs, signal);
     return undefined;
+  }
+}
+
+async function reportFailure(context: AttemptContext, attempt: Attempt, message: string): Promise<boolean> {
+  const { generation = 0 } = attempt.run.metadata;
+  const eventAt = (now: number) => ({ type: "PAUSE_FAILED", message, generation, now }) as const;
+  try {
+    const written = await writeStatus(context, attempt, eventAt, hasPauseRequestFailed);
+    if (written.kind === "written") attempt.run = written.run;
+    return written.kind === "written";
+  } catch (error) {
+    context.life.throwIfAborted();
+    context.deps.logger.error("could not report a failed pause", { ...attempt.logFields, error });
+    return false;
   }
 }

@@ -209,7 +209,7 @@ function pauseEvents(snapshot: AnyMachineSnapshot): RunEvent[] {
   const { snapshot: saved, reason } = statusOf(snapshot);
   if (snapshot.value === "Ready") {
     const paused = { type: "PAUSE", snapshot: artifact("files.tar", "snapshot-1"), now } as const;
-    return reason === undefined ? [paused, { type: "PAUSE_FAILED", message, now }] : [];
+    return reason === undefined ? [paused, { type: "PAUSE_FAILED", message, generation: 2, now }] : [];
   }
   if (snapshot.value === "Paused") {
     const cancel = { type: "CANCEL", message, now } as const;

@@ -73,7 +73,9 @@ export const runOracle: Oracle = {
     Scheduled: always("CLAIM", "TAKE_BACK", "HAND_BACK", "POD_LOST", "CANCEL"),
     Running: always("SUCCEED", "SERVE", "FAIL", "POD_LOST", "CANCEL"),
     Ready: {
-      ...always("FINALIZE", "PAUSE", "PAUSE_FAILED", "FAIL", "POD_LOST", "CANCEL"),
+      ...always("FINALIZE", "PAUSE", "FAIL", "POD_LOST", "CANCEL"),
+      PAUSE_FAILED: (before, event) =>
+        before.reason !== "PauseFailed" || before.observedGeneration !== field(event, "generation"),
       SERVE: (before, event) => JSON.stringify(before.endpoint) !== JSON.stringify(field(event, "endpoint")),
     },
     Paused: always("RESUME", "CANCEL"),

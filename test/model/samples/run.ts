@@ -38,7 +38,7 @@ export const runSamples: Samples<RunEvent> = {
   ],
   FINALIZE: [{ type: "FINALIZE", message, now: at(65) }],
   PAUSE: [{ type: "PAUSE", snapshot: artifact("files.tar", "snapshot-1"), now: at(66) }],
-  PAUSE_FAILED: [{ type: "PAUSE_FAILED", message, now: at(66) }],
+  PAUSE_FAILED: [{ type: "PAUSE_FAILED", message, generation: 2, now: at(66) }],
   RESUME: [{ type: "RESUME", generation: 3, now: at(67) }],
   FAIL: [
     { type: "FAIL", reason: "ExitNonZero", message, exitCode: 3, retry: once, now: at(100) },
