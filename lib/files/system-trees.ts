@@ -1,6 +1,6 @@
 /** {@link Trees} on the real file system. Adapter: touches the system. */
-import { constants, readSync, type Stats, writeSync } from "node:fs";
-import { readlink, symlink } from "node:fs/promises";
+import { constants, type Dir, opendirSync, readSync, type Stats, writeSync } from "node:fs";
+import { opendir, readlink, symlink } from "node:fs/promises";
 import { anchor, handlePath, openDirectory } from "./anchor.ts";
 import { splitLeaf } from "./below.ts";
 import type { Disk, Handle } from "./disk.ts";
@@ -11,6 +11,9 @@ import type { FoundEntry, TreeEntry, Trees, TreeWriter } from "./trees.ts";
 type Root = Pick<Files, "root" | "realRoot">;
 
 const { O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
+
+/** The encoding latin1 preserves every byte of a name. */
+const rawNames = { encoding: "latin1", bufferSize: 128 } as const;
 
 export const systemTrees = (root: Root, disk: Disk): Trees => ({
   read: (directory) => readTree(root, disk, directory),
@@ -59,43 +62,49 @@ function entryOf(path: string, kind: TreeEntry["kind"], { mode, mtimeMs, size }:
 }
 
 async function* readTree(root: Root, disk: Disk, directory: string): AsyncGenerator<FoundEntry> {
-  const listed = (level: Level) => ({ ...level, names: disk.names(level.at)[Symbol.asyncIterator]() });
   // A stack instead of recursion, because each nested generator would slow down every entry below it.
-  const levels = [listed(await openTop(root, disk, directory))];
-  for (let level = levels.at(-1); level !== undefined; level = levels.at(-1)) {
-    let path = level.prefix;
-    let file: Handle | undefined;
-    let isAbandoned = true;
-    try {
-      const next = await level.names.next();
-      if (next.done) await levels.pop()?.handle.close();
-      else {
-        const name = escaped(Buffer.from(next.value, "latin1"));
+  const levels: (Level & { listing?: Dir })[] = [await openTop(root, disk, directory)];
+  const leave = async () => {
+    const level = levels.pop();
+    level?.listing?.closeSync();
+    await level?.handle.close();
+  };
+  try {
+    for (let level = levels.at(-1); level !== undefined; level = levels.at(-1)) {
+      let path = level.prefix;
+      let file: Handle | undefined;
+      try {
+        level.listing ??= disk.isLocal ? opendirSync(level.at, rawNames) : await opendir(level.at, rawNames);
+        const found = disk.isLocal ? level.listing.readSync() : await level.listing.read();
+        if (found === null) {
+          await leave();
+          continue;
+        }
+        const name = escaped(Buffer.from(found.name, "latin1"));
         path += name;
         const at = lookUp(level, name);
-        // The kind is checked before and after a file is opened, because opening a pipe or device has side effects.
-        const found = await disk.lstat(at);
         if (found.isDirectory()) {
-          levels.push(listed(await openLevel(disk, at, `${path}/`)));
-          yield entryOf(path, "Directory", found);
+          const below = await openLevel(disk, at, `${path}/`);
+          levels.push(below);
+          yield entryOf(path, "Directory", await below.handle.stat());
         } else if (found.isSymbolicLink()) {
-          yield { ...entryOf(path, "Symlink", found), target: escaped(await readlink(at, "buffer")) };
+          yield { ...entryOf(path, "Symlink", await disk.lstat(at)), target: escaped(await readlink(at, "buffer")) };
         } else if (found.isFile()) {
+          // The kind is checked again, because a program can replace the file.
           file = await disk.open(at, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
           const opened = await file.stat();
           if (opened.isFile())
             yield { ...entryOf(path, "File", opened), read: reader(disk, file, `${directory}/${path}`) };
         }
+      } catch (error) {
+        if (errnoOf(error) !== "ENOENT") throw toFilesError(`${directory}/${path}`, error);
+        if (path === level.prefix) await leave();
+      } finally {
+        await file?.close();
       }
-      isAbandoned = false;
-    } catch (error) {
-      if (errnoOf(error) !== "ENOENT") throw toFilesError(`${directory}/${path}`, error);
-      isAbandoned = false;
-    } finally {
-      await file?.close();
-      for (const { handle, names } of isAbandoned ? levels : [])
-        await Promise.allSettled([names.return?.(), handle.close()]);
     }
+  } finally {
+    while (levels.length > 0) await leave();
   }
 }
 

@@ -1,6 +1,5 @@
 import { readOutputsFile } from "#files/runs.ts";
 import type { FoundEntry } from "#files/trees.ts";
-import { header } from "#runtime/artifacts/pack.ts";
 import { outputReadBytes } from "#runtime/outputs/parse.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import {
@@ -12,11 +11,10 @@ import {
   savedDirectories,
   snapshotLimits,
 } from "./format.ts";
+import { blockBytes, tarHeader } from "./tar-header.ts";
 
-const blockBytes = 512;
 /** Files are read straight into chunks of this size, so that the store handles few chunks. */
 const chunkBytes = 1024 * 1024;
-const types = { File: "File", Directory: "Directory", Symlink: "SymbolicLink" } as const;
 
 /** Packs the files of a session. @throws ArtifactInvalidError, FilesError */
 export async function* packSnapshot(session: SessionFiles, limits = snapshotLimits): AsyncGenerator<Uint8Array> {
@@ -28,16 +26,10 @@ export async function* packSnapshot(session: SessionFiles, limits = snapshotLimi
     [chunk, used] = [Buffer.allocUnsafe(chunkBytes), 0];
     return full;
   };
-  for await (const { path, kind, mode, modifiedAt, sizeBytes: size, target, read } of entriesOf(session)) {
+  for await (const entry of entriesOf(session)) {
+    const { path, sizeBytes: size, target, read } = entry;
     count(path, size);
-    const head = header({
-      path,
-      type: types[kind],
-      linkpath: target && portable(target, session),
-      mode,
-      size,
-      modifiedAt,
-    });
+    const head = tarHeader(entry, target && portable(target, session));
     if (used + head.length > chunkBytes) yield take();
     used += head.copy(chunk, used);
     for (let position = 0; position < size; ) {
