@@ -34,11 +34,26 @@ export async function loadSnapshot(
 ): Promise<void> {
   const opened = await store.open(ref);
   try {
-    const { bytes, result } = measure(ref.name, opened.read(), { maxBytes, signal });
+    const { bytes, result } = measure(ref.name, readAhead(opened.read()), { maxBytes, signal });
     await unpackSnapshot(session, bytes);
     if (result().digest === ref.digest) return;
     throw new ArtifactInvalidError(`its digest is ${result().digest} instead of ${ref.digest}, so it is damaged`);
   } finally {
     await opened.close();
+  }
+}
+
+/** Requests each chunk before the previous chunk is used, so that the download continues while files are written. */
+async function* readAhead(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const chunks = bytes[Symbol.asyncIterator]();
+  try {
+    for (let current = await chunks.next(); !current.done; ) {
+      const next = chunks.next();
+      next.catch(() => {}); // it is awaited below, unless the consumer stops
+      yield current.value;
+      current = await next;
+    }
+  } finally {
+    chunks.return?.().catch(() => {}); // not awaited, because the store may be hanging
   }
 }
