@@ -168,7 +168,11 @@ export class Session implements Service {
           const why = operation ?? { reason: "NotFound" as const, message: `operation ${id} not found` };
           return reply({ type: "failed", id, seq: 0, ...why });
         }
-        await reply({ type: "accepted", id });
+        await reply({
+          type: "accepted",
+          id,
+          ...(message.type === "attach" && operation.background && { background: true }),
+        });
         attached.get(id)?.abort();
         const reading = new AbortController();
         attached.set(id, reading);
