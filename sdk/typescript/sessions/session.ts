@@ -4,7 +4,6 @@ import { sessionProtocol } from "#api/session-api.ts";
 import type { MessageSocket } from "#kube/transport.ts";
 import type { Handle } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";
-import { apiServerSessions } from "./api-server-route.ts";
 import { ConnectedSession } from "./connected.ts";
 import { SessionConnection } from "./connection.ts";
 import { describeStatus } from "./info.ts";
@@ -82,12 +81,3 @@ async function connect(name: string, route: SessionRoute, signal: AbortSignal | 
 export function leaveOpen<S extends ClientSession>(session: S): S {
   return Object.assign(session, { [Symbol.asyncDispose]: async () => session.disconnect() });
 }
-
-export const joinSession = (run: Handle<Run>, context: ClientContext, signal?: AbortSignal): Promise<Session> =>
-  connectSession(run.name, apiServerSessions(context), signal);
-export const whenReady = (
-  name: string,
-  context: ClientContext,
-  signal: AbortSignal,
-  onStatus: (status: SessionStatus) => void,
-) => apiServerSessions(context).whenReady(name, signal, onStatus);
