@@ -1,0 +1,122 @@
+"""Reads the output of a WorkflowRun's steps. It polls, so that any number of steps needs one connection and no threads."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from . import requests
+from .aio_api import AsyncApi
+from .aio_concurrency import sleep
+from .aio_logs import require_logs
+from .aio_objects import list_all
+from .errors import StatusError, TransportError
+from .requests import Request, resource_path
+from .workflows import ENDED, LABELS, StepLogLine, jobs_of
+
+POLL_SECONDS = 0.5
+
+
+@dataclass(frozen=True)
+class _Step:
+    run: str
+    path: tuple[str, ...]
+    has_ended: bool
+    may_not_exist: bool = False
+    """The status names a Run before the Run is created."""
+
+
+class AsyncWorkflowLog:
+    def __init__(self, api: AsyncApi) -> None:
+        self._api = api
+        self._cursors: dict[str, str] = {}
+        self._complete: set[str] = set()
+        self._children: dict[tuple[Any, ...], list[dict[str, Any]]] = {}
+
+    async def lines(self, name: str, follow: bool) -> AsyncIterator[StepLogLine]:
+        require_logs(self._api)
+        while True:
+            run = await self._get(name)
+            is_last = not follow or run.get("status", {}).get("phase") in ENDED
+            for step in await self._steps_of(run, ()):
+                if step.run not in self._complete:
+                    async for line in self._new_lines(step, is_last):
+                        yield line
+            if is_last:
+                return
+            await sleep(POLL_SECONDS)
+
+    async def _get(self, name: str) -> Any:
+        return await self._api.json(Request("GET", resource_path(self._api.namespace, "workflowruns", name)))
+
+    async def _new_lines(self, step: _Step, is_last: bool) -> AsyncIterator[StepLogLine]:
+        try:
+            while True:
+                request = requests.logs(self._api.namespace, step.run, False, self._cursors.get(step.run, "start"))
+                page = await self._api.json_once(request)
+                for line in filter(None, map(requests.log_line, page["items"])):
+                    yield StepLogLine(**vars(line), step=step.path)
+                self._cursors[step.run] = page["cursor"]
+                if not page["items"]:
+                    break
+        except TransportError:
+            if is_last:
+                raise
+            return
+        except StatusError as error:
+            if (not is_last and error.code != 403) or (step.may_not_exist and error.code == 404):
+                return
+            # The logs of the other steps are still worth reading.
+            self._complete.add(step.run)
+            yield StepLogLine(stream="system", message=f"the output cannot be read: {error}", step=step.path)
+        if step.has_ended:
+            self._complete.add(step.run)
+
+    async def _steps_of(self, run: Mapping[str, Any], callers: tuple[str, ...]) -> list[_Step]:
+        """Returns the steps that have started, ordered by job, then attempt, then step."""
+        steps: list[_Step] = []
+        for name, job in jobs_of(run).items():
+            attempt = job.get("attempt", 1)
+            for child in await self._children_of(run) if attempt > 1 else []:
+                metadata, labels = child["metadata"], child["metadata"]["labels"]
+                if labels.get(f"{LABELS}/job") == name and _attempt_of(child) < attempt:
+                    path = (*callers, f"{name} (attempt {_attempt_of(child)})")
+                    if child["kind"] == "WorkflowRun":
+                        steps += await self._steps_of(child, path)
+                    else:
+                        steps.append(_Step(metadata["name"], (*path, labels.get(f"{LABELS}/step", metadata["name"])), True))
+            path = (*callers, name if attempt == 1 else f"{name} (attempt {attempt})")
+            steps += [
+                _Step(one["runName"], (*path, step["name"]), one["phase"] in ENDED, "startTime" not in one)
+                for step in job.get("steps", [])
+                for one in (step, *step.get("steps", []))
+                if "runName" in one
+            ]
+            if "workflowRunName" in job:
+                try:
+                    steps += await self._steps_of(await self._get(job["workflowRunName"]), path)
+                except StatusError as error:
+                    if error.code not in (403, 404):
+                        raise
+        return steps
+
+    async def _children_of(self, run: Mapping[str, Any]) -> list[dict[str, Any]]:
+        """Only the objects themselves record earlier attempts. They are listed again when another attempt starts."""
+        uid = run["metadata"]["uid"]
+        key = (uid, *(job.get("attempt", 1) for job in jobs_of(run).values()))
+        if key not in self._children:
+            found: list[dict[str, Any]] = []
+            for plural in ("runs", "workflowruns"):
+                try:
+                    found += await list_all(self._api, plural, {f"{LABELS}/workflow-run-uid": uid})
+                except StatusError as error:
+                    if error.code != 403:
+                        raise
+            owned = [one for one in found if any(owner["uid"] == uid for owner in one["metadata"].get("ownerReferences", []))]
+            self._children[key] = sorted(owned, key=lambda one: (_attempt_of(one), one.get("status", {}).get("startTime", "")))
+        return self._children[key]
+
+
+def _attempt_of(child: Mapping[str, Any]) -> int:
+    return int(child["metadata"]["labels"].get(f"{LABELS}/attempt", 1))

@@ -1,0 +1,170 @@
+"""The methods of a cluster that run workflows."""
+
+from __future__ import annotations
+
+import math
+import os
+import uuid
+from collections.abc import AsyncIterator, Callable, Mapping
+from contextlib import suppress
+from time import monotonic
+from typing import Any
+
+from .aio_api import AsyncFeature
+from .aio_artifacts import download_ref
+from .aio_concurrency import sleep, uninterrupted
+from .aio_objects import list_all
+from .aio_workflow_actions import create_once, perform_action, read_object
+from .aio_workflow_logs import AsyncWorkflowLog
+from .arguments import seconds
+from .errors import KruntimesError, WaitTimeoutError
+from .models import Gate, WorkflowRunInfo
+from .requests import Request, gateway_path, resource_path
+from .workflows import StepLogLine, WorkflowFailedError, active_children, find_artifact, info_of, new_workflow_run
+
+CHILD_POLL_SECONDS = 0.5
+"""A gate in a child run does not change the parent, so the children are read at this interval."""
+
+
+class AsyncWorkflowMethods(AsyncFeature):
+    async def run_workflow(
+        self,
+        workflow: str | Mapping[str, Any],
+        *,
+        inputs: Mapping[str, Any] | None = None,
+        parallelism: int | None = None,
+        timeout_seconds: float | None = None,
+        name: str | None = None,
+        labels: Mapping[str, str] | None = None,
+        annotations: Mapping[str, str] | None = None,
+        key: str | None = None,
+        check: bool = False,
+    ) -> WorkflowRunInfo:
+        """Runs a workflow and waits for it to finish. The other arguments are the same as for `submit_workflow`.
+
+        A run that fails is returned, unless you set `check` to raise `WorkflowFailedError`. Cancelling the call, or
+        pressing Ctrl-C, stops the run.
+        """
+        key = key or uuid.uuid4().hex
+        wanted = new_workflow_run(workflow, inputs, parallelism, timeout_seconds, key, name, labels, annotations)
+        try:
+            run = await self.wait_for_workflow_run((await self._submit_workflow(wanted, name is not None)).name)
+        except BaseException as error:
+            if not isinstance(error, Exception):
+                await uninterrupted(self._abandon_workflow, wanted, name is not None)
+            raise
+        if check and not run.succeeded:
+            raise WorkflowFailedError(run)
+        return run
+
+    async def submit_workflow(
+        self,
+        workflow: str | Mapping[str, Any],
+        *,
+        inputs: Mapping[str, Any] | None = None,
+        parallelism: int | None = None,
+        timeout_seconds: float | None = None,
+        name: str | None = None,
+        labels: Mapping[str, str] | None = None,
+        annotations: Mapping[str, str] | None = None,
+        key: str | None = None,
+    ) -> WorkflowRunInfo:
+        """Starts a workflow, and returns without waiting for it to finish.
+
+        `workflow` is the name of a Workflow, or the spec of a WorkflowRun, such as `{"jobs": ...}`. `parallelism`
+        limits the jobs that run at the same time, and `timeout_seconds` limits the whole run. `key` is an idempotency
+        key: if you submit a workflow again with the same key, it runs only once. Raises `StatusError` with the code
+        404 if the Workflow does not exist.
+        """
+        key = key or uuid.uuid4().hex
+        wanted = new_workflow_run(workflow, inputs, parallelism, timeout_seconds, key, name, labels, annotations)
+        return await self._submit_workflow(wanted, name is not None)
+
+    async def get_workflow_run(self, name: str) -> WorkflowRunInfo:
+        """Returns the current state of a WorkflowRun."""
+        return info_of(await read_object(self._api, "workflowruns", name))
+
+    async def list_workflow_runs(self, *, labels: Mapping[str, str] | None = None) -> list[WorkflowRunInfo]:
+        """Lists the WorkflowRuns in the namespace that have all of these labels, oldest first."""
+        return [info_of(run) for run in await list_all(self._api, "workflowruns", labels)]
+
+    async def wait_for_workflow_run(self, name: str, *, timeout_seconds: float | None = None) -> WorkflowRunInfo:
+        """Waits for a WorkflowRun to finish, successfully or not.
+
+        Raises `WaitTimeoutError` after `timeout_seconds`, and the run continues. Raises `StatusError` with the code
+        404 if the run does not exist or is deleted.
+        """
+        run = await self._workflow_run_when(name, lambda now: now.done, seconds("timeout_seconds", timeout_seconds))
+        if not run.done:
+            raise WaitTimeoutError(f"WorkflowRun {name} is still {run.phase} after {timeout_seconds} s")
+        return run
+
+    async def wait_for_gate(self, name: str, *, timeout_seconds: float | None = None) -> Gate | None:
+        """Waits until a gate of a WorkflowRun, or of a Workflow that it calls, is waiting for approval.
+
+        Returns None if the run has finished. Raises `WaitTimeoutError` after `timeout_seconds`.
+        """
+        timeout = seconds("timeout_seconds", timeout_seconds)
+        deadline = math.inf if timeout is None else monotonic() + timeout
+        while True:
+            left = None if timeout is None else deadline - monotonic()
+            run = await self._workflow_run_when(name, lambda now: bool(now.done or now.gates or active_children(now)), left)
+            gate = await self._first_gate(run)
+            if gate is not None or run.done:
+                return gate
+            if monotonic() >= deadline:
+                raise WaitTimeoutError(f"WorkflowRun {name} has no waiting gate after {timeout_seconds} s")
+            await sleep(max(0, min(CHILD_POLL_SECONDS, deadline - monotonic())))
+
+    def workflow_run_logs(self, name: str, *, follow: bool = True) -> AsyncIterator[StepLogLine]:
+        """Yields the output of a WorkflowRun's steps, and by default follows it until the run has finished.
+
+        Raises `NoClusterError` through the gateway, because logs require a kubeconfig.
+        """
+        return AsyncWorkflowLog(self._api).lines(name, follow)
+
+    async def download_workflow_run_artifact(self, name: str, artifact: str, path: str | os.PathLike[str]) -> None:
+        """Downloads an artifact to `path`, replacing any existing file.
+
+        If several jobs use the same name, specify the artifact as `JOB/NAME`. The file appears only after its digest
+        has been verified. Raises `StatusError` with the code 404 if the run has no such artifact.
+        """
+        job, artifact, ref = find_artifact(await read_object(self._api, "workflowruns", name), artifact)
+        route = Request("GET", gateway_path(self.namespace, "workflowruns", name, "artifacts", artifact), {"job": job})
+        await download_ref(self._api, ref, {"workflowRun": name}, route, path)
+
+    async def delete_workflow_run(self, name: str) -> None:
+        """Deletes a WorkflowRun, with its steps and artifacts. Running steps are cancelled."""
+        await self._api.json(Request("DELETE", resource_path(self.namespace, "workflowruns", name)))
+
+    async def _submit_workflow(self, wanted: Mapping[str, Any], is_named: bool) -> WorkflowRunInfo:
+        # A run of a Workflow that does not exist would only fail.
+        if workflow := wanted["spec"].get("workflowRef", {}).get("name"):
+            await read_object(self._api, "workflows", workflow)
+        return info_of(await create_once(self._api, "workflowruns", wanted, is_named))
+
+    async def _abandon_workflow(self, wanted: Mapping[str, Any], is_named: bool) -> None:
+        with suppress(KruntimesError):
+            # The interrupted request may still be in flight. Repeating it also proves that the name is this request's.
+            run = await self._submit_workflow(wanted, is_named)
+            await perform_action(self._api, "Stop", run.name, {"message": "aborted by its creator"}, False, 0)
+
+    async def _workflow_run_when(
+        self, name: str, holds: Callable[[WorkflowRunInfo], bool], timeout: float | None
+    ) -> WorkflowRunInfo:
+        """Returns the run when it meets the condition, or in its current state after the timeout."""
+        try:
+            return info_of(await self._api.wait_for("workflowruns", name, lambda run: holds(info_of(run)), timeout))
+        except TimeoutError:
+            return await self.get_workflow_run(name)
+
+    async def _first_gate(self, run: WorkflowRunInfo) -> Gate | None:
+        if run.gates:
+            return run.gates[0]
+        for name in active_children(run):
+            # The status names a child before the child is created.
+            child = await read_object(self._api, "workflowruns", name, 404)
+            gate = None if child is None else await self._first_gate(info_of(child))
+            if gate is not None:
+                return gate
+        return None
