@@ -18,6 +18,7 @@ import { checkExecFlags, commandIn } from "../sessions/exec-words.ts";
 import { attachTerminal, detach, follow, requireTerminal, terminalSize } from "../sessions/interactive.ts";
 import { type ListFlags, listSessions } from "../sessions/list.ts";
 import { defaultOpenTimeoutMs, type OpenTimeoutFlags, reportWaiting, withOpenTimeout } from "../sessions/opening.ts";
+import { addPortCommands } from "../sessions/port-commands.ts";
 import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
 import { addSessionTimeout } from "./session-timeout.ts";
 import { addSessionInspection } from "./session-inspect.ts";
@@ -227,6 +228,8 @@ export const addSession: AddCommand = (parent, env, end) => {
   addSessionInspection(group, env, end, inSession);
 
   addSessionTimeout(group, env, end);
+
+  addPortCommands(group, env, end, inSession);
 
   const close = subcommand("close", "Closes sessions. Running commands finish first, and then artifacts are stored.")
     .argument("<NAME...>", "names of sessions")

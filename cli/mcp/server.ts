@@ -4,6 +4,7 @@ import type { Clock } from "#kube/ports.ts";
 import { describeWaiting } from "#sdk/sessions/opening.ts";
 import type { Session } from "#sdk/sessions/session.ts";
 import { addProcessTools } from "./processes.ts";
+import { addPortTools } from "./port-tools.ts";
 import { reportProgress } from "./progress.ts";
 import { maxPageBytes, readForModel } from "./read-file.ts";
 import { describeCodeFailure, runCode, runCodeTool } from "./run-code.ts";
@@ -119,5 +120,6 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
     },
   );
   addProcessTools(server, use, clock);
+  addPortTools(server, use);
   return server;
 }

@@ -75,6 +75,9 @@ export type {
 } from "#sdk/sessions/code.ts";
 export { OperationFailedError, SessionEndedError, SessionOpenTimeoutError } from "#sdk/sessions/errors.ts";
 export type { OpenSessionOptions } from "#sdk/sessions/open.ts";
+export type { PortUrl } from "#api/gateway/ports.ts";
+export type { PortForward } from "#sdk/sessions/port-forward.ts";
+export type { ForwardPortOptions, PortUrlOptions, SessionPorts } from "#sdk/sessions/ports.ts";
 export type { SessionWaiting } from "#sdk/sessions/opening.ts";
 export type {
   CommandOptions,

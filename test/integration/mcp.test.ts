@@ -60,6 +60,7 @@ test("a client of an earlier revision that starts krt mcp has a sandbox until it
     "read_process_output",
     "list_processes",
     "signal_process",
+    "get_port_url",
   ]);
   const call = (name: string, args: Record<string, unknown>) => textOf(client.callTool({ name, arguments: args }));
   await call("write_file", { path: "src/a.sh", content: "echo hello; exit 3" });

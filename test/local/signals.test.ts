@@ -78,6 +78,8 @@ const usingTheCluster = [
     "session extend a 1m",
     "session set-timeout a 1m",
     "session close a",
+    "session port-forward a 8000",
+    "session url a 8000",
   ],
   ...["run", "get", "watch", "suspend", "resume", "stop", "terminate", "retry"].map((verb) => `workflow ${verb} a`),
   ...["workflow list", "function deploy greet.py", "function call a", "function list", "function delete a"],
