@@ -36,12 +36,16 @@ from .models import Artifact, CodeContext, CodeError, CodeTable, CommandResult, 
 from .models import CommandExit, FileEvent, FolderResult, OperationInfo, ProcessInfo, SessionFile, SkippedEntry
 from .operations import OutputPiece
 from .models import PortUrl
+from .models import ActionResult, Gate, JobArtifact, JobInfo, StepInfo, WorkflowRunInfo
 from .session import Session
+from .workflows import ActionError, StepLogLine, WorkflowFailedError
 from .sync_ports import PortForward
 from .sync_commands import SessionCommand
 from .sync_directory_watch import DirectoryWatch
 
 __all__ = [
+    "ActionError",
+    "ActionResult",
     "Artifact",
     "ArtifactDamagedError",
     "ArtifactNotReadableError",
@@ -66,6 +70,9 @@ __all__ = [
     "FunctionAnswerError",
     "FunctionCodeError",
     "FunctionNotReadyError",
+    "Gate",
+    "JobArtifact",
+    "JobInfo",
     "KruntimesError",
     "LogLine",
     "NoClusterError",
@@ -87,12 +94,16 @@ __all__ = [
     "SessionOpenTimeoutError",
     "SkippedEntry",
     "StatusError",
+    "StepInfo",
+    "StepLogLine",
     "Task",
     "TaskFailedError",
     "TerminalSize",
     "TransportError",
     "UnreachableError",
     "WaitTimeoutError",
+    "WorkflowFailedError",
+    "WorkflowRunInfo",
     "connect",
     "connect_async",
 ]

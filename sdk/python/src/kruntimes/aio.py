@@ -13,12 +13,16 @@ from .aio_functions import AsyncFunctionMethods
 from .aio_logs import AsyncLogMethods
 from .aio_sessions import AsyncSessionMethods
 from .aio_tasks import AsyncTaskMethods
+from .aio_workflow_actions import AsyncWorkflowActionMethods
+from .aio_workflows import AsyncWorkflowMethods
 from .arguments import seconds
 from .retries import RETRY_TIMEOUT
 
 
 class AsyncCluster(
     AsyncTaskMethods,
+    AsyncWorkflowMethods,
+    AsyncWorkflowActionMethods,
     AsyncSessionMethods,
     AsyncFunctionMethods,
     AsyncCallMethods,
