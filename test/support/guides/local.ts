@@ -202,6 +202,37 @@ const functions: readonly BlockTest[] = [
   },
 ];
 
+const findFreePort = `port=$(python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')`;
+
+const sessionPorts: readonly BlockTest[] = [
+  {
+    page: "docs/session-ports.md",
+    contains: "krt session port-forward",
+    replace: { "$ ": "", "9000:8000": ":$port", "server 8000": "server -b 127.0.0.1 $port" },
+    script(block) {
+      const [start, forward = ""] = block.split("\n");
+      const use = `until curl -fsS --noproxy '*' "http://$(grep -o '127[0-9.:]*' server.log | head -1)"; do sleep 0.1; done`;
+      return withSession(`${findFreePort}\n${start}\n${serving(forward, "Forwarding from", use)}kill $server`);
+    },
+    output: "...Directory listing...",
+  },
+  {
+    page: "docs/session-ports.md",
+    contains: "session.forwardPort",
+    replace: { "server 8000": "server -b 127.0.0.1 8000" },
+    script: (block) =>
+      `${findFreePort}\n${save("program.mts", block)}sed -i "s/8000/$port/" program.mts\nnode program.mts`,
+    output: "Hello",
+  },
+  {
+    page: "docs/session-ports.md",
+    contains: "krt session url",
+    replace: { "$ ": "" },
+    script: (block) => withSession(block.split("\n")[0] ?? ""),
+    output: "http://8000-....localhost:.../?kruntimes-token=...",
+  },
+];
+
 const sessions: readonly BlockTest[] = [
   {
     page: "docs/sessions.md",
@@ -384,4 +415,5 @@ export const localBlockTests: readonly BlockTest[] = [
   ...workflows,
   ...functions,
   ...sessions,
+  ...sessionPorts,
 ];
