@@ -119,6 +119,7 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
 export const exemptBlocks: readonly (BlockSelector & { readonly reason: string })[] = [
   { page: "README.md", contains: "npm ci", reason: ".ci/run runs these commands" },
   { page: "CONTRIBUTING.md", contains: "npm ci", reason: ".ci/run runs these commands" },
+  { page: "docs/sdks.md", contains: "run_task", reason: "test/clients/scenarios/tasks.ts makes this call in Python" },
   {
     page: "docs/statecharts.md",
     contains: "statecharts:diff",

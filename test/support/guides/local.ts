@@ -363,7 +363,9 @@ const helloRun = "kubectl delete run hello --ignore-not-found; krt run --name he
 
 const commandLine: readonly BlockTest[] = [
   { page: "README.md", contains: "krt local up", replace: { "npx --no -- ": "" } },
-  { page: "README.md", contains: "createRun", script: program, output: "computing\nthe answer is 42" },
+  { page: "README.md", contains: "submitTask", script: program, output: "computing\nthe answer is 42" },
+  { page: "docs/sdks.md", contains: "runTask", script: program, output: "Succeeded 42" },
+  { page: "docs/sdks.md", contains: "submitWorkflow", script: program, output: "Deploy?\nSucceeded" },
   { page: "docs/troubleshooting.md", contains: "krt local up" },
   { page: "docs/krt.md", contains: "krt local up", output: "hello" },
   { page: "docs/krt.md", contains: "the second -n", replace: { "my-team": "default" }, output: "1:root:..." },
