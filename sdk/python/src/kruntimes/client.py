@@ -14,12 +14,16 @@ from .sync_functions import FunctionMethods
 from .sync_logs import LogMethods
 from .sync_sessions import SessionMethods
 from .sync_tasks import TaskMethods
+from .sync_workflow_actions import WorkflowActionMethods
+from .sync_workflows import WorkflowMethods
 from .arguments import seconds
 from .retries import RETRY_TIMEOUT
 
 
 class Cluster(
     TaskMethods,
+    WorkflowMethods,
+    WorkflowActionMethods,
     SessionMethods,
     FunctionMethods,
     CallMethods,

@@ -1,0 +1,138 @@
+import { expect, vi } from "vitest";
+import { annotations } from "#api/labels.ts";
+import { type Cluster, type Workflow, workflowActions, workflows } from "#sdk/index.ts";
+import type { Scenarios } from "../scenario.ts";
+
+const expression = (text: string) => `\${{ ${text} }}`;
+
+const store = (admin: Cluster, name: string, spec: Workflow["spec"]) =>
+  admin.of(workflows).create({ metadata: { name, namespace: admin.namespace }, spec });
+
+/** A job that only waits for approval, and therefore starts no process. */
+const gated = (runtime: string) => ({
+  jobs: { deploy: { "runs-on": runtime, steps: [{ name: "approve", suspend: { message: "Deploy?" } }] } },
+});
+
+export const scenarios: Scenarios = {
+  async "a failed run is retried with another input, and returns its outputs, log and artifacts"(context) {
+    const { client, admin, runtime, unique, directory, shell, usesGateway } = context;
+    const [workflow, key, labels] = [unique("build"), unique("key"), { batch: unique("batch") }];
+    const run = `echo "size $SIZE"; test "$SIZE" -gt 1; echo "size=$SIZE" >> "$KRUNTIME_OUTPUTS"; echo data > "$KRUNTIME_ARTIFACTS_DIR/a.txt"`;
+    const steps = [{ name: "pack", run, env: { SIZE: expression("inputs.size") } }];
+    await store(admin, workflow, {
+      inputs: { size: { type: "number" } },
+      outputs: { size: { value: expression("jobs.build.outputs.size") } },
+      jobs: { build: { "runs-on": runtime, outputs: { size: expression("steps.pack.outputs.size") }, steps } },
+    });
+    const options = { inputs: { size: 1 }, timeoutSeconds: 600, labels, key };
+    const failed = await client.runWorkflow(workflow, options);
+    const { name } = failed;
+    expect(failed).toMatchObject({ phase: "Failed", done: true, succeeded: false });
+    expect(failed.jobs.build).toMatchObject({ attempt: 1, steps: [{ name: "pack", phase: "Failed", exitCode: 1 }] });
+    await expect(client.runWorkflow(workflow, { ...options, check: true })).rejects.toMatchObject({
+      name: "WorkflowFailedError",
+      run: { name },
+    });
+    expect(await admin.submitWorkflow(workflow, options)).toMatchObject({ name });
+
+    await client.retryWorkflowRun(name, { job: "build", inputs: { size: 2 } });
+    const lines = Array.fromAsync(client.workflowRunLogs(name));
+    if (usesGateway) await expect(lines).rejects.toMatchObject({ name: "NoClusterError" });
+    else
+      expect((await lines).filter(({ stream }) => stream === "stdout")).toMatchObject([
+        { step: ["build (attempt 1)", "pack"], message: "size 1" },
+        { step: ["build (attempt 2)", "pack"], message: "size 2" },
+      ]);
+    const ended = await client.waitForWorkflowRun(name);
+    expect(ended).toMatchObject({
+      succeeded: true,
+      outputs: { size: "2" },
+      artifacts: [{ job: "build", name: "a.txt" }],
+    });
+    expect(ended).toEqual(await admin.getWorkflowRun(name));
+    expect(await client.listWorkflowRuns({ labels })).toEqual([ended]);
+
+    await shell("true");
+    await client.downloadWorkflowRunArtifact(name, "build/a.txt", `${directory}/a.txt`);
+    expect(await shell("cat a.txt")).toBe("data\n");
+    await expect(client.downloadWorkflowRunArtifact(name, "b.txt", `${directory}/b.txt`)).rejects.toMatchObject({
+      code: 404,
+      message: expect.stringContaining("available artifacts: build/a.txt"),
+    });
+  },
+
+  async "a gate in a called Workflow is found and approved with an output"({ client, admin, runtime, unique }) {
+    const called = unique("called");
+    const steps = [{ name: "approve", suspend: { message: "Deploy?", outputs: { region: { options: ["north"] } } } }];
+    await store(admin, called, { jobs: { deploy: { "runs-on": runtime, steps } } });
+    const { name } = await client.submitWorkflow({ jobs: { release: { uses: called } } });
+    const { workflowRun: child = "", ...gate } = (await client.waitForGate(name)) ?? {};
+    expect(gate).toEqual({ name: "deploy/approve", job: "deploy", step: "approve", message: "Deploy?" });
+
+    const approve = (region: string) =>
+      client.resumeWorkflowRun(child, { gate: "deploy/approve", outputs: { region } });
+    await expect(approve("south")).rejects.toMatchObject({
+      name: "ActionError",
+      code: "InvalidArgument",
+      reason: "InvalidOutputParameters",
+    });
+    const { action } = await approve("north");
+    const { metadata } = await admin.of(workflowActions).get({ name: action, namespace: admin.namespace });
+    expect(metadata.annotations?.[annotations.creator]).toEqual(expect.any(String));
+    expect(await client.waitForGate(name)).toBeUndefined();
+    expect(await client.getWorkflowRun(name)).toMatchObject({
+      succeeded: true,
+      jobs: { release: { workflowRun: child } },
+    });
+    expect((await client.getWorkflowRun(child)).jobs.deploy?.steps).toMatchObject([{ outputs: { region: "north" } }]);
+  },
+
+  async "a run is suspended, stopped, retried, terminated and deleted"({ client, runtime, unique }) {
+    const { name } = await client.submitWorkflow(gated(runtime), { name: unique("actions") });
+    await client.waitForGate(name);
+    await expect(client.waitForWorkflowRun(name, { timeoutSeconds: 0.05 })).rejects.toMatchObject({
+      name: "WaitTimeoutError",
+    });
+    expect(await client.suspendWorkflowRun(name)).toMatchObject({ run: { phase: "Suspended" } });
+    await client.stopWorkflowRun(name, { message: "wrong branch" });
+    expect(await client.waitForWorkflowRun(name)).toMatchObject({
+      reason: "Stopped",
+      message: expect.stringContaining("wrong branch"),
+    });
+    await expect(client.resumeWorkflowRun(name)).rejects.toMatchObject({
+      name: "ActionError",
+      code: "FailedPrecondition",
+      reason: "WorkflowCompleted",
+    });
+
+    expect(await client.retryWorkflowRun(name, { allJobs: true })).toMatchObject({ run: { done: false } });
+    expect(await client.terminateWorkflowRun(name, { wait: false })).toEqual({ action: expect.any(String) });
+    expect(await client.waitForWorkflowRun(name)).toMatchObject({ reason: "Terminated" });
+    await client.deleteWorkflowRun(name);
+    const isDeleted = () => expect(client.getWorkflowRun(name)).rejects.toMatchObject({ code: 404 });
+    await vi.waitFor(isDeleted, { timeout: 60_000 });
+  },
+
+  async "aborting runWorkflow stops the run"({ client, admin, runtime, unique, canAbort }) {
+    if (!canAbort) return;
+    const [name, stop] = [unique("aborted"), new AbortController()];
+    const running = client.runWorkflow(gated(runtime), { name, signal: stop.signal });
+    const aborted = expect(running).rejects.toMatchObject({ name: "AbortError" });
+    await vi.waitFor(() => admin.getWorkflowRun(name), { timeout: 60_000 });
+    stop.abort();
+    await aborted;
+    expect(await admin.waitForWorkflowRun(name)).toMatchObject({ reason: "Stopped" });
+  },
+
+  async "mistakes cause the same errors"({ client, runtime }) {
+    const notFound = { name: "StatusError", code: 404, reason: "NotFound" };
+    await expect(client.runWorkflow("absent")).rejects.toMatchObject(notFound);
+    await expect(client.waitForWorkflowRun("absent")).rejects.toMatchObject(notFound);
+    await expect(client.deleteWorkflowRun("absent")).rejects.toMatchObject(notFound);
+    await expect(client.stopWorkflowRun("absent")).rejects.toMatchObject({ name: "ActionError", code: "NotFound" });
+    await expect(client.submitWorkflow(gated(runtime), { parallelism: 0 })).rejects.toMatchObject({ code: 422 });
+    await expect(client.retryWorkflowRun("absent", { job: "a", allJobs: true })).rejects.toMatchObject({
+      name: "TypeError",
+    });
+  },
+};
