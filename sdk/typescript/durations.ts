@@ -1,5 +1,5 @@
 /** Durations in the options of the SDK. They are in seconds, and some options also have an older name in milliseconds. */
-import { formatDuration, maxDurationMs } from "#api/duration.ts";
+import { maxDurationMs } from "#api/duration.ts";
 
 type Durations<Name extends string> = { readonly [K in `${Name}Seconds` | `${Name}Ms`]?: number | undefined };
 
@@ -26,5 +26,7 @@ export function specDuration(name: string, seconds: number | undefined, field: s
   const ms = millisecondsOf({ [`${name}Seconds`]: seconds }, name);
   if (ms === undefined) return field;
   if (field !== undefined) throw new TypeError(`${name}Seconds cannot be combined with ${name}; set only one of them`);
-  return formatDuration(ms);
+  // The Python SDK writes the same text, so that an idempotency key matches in both languages.
+  const whole = Math.ceil(Number(ms.toFixed(3)));
+  return whole % 1000 === 0 ? `${whole / 1000}s` : `${whole}ms`;
 }
