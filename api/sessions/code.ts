@@ -5,7 +5,7 @@ import { Enum, MapOf } from "../schema.ts";
 import { type SessionFeature, SessionPath, TimeoutMs } from "./feature.ts";
 
 const Language = (description: string) => Enum(["python", "javascript"], { description });
-export type CodeLanguage = Infer<ReturnType<typeof Language>>;
+export type CodeLanguage = "python" | "javascript";
 
 const ContextName = (description: string) =>
   Type.String({
