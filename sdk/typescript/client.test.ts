@@ -8,10 +8,11 @@ import { memoryTransport } from "#kube/in-process-transport.ts";
 import { systemClock as clock } from "#kube/system-clock.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { type ApiRequest, TransportError } from "#kube/transport.ts";
-import { kruntimesClient } from "./client.ts";
 import { retrying } from "./cluster/retrying.ts";
 import { apiServerRoute } from "./cluster/route.ts";
 import { millisecondsOf } from "./durations.ts";
+import { taskClient } from "./tasks/client.ts";
+import { workflowClient } from "./workflows/client.ts";
 
 const namespace = "default";
 const task = { runtime: "bash", script: "true" };
@@ -38,7 +39,8 @@ async function start(isLost: (request: ApiRequest) => boolean = () => false, ret
   const once = { client: flaky, namespace, clock, random };
   const context = retrying(once, retryTimeoutMs, closing.signal);
   const route = apiServerRoute(context, once, { send: () => Promise.reject(new Error("there are no functions")) });
-  const client = kruntimesClient({ context, once, route }, async () => closing.abort(new Error("closed")));
+  const deps = { context, once, route };
+  const client = { ...taskClient(deps), ...workflowClient(deps), close: () => closing.abort(new Error("closed")) };
   return { client, admin, watching: watching.promise };
 }
 
@@ -71,7 +73,7 @@ test("a wait reports the last error when the retries are over", async () => {
 test("closing the client ends its retries", async () => {
   const { client } = await start(() => true);
   const listing = expect(client.listTasks()).rejects.toThrow("closed");
-  await client.close();
+  client.close();
   await listing;
 });
 
