@@ -1,0 +1,39 @@
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { runtimes } from "#api/resources.ts";
+import { bashRuntime, TestCluster } from "./support/cluster.ts";
+import { krtHere } from "./support/krt-in-process.ts";
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await TestCluster.start();
+  const runtime = bashRuntime();
+  await cluster.create(runtimes, { ...runtime, spec: { ...runtime.spec, capacity: { resources: { runs: 1 } } } });
+  await cluster.ready("bash", 1);
+});
+afterAll(() => cluster.stop());
+
+const krt = (...args: string[]) => krtHere(join(cluster.directory, "kubeconfig"), ["session", ...args]);
+
+test("krt saves a snapshot, and a paused session frees the only slot for a copy", async () => {
+  await krt("start", "--name", "lab");
+  await krt("exec", "lab", "echo first > notes");
+  expect(await krt("snapshot", "create", "lab", "--name", "base", "--ttl", "1h")).toMatchObject({ out: "base\n" });
+  expect((await krt("snapshot", "list")).out).toMatch(/\nbase +lab +bash +\d+ +1h0m0s /);
+
+  // A sparse file exceeds the size limit without using any space.
+  await krt("exec", "lab", "echo second > notes; truncate -s 11G huge");
+  expect((await krt("pause", "lab")).err).toMatch(/still open.*at most 10 GiB/s);
+  await krt("exec", "lab", "rm huge");
+  expect(await krt("pause", "lab")).toMatchObject({ code: 0 });
+  expect((await krt("exec", "lab", "true")).err).toContain("is paused");
+
+  await krt("start", "--name", "copy", "--snapshot", "base");
+  expect((await krt("exec", "copy", "cat notes")).out).toBe("first\n");
+  await krt("close", "copy");
+  expect(await krt("resume", "lab")).toMatchObject({ code: 0 });
+  expect((await krt("exec", "lab", "cat notes")).out).toBe("second\n");
+
+  await krt("snapshot", "delete", "base");
+  expect((await krt("snapshot", "list")).out).not.toContain("base");
+});
