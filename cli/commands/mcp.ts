@@ -42,7 +42,7 @@ export const addMcp: AddCommand = (parent, env, end) => {
         const createSandbox = () =>
           new Sandbox((options) =>
             session === undefined
-              ? openSession({ isolation: isolated && "Pod", ...settings, ...options })
+              ? openSession({ isolation: isolated && "Pod", snapshot: flags.snapshot, ...settings, ...options })
               : joinSession(session, { openTimeoutSeconds, ...options }),
           );
         if (http === undefined) {

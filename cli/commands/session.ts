@@ -18,6 +18,7 @@ import { checkExecFlags, commandIn } from "../sessions/exec-words.ts";
 import { attachTerminal, detach, follow, requireTerminal, terminalSize } from "../sessions/interactive.ts";
 import { type ListFlags, listSessions } from "../sessions/list.ts";
 import { defaultOpenTimeoutMs, type OpenTimeoutFlags, reportWaiting, withOpenTimeout } from "../sessions/opening.ts";
+import { addSnapshotCommands } from "../sessions/snapshots.ts";
 import { addPortCommands } from "../sessions/port-commands.ts";
 import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
 import { addSessionTimeout } from "./session-timeout.ts";
@@ -30,6 +31,8 @@ interface StartFlags extends ClusterFlags, OpenTimeoutFlags {
   readonly label?: Readonly<Record<string, string>>;
   readonly env?: Readonly<Record<string, string>>;
   readonly isolated?: true;
+  readonly snapshot?: string;
+  readonly pauseOnDrain?: true;
   readonly parallel?: number;
   readonly idleTimeout?: number;
   readonly timeout?: number;
@@ -62,6 +65,8 @@ export const addSession: AddCommand = (parent, env, end) => {
     .option("--label <key=value>", "set a label on the session (repeatable)", pairs)
     .option("--env <name=value>", "set an environment variable for all commands in the session (repeatable)", pairs)
     .option("--isolated", "use a fresh Pod, and delete it when the session ends")
+    .option("--snapshot <name>", "start with the files of this snapshot")
+    .option("--pause-on-drain", "pause the session when its Pod drains, instead of losing its files")
     .option("--parallel <number>", "maximum number of concurrent commands (default: 1)", wholeNumber(1, 32))
     .option("--idle-timeout <duration>", "close the session after it has been idle for this long", duration)
     .option("--timeout <duration>", "close the session after this long, even if it is in use", duration)
@@ -231,6 +236,8 @@ export const addSession: AddCommand = (parent, env, end) => {
 
   addPortCommands(group, env, end, inSession);
 
+  addSnapshotCommands(group, env, end, inSession);
+
   const close = subcommand("close", "Closes sessions. Running commands finish first, and then artifacts are stored.")
     .argument("<NAME...>", "names of sessions")
     .option("--now", "cancel running commands instead of letting them finish")
@@ -274,6 +281,8 @@ function optionsOf(flags: StartFlags, environment: Environment): OpenSessionOpti
     name,
     labels: flags.label,
     env,
+    snapshot: flags.snapshot,
+    pauseOnDrain: flags.pauseOnDrain,
     parallelism: parallel,
     idleTimeoutSeconds,
     timeoutMs: timeout,

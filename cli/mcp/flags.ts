@@ -9,6 +9,7 @@ export interface SandboxFlags extends OpenTimeoutFlags {
   readonly runtime?: string;
   readonly isolated?: true;
   readonly label?: Readonly<Record<string, string>>;
+  readonly snapshot?: string;
   readonly session?: string;
 }
 
@@ -17,10 +18,11 @@ export const withSandboxOptions = (command: Command): Command =>
     .option("-r, --runtime <name>", "Runtime that provides the sandbox (default: bash)")
     .option("--isolated", "use a fresh Pod for each sandbox, and delete it afterwards")
     .option("--label <key=value>", "set a label on the session of each sandbox (repeatable)", pairs)
+    .option("--snapshot <name>", "start each sandbox with the files of this snapshot")
     .option("--session <name>", "use this existing session for all clients, and leave it open afterwards");
 
 export function checkSandboxFlags(flags: SandboxFlags): void {
-  const other = (["runtime", "isolated", "label"] as const).find((name) => flags[name] !== undefined);
+  const other = (["runtime", "isolated", "label", "snapshot"] as const).find((name) => flags[name] !== undefined);
   if (flags.session === undefined || other === undefined) return;
   throw new CliError(`--${other} cannot be combined with --session`, {
     advice: `Pass --${other} when you start the session.`,
@@ -32,12 +34,14 @@ export function sandboxArguments({
   runtime = "bash",
   isolated,
   label = {},
+  snapshot,
   session,
   openTimeout,
 }: SandboxFlags): string[] {
   return [
     ...(session === undefined ? ["--runtime", runtime] : ["--session", session]),
     ...(isolated ? ["--isolated"] : []),
+    ...(snapshot === undefined ? [] : ["--snapshot", snapshot]),
     ...Object.entries(label).flatMap(([key, value]) => ["--label", `${key}=${value}`]),
     ...(openTimeout === undefined ? [] : ["--open-timeout", formatDuration(openTimeout)]),
   ];

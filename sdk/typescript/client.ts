@@ -2,6 +2,7 @@ import type { ClientDeps } from "./client-deps.ts";
 import { type FunctionClient, functionClient } from "./functions/client.ts";
 import { type SessionClient, sessionClient } from "./sessions/client.ts";
 import type { ClientSession, SessionRoute } from "./sessions/session.ts";
+import { type SnapshotClient, snapshotClient } from "./sessions/snapshots.ts";
 import { type TaskClient, taskClient } from "./tasks/client.ts";
 import { type WorkflowClient, workflowClient } from "./workflows/client.ts";
 
@@ -9,7 +10,13 @@ import { type WorkflowClient, workflowClient } from "./workflows/client.ts";
  * The methods that both {@link connect} and {@link connectGateway} provide. Use this type in code that should work with either
  * client. The Python SDK has the same methods in snake_case.
  */
-export interface KruntimesClient extends TaskClient, WorkflowClient, FunctionClient, SessionClient, AsyncDisposable {
+export interface KruntimesClient
+  extends TaskClient,
+    WorkflowClient,
+    FunctionClient,
+    SessionClient,
+    SnapshotClient,
+    AsyncDisposable {
   /** The namespace in which the client creates and reads objects. */
   readonly namespace: string;
   /** Closes all connections. If you do not call this method, your program may take a few seconds longer to exit. */
@@ -27,6 +34,7 @@ export function kruntimesClient<S extends ClientSession>(
     ...workflowClient(deps),
     ...functionClient(deps.route, deps.context.namespace),
     ...sessionClient(sessions),
+    ...snapshotClient(deps.context),
     close,
     [Symbol.asyncDispose]: close,
   };

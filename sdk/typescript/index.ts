@@ -11,6 +11,7 @@ export type { FunctionResource, FunctionRevision, FunctionSpec, FunctionStatus }
 export type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 export type { Run, RunPhase, RunSpec, RunStatus } from "#api/kinds/run.ts";
 export type { Runtime } from "#api/kinds/runtime.ts";
+export type { SessionSnapshot } from "#api/kinds/session-snapshot.ts";
 export type { Action, Workflow } from "#api/kinds/workflow.ts";
 export type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 export type { WorkflowRun, WorkflowRunPhase, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
@@ -22,6 +23,7 @@ export {
   persistentWorkspaces,
   runs,
   runtimes,
+  sessionSnapshots,
   workflowActions,
   workflowRuns,
   workflows,
@@ -29,6 +31,7 @@ export {
 export type { OperationInfo, SessionFailure, SessionFile, TerminalSize } from "#api/session-api.ts";
 export type { FileEvent, FolderResult, SkippedEntry } from "#api/sessions/files.ts";
 export type { ProcessInfo, SignalName } from "#api/sessions/processes.ts";
+export type { Snapshot } from "#api/sessions/snapshots.ts";
 export type { ResourceClient, ResourceType } from "#kube/resource.ts";
 export { isAlreadyExists, isConflict, isForbidden, isNotFound, StatusError, TransportError } from "#kube/transport.ts";
 export { DeletedError } from "#kube/watch-object.ts";
@@ -88,6 +91,7 @@ export type {
   SpawnOptions,
 } from "#sdk/sessions/sandbox.ts";
 export type { ClientSession, Session } from "#sdk/sessions/session.ts";
+export type { SessionSnapshots, SnapshotClient, SnapshotOptions } from "#sdk/sessions/snapshots.ts";
 export type { SessionTimeout } from "#sdk/sessions/timeout.ts";
 export type { DirectoryWatch, FolderOptions, SessionFiles, WatchOptions } from "#sdk/sessions/session-files.ts";
 export type { SessionProcesses } from "#sdk/sessions/session-processes.ts";

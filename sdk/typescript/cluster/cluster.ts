@@ -49,6 +49,8 @@ export interface Cluster extends KruntimesClient {
   openSession(options: OpenSessionOptions): Promise<Session>;
   /** The same as {@link SessionClient.joinSession}, but the session also has a handle for its Run. */
   joinSession(name: string, options?: JoinSessionOptions): Promise<Session>;
+  /** The same as {@link SessionClient.resumeSession}, but the session also has a handle for its Run. */
+  resumeSession(name: string, options?: JoinSessionOptions): Promise<Session>;
   /**
    * Connects to an existing session. Unlike with `joinSession`, the end of an `await using` block closes the session.
    *

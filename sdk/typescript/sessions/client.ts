@@ -7,6 +7,7 @@ import { type ListOptions, labelSelectorOf, oldestFirst, rejectUnknownOptions } 
 import { getSessionRun, requireOpen, sessionInfoOf } from "./info.ts";
 import { type OpenSessionOptions, openOnRoute } from "./open.ts";
 import { checkOpeningOptions, type OpeningOptions, openingOptionNames, waitForSession } from "./opening.ts";
+import { resumeRun } from "./pausing.ts";
 import { type ClientSession, connectSession, leaveOpen, type SessionRoute } from "./session.ts";
 
 /** Options for {@link SessionClient.joinSession}. */
@@ -36,6 +37,14 @@ export interface SessionClient<S extends ClientSession = ClientSession> {
    */
   joinSession(name: string, options?: JoinSessionOptions): Promise<S>;
   /**
+   * Starts a paused session again with its saved files, and connects to it. If the session is not paused, this only connects. The
+   * end of an `await using` block only disconnects.
+   *
+   * @throws SessionEndedError if the session has ended, or could not be started and is still paused
+   * @throws SessionOpenTimeoutError if the session is not ready within `openTimeoutSeconds`. The session continues to wait.
+   */
+  resumeSession(name: string, options?: JoinSessionOptions): Promise<S>;
+  /**
    * Returns the current state of a session, even if it has ended.
    *
    * @throws StatusError with code 404 if there is no such session
@@ -54,6 +63,14 @@ export function sessionClient<S extends ClientSession>(route: SessionRoute<S>): 
       const run = await getSessionRun(name, context);
       requireOpen(run);
       return leaveOpen(await openedSession(name, route, options, run.status?.phase === "Ready"));
+    },
+    async resumeSession(name, options = {}) {
+      rejectUnknownOptions(options, openingOptionNames);
+      const resuming: SessionRoute<S> = {
+        ...route,
+        whenReady: (_, signal, onStatus) => resumeRun(name, context, signal, onStatus),
+      };
+      return leaveOpen(await openedSession(name, resuming, options));
     },
     getSession: async (name) => sessionInfoOf(await getSessionRun(name, context)),
     async listSessions(options = {}) {

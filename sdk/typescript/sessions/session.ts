@@ -10,10 +10,11 @@ import { describeStatus } from "./info.ts";
 import type { SessionStatus } from "./opening.ts";
 import { portMethods, type SessionPorts } from "./ports.ts";
 import type { Sandbox } from "./sandbox.ts";
+import { type SessionSnapshots, sessionSnapshotMethods } from "./snapshots.ts";
 import { type SessionTimeout, sessionTimeout } from "./timeout.ts";
 
 /** A session, as both clients return it. */
-export interface ClientSession extends Sandbox, SessionPorts, SessionTimeout {
+export interface ClientSession extends Sandbox, SessionSnapshots, SessionPorts, SessionTimeout {
   /** The name of the session, with which another client can join it. */
   readonly name: string;
 }
@@ -69,6 +70,7 @@ async function connect(name: string, route: SessionRoute, signal: AbortSignal | 
   return Object.assign(new ConnectedSession(connection, random, () => route.drain(name)), {
     name,
     ...sessionTimeout(name, context),
+    ...sessionSnapshotMethods(name, connection, context),
     ...portMethods({
       open: (protocol, signal) => route.openSocket(name, protocol, signal),
       get: (suffix) => route.get(name, suffix),

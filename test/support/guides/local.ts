@@ -343,6 +343,8 @@ const sessions: readonly BlockTest[] = [
     script: withSession,
     output: "session lab has no timeout\nsession lab ends at ...",
   },
+  { page: "docs/session-snapshots.md", contains: "original.snapshot", script: program, output: "prepared" },
+  { page: "docs/session-snapshots.md", contains: "krt session pause", script: withSession, output: "draft" },
   { page: "docs/mcp.md", contains: "krt local up" },
   { page: "docs/mcp.md", contains: "krt mcp config", output: '"mcpServers": {' },
   {

@@ -37,6 +37,7 @@ from .models import CommandExit, FileEvent, FolderResult, OperationInfo, Process
 from .operations import OutputPiece
 from .models import PortUrl
 from .models import ActionResult, Gate, JobArtifact, JobInfo, StepInfo, WorkflowRunInfo
+from .models import Snapshot
 from .session import Session
 from .workflows import ActionError, StepLogLine, WorkflowFailedError
 from .sync_ports import PortForward
@@ -93,6 +94,7 @@ __all__ = [
     "SessionFile",
     "SessionOpenTimeoutError",
     "SkippedEntry",
+    "Snapshot",
     "StatusError",
     "StepInfo",
     "StepLogLine",

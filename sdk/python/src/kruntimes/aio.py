@@ -12,6 +12,7 @@ from .aio_calls import AsyncCallMethods
 from .aio_functions import AsyncFunctionMethods
 from .aio_logs import AsyncLogMethods
 from .aio_sessions import AsyncSessionMethods
+from .aio_snapshots import AsyncSnapshotMethods
 from .aio_tasks import AsyncTaskMethods
 from .aio_workflow_actions import AsyncWorkflowActionMethods
 from .aio_workflows import AsyncWorkflowMethods
@@ -24,6 +25,7 @@ class AsyncCluster(
     AsyncWorkflowMethods,
     AsyncWorkflowActionMethods,
     AsyncSessionMethods,
+    AsyncSnapshotMethods,
     AsyncFunctionMethods,
     AsyncCallMethods,
     AsyncLogMethods,

@@ -12,11 +12,13 @@ from .aio_processes import AsyncProcessMethods
 from .aio_interpreter import AsyncInterpreterMethods
 from .aio_ports import AsyncPortMethods
 from .aio_runs import drain_run
+from .aio_snapshots import AsyncSessionSnapshotMethods
 from .aio_timeout import AsyncTimeoutMethods
 
 
 class AsyncSession(
     AsyncCommandMethods,
+    AsyncSessionSnapshotMethods,
     AsyncProcessMethods,
     AsyncFolderMethods,
     AsyncFileMethods,
@@ -55,4 +57,5 @@ class AsyncSession(
         return self
 
     async def __aexit__(self, *_: object) -> None:
-        await self.close()
+        # A drain or another client may have paused the session, and closing it would discard its files.
+        await (self.disconnect() if await self._is_paused() else self.close())

@@ -12,6 +12,7 @@ from .aio_concurrency import opens, uninterrupted
 from .aio_objects import list_all
 from .aio_runs import abandon_run, create_run, follow_run
 from .aio_session import AsyncSession
+from .aio_snapshots import resume_run
 from .aio_timeout import get_session_run
 from .arguments import duration_of, either, seconds
 from .errors import StatusError
@@ -126,6 +127,20 @@ class AsyncSessionMethods(AsyncFeature):
         session = _AsyncJoinedSession(name, self._api)
         await _connect(session)
         return session
+
+    @opens
+    async def resume_session(
+        self, name: str, *, open_timeout_seconds: float | None = None, on_waiting: Callable[[Task], None] = warn_waiting
+    ) -> AsyncSession:
+        """Starts a paused session again with its saved files. If the session is not paused, this method only joins it.
+
+        Leaving the `with` block only disconnects. To end the session, call `close()`.
+
+        Raises `SessionEndedError` if the session has ended, or could not be started and is still paused. After
+        `open_timeout_seconds`, this method raises `SessionOpenTimeoutError`, and the session continues to wait.
+        """
+        await resume_run(self._api, name, Opening(seconds("open_timeout_seconds", open_timeout_seconds), on_waiting))
+        return _AsyncJoinedSession(name, self._api)
 
     async def get_session(self, name: str) -> SessionInfo:
         """Returns the current state of a session, even if it has ended."""
