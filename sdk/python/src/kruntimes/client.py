@@ -13,6 +13,7 @@ from .sync_calls import CallMethods
 from .sync_functions import FunctionMethods
 from .sync_logs import LogMethods
 from .sync_sessions import SessionMethods
+from .sync_snapshots import SnapshotMethods
 from .sync_tasks import TaskMethods
 from .sync_workflow_actions import WorkflowActionMethods
 from .sync_workflows import WorkflowMethods
@@ -25,6 +26,7 @@ class Cluster(
     WorkflowMethods,
     WorkflowActionMethods,
     SessionMethods,
+    SnapshotMethods,
     FunctionMethods,
     CallMethods,
     LogMethods,

@@ -13,11 +13,13 @@ from .sync_processes import ProcessMethods
 from .sync_interpreter import InterpreterMethods
 from .sync_ports import PortMethods
 from .sync_runs import drain_run
+from .sync_snapshots import SessionSnapshotMethods
 from .sync_timeout import TimeoutMethods
 
 
 class Session(
     CommandMethods,
+    SessionSnapshotMethods,
     ProcessMethods,
     FolderMethods,
     FileMethods,
@@ -56,4 +58,5 @@ class Session(
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.close()
+        # A drain or another client may have paused the session, and closing it would discard its files.
+        (self.disconnect() if self._is_paused() else self.close())

@@ -13,6 +13,7 @@ from .sync_concurrency import opens, uninterrupted
 from .sync_objects import list_all
 from .sync_runs import abandon_run, create_run, follow_run
 from .session import Session
+from .sync_snapshots import resume_run
 from .sync_timeout import get_session_run
 from .arguments import duration_of, either, seconds
 from .errors import StatusError
@@ -127,6 +128,20 @@ class SessionMethods(Feature):
         session = _JoinedSession(name, self._api)
         _connect(session)
         return session
+
+    @opens
+    def resume_session(
+        self, name: str, *, open_timeout_seconds: float | None = None, on_waiting: Callable[[Task], None] = warn_waiting
+    ) -> Session:
+        """Starts a paused session again with its saved files. If the session is not paused, this method only joins it.
+
+        Leaving the `with` block only disconnects. To end the session, call `close()`.
+
+        Raises `SessionEndedError` if the session has ended, or could not be started and is still paused. After
+        `open_timeout_seconds`, this method raises `SessionOpenTimeoutError`, and the session continues to wait.
+        """
+        resume_run(self._api, name, Opening(seconds("open_timeout_seconds", open_timeout_seconds), on_waiting))
+        return _JoinedSession(name, self._api)
 
     def get_session(self, name: str) -> SessionInfo:
         """Returns the current state of a session, even if it has ended."""
