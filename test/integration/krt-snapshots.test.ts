@@ -1,14 +1,15 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
-import { bashRuntime, TestCluster } from "./support/cluster.ts";
+import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { bashRuntime, claim, TestCluster } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await TestCluster.start();
-  const runtime = bashRuntime();
-  await cluster.create(runtimes, { ...runtime, spec: { ...runtime.spec, capacity: { resources: { runs: 1 } } } });
+  await cluster.create(persistentVolumeClaims, claim);
+  await cluster.create(runtimes, bashRuntime({ capacity: { resources: { runs: 1 } } }));
   await cluster.ready("bash", 1);
 });
 afterAll(() => cluster.stop());

@@ -86,7 +86,7 @@ async def resume_run(api: AsyncApi, name: str, opening: Opening) -> None:
         raise SessionEndedError(describe_status(name, session.phase, session.reason, session.message))
 
 
-async def _request(api: AsyncApi, run: dict[str, Any], paused: bool, opening: Opening | None = None) -> dict[str, Any]:
+async def _request(api: AsyncApi, run: Mapping[str, Any], paused: bool, opening: Opening | None = None) -> Mapping[str, Any]:
     """Sends a request, and returns the Run when the request has succeeded or failed."""
     name = run["metadata"]["name"]
     require_open(run)

@@ -87,7 +87,7 @@ def resume_run(api: Api, name: str, opening: Opening) -> None:
         raise SessionEndedError(describe_status(name, session.phase, session.reason, session.message))
 
 
-def _request(api: Api, run: dict[str, Any], paused: bool, opening: Opening | None = None) -> dict[str, Any]:
+def _request(api: Api, run: Mapping[str, Any], paused: bool, opening: Opening | None = None) -> Mapping[str, Any]:
     """Sends a request, and returns the Run when the request has succeeded or failed."""
     name = run["metadata"]["name"]
     require_open(run)
