@@ -72,3 +72,16 @@ test.each([
     message: expect.stringContaining(why),
   });
 });
+
+test("the output of a handler that cannot be loaded is in the log when the failure is reported", async () => {
+  const { service, executor, sink } = await functionOf({
+    "app.mjs": "console.log('connecting'); throw new Error('refused')",
+  });
+  // A busy agent reads the output only after it has stopped the worker.
+  const stopped = Promise.withResolvers<void>();
+  const [cancel, watch] = [executor.cancel.bind(executor), executor.watch.bind(executor)];
+  executor.cancel = (...args) => cancel(...args).then(stopped.resolve);
+  executor.watch = (...args) => stopped.promise.then(() => executor.list()).then(() => watch(...args));
+  await expect(service.open()).rejects.toThrow("refused");
+  expect(sink.records.map(({ message }) => message.trim())).toContain("connecting");
+});

@@ -56,7 +56,8 @@ const retryMs = 50;
 export class WorkerStarter {
   readonly #deps: StarterDeps;
   readonly #offset: number;
-  readonly #followed = new Set<Promise<unknown>>();
+  /** The operations whose output is still being logged. */
+  readonly #followed = new Map<string, Promise<unknown>>();
 
   constructor(deps: StarterDeps) {
     this.#deps = deps;
@@ -123,7 +124,7 @@ export class WorkerStarter {
 
   /** Resolves when everything that the workers have printed is in the log. */
   async logged(): Promise<void> {
-    await Promise.all(this.#followed);
+    await Promise.all(this.#followed.values());
   }
 
   async #connected(handler: Handler, operation: string): Promise<Worker> {
@@ -232,8 +233,8 @@ export class WorkerStarter {
       })
       .then(() => output.end())
       .then(() => exit);
-    const tracked = following.catch(() => {}).finally(() => this.#followed.delete(tracked));
-    this.#followed.add(tracked);
+    const tracked = following.catch(() => {}).finally(() => this.#followed.delete(operation));
+    this.#followed.set(operation, tracked);
     return following;
   }
 
@@ -241,6 +242,8 @@ export class WorkerStarter {
     const { executor, base } = this.#deps;
     const id = { runUid: base.runUid, attempt: base.attempt, operation };
     await this.#patiently(() => executor.cancel(id, endGraceMs));
+    // Forgetting discards unread output, and the last lines often explain why a worker ended.
+    await this.#followed.get(operation);
     await this.#patiently(() => executor.forget(id));
   }
 
