@@ -6,7 +6,7 @@ export const podContainers = {
   runtime: "runtime",
   /** The agent, a native sidecar. */
   agent: "runtimed",
-  /** The init container that copies the executor into the Pod for the user's image to run. */
+  /** Reserved, because Pods of earlier releases have an init container with this name. */
   injector: "kruntimes-injector",
 } as const;
 

@@ -1,4 +1,4 @@
-# The kruntimes image. Every component runs from it, including the agent and the injector in each Runtime Pod.
+# The kruntimes image. Every component runs from it, including the agent in each Runtime Pod.
 image:
   # Image repository.
   repository: kruntimes/kruntimes

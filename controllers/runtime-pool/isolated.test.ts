@@ -51,7 +51,7 @@ test("an isolated Pod has its Runtime's sandbox, but not its claim, artifact por
   expect(JSON.stringify(pool)).toMatch(/--artifact-port.*claimName/);
   expect(JSON.stringify(spec)).not.toMatch(/--artifact-port|claimName/);
   expect(spec.runtimeClassName).toBe("gvisor");
-  expect(metadata?.annotations).toMatchObject({ "eks.amazonaws.com/skip-containers": "kruntimes-injector,runtime" });
+  expect(metadata?.annotations).toMatchObject({ "eks.amazonaws.com/skip-containers": "runtime" });
 });
 
 test("the timeout of a Pod that was ready counts from when it became unready", () => {

@@ -1,5 +1,5 @@
 import type { Installation } from "#agent-link/port.ts";
-import { podPorts, podVolumes, tokenDirectory } from "#api/pod-layout.ts";
+import { podPaths, podPorts, podVolumes, tokenDirectory } from "#api/pod-layout.ts";
 import type { Container, Volume } from "#kube/builtin.ts";
 
 /**
@@ -15,17 +15,20 @@ export interface ClusterSettings {
   readonly agentRole: string;
   /** The installation whose run-extension-api and gateway may call agents. If absent, no caller is allowed. */
   readonly installation?: Installation;
-  /** The resources of the agent and the injector. */
+  /** The resources of the agent. */
   readonly agentResources: {
     readonly requests?: Readonly<Record<string, string>>;
     readonly limits?: Readonly<Record<string, string>>;
   };
 }
 
+/** The directory of the programs in the kruntimes image. */
+const imagePrograms = "/usr/lib/kruntimes";
+
 /** The exact lifetime does not matter, because the kubelet replaces a token after 80% of its lifetime. */
 const tokenSeconds = 3600;
 
-/** Returns the fields shared by the two containers that run the kruntimes image. */
+/** Returns the operator's settings for the agent's container. */
 export function platformContainer({ imagePullPolicy, agentResources }: ClusterSettings): Partial<Container> {
   return {
     ...(imagePullPolicy === undefined ? {} : { imagePullPolicy }),
@@ -39,6 +42,18 @@ export function platformContainer({ imagePullPolicy, agentResources }: ClusterSe
 const probe = (path: string) => ({ httpGet: { path, port: podPorts.agent } });
 
 /**
+ * Copies the executor into the Pod. The kubelet does not start `runtime` until this hook has finished. An init container would
+ * delay every Pod by another second, because the kubelet checks containers once per second.
+ */
+const injectHook = {
+  postStart: {
+    exec: {
+      command: [`${imagePrograms}/node`, `${imagePrograms}/app/kruntimes.mjs`, "inject", `--target=${podPaths.executor}`],
+    },
+  },
+};
+
+/**
  * The agent's flags, mounts and probes. There is no startup probe, because the kubelet would not start `runtime` until it
  * passed.
  */
@@ -47,8 +62,10 @@ export const agentOnCluster = {
   mounts: [
     { name: podVolumes.token, mountPath: tokenDirectory, readOnly: true },
     { name: podVolumes.agentTmp, mountPath: "/tmp" },
+    { name: podVolumes.executor, mountPath: podPaths.executor },
   ],
   fields: {
+    lifecycle: injectHook,
     ports: [{ name: "agent", containerPort: podPorts.agent }],
     // A Pod accepts Runs as soon as this probe passes. It runs often, because users are waiting for it.
     readinessProbe: { ...probe("/readyz"), periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 2 },

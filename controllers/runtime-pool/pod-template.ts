@@ -12,7 +12,7 @@ import { podAnnotations } from "./service-account-annotations.ts";
 
 /** The operator's settings for all pools. */
 export interface PoolSettings {
-  /** The kruntimes image, which the agent and the injector run. */
+  /** The kruntimes image, which the agent runs. */
   readonly image: string;
   /** The UID of the kube-system Namespace, which marks this cluster's artifacts. */
   readonly clusterUid: string;
@@ -35,7 +35,7 @@ const keepsLogs = ({ spec }: Runtime) => logBudgetOf(spec) > 0;
 
 /**
  * Builds the Pod template of a Runtime's pool from the user's template. It makes the executor the command of the `runtime`
- * container, adds the agent as a native sidecar, and adds the injector that supplies the executor.
+ * container, and adds the agent as a native sidecar.
  */
 export function podTemplate(runtime: Runtime, settings: PoolSettings): PodTemplateSpec {
   const { template } = runtime.spec;
@@ -45,7 +45,7 @@ export function podTemplate(runtime: Runtime, settings: PoolSettings): PodTempla
   const [runtimeContainer, ...others] = user.containers;
   if (runtimeContainer === undefined) throw new Error(`Runtime ${runtime.metadata.name} has no container`);
   const userContainers = [...(user.initContainers ?? []), ...user.containers];
-  const allButAgent = [podContainers.injector, ...userContainers.map(({ name }) => name)];
+  const allButAgent = userContainers.map(({ name }) => name);
   return {
     metadata: {
       labels: {
@@ -80,7 +80,7 @@ export function podTemplate(runtime: Runtime, settings: PoolSettings): PodTempla
         ...user.securityContext,
       },
       tolerations: withUnreachable(user.tolerations ?? []),
-      initContainers: [injector(settings), ...(user.initContainers ?? []).map(unprivileged), agent(runtime, settings)],
+      initContainers: [...(user.initContainers ?? []).map(unprivileged), agent(runtime, settings)],
       containers: [server(runtime, runtimeContainer, cluster), ...others.map(unprivileged)],
       volumes: [...(user.volumes ?? []), ...volumes(runtime), ...(cluster ? clusterVolumes() : [])],
     },
@@ -98,17 +98,6 @@ const mount = (name: string, mountPath: string, readOnly?: true): VolumeMount =>
   mountPath,
   ...(readOnly && { readOnly }),
 });
-
-function injector(settings: PoolSettings): Container {
-  return {
-    name: podContainers.injector,
-    image: settings.image,
-    args: ["inject", `--target=${podPaths.executor}`],
-    volumeMounts: [mount(podVolumes.executor, podPaths.executor)],
-    securityContext: hardened,
-    ...(settings.cluster && platformContainer(settings.cluster)),
-  };
-}
 
 function agent(runtime: Runtime, settings: PoolSettings): Container {
   const { cluster } = settings;

@@ -29,10 +29,10 @@ export function readerTemplate(pool: PodTemplateSpec): PodTemplateSpec {
   const { initContainers = [], volumes = [], runtimeClassName: _class, overhead: _overhead, ...spec } = pool.spec;
   const containers = initContainers
     .filter(({ name }) => name === podContainers.agent)
-    .map(({ restartPolicy: _policy, readinessProbe: _ready, livenessProbe: _live, ...agent }) => ({
+    .map(({ restartPolicy: _policy, readinessProbe: _ready, livenessProbe: _live, lifecycle: _hook, ...agent }) => ({
       ...agent,
       args: [...(agent.args ?? []), "--role=reader"],
-      volumeMounts: (agent.volumeMounts ?? []).filter(({ name }) => name !== podVolumes.workspace),
+      volumeMounts: (agent.volumeMounts ?? []).filter(({ name }) => name !== podVolumes.workspace && name !== podVolumes.executor),
     }));
   const mounted = new Set(containers.flatMap(({ volumeMounts }) => volumeMounts.map(({ name }) => name)));
   return {

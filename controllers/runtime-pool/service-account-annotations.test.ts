@@ -26,5 +26,5 @@ test("programs get the role only if the template asks for it and the artifact st
     skipped({}),
     skipped({ template }),
     skipped({ template, artifactStore: { driver: "S3", s3: { bucket: "b" } } }),
-  ]).toEqual(["kruntimes-injector,runtime", "", "kruntimes-injector,runtime"]);
+  ]).toEqual(["runtime", "", "runtime"]);
 });

@@ -65,13 +65,13 @@ const cases: Record<string, { seen: Seen; problem?: Problem; degraded: string }>
       {
         initContainerStatuses: [
           {
-            ...waiting("kruntimes-injector", "CrashLoopBackOff", "back-off 10s"),
+            ...waiting("runtimed", "CrashLoopBackOff", "back-off 10s"),
             lastState: { terminated: { exitCode: 1, message: "no space left\n" } },
           },
         ],
       },
     ]),
-    degraded: "True PodsFailing Pod p0, container kruntimes-injector: CrashLoopBackOff: back-off 10s; no space left",
+    degraded: "True PodsFailing Pod p0, container runtimed: CrashLoopBackOff: back-off 10s; no space left",
   },
   "rejected Pod creation is reported with the API server's message": {
     seen: seen([], [{ type: "ReplicaFailure", status: "True", reason: "FailedCreate", message: "exceeded quota" }]),

@@ -33,13 +33,15 @@ test("copies everything as executable and read-only", async () => {
   expect((await stat(join(made.target, "node"))).mode & 0o777).toBe(0o555);
 });
 
-test("a repeated injection replaces existing files, including half-written ones", async () => {
+test("a repeated injection finishes an interrupted one, and keeps the files that may be in use", async () => {
   await using made = await world();
   await inject(made.source, made.target);
+  await rm(join(made.target, "tini"));
   await writeFile(join(made.target, "tini.new"), "half");
   await writeFile(join(made.source, "node"), "second node");
   await inject(made.source, made.target);
-  expect(await readFile(join(made.target, "node"), "utf8")).toBe("second node");
+  expect(await readFile(join(made.target, "node"), "utf8")).toBe("first node");
+  expect(await readFile(join(made.target, "tini"), "utf8")).toBe("first tini");
   expect(await filesBelow(made.target)).toEqual(files);
 });
 

@@ -1,6 +1,7 @@
 /** `kruntimes inject`, an adapter that copies the executor into a volume that is mounted in the user's container. */
-import { chmod, constants, copyFile, mkdir, readdir, rename, rm, stat } from "node:fs/promises";
+import { chmod, constants, copyFile, mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { errorMessage } from "#api/error-message.ts";
 import { neededFlag, parseStrings, UsageError } from "#process/flags.ts";
 
 const component = "inject";
@@ -13,12 +14,18 @@ const programs = dirname(import.meta.dirname);
 
 export async function main(args: readonly string[]): Promise<void> {
   const target = neededFlag(component, "target", parseStrings(component, ["target"], args).target);
-  await inject(programs, target);
+  try {
+    await inject(programs, target);
+  } catch (error) {
+    // The output of a hook is not in the container's log, but this file appears in the status of the Pod.
+    await writeFile("/dev/termination-log", errorMessage(error), { flag: "r+" }).catch(() => {}); // only a Pod has it
+    throw error;
+  }
 }
 
 /**
- * Copies `source` into `target`. It is safe to repeat, because a restarted container sees either the old or the new version of
- * each file.
+ * Copies `source` into `target`. This runs whenever the agent starts, possibly while the executor is running, so existing files
+ * are kept.
  *
  * @throws UsageError with advice if the source is incomplete or cannot be copied to the target
  */
@@ -44,14 +51,13 @@ async function copyInto(source: string, target: string): Promise<void> {
     if (entry.isDirectory()) {
       await mkdir(to, { recursive: true });
       await copyInto(from, to);
-    } else {
-      await replace(from, to);
+    } else if ((await stat(to).catch(() => undefined)) === undefined) {
+      await copyAtomically(from, to);
     }
   }
 }
 
-/** A running program cannot be written to, but it can be replaced. */
-async function replace(from: string, to: string): Promise<void> {
+async function copyAtomically(from: string, to: string): Promise<void> {
   const unfinished = `${to}.new`;
   await rm(unfinished, { force: true });
   await copyFile(from, unfinished, constants.COPYFILE_FICLONE);

@@ -35,7 +35,7 @@ test("annotations of a Runtime's ServiceAccount need permission, survive recreat
   const { uid } = (await accountWith("first")).metadata;
   const [pod] = await readyPods(admin, namespace, "bash", 1);
   expect(pod?.metadata.annotations).toMatchObject({
-    "eks.amazonaws.com/skip-containers": "kruntimes-injector,runtime",
+    "eks.amazonaws.com/skip-containers": "runtime",
   });
   await admin.of(serviceAccounts).delete(ref);
   await accountWith("first", uid);

@@ -49,20 +49,6 @@ spec:
       effect: NoExecute
       tolerationSeconds: 60
   initContainers:
-    - name: kruntimes-injector
-      image: example.com/kruntimes:1
-      args:
-        - inject
-        - --target=/kruntimes
-      volumeMounts:
-        - name: kruntimes
-          mountPath: /kruntimes
-      securityContext:
-        allowPrivilegeEscalation: false
-        readOnlyRootFilesystem: true
-        capabilities:
-          drop:
-            - ALL
     - name: runtimed
       image: example.com/kruntimes:1
       restartPolicy: Always

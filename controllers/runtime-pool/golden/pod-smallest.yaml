@@ -57,26 +57,6 @@ spec:
       effect: NoExecute
       tolerationSeconds: 60
   initContainers:
-    - name: kruntimes-injector
-      image: example.com/kruntimes:1
-      args:
-        - inject
-        - --target=/kruntimes
-      volumeMounts:
-        - name: kruntimes
-          mountPath: /kruntimes
-      securityContext:
-        allowPrivilegeEscalation: false
-        readOnlyRootFilesystem: true
-        capabilities:
-          drop:
-            - ALL
-      imagePullPolicy: IfNotPresent
-      resources:
-        requests:
-          cpu: 50m
-        limits:
-          memory: 512Mi
     - name: runtimed
       image: example.com/kruntimes:1
       restartPolicy: Always
@@ -116,12 +96,22 @@ spec:
           readOnly: true
         - name: agent-tmp
           mountPath: /tmp
+        - name: kruntimes
+          mountPath: /kruntimes
       securityContext:
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true
         capabilities:
           drop:
             - ALL
+      lifecycle:
+        postStart:
+          exec:
+            command:
+              - /usr/lib/kruntimes/node
+              - /usr/lib/kruntimes/app/kruntimes.mjs
+              - inject
+              - --target=/kruntimes
       ports:
         - name: agent
           containerPort: 10843

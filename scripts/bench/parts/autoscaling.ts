@@ -23,7 +23,6 @@ const stateOf = ({ status }: Pod, name: string) =>
 /** The stages of a Pod's start, as its status reports them. */
 const stages: Readonly<Record<string, (pod: Pod) => boolean>> = {
   "Pod created": () => true,
-  "executor copied": (pod) => stateOf(pod, podContainers.injector)?.terminated !== undefined,
   "agent started": (pod) => stateOf(pod, podContainers.agent)?.running !== undefined,
   "executor started": (pod) => stateOf(pod, podContainers.runtime)?.running !== undefined,
   "Pod ready": isReady,
