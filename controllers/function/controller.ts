@@ -8,6 +8,7 @@ import { functionFinalizer, labels } from "#api/labels.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { replicaIndex } from "#api/names.ts";
 import { functions } from "#api/resources.ts";
+import { isTerminal } from "#api/runs.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import { configMaps } from "#kube/builtin.ts";
@@ -18,7 +19,7 @@ import { after, done, type Outcome } from "#kube/outcome.ts";
 import { type FunctionEffect, functionMachine, functionStatus, restoreFunction } from "#machines/function.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { autoscale, type Needs } from "./autoscale.ts";
-import { createReplica, deleteReplica, retireReplica, setFinalizer } from "./effects.ts";
+import { confirmGone, createReplica, deleteReplica, retireReplica, setFinalizer } from "./effects.ts";
 import { functionEvents } from "./events.ts";
 import { recordFailures } from "./failures.ts";
 import { observe } from "./observe.ts";
@@ -52,17 +53,26 @@ export function createFunctionController(
     namespace: reports.namespace,
     fieldSelector: `metadata.name=${reports.name}`,
   });
-  /** Both maps are keyed by the Function's UID. */
+  /** These maps are keyed by the Function's UID. */
   const needs = new Map<string, Needs>();
   const rejections = new Map<string, Rejection>();
+  /** The unfinished replicas that have left the cache. */
+  const vanished = new Map<string, Set<KubeObject>>();
 
   informers.functions.onChange((old, next) => {
     if (next !== undefined) controller.enqueue(keyOf(next));
     if (old === undefined || old.metadata.uid === next?.metadata.uid) return;
     needs.delete(old.metadata.uid);
     rejections.delete(old.metadata.uid);
+    vanished.delete(old.metadata.uid);
   });
-  informers.runs.onChange((old, next) => wakeOwner(old ?? next));
+  informers.runs.onChange((old, next) => {
+    if (old !== undefined && next === undefined && !isTerminal(old.status?.phase)) {
+      const [owner] = informers.functions.byIndex("uid", controllingFunction(old)?.uid ?? "");
+      if (owner) vanished.set(owner.metadata.uid, (vanished.get(owner.metadata.uid) ?? new Set()).add(old));
+    }
+    wakeOwner(old ?? next);
+  });
   informers.pods.onChange((old, next) => {
     if (next === undefined || (old !== undefined && keepsReplicas(old) === keepsReplicas(next))) return;
     for (const run of informers.runs.byIndex("pod", keyOf(next))) wakeOwner(run);
@@ -103,6 +113,11 @@ export function createFunctionController(
     if (metadata === undefined) return undefined;
     if (metadata.deletionTimestamp === undefined && !metadata.finalizers?.includes(functionFinalizer)) {
       await setFinalizer(effectDeps, { metadata }, true);
+    }
+    const unconfirmed = vanished.get(metadata.uid);
+    for (const run of unconfirmed ?? []) {
+      await confirmGone(effectDeps, run);
+      unconfirmed?.delete(run);
     }
     const owner = informers.functions.get(key);
     if (owner === undefined) return undefined;

@@ -2,6 +2,7 @@ import { acceptsCalls, isReplicaOf } from "#api/functions.ts";
 import type { FunctionResource, FunctionRevision } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { functionFinalizer } from "#api/labels.ts";
+import type { KubeObject } from "#api/meta.ts";
 import { replicaName } from "#api/names.ts";
 import { functions, runs } from "#api/resources.ts";
 import type { Informers } from "#controllers/informers.ts";
@@ -40,6 +41,15 @@ export async function createReplica(
     informers.runs.noteWrite(existing);
   }
   return undefined;
+}
+
+/**
+ * Restores a replica that has left the cache but still exists. The cache drops a new Run that its watch does not report, so the
+ * replica would be replaced again and again while the watch is stalled.
+ */
+export async function confirmGone({ client, informers }: EffectDeps, { metadata }: KubeObject): Promise<void> {
+  const existing = await orNothing(client.of(runs).get(metadata));
+  if (existing?.metadata.uid === metadata.uid) informers.runs.noteWrite(existing);
 }
 
 /** Drains a ready replica, and cancels any other. The resourceVersion prevents cancelling a replica that has just become ready. */

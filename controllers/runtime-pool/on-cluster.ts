@@ -48,7 +48,12 @@ const probe = (path: string) => ({ httpGet: { path, port: podPorts.agent } });
 const injectHook = {
   postStart: {
     exec: {
-      command: [`${imagePrograms}/node`, `${imagePrograms}/app/kruntimes.mjs`, "inject", `--target=${podPaths.executor}`],
+      command: [
+        `${imagePrograms}/node`,
+        `${imagePrograms}/app/kruntimes.mjs`,
+        "inject",
+        `--target=${podPaths.executor}`,
+      ],
     },
   },
 };

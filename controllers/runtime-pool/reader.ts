@@ -32,7 +32,9 @@ export function readerTemplate(pool: PodTemplateSpec): PodTemplateSpec {
     .map(({ restartPolicy: _policy, readinessProbe: _ready, livenessProbe: _live, lifecycle: _hook, ...agent }) => ({
       ...agent,
       args: [...(agent.args ?? []), "--role=reader"],
-      volumeMounts: (agent.volumeMounts ?? []).filter(({ name }) => name !== podVolumes.workspace && name !== podVolumes.executor),
+      volumeMounts: (agent.volumeMounts ?? []).filter(
+        ({ name }) => name !== podVolumes.workspace && name !== podVolumes.executor,
+      ),
     }));
   const mounted = new Set(containers.flatMap(({ volumeMounts }) => volumeMounts.map(({ name }) => name)));
   return {

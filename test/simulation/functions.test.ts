@@ -243,3 +243,7 @@ test.each([1, 2])("world %i keeps all rules with Functions and faults", async (s
 test.each([12, 20])("in world %i, the executor restarts while a replica is loading", async (seed) => {
   expect((await simulate({ seed, functions: true, seconds: 30 })).violations).toEqual([]);
 });
+
+test("in world 93, new replicas are not replaced while the watch of Runs is stalled", async () => {
+  expect((await simulate({ seed: 93, functions: true, seconds: 30 })).violations).toEqual([]);
+});

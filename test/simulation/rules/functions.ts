@@ -28,7 +28,8 @@ export function functionRules(world: World, report: Report): Rule {
     if (old !== undefined || owner === undefined) return;
     const live = replicasOf(world, owner).filter(({ spec, status }) => !spec.termination && !isTerminal(status?.phase));
     // The simulated Functions have at most three replicas, each with a stand-in and a replacement for the stand-in.
-    if (live.length > 9) report("the number of replicas is bounded", subject, `${live.length} replicas`);
+    if (live.length > 9)
+      report("the number of replicas is bounded", subject, live.map(({ metadata }) => metadata.name).join(", "));
   }
 
   function checkFunction({ metadata, spec, status }: FunctionResource): void {
