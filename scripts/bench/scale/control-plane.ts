@@ -124,8 +124,9 @@ export async function startControlPlane(ending: AsyncDisposableStack) {
     // The default of 20 would dominate the time, and an unlimited rate overloads a small API server.
     ...["--kube-api-qps=40", "--kube-api-burst=40"],
   ]);
-  // Node heartbeats do not involve kruntimes, so they are made rare.
-  const kwok = [access, "--manage-all-nodes", "--cidr=10.0.0.1/16", "--node-lease-duration-seconds=3600"];
+  // Node heartbeats do not involve kruntimes, so they are turned off.
+  const stages = join(import.meta.dirname, "stages.yaml");
+  const kwok = [access, "--manage-all-nodes", "--node-lease-duration-seconds=0", `--config=${stages}`];
   start("kwok", join(bin, "kwok"), kwok, { KWOK_WORKDIR: directory });
   const kubectl = (...args: string[]) =>
     execFileSync(join(bin, "kubectl"), [access, `--cache-dir=${file("cache")}`, ...args]);
