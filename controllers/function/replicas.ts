@@ -25,13 +25,14 @@ export interface Replica {
 export function replicaOf(run: Run, pod: Pod | undefined): Replica {
   const state = stateOf(run);
   const isOnPod = pod !== undefined && pod.metadata.uid === run.status?.assignedPodUID;
+  // A replica can start on a new Pod before the Pod is reported as ready.
+  const isEarly = state === "starting" || pod?.status?.phase === "Pending";
   return {
     run,
     hash: run.metadata.labels?.[labels.functionRevision] ?? "",
     index: replicaIndex(run.metadata.name),
     state,
-    // A replica can start on a new Pod before the cache shows that Pod as ready.
-    isLeaving: isOnPod && (state === "starting" ? isGoingAway(pod) : !keepsReplicas(pod)),
+    isLeaving: isOnPod && (isEarly ? isGoingAway(pod) : !keepsReplicas(pod)),
   };
 }
 

@@ -9,6 +9,7 @@ import { createInformer, type Informer } from "#kube/informer.ts";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import type { Objects } from "./objects.ts";
+import { isReadyEarly } from "./pod-view.ts";
 import { poolKey } from "./workload.ts";
 
 /** The scheduler's watches, one per kind. */
@@ -82,12 +83,14 @@ export function trimRuntime(runtime: Runtime): Runtime {
   return { ...runtime, metadata, spec: { ...runtime.spec, template: { spec: { containers: [] } } } };
 }
 
-function trimPod(pod: Pod): Pod {
+export function trimPod(pod: Pod): Pod {
+  if (isReadyEarly(pod)) return pod;
+  const { nodeName } = pod.spec;
   const { phase, conditions } = pod.status ?? {};
   const volumes = pod.spec.volumes?.filter(({ secret, configMap }) => secret !== undefined || configMap !== undefined);
   return {
     ...pod,
-    spec: { containers: [], ...(volumes !== undefined && { volumes }) },
+    spec: { containers: [], ...(nodeName !== undefined && { nodeName }), ...(volumes !== undefined && { volumes }) },
     status: { ...(phase !== undefined && { phase }), ...(conditions !== undefined && { conditions }) },
   };
 }

@@ -1,12 +1,43 @@
 import { expect, test } from "vitest";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
+import { trimPod } from "./caches.ts";
 import { type Availability, capacityOfPod, viewPod } from "./pod-view.ts";
 import { makePod, makeReplicaSet } from "./testing/builders.ts";
+
+/** A Pod whose `runtime` container the kubelet has not reported yet. */
+function starting(isAgentReady: boolean, spec: Partial<Pod["spec"]> = {}): Pod {
+  const pod = makePod("p", { phase: "Pending", ready: false });
+  const initContainerStatuses = [{ name: "runtimed", ready: isAgentReady, restartCount: 0 }];
+  return trimPod({
+    ...pod,
+    spec: { containers: [{ name: "runtime" }], ...spec },
+    status: { ...pod.status, initContainerStatuses },
+  });
+}
+
+test("the cached Pod keeps its node, which affinity by node needs", () => {
+  const pod = trimPod({ ...makePod("p"), spec: { containers: [], nodeName: "node-1" } });
+  expect(viewPod(pod, () => undefined, undefined).node).toBe("node-1");
+});
 
 const cases: Record<string, { pod: Pod; set?: ReplicaSet; runtimeUID?: string | undefined; want: Availability }> = {
   "a ready Pod of the Runtime's ReplicaSet takes Runs": { pod: makePod("p"), want: "available" },
   "a Pod that is not ready does not": { pod: makePod("p", { ready: false }), want: "notReady" },
   "nor one that has not started": { pod: makePod("p", { phase: "Pending" }), want: "notReady" },
+  "a new Pod takes Runs as soon as its agent is ready": { pod: starting(true), want: "available" },
+  "a new Pod waits for its agent": { pod: starting(false), want: "notReady" },
+  "a new Pod waits for the template's probe": {
+    pod: starting(true, { containers: [{ name: "runtime", readinessProbe: {} }] }),
+    want: "notReady",
+  },
+  "a new Pod waits for the template's other containers": {
+    pod: starting(true, { containers: [{ name: "runtime" }, { name: "database" }] }),
+    want: "notReady",
+  },
+  "a new Pod waits for its readiness gates": {
+    pod: starting(true, { readinessGates: [{ conditionType: "example.com/ready" }] }),
+    want: "notReady",
+  },
   "a draining Pod is recognized": { pod: makePod("p", { draining: true }), want: "draining" },
   "a draining Pod that is not ready takes nothing at all": {
     pod: makePod("p", { draining: true, ready: false }),

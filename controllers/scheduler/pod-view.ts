@@ -1,5 +1,5 @@
 import { annotations, group, labels } from "#api/labels.ts";
-import { isReservedVolume, podVolumes } from "#api/pod-layout.ts";
+import { isReservedVolume, podContainers, podVolumes } from "#api/pod-layout.ts";
 import { type Amounts, wholeNumbers } from "#api/quantity.ts";
 import { referenceKey } from "#api/references.ts";
 import { capacityOf } from "#api/runtimes.ts";
@@ -95,8 +95,22 @@ function availabilityOf(
   if (hasEnded(pod)) return "ended";
   if (isDeleting(pod)) return "deleting";
   if (runtimeUID === undefined || !isOwned(pod, replicaSet, runtimeUID)) return "foreign";
-  if (pod.status?.phase !== "Running" || !isReady(pod)) return "notReady";
+  if (!((pod.status?.phase === "Running" && isReady(pod)) || isReadyEarly(pod))) return "notReady";
   return isDraining(pod) ? "draining" : "available";
+}
+
+/**
+ * Whether a new Pod works although the kubelet has not yet reported its `runtime` container, which takes up to a second. The agent
+ * is ready only when the executor in that container responds. This is enough unless the template has readiness checks of its own.
+ */
+export function isReadyEarly(pod: Pod): boolean {
+  const { spec, status } = pod;
+  const [runtime, ...others] = spec.containers;
+  if (status?.phase !== "Pending" || runtime === undefined || others.length > 0 || isIsolated(pod)) return false;
+  const { postStart } = (runtime.lifecycle ?? {}) as { readonly postStart?: unknown };
+  if (runtime.readinessProbe || runtime.startupProbe || postStart || spec.readinessGates) return false;
+  const initial = status.initContainerStatuses ?? [];
+  return initial.at(-1)?.name === podContainers.agent && initial.every(({ ready }) => ready);
 }
 
 /** Verifies the chain of owners by UID, because anyone who can create Pods can set a label. */

@@ -21,7 +21,7 @@ async function world() {
 async function filesBelow(directory: string): Promise<string[]> {
   const entries = await readdir(directory, { recursive: true, withFileTypes: true });
   return entries
-    .filter((entry) => entry.isFile())
+    .filter((entry) => entry.isFile() && entry.name !== ".complete")
     .map((entry) => join(entry.parentPath, entry.name).slice(directory.length + 1))
     .sort();
 }
@@ -35,9 +35,8 @@ test("copies everything as executable and read-only", async () => {
 
 test("a repeated injection finishes an interrupted one, and keeps the files that may be in use", async () => {
   await using made = await world();
+  await writeFile(join(made.target, "tini"), "half", { mode: 0o555 });
   await inject(made.source, made.target);
-  await rm(join(made.target, "tini"));
-  await writeFile(join(made.target, "tini.new"), "half");
   await writeFile(join(made.source, "node"), "second node");
   await inject(made.source, made.target);
   expect(await readFile(join(made.target, "node"), "utf8")).toBe("first node");

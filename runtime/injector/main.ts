@@ -1,5 +1,6 @@
 /** `kruntimes inject`, an adapter that copies the executor into a volume that is mounted in the user's container. */
-import { chmod, constants, copyFile, mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
+import { chmodSync, constants, copyFileSync, existsSync, mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
+import { stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { errorMessage } from "#api/error-message.ts";
 import { neededFlag, parseStrings, UsageError } from "#process/flags.ts";
@@ -8,6 +9,9 @@ const component = "inject";
 
 /** The files that the executor needs to start. They are collected when the image is built. */
 const needed = ["tini", "kruntimes", "node", "lib/ld.so", "app/kruntimes.mjs"];
+
+/** A file that marks a complete copy. */
+const marker = ".complete";
 
 /** The image directory to copy. The bundled program is in its `app/` subdirectory. */
 const programs = dirname(import.meta.dirname);
@@ -24,8 +28,8 @@ export async function main(args: readonly string[]): Promise<void> {
 }
 
 /**
- * Copies `source` into `target`. This runs whenever the agent starts, possibly while the executor is running, so existing files
- * are kept.
+ * Copies `source` into `target`, without the source maps. This runs whenever the agent starts, possibly while the executor is
+ * running, so a complete copy is kept.
  *
  * @throws UsageError with advice if the source is incomplete or cannot be copied to the target
  */
@@ -37,32 +41,29 @@ export async function inject(source: string, target: string): Promise<void> {
   if (!(await stat(target).catch(() => undefined))?.isDirectory()) {
     throw new UsageError(component, `--target=${target} is not a directory; mount the executor's volume there`);
   }
+  if (existsSync(join(target, marker))) return;
   try {
-    await copyInto(source, target);
+    copyInto(source, target);
+    await writeFile(join(target, marker), "");
   } catch (error) {
     throw new UsageError(component, explain(error, target));
   }
 }
 
-async function copyInto(source: string, target: string): Promise<void> {
-  for (const entry of await readdir(source, { withFileTypes: true })) {
+/** Synchronous calls are several times faster for hundreds of small files, and the Pod's first Run is waiting. */
+function copyInto(source: string, target: string): void {
+  for (const entry of readdirSync(source, { withFileTypes: true })) {
     const from = join(source, entry.name);
     const to = join(target, entry.name);
     if (entry.isDirectory()) {
-      await mkdir(to, { recursive: true });
-      await copyInto(from, to);
-    } else if ((await stat(to).catch(() => undefined)) === undefined) {
-      await copyAtomically(from, to);
+      mkdirSync(to, { recursive: true });
+      copyInto(from, to);
+    } else if (!entry.name.endsWith(".map")) {
+      rmSync(to, { force: true });
+      copyFileSync(from, to, constants.COPYFILE_FICLONE);
+      chmodSync(to, statSync(from).mode & 0o555);
     }
   }
-}
-
-async function copyAtomically(from: string, to: string): Promise<void> {
-  const unfinished = `${to}.new`;
-  await rm(unfinished, { force: true });
-  await copyFile(from, unfinished, constants.COPYFILE_FICLONE);
-  await chmod(unfinished, (await stat(from)).mode & 0o555);
-  await rename(unfinished, to);
 }
 
 function explain(error: unknown, target: string): string {

@@ -1,8 +1,8 @@
 import { writeFile } from "node:fs/promises";
+import { setTimeout } from "node:timers/promises";
 import { labels } from "#api/labels.ts";
 import { podContainers } from "#api/pod-layout.ts";
 import { runs, runtimes } from "#api/resources.ts";
-import { isReady } from "#controllers/pods.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
 import { createInformer } from "#kube/informer.ts";
 import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#kube/system.ts";
@@ -16,16 +16,16 @@ import type { Table } from "../table.ts";
 
 const timeoutMs = 180_000;
 
-const stateOf = ({ status }: Pod, name: string) =>
-  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].find((one) => one.name === name)
-    ?.state;
+/** The kubelet checks containers once per second. Without a pause, each sample would start at the same point in that cycle. */
+const randomPause = () => setTimeout(1000 * random.next());
+
+const agentOf = ({ status }: Pod) => status?.initContainerStatuses?.find(({ name }) => name === podContainers.agent);
 
 /** The stages of a Pod's start, as its status reports them. */
 const stages: Readonly<Record<string, (pod: Pod) => boolean>> = {
   "Pod created": () => true,
-  "agent started": (pod) => stateOf(pod, podContainers.agent)?.running !== undefined,
-  "executor started": (pod) => stateOf(pod, podContainers.runtime)?.running !== undefined,
-  "Pod ready": isReady,
+  "agent started": (pod) => agentOf(pod)?.state?.running !== undefined,
+  "agent ready": (pod) => agentOf(pod)?.ready === true,
 };
 
 /** Measures a Run on a Runtime that has no Pods. */
@@ -43,6 +43,7 @@ export async function coldStart(site: Site, table: Table, repeats: number): Prom
     await using _pool = await poolOf(site, name, 2, 0);
     await client.of(runtimes).patch({ name, namespace }, { spec: { autoscaling: { maxReplicas: 1 } } });
     await until(client, runtimes, { name, namespace }, ({ status }) => status?.observedGeneration === 2, timeoutMs);
+    await randomPause();
     const reached = new Map<string, number>();
     const begun = performance.now();
     const stop = informer.onChange((_, pod) => {
@@ -67,6 +68,7 @@ export async function coldStart(site: Site, table: Table, repeats: number): Prom
 async function barePodMs({ client, namespace, image }: Site, name: string): Promise<number> {
   const metadata = { name, namespace };
   const containers = [{ name: "bare", image, imagePullPolicy: "IfNotPresent", command: ["sleep", "600"] }];
+  await randomPause();
   const begun = performance.now();
   await client.of(pods).create({ metadata, spec: { containers, terminationGracePeriodSeconds: 0 } });
   await until(client, pods, metadata, ({ status }) => status?.phase === "Running", timeoutMs);
