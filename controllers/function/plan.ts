@@ -26,6 +26,9 @@ export const slotWaitMs = 5000;
 /** The number of finished replicas that are kept, so that their logs can still be read. */
 const keptFinished = 3;
 
+/** How long a failed replica is kept after a later failure. A client that saw its name in the status is about to read its log. */
+const keptFailedMs = 30_000;
+
 /**
  * Determines which replicas to start, retire and delete.
  *
@@ -149,7 +152,7 @@ function whyRetired({ hash, isLeaving }: Replica, seen: Seen, { phase, revision 
   return isLeaving ? "the Pod is draining or is not ready" : "the Function no longer needs this replica";
 }
 
-/** Returns the finished replicas, except for the newest ones and those that a current failure refers to. */
+/** Returns the finished replicas, except for the newest ones and those that a recent or current failure refers to. */
 function expiredReplicas(seen: Seen, status: FunctionStatus, isDue: (time: number) => boolean): Replica[] {
   if (status.phase === "Terminating") return []; // the garbage collector deletes them
   const cited = [latestRevision(status), deployedRevision(status)].flatMap((revision) => {
@@ -159,8 +162,12 @@ function expiredReplicas(seen: Seen, status: FunctionStatus, isDue: (time: numbe
   const finished = seen.replicas.filter(
     ({ state, run }) => state === "finished" && run.metadata.deletionTimestamp === undefined,
   );
+  const isStale = ({ hash, run }: Replica): boolean => {
+    const failure = status.revisions?.find((revision) => revision.hash === hash)?.failure;
+    return !cited.includes(run.metadata.name) && isDue((parseTime(failure?.time) ?? 0) + keptFailedMs);
+  };
   return [
-    ...finished.filter((replica) => hasFailed(replica) && !cited.includes(replica.run.metadata.name)),
+    ...finished.filter((replica) => hasFailed(replica) && isStale(replica)),
     ...finished.filter((replica) => !hasFailed(replica)).slice(0, -keptFinished),
   ];
 }

@@ -88,6 +88,17 @@ test("a broken revision backs off and reports its cause, while the old revision 
   expect(fn.versions()).toEqual(["one", "one"]);
 });
 
+test("the Run that a failure names outlives later failures, so that a client can still read its log", async () => {
+  using fn = await deployed();
+  const named = new Set<string>();
+  fn.world.addRules({ change: () => void named.add(fn.status()?.revisions?.at(-1)?.failure?.run ?? "") });
+  await fn.change({ template: broken });
+  await fn.elapse(8000);
+  named.delete("");
+  expect(named.size).toBeGreaterThan(1);
+  expect([...named].filter((name) => fn.world.object(runs, name) === undefined)).toEqual([]);
+});
+
 test("a rollback from a failed rollout keeps the replicas that are serving", async () => {
   using fn = await deployed();
   await fn.change({ template: broken });
