@@ -72,7 +72,7 @@ async function startExecutor(root: string, env: Readonly<Record<string, string>>
 }
 
 test("the injected files are complete and read-only", async () => {
-  expect((await readdir(programs)).sort()).toEqual(["app", "kruntimes", "lib", "node", "tini"]);
+  expect((await readdir(programs)).sort()).toEqual([".complete", "app", "kruntimes", "lib", "node", "tini"]);
   expect((await readdir(join(programs, "lib"))).sort()).toContain("ld.so");
 });
 
