@@ -88,6 +88,17 @@ test("a broken revision backs off and reports its cause, while the old revision 
   expect(fn.versions()).toEqual(["one", "one"]);
 });
 
+test("the Run that a failure names outlives later failures, so that a client can still read its log", async () => {
+  using fn = await deployed();
+  const named = new Set<string>();
+  fn.world.addRules({ change: () => void named.add(fn.status()?.revisions?.at(-1)?.failure?.run ?? "") });
+  await fn.change({ template: broken });
+  await fn.elapse(8000);
+  named.delete("");
+  expect(named.size).toBeGreaterThan(1);
+  expect([...named].filter((name) => fn.world.object(runs, name) === undefined)).toEqual([]);
+});
+
 test("a rollback from a failed rollout keeps the replicas that are serving", async () => {
   using fn = await deployed();
   await fn.change({ template: broken });
@@ -242,4 +253,8 @@ test.each([1, 2])("world %i keeps all rules with Functions and faults", async (s
 
 test.each([12, 20])("in world %i, the executor restarts while a replica is loading", async (seed) => {
   expect((await simulate({ seed, functions: true, seconds: 30 })).violations).toEqual([]);
+});
+
+test("in world 93, new replicas are not replaced while the watch of Runs is stalled", async () => {
+  expect((await simulate({ seed: 93, functions: true, seconds: 30 })).violations).toEqual([]);
 });
