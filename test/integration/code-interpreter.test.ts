@@ -7,7 +7,7 @@ import { StdioClientTransport } from "@modelcontextprotocol/client/stdio";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
 import type { Environment } from "#cli/environment.ts";
-import { systemCopies } from "#cli/system/copy-files.ts";
+import { systemCopies } from "#sdk/sessions/copy-files.ts";
 import { bashRuntime, TestCluster } from "./support/cluster.ts";
 import { programOf } from "./support/entry.ts";
 import { krtHere } from "./support/krt-in-process.ts";

@@ -1,1 +1,0 @@
-export { systemCopies } from "#sdk/sessions/copy-files.ts";
