@@ -41,6 +41,8 @@ export class Operation {
   readonly #handlers: OperationHandlers;
   readonly #events: OperationEvent[] = [];
   #snapshot = accepted;
+  /** The last event, which every attached client needs even after one of them has acknowledged it. */
+  #end: OperationEvent | undefined;
   #acknowledged = 0;
   #readers = 0;
   #changed = Promise.withResolvers<void>();
@@ -92,7 +94,10 @@ export class Operation {
   add(event: OperationEvent): void {
     if (event.seq <= this.#acknowledged) return;
     this.#events.push(event);
-    if (event.type === "completed" || event.type === "failed") this.send({ type: "END" });
+    if (event.type === "completed" || event.type === "failed") {
+      this.#end = event;
+      this.send({ type: "END" });
+    }
     this.#discardUnread();
     this.#wake();
   }
@@ -122,7 +127,8 @@ export class Operation {
     this.#readers++;
     try {
       for (let last = seq; !signal.aborted; ) {
-        const next = this.#events.find((event) => event.seq > last);
+        const isNew = (event: OperationEvent | undefined) => event !== undefined && event.seq > last;
+        const next = this.#events.find(isNew) ?? [this.#end].find(isNew);
         if (next !== undefined) {
           last = next.seq;
           yield next;

@@ -21,7 +21,10 @@ export const sessionScenarios: Scenarios = {
       if (text.includes("24 80")) await terminal.resize({ columns: 100, rows: 30 });
     });
     await terminal.cancel();
-    await expect(terminal.result).rejects.toMatchObject({ name: "OperationFailedError", reason: "Cancelled" });
+    await expect(Promise.resolve(terminal.result)).rejects.toMatchObject({
+      name: "OperationFailedError",
+      reason: "Cancelled",
+    });
 
     await expect(session.exec("sleep 600", { timeoutSeconds: 0.05 })).rejects.toMatchObject({ reason: "TimedOut" });
   },
