@@ -8,6 +8,7 @@ import type { Models } from "#apiserver/openapi/models.ts";
 import { parseRoute, type Route } from "#apiserver/routes.ts";
 import type { Clock } from "#kube/ports.ts";
 import { type ApiRequest, failure, StatusError, TransportError } from "#kube/transport.ts";
+import { refuseImpersonation } from "./impersonation.ts";
 import { wantedForm } from "./accept.ts";
 import { readBody } from "./body.ts";
 import { documentRoutes, isPublic } from "./documents.ts";
@@ -152,14 +153,6 @@ function verbMethod(method: string): ApiRequest["method"] {
     default:
       throw methodNotAllowed();
   }
-}
-
-/** Impersonation would require knowing the other user's permissions. Ignoring the header would act as the caller instead. */
-function refuseImpersonation({ headers }: HttpRequest): void {
-  const name = Object.keys(headers).find((header) => header.startsWith("impersonate-"));
-  if (name === undefined) return;
-  const message = `${name}: impersonation is not supported by the local cluster, which has only one user; omit --as`;
-  throw new StatusError(failure(403, "Forbidden", message));
 }
 
 /** Formats a warning as an HTTP quoted string. */

@@ -3,6 +3,7 @@ import type { Duplex } from "node:stream";
 import { errorMessage } from "#api/error-message.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { statusAnswer } from "./message.ts";
+import { refuseImpersonation } from "./impersonation.ts";
 
 /** A request to upgrade the protocol, for example to WebSocket. */
 export interface Upgrade {
@@ -24,12 +25,15 @@ export interface Upgrades {
 /** Passes a server's upgrade requests to `upgrades`. Without it, the server treats them as ordinary requests. */
 export function serveUpgrades(server: Server, upgrades: Upgrades | undefined): void {
   if (upgrades === undefined) return;
-  server.on("upgrade", (incoming, socket, head) => {
+  server.on("upgrade", async (incoming, socket, head) => {
     socket.on("error", () => socket.destroy());
     const { pathname, searchParams } = new URL(incoming.url ?? "/", "http://localhost");
-    upgrades
-      .upgrade({ path: pathname, query: searchParams, incoming, head }, socket)
-      .catch((error: unknown) => refuse(socket, error));
+    try {
+      refuseImpersonation(incoming);
+      await upgrades.upgrade({ path: pathname, query: searchParams, incoming, head }, socket);
+    } catch (error) {
+      refuse(socket, error);
+    }
   });
 }
 
