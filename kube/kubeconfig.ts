@@ -103,7 +103,9 @@ function clusterAccess(
   }
   const userName = text(context?.user);
   const user = userName === undefined ? undefined : config.users.get(userName);
-  if (userName !== undefined && user === undefined) throw new Error(`the kubeconfig has no user ${userName}`);
+  // A server without TLS, such as `kubectl proxy`, needs no user.
+  if (userName !== undefined && user === undefined && server.startsWith("https:"))
+    throw new Error(`the kubeconfig has no user ${userName}`);
   return {
     server,
     namespace: text(context?.namespace) ?? "default",
@@ -112,13 +114,19 @@ function clusterAccess(
   };
 }
 
-/** Follows client-go's precedence. A token wins over a password, and a plugin is used only if there is neither. */
+/** Follows client-go's precedence. A token wins over a password, and a plugin is used only without other credentials. */
 function credentialsOf(cluster: Entry, user: Entry): HttpTransportOptions["credentials"] {
   const { fields } = user;
   const impersonation = impersonationHeaders(fields);
-  const plugin = isObject(fields.exec)
-    ? execPlugin(user, fields.exec, () => clusterInfo(cluster), systemClock)
-    : undefined;
+  const has = (...names: string[]) => names.some((name) => text(fields[name]) !== undefined);
+  const hasCertificate = has("client-certificate", "client-certificate-data");
+  if (hasCertificate && !has("client-key", "client-key-data")) {
+    throw new Error(`the kubeconfig ${user.file} has a client certificate without client-key or client-key-data`);
+  }
+  const plugin =
+    isObject(fields.exec) && !hasCertificate && !has("token", "tokenFile", "username")
+      ? execPlugin(user, fields.exec, () => clusterInfo(cluster), systemClock)
+      : undefined;
   const provider = isObject(fields["auth-provider"]) ? authProvider(user) : undefined;
   return async (renew): Promise<Credentials> => {
     const given: ExecCredential = (await plugin?.(renew)) ?? {};
@@ -142,7 +150,11 @@ const bearer = (token: string | undefined) => (token === undefined ? undefined :
 /** A token file takes precedence over a token, because it is more recent (client-go refreshes from it). */
 async function ownAuthorization({ file, fields }: Entry): Promise<string | undefined> {
   const tokenFile = text(fields.tokenFile);
-  if (tokenFile !== undefined) return bearer((await readFile(resolve(dirname(file), tokenFile), "utf8")).trim());
+  try {
+    if (tokenFile !== undefined) return bearer((await readFile(resolve(dirname(file), tokenFile), "utf8")).trim());
+  } catch (error) {
+    if (text(fields.token) === undefined) throw error;
+  }
   if (text(fields.token) !== undefined) return bearer(text(fields.token));
   const { username, password } = fields;
   if (text(username) === undefined && text(password) === undefined) return undefined;

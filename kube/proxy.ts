@@ -1,6 +1,7 @@
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { Socket } from "node:net";
+import nodeTls, { type ConnectionOptions } from "node:tls";
 import { buildConnector } from "undici";
 
 /**
@@ -14,7 +15,7 @@ export function throughProxy(proxy: URL, tls: buildConnector.BuildOptions): buil
   return (options, callback) => {
     const secure = options.protocol === "https:" || options.protocol === "wss:";
     const port = Number(options.port || (secure ? 443 : 80));
-    tunnel(proxy, options.hostname, port).then(
+    tunnel(proxy, options.hostname, port, tls).then(
       (socket) => {
         if (secure) connect({ ...options, protocol: "https:", httpSocket: socket }, callback);
         else callback(null, socket);
@@ -31,8 +32,8 @@ export function throughProxy(proxy: URL, tls: buildConnector.BuildOptions): buil
   };
 }
 
-function tunnel(proxy: URL, host: string, port: number): Promise<Socket> {
-  return proxy.protocol.startsWith("socks") ? bySocks(proxy, host, port) : byConnect(proxy, host, port);
+function tunnel(proxy: URL, host: string, port: number, tls: buildConnector.BuildOptions): Promise<Socket> {
+  return proxy.protocol.startsWith("socks") ? bySocks(proxy, host, port) : byConnect(proxy, host, port, tls);
 }
 
 async function bySocks(proxy: URL, host: string, port: number): Promise<Socket> {
@@ -51,7 +52,16 @@ async function bySocks(proxy: URL, host: string, port: number): Promise<Socket> 
   return socket;
 }
 
-function byConnect(proxy: URL, host: string, port: number): Promise<Socket> {
+/** kubectl verifies an HTTPS proxy with the cluster's CA, but most proxies have a certificate that the system trusts. */
+function trustForProxy(tls: buildConnector.BuildOptions): ConnectionOptions {
+  const { ca, rejectUnauthorized } = tls as ConnectionOptions;
+  return {
+    ...(ca !== undefined && { ca: [ca, nodeTls.getCACertificates?.() ?? nodeTls.rootCertificates].flat() }),
+    ...(rejectUnauthorized === false && { rejectUnauthorized }),
+  };
+}
+
+function byConnect(proxy: URL, host: string, port: number, tls: buildConnector.BuildOptions): Promise<Socket> {
   const { username, password } = proxy;
   const login = Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`).toString("base64");
   const target = `${host}:${port}`;
@@ -63,6 +73,7 @@ function byConnect(proxy: URL, host: string, port: number): Promise<Socket> {
       path: target,
       headers: { host: target, ...(username !== "" && { "proxy-authorization": `Basic ${login}` }) },
       agent: false,
+      ...(proxy.protocol === "https:" && trustForProxy(tls)),
     });
     request.once("connect", (response, socket) => {
       if (response.statusCode === 200) return done(socket as Socket);

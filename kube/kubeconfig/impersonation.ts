@@ -1,34 +1,42 @@
 import { isObject } from "#kube/json.ts";
-import { type Fields, text } from "./merge.ts";
+import type { Fields } from "./merge.ts";
 
 /** The characters allowed in a header name (RFC 9110, token), except `%`, which starts an escape. */
 const plain = /[!#$&'*+.^_`|~0-9A-Za-z-]/;
 
-/** Returns the headers for a user's `as`, `as-uid`, `as-groups` and `as-user-extra`. */
+/**
+ * Returns the headers for a user's `as`, `as-uid`, `as-groups` and `as-user-extra`.
+ *
+ * @throws Error if a field has the wrong type, because ignoring it would change who the user is
+ */
 export function impersonationHeaders(user: Fields): Record<string, string | string[]> {
-  const name = text(user.as);
-  if (name === undefined) {
-    if (["as-uid", "as-groups", "as-user-extra"].some((field) => field in user)) {
-      throw new Error(
-        "the kubeconfig user sets as-uid, as-groups or as-user-extra without the field as; add that field with the name of the user to impersonate",
-      );
-    }
-    return {};
-  }
-  const uid = text(user["as-uid"]);
-  const groups = texts(user["as-groups"]);
-  const extra = isObject(user["as-user-extra"]) ? user["as-user-extra"] : {};
-  return {
-    "impersonate-user": name,
-    ...(uid !== undefined && { "impersonate-uid": uid }),
+  const [name] = headerValues("as", [user.as ?? ""], "a string");
+  const [uid] = headerValues("as-uid", [user["as-uid"] ?? ""], "a string");
+  const groups = headerValues("as-groups", user["as-groups"]);
+  const extra = user["as-user-extra"] ?? {};
+  if (!isObject(extra)) throw new Error("as-user-extra in the kubeconfig must be a mapping");
+  const details = {
+    ...(uid && { "impersonate-uid": uid }),
     ...(groups.length > 0 && { "impersonate-group": groups }),
     ...Object.fromEntries(
-      Object.entries(extra).map(([key, values]) => [`impersonate-extra-${escaped(key)}`, texts(values)]),
+      Object.entries(extra).map(([key, values]) => [`impersonate-extra-${escaped(key)}`, headerValues(key, values)]),
     ),
   };
+  if (name) return { "impersonate-user": name, ...details };
+  if (Object.keys(details).length === 0) return {};
+  throw new Error(
+    "the kubeconfig user sets as-uid, as-groups or as-user-extra without the field as; add that field with the name of the user to impersonate",
+  );
 }
 
-const texts = (value: unknown): string[] => (Array.isArray(value) ? value.map(String) : []);
+/** Node.js sends one byte for each character of a header, and the API server expects UTF-8. */
+function headerValues(field: string, given: unknown, expected = "a list of strings"): string[] {
+  const values = given ?? [];
+  if (!Array.isArray(values) || !values.every((one) => typeof one === "string")) {
+    throw new Error(`${field} in the kubeconfig must be ${expected}`);
+  }
+  return values.map((one) => Buffer.from(one).toString("latin1"));
+}
 
 /** Matches client-go's `headerKeyEscape`. The API server decodes `%` escapes in these names. */
 function escaped(key: string): string {

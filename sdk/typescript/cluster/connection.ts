@@ -143,7 +143,7 @@ function accessInPod({ context }: ClusterChoice, { env, tokenDirectory, option }
   }
   const { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT = "443" } = env;
   const access = apiAccess({ KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT }, tokenDirectory);
-  return { ...access, namespace: readFileSync(join(tokenDirectory, "namespace"), "utf8").trim() };
+  return { ...access, namespace: env.POD_NAMESPACE || readFileSync(join(tokenDirectory, "namespace"), "utf8").trim() };
 }
 
 /** Returns the context names from all kubeconfig files in use. */
