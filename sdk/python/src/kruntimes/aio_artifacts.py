@@ -15,7 +15,7 @@ from .aio_concurrency import sleep
 from .aio_readers import read_artifact
 from .aio_runs import get_run
 from .aio_transport import IDLE_TIMEOUT
-from .errors import ArtifactDamagedError, KruntimesError, StatusError, TransportError
+from .errors import ARTIFACT_NOT_READABLE, ArtifactDamagedError, ArtifactNotReadableError, KruntimesError, StatusError, TransportError
 from .requests import Request, resource_path
 from .retries import Backoff
 
@@ -98,11 +98,16 @@ async def _from_gateway(api: AsyncApi, request: Request, file: _Download, retry:
     """Returns the digest that the gateway announced."""
 
     async def attempt(request: Request) -> str | None:
-        async with api.stream(request, timeout=IDLE_TIMEOUT) as response:
-            file.restart()
-            async for chunk in response.aiter_bytes():
-                file.write(chunk)
-            return requests.digest_in_etag(response)
+        try:
+            async with api.stream(request, timeout=IDLE_TIMEOUT) as response:
+                file.restart()
+                async for chunk in response.aiter_bytes():
+                    file.write(chunk)
+                return requests.digest_in_etag(response)
+        except StatusError as error:
+            if error.reason == ARTIFACT_NOT_READABLE:
+                raise ArtifactNotReadableError(str(error)) from error
+            raise
 
     return await (api.retry(attempt, request) if retry else attempt(request))
 

@@ -19,6 +19,7 @@ from .errors import StatusError, TransportError
 from .requests import Request
 from .servers import Server
 from .tls import ClientTls
+from .tls_socket import ThreadSafeTls
 
 T = TypeVar("T")
 
@@ -80,7 +81,7 @@ class AsyncLink:
             try:
                 socket: ClientConnection = await connect(
                     str(url),
-                    ssl=self._tls if url.scheme == "wss" else None,
+                    ssl=ThreadSafeTls(self._tls) if url.scheme == "wss" else None,
                     proxy=self.server.proxy,
                     additional_headers=[(name, value.encode().decode(SOCKET_HEADER_ENCODING)) for name, value in headers],
                     subprotocols=[Subprotocol(subprotocol)],

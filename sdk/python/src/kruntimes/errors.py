@@ -140,6 +140,7 @@ OperationError = OperationFailedError
 """Another name for `OperationFailedError`."""
 
 
+ARTIFACT_NOT_READABLE = "ArtifactNotReadable"
 NOT_SERVED = "NotServed"
 """The reason of a `StatusError` for a path that the server does not know, as opposed to a missing object."""
 
@@ -160,8 +161,10 @@ def error_of(code: int, body: Any, retry_after: str | None) -> StatusError:
     reason = str(status.get("reason", "Unknown"))
     message = str(status.get("message", f"the server returned HTTP {code}"))
     seconds = float(retry_after) if retry_after and retry_after.isdigit() else None
+    causes = (status.get("details") or {}).get("causes") or []
+    if any(one.get("reason") == ARTIFACT_NOT_READABLE for one in causes):
+        reason = ARTIFACT_NOT_READABLE
     if reason not in _call_reasons:
         return StatusError(code, reason, message, seconds)
-    causes = (status.get("details") or {}).get("causes") or []
     trace = next((str(one["message"]) for one in causes if one.get("reason") == "Trace"), None)
     return CallError(code, reason, message, trace, seconds)

@@ -16,7 +16,7 @@ from .sync_concurrency import sleep
 from .sync_readers import read_artifact
 from .sync_runs import get_run
 from .sync_transport import IDLE_TIMEOUT
-from .errors import ArtifactDamagedError, KruntimesError, StatusError, TransportError
+from .errors import ARTIFACT_NOT_READABLE, ArtifactDamagedError, ArtifactNotReadableError, KruntimesError, StatusError, TransportError
 from .requests import Request, resource_path
 from .retries import Backoff
 
@@ -99,11 +99,16 @@ def _from_gateway(api: Api, request: Request, file: _Download, retry: bool = Tru
     """Returns the digest that the gateway announced."""
 
     def attempt(request: Request) -> str | None:
-        with api.stream(request, timeout=IDLE_TIMEOUT) as response:
-            file.restart()
-            for chunk in response.iter_bytes():
-                file.write(chunk)
-            return requests.digest_in_etag(response)
+        try:
+            with api.stream(request, timeout=IDLE_TIMEOUT) as response:
+                file.restart()
+                for chunk in response.iter_bytes():
+                    file.write(chunk)
+                return requests.digest_in_etag(response)
+        except StatusError as error:
+            if error.reason == ARTIFACT_NOT_READABLE:
+                raise ArtifactNotReadableError(str(error)) from error
+            raise
 
     return (api.retry(attempt, request) if retry else attempt(request))
 

@@ -20,6 +20,7 @@ from .errors import StatusError, TransportError
 from .requests import Request
 from .servers import Server
 from .tls import ClientTls
+from .tls_socket import ThreadSafeTls
 
 T = TypeVar("T")
 
@@ -81,7 +82,7 @@ class Link:
             try:
                 socket: ClientConnection = connect(
                     str(url),
-                    ssl=self._tls if url.scheme == "wss" else None,
+                    ssl=ThreadSafeTls(self._tls) if url.scheme == "wss" else None,
                     proxy=self.server.proxy,
                     additional_headers=[(name, value.encode().decode(SOCKET_HEADER_ENCODING)) for name, value in headers],
                     subprotocols=[Subprotocol(subprotocol)],

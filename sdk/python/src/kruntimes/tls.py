@@ -40,10 +40,12 @@ class ClientTls(ssl.SSLContext):
         self._cached: tuple[object, ssl.SSLContext] | None = None
 
     def wrap_socket(self, *args: Any, **options: Any) -> ssl.SSLSocket:
-        return self.current().wrap_socket(*args, **self._named(options))
+        return self.current().wrap_socket(*args, **{**options, "server_hostname": self._server_name or options["server_hostname"]})
 
-    def wrap_bio(self, *args: Any, **options: Any) -> ssl.SSLObject:
-        return self.current().wrap_bio(*args, **self._named(options))
+    def wrap_bio(
+        self, incoming: ssl.MemoryBIO, outgoing: ssl.MemoryBIO, server_side: bool = False, server_hostname: Any = None, session: Any = None
+    ) -> ssl.SSLObject:
+        return self.current().wrap_bio(incoming, outgoing, server_side, self._server_name or server_hostname, session)
 
     def for_proxy(self) -> ClientTls:
         """kubectl verifies an HTTPS proxy with the cluster's CA, but most proxies have a certificate that the system trusts."""
@@ -55,9 +57,6 @@ class ClientTls(ssl.SSLContext):
         if cached is None or cached[0] != files:
             cached = self._cached = files, self._build(*files)
         return cached[1]
-
-    def _named(self, options: dict[str, Any]) -> dict[str, Any]:
-        return options if self._server_name is None else {**options, "server_hostname": self._server_name}
 
     def _build(self, ca: bytes | None, certificate: bytes | None) -> ssl.SSLContext:
         # From Python 3.13, `create_default_context` is stricter than Go, and rejects the CAs of many clusters.
