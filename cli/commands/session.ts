@@ -18,12 +18,12 @@ import { checkExecFlags, commandIn } from "../sessions/exec-words.ts";
 import { attachTerminal, detach, follow, requireTerminal, terminalSize } from "../sessions/interactive.ts";
 import { type ListFlags, listSessions } from "../sessions/list.ts";
 import { defaultOpenTimeoutMs, type OpenTimeoutFlags, reportWaiting, withOpenTimeout } from "../sessions/opening.ts";
-import { addSnapshotCommands } from "../sessions/snapshots.ts";
 import { addPortCommands } from "../sessions/port-commands.ts";
+import { addSnapshotCommands } from "../sessions/snapshots.ts";
 import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
-import { addSessionTimeout } from "./session-timeout.ts";
-import { addSessionInspection } from "./session-inspect.ts";
 import { addSessionCode } from "./session-code.ts";
+import { addSessionInspection } from "./session-inspect.ts";
+import { addSessionTimeout } from "./session-timeout.ts";
 
 interface StartFlags extends ClusterFlags, OpenTimeoutFlags {
   readonly runtime: string;

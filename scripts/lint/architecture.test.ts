@@ -41,7 +41,7 @@ const cases: Record<string, { file: string; text: string; want: string[] }> = {
   },
   "a timer is a port, a method of that name is none": {
     file: "controllers/a.ts",
-    text: "setTimeout(f, 1);\nserver.setTimeout(5);",
+    text: "setTimeout(f, 1);\nserver.setTimeout(5);\nsetTimeout(seconds: number): void;",
     want: ["setTimeout( touches the world; use Clock.after()"],
   },
   "a client of the network is an adapter's": {

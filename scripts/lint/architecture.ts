@@ -213,7 +213,8 @@ const worldCalls: readonly { readonly pattern: RegExp; readonly instead: string 
   { pattern: /\bprocess\.hrtime\b/, instead: "Clock.monotonic()" },
   { pattern: /\bMath\.random\b/, instead: "Random.next()" },
   { pattern: /\brandomUUID\b/, instead: "Random.uuid()" },
-  { pattern: /(?<![.\w])(setTimeout|setInterval|setImmediate)\s*\(/, instead: "Clock.after()" },
+  // A typed parameter marks the declaration of a method with the same name.
+  { pattern: /(?<![.\w])(setTimeout|setInterval|setImmediate)\s*\((?!\w+: )/, instead: "Clock.after()" },
 ];
 
 export interface Finding {

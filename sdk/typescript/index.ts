@@ -2,9 +2,10 @@
 /** The kruntimes TypeScript SDK: `import { connect } from "kruntimes"`. */
 
 export type { FunctionSummary, Revision } from "#api/gateway/functions.ts";
+export type { PortUrl } from "#api/gateway/ports.ts";
+export type { SessionInfo } from "#api/gateway/session-info.ts";
 export type { LogLine } from "#api/gateway/tasks.ts";
 export type { ActionResult, Gate, JobArtifact, JobInfo, StepInfo, WorkflowRunInfo } from "#api/gateway/workflows.ts";
-export type { SessionInfo } from "#api/gateway/session-info.ts";
 export type { Task } from "#api/gateway-api.ts";
 export type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 export type { FunctionResource, FunctionRevision, FunctionSpec, FunctionStatus } from "#api/kinds/function.ts";
@@ -63,8 +64,8 @@ export type { Scaling } from "#sdk/functions/scaling.ts";
 export { FunctionAnswerError } from "#sdk/functions/values.ts";
 export { NoGatewayError } from "#sdk/gateway/address.ts";
 export { connectGateway, type GatewayClient, type GatewayOptions } from "#sdk/gateway/connect.ts";
-export type { JoinSessionOptions, SessionClient } from "#sdk/sessions/client.ts";
 export type { ListOptions } from "#sdk/options.ts";
+export type { JoinSessionOptions, SessionClient } from "#sdk/sessions/client.ts";
 export type {
   CodeContext,
   CodeError,
@@ -78,10 +79,9 @@ export type {
 } from "#sdk/sessions/code.ts";
 export { OperationFailedError, SessionEndedError, SessionOpenTimeoutError } from "#sdk/sessions/errors.ts";
 export type { OpenSessionOptions } from "#sdk/sessions/open.ts";
-export type { PortUrl } from "#api/gateway/ports.ts";
+export type { SessionWaiting } from "#sdk/sessions/opening.ts";
 export type { PortForward } from "#sdk/sessions/port-forward.ts";
 export type { ForwardPortOptions, PortUrlOptions, SessionPorts } from "#sdk/sessions/ports.ts";
-export type { SessionWaiting } from "#sdk/sessions/opening.ts";
 export type {
   CommandOptions,
   CommandResult,
@@ -91,10 +91,10 @@ export type {
   SpawnOptions,
 } from "#sdk/sessions/sandbox.ts";
 export type { ClientSession, Session } from "#sdk/sessions/session.ts";
-export type { SessionSnapshots, SnapshotClient, SnapshotOptions } from "#sdk/sessions/snapshots.ts";
-export type { SessionTimeout } from "#sdk/sessions/timeout.ts";
 export type { DirectoryWatch, FolderOptions, SessionFiles, WatchOptions } from "#sdk/sessions/session-files.ts";
 export type { SessionProcesses } from "#sdk/sessions/session-processes.ts";
+export type { SessionSnapshots, SnapshotClient, SnapshotOptions } from "#sdk/sessions/snapshots.ts";
+export type { SessionTimeout } from "#sdk/sessions/timeout.ts";
 export type { RunOptions, TaskClient } from "#sdk/tasks/client.ts";
 export { TaskFailedError, type TaskSpec } from "#sdk/tasks/task.ts";
 export type { ActionOptions, ResumeOptions, RetryOptions, StopOptions } from "#sdk/workflows/action-client.ts";

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { runs, runtimes } from "#api/resources.ts";
 import type { Environment } from "#cli/environment.ts";
-import { systemCopies } from "#sdk/sessions/copy-files.ts";
 import { Capture } from "#cli/testing/capture.ts";
+import { systemCopies } from "#sdk/sessions/copy-files.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 

@@ -1,10 +1,10 @@
 /** Tests what happens to a session's files when a pause goes wrong, and how long the store keeps them. */
 import { expect, onTestFinished, test } from "vitest";
+import { annotations } from "#api/labels.ts";
 import { runs, sessionSnapshots } from "#api/resources.ts";
 import { createInformers, startInformers } from "#controllers/informers.ts";
 import { createRunRecovery } from "#controllers/run-recovery/index.ts";
 import { createSnapshotTtl } from "#controllers/ttl/index.ts";
-import { annotations } from "#api/labels.ts";
 import { runLayout } from "#files/layout.ts";
 import { pods } from "#kube/builtin.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";

@@ -8,12 +8,12 @@ import type { Models } from "#apiserver/openapi/models.ts";
 import { parseRoute, type Route } from "#apiserver/routes.ts";
 import type { Clock } from "#kube/ports.ts";
 import { type ApiRequest, failure, StatusError, TransportError } from "#kube/transport.ts";
-import { refuseImpersonation } from "./impersonation.ts";
 import { wantedForm } from "./accept.ts";
 import { readBody } from "./body.ts";
 import { documentRoutes, isPublic } from "./documents.ts";
 import { checkFields } from "./field-check.ts";
 import { gather } from "./gather.ts";
+import { refuseImpersonation } from "./impersonation.ts";
 import { type HttpAnswer, type HttpHandler, type HttpRequest, jsonAnswer, statusAnswer } from "./message.ts";
 import { representation } from "./representation.ts";
 

@@ -2,8 +2,8 @@ import { type IncomingMessage, type Server, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
 import { errorMessage } from "#api/error-message.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { statusAnswer } from "./message.ts";
 import { refuseImpersonation } from "./impersonation.ts";
+import { statusAnswer } from "./message.ts";
 
 /** A request to upgrade the protocol, for example to WebSocket. */
 export interface Upgrade {
