@@ -7,7 +7,7 @@ RUN apt-get update \
     bash ca-certificates git nodejs python3 python3-pip python3-venv \
   && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* /usr/share/doc/* /usr/share/man/* /usr/share/locale/* \
   && useradd --uid 65532 --user-group --home-dir /workspace --no-create-home --shell /bin/bash kruntimes \
-  && install -d -o 65532 -g 65532 /workspace
+  && install -d -o 65532 -g 65532 /workspace /home
 # Without a virtual environment, `pip install` in a session writes to the session's own home directory.
 ENV LANG=C.UTF-8 PYTHONUNBUFFERED=1 PIP_BREAK_SYSTEM_PACKAGES=1
 COPY images/data-requirements.txt /usr/local/share/

@@ -7,7 +7,7 @@ RUN apt-get update \
     bash ca-certificates git python3 python3-pip python3-venv \
   && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* /usr/share/doc/* /usr/share/man/* /usr/share/locale/* \
   && useradd --uid 65532 --user-group --home-dir /workspace --no-create-home --shell /bin/bash kruntimes \
-  && install -d -o 65532 -g 65532 /workspace
+  && install -d -o 65532 -g 65532 /workspace /home
 ENV LANG=C.UTF-8 PYTHONUNBUFFERED=1
 USER 65532:65532
 WORKDIR /workspace

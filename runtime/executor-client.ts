@@ -112,7 +112,7 @@ export type OutputStream = "stdout" | "stderr";
  * `seq` starts at 1 and increases by 1 across all events of an execution. `time` is in fractional milliseconds since the epoch.
  */
 export type ExecutionEvent =
-  | { readonly kind: "started"; readonly seq: number; readonly time: number }
+  | { readonly kind: "started"; readonly seq: number; readonly time: number; readonly pid?: number }
   | {
       readonly kind: "output";
       readonly seq: number;

@@ -11,8 +11,8 @@ import type { Lookups } from "./lookups.ts";
  * yet is not an error, because its agents repeat the check.
  */
 export async function runtimeErrors(run: Run, namespace: string, lookups: Lookups): Promise<FieldError[]> {
-  const { artifactInputs = [], mode } = run.spec;
-  const asks = referencesOf(run).length > 0 || artifactInputs.length > 0 || mode?.session?.pauseOnDrain;
+  const { artifactInputs = [] } = run.spec;
+  const asks = referencesOf(run).length > 0 || artifactInputs.length > 0 || pauseFieldOf(run.spec) !== undefined;
   const runtime = asks ? await lookups.runtime(namespace, run.spec.runtime) : undefined;
   if (runtime === undefined) return [];
   return [
@@ -22,11 +22,16 @@ export async function runtimeErrors(run: Run, namespace: string, lookups: Lookup
   ];
 }
 
+/** Returns the field with which a session asks to be paused automatically. */
+const pauseFieldOf = ({ mode }: Run["spec"]) =>
+  (["pauseOnDrain", "pauseOnTimeout"] as const).find((field) => mode?.session?.[field]);
+
 /** Otherwise, the user would find out only when the session is lost. */
 function pauseErrors({ spec }: Run, runtime: RuntimeSpec): FieldError[] {
-  if (!spec.mode?.session?.pauseOnDrain || runtime.artifactStore !== undefined) return [];
+  const field = pauseFieldOf(spec);
+  if (field === undefined || runtime.artifactStore !== undefined) return [];
   const message = `Runtime ${spec.runtime} has no artifactStore to save the session's files to`;
-  return [invalid("spec.mode.session.pauseOnDrain", message, "Set spec.artifactStore of the Runtime.")];
+  return [invalid(`spec.mode.session.${field}`, message, "Set spec.artifactStore of the Runtime.")];
 }
 
 /** Runs may use only the Secrets and ConfigMaps that the Runtime lists. */

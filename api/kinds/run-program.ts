@@ -204,6 +204,20 @@ export const Mode = Type.Object(
                 "If true, the session is paused when its Pod starts to drain, instead of being lost with the Pod. The Runtime must have an artifact store.",
             }),
           ),
+          pauseOnTimeout: Type.Optional(
+            Type.Boolean({
+              description:
+                "If true, the session is paused when `spec.timeout` expires, instead of ending. The Runtime must have an artifact store. If the session cannot be paused within 15 minutes, it ends.",
+            }),
+          ),
+          home: Type.Optional(
+            Type.String({
+              description:
+                "A second path for the working directory, such as `/home/user`, for programs that expect a fixed path. File operations accept this path, and `$HOME` leads to the working directory. With `isolation: Pod` on Kubernetes, commands can use the path too, if it does not exist in the image and `/home` is writable.",
+              pattern: "^/home/[a-z_][a-z0-9_-]*$",
+              maxLength: 38,
+            }),
+          ),
         },
         { description: "Keeps the Run open for commands and file operations. Files persist between operations." },
       ),

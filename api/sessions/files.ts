@@ -2,7 +2,7 @@
 import { Type } from "@sinclair/typebox";
 import { Closed, Count, Flag, type Infer, Model, Text } from "../contract.ts";
 import { Enum, Time } from "../schema.ts";
-import { type SessionFeature, SessionPath } from "./feature.ts";
+import { OperationId, type SessionFeature, SessionPath } from "./feature.ts";
 
 export const SessionFile = Model("SessionFile", "A file, directory or link in a session.", {
   name: Text("The name of the file, without its directory."),
@@ -52,6 +52,7 @@ export type FolderResult = Infer<typeof FolderResult>;
 const file = SessionPath("The path of the file.");
 const directory = SessionPath("The path of the directory.");
 const fromTo = { from: SessionPath("The existing path."), to: SessionPath("The new path.") };
+const watcher = { id: OperationId("The ID of the `createWatcher` operation.") };
 
 export const files = {
   operations: {
@@ -102,6 +103,15 @@ export const files = {
           "Reports changes in a directory until it is cancelled. Each chunk of output is a JSON array of `FileEvent` objects. The first array is empty, and means that the watch is ready.",
       },
     ),
+    createWatcher: Closed(
+      { path: directory, recursive: Type.Optional(Flag("Whether to watch subdirectories too.")) },
+      { description: "Starts a watch for a client that polls instead of staying connected." },
+    ),
+    readWatcher: Closed(watcher, {
+      description:
+        "Reports the changes since the last `readWatcher`. Each chunk of output is a JSON array of `FileEvent` objects.",
+    }),
+    removeWatcher: Closed(watcher, { description: "Ends a watch that `createWatcher` started." }),
     makeDirectory: Closed({ path: directory }, { description: "Creates a directory and its parents." }),
     remove: Closed({ path: file }, { description: "Removes a file, or a directory with its contents." }),
     rename: Closed(fromTo, { description: "Moves a file or directory." }),

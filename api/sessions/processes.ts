@@ -1,7 +1,8 @@
-/** The part of the session protocol that lists running commands and sends signals to them. */
+/** The part of the session protocol that lists running commands and sends signals and input to them. */
 import { Type } from "@sinclair/typebox";
 import { Closed, Count, Flag, type Infer, Model, Text } from "../contract.ts";
 import { Enum, Time } from "../schema.ts";
+import { TerminalSize } from "./commands.ts";
 import { OperationId, type SessionFeature } from "./feature.ts";
 
 export const ProcessInfo = Model("ProcessInfo", "A command that is running in a session.", {
@@ -30,6 +31,24 @@ export const processes = {
         name: Enum([...signalNames], { description: "The name of the signal." }),
       },
       { description: "Sends a signal to the process group of a running command." },
+    ),
+    sendInput: Closed(
+      {
+        id: OperationId("The ID of a command that was started with `input`."),
+        data: Type.Optional(
+          Type.String({
+            description: "The bytes, in Base64.",
+            pattern: "^[A-Za-z0-9+/]*={0,2}$",
+            "x-expected": "Base64",
+          }),
+        ),
+        end: Type.Optional(Flag("Whether to close the input afterwards.")),
+        terminal: Type.Optional(Type.Object(TerminalSize.properties, { description: "The new size of the terminal." })),
+      },
+      {
+        description:
+          "Appends to the input of a running command. Unlike `input` messages, this needs no offset, so several clients can take turns.",
+      },
     ),
   },
   results: { processes: Type.Array(ProcessInfo, { description: "The running commands." }) },

@@ -15,7 +15,7 @@ import { after, done, type Outcome } from "#kube/outcome.ts";
 import { withHistory } from "#machines/history.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { restoreRun, runMachine, runStatus } from "#machines/run.ts";
-import { mustPauseForDrain, nextDeadline, observe, type Seen } from "./observe.ts";
+import { mustPauseForDrain, nextDeadline, observe, pauseDeadline, type Seen } from "./observe.ts";
 import { Sightings } from "./sightings.ts";
 
 /** The observed state, and whether it includes more than the caches contain. */
@@ -23,7 +23,7 @@ interface Gathered extends Seen {
   readonly cacheIsStale: boolean;
 }
 
-/** Unassigns Runs from lost Pods, ends Runs whose Runtime was deleted, resumes sessions, and pauses sessions on draining Pods. */
+/** Unassigns Runs from lost Pods, ends Runs whose Runtime was deleted, resumes sessions, and pauses sessions automatically. */
 export function createRunRecovery(deps: ControllerDeps, informers: Informers): Controller {
   const { client, clock } = deps;
   const runClient = client.of(runs);
@@ -64,16 +64,17 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const outcome = await recover(key, signal);
-    await pauseForDrain(key);
+    await pauseIfDue(key);
     return outcome;
   }
 
   /** The request goes into the spec, so that the session stays paused until its user resumes it. */
-  async function pauseForDrain(key: string): Promise<void> {
+  async function pauseIfDue(key: string): Promise<void> {
     const run = informers.runs.get(key);
     if (run === undefined) return;
     const { namespace, resourceVersion } = run.metadata;
-    if (!mustPauseForDrain(run, informers.pods.get(`${namespace}/${run.status?.assignedPod}`))) return;
+    const hasTimedOut = clock.now() >= (pauseDeadline(run) ?? Number.POSITIVE_INFINITY);
+    if (!hasTimedOut && !mustPauseForDrain(run, informers.pods.get(`${namespace}/${run.status?.assignedPod}`))) return;
     await orNothing(runClient.patch(run.metadata, { metadata: { resourceVersion }, spec: { paused: true } }));
   }
 

@@ -1,6 +1,6 @@
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { hasPauseRequestFailed } from "#api/pausing.ts";
-import { isTerminal, retryOf, silenceMs, timeoutOf } from "#api/runs.ts";
+import { deadlineOf, isTerminal, retryOf, silenceMs, timeoutOf } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded, isDeleting, isDraining, isEvicted, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
@@ -58,6 +58,12 @@ export function mustPauseForDrain({ spec, status }: Run, pod: Pod | undefined): 
   return isDraining(pod) || isDeleting(pod);
 }
 
+/** Returns when a session has asked to be paused because of its timeout, in milliseconds since the epoch. */
+export function pauseDeadline({ spec, status }: Pick<Run, "spec" | "status">): number | undefined {
+  const isWaiting = status?.phase === "Ready" && !spec.paused && spec.termination === undefined;
+  return isWaiting && spec.mode?.session?.pauseOnTimeout ? deadlineOf({ spec, status }) : undefined;
+}
+
 interface Lost {
   readonly reason: LostReason;
   readonly message: string;
@@ -99,7 +105,7 @@ function silenceDeadline({ run, runningSince }: Seen, status: RunStatus): number
 
 /** Returns when to reconcile again even if nothing changes. This is the earliest deadline that {@link observe} waits for. */
 export function nextDeadline(seen: Seen, status: RunStatus): number | undefined {
-  if (status.phase !== "Scheduled" && status.phase !== "Running") return undefined;
+  if (status.phase !== "Scheduled" && status.phase !== "Running") return pauseDeadline({ ...seen.run, status });
   const deletion = parseTime(seen.pod?.metadata.deletionTimestamp);
   const deadlines = [
     silenceDeadline(seen, status),

@@ -57,8 +57,8 @@ export class EventLog {
     return this.#retained >= this.#limitBytes;
   }
 
-  started(time: number): void {
-    this.#append({ kind: "started", seq: this.lastSeq + 1, time });
+  started(time: number, pid?: number): void {
+    this.#append({ kind: "started", seq: this.lastSeq + 1, time, ...(pid !== undefined && { pid }) });
   }
 
   /**

@@ -198,7 +198,7 @@ export class Execution implements ProcessListener {
             ? startProcess(command, pipes, this, this.#world.libc)
             : startOnTerminal(command, terminal, this, this.#world);
         this.#process = await this.#memory.within(() => this.#world.tags.within(this.id, start));
-        this.log.started(this.#world.clock.now());
+        this.log.started(this.#world.clock.now(), this.#process.pid);
         return;
       } catch (error) {
         // The script's writer may have forked in the meantime, and that child keeps the script open until it calls exec.

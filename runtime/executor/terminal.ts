@@ -55,7 +55,7 @@ export function startOnTerminal(
   }
   const pty = nativePty();
   const { file, args, workingDir } = command;
-  const env = Object.entries({ ...command.env, PWD: workingDir, TERM: command.env.TERM ?? "xterm-256color" })
+  const env = Object.entries({ PWD: workingDir, ...command.env, TERM: command.env.TERM ?? "xterm-256color" })
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}=${value}`);
   let hasExited = false;

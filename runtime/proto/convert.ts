@@ -86,7 +86,7 @@ export function eventToWire(event: ExecutionEvent): Wire.ExecutionEvent {
   const head = { seq: event.seq, timeMicros: toMicros(event.time) };
   switch (event.kind) {
     case "started":
-      return { ...head, started: {} };
+      return { ...head, started: { pid: event.pid ?? 0 } };
     case "output": {
       const stream = event.stream === "stdout" ? "STREAM_STDOUT" : "STREAM_STDERR";
       return { ...head, output: { stream, data: event.bytes, offset: event.offset } };
@@ -99,7 +99,10 @@ export function eventToWire(event: ExecutionEvent): Wire.ExecutionEvent {
 /** @throws {ContractViolation} */
 export function eventFromWire(event: Wire.ExecutionEvent): ExecutionEvent {
   const head = { seq: event.seq, time: fromMicros(event.timeMicros) };
-  if (event.started !== undefined) return { kind: "started", ...head };
+  if (event.started !== undefined) {
+    const { pid } = event.started;
+    return { kind: "started", ...head, ...(pid !== 0 && { pid }) };
+  }
   if (event.output !== undefined) {
     const { stream, data, offset } = event.output;
     if (stream === "STREAM_UNSPECIFIED")

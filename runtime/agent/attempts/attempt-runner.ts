@@ -1,6 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
+import { killDeadlineOf } from "#api/pausing.ts";
 import type { Amounts } from "#api/quantity.ts";
-import { deadlineOf, isTerminal, requestsOf } from "#api/runs.ts";
+import { isTerminal, requestsOf } from "#api/runs.ts";
 import { removePausedRun, removeRun } from "#files/runs.ts";
 import { asError } from "#kube/outcome.ts";
 import { type Cancel, sleep } from "#kube/ports.ts";
@@ -18,6 +19,7 @@ import { collect, stage, upload } from "../artifacts/transfer.ts";
 import { killGraceMs } from "../deps.ts";
 import type { Service } from "../services/service.ts";
 import { isService } from "../services/services.ts";
+import { withHome } from "../sessions/home.ts";
 import { restoreSession } from "../sessions/snapshots.ts";
 import { Attempt, type AttemptContext } from "./attempt.ts";
 import { AttemptService } from "./attempt-service.ts";
@@ -134,7 +136,7 @@ export class AttemptRunner {
     this.#send(event);
     if (this.#snapshot.value === "Executing") this.#followProgram();
     // The timeout applies to the program's exit time, no matter how long the agent was down.
-    const deadline = deadlineOf(this.run) ?? Number.POSITIVE_INFINITY;
+    const deadline = killDeadlineOf(this.run) ?? Number.POSITIVE_INFINITY;
     if ((exitTime ?? this.#context.deps.clock.now()) > deadline) this.#timeOut();
     else if (exitTime === undefined) this.#armTimeout();
     this.observe(this.run);
@@ -213,9 +215,12 @@ export class AttemptRunner {
         });
         return;
       case "start":
-        this.#runEffect((signal) => {
+        this.#runEffect(async (signal) => {
           const request = executeRequest(deps, this.#attempt, this.#prepared ?? {});
-          return isService(this.run) ? this.#service.open(request) : start(deps, request, signal);
+          if (!isService(this.run)) return start(deps, request, signal);
+          const base = await withHome(deps, this.run, request, signal);
+          signal.throwIfAborted();
+          return this.#service.open(base);
         });
         return;
       case "collect":
@@ -290,7 +295,7 @@ export class AttemptRunner {
     const { clock } = this.#context.deps;
     this.#timeout = this.run.spec.timeout;
     this.#cancelTimeout?.();
-    const deadline = deadlineOf(this.run);
+    const deadline = killDeadlineOf(this.run);
     if (deadline === undefined) return;
     this.#cancelTimeout = clock.after(Math.max(0, deadline - clock.now()), () => this.#timeOut());
   }

@@ -6,6 +6,7 @@ import { Lookup } from "#runtime/references/lookup.ts";
 import { loadFailure } from "../functions/create.ts";
 import type { ServiceHost } from "../services/service-host.ts";
 import { createService, type ServiceContext } from "../services/services.ts";
+import { withHome } from "../sessions/home.ts";
 import { saveForPause } from "../sessions/pause.ts";
 import { saveSession } from "../sessions/snapshots.ts";
 import type { Attempt, AttemptContext } from "./attempt.ts";
@@ -72,7 +73,9 @@ export class AttemptService {
     } else if (this.#host === undefined) {
       const variables = await programEnvironment(attempt.run.spec, new Lookup(deps.references, deps.self.runtime));
       attempt.log.keepSecret(variables.secrets);
-      const event = await this.open(executeRequest(deps, attempt, { variables }));
+      const event = await this.open(
+        await withHome(deps, attempt.run, executeRequest(deps, attempt, { variables }), life),
+      );
       if (event.type !== "STARTED") return listener.send(event);
       listener.onReopened();
     }

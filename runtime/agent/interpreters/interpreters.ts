@@ -156,7 +156,7 @@ export class Interpreters {
         workingDir: directory,
         env: { ...base.env, ...env },
       });
-    const context = new Context({ name, language, directory }, start, clock);
+    const context = new Context({ name, language, directory: this.#paths.withAlias(directory) }, start, clock);
     this.#contexts.set(name, context);
     return context;
   }

@@ -53,6 +53,7 @@ export function createService(
     queueSize: session?.queueSize ?? defaultQueueSize,
     timeoutMs: operationMs ?? defaultOperationMs,
     terminalTimeoutMs: operationMs,
+    home: session?.home,
   };
   const seconds = (value: number | undefined) => (value === undefined ? undefined : value * 1000);
   const leaseMs = seconds(session?.leaseTimeoutSeconds);

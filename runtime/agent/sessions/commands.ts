@@ -46,6 +46,8 @@ export class Commands {
   readonly #closed: AbortSignal;
   /** Resolves when the executor has accepted or rejected the command. */
   readonly #starts = new WeakMap<Operation, Promise<unknown>>();
+  /** Resolves when the last {@link append} to the command has ended. */
+  readonly #appends = new WeakMap<Operation, Promise<unknown>>();
 
   /** @param closed aborted when the session closes */
   constructor(deps: CommandDeps, paths: SessionPaths, closed: AbortSignal) {
@@ -59,7 +61,8 @@ export class Commands {
     const { runUid, attempt } = this.#deps.base;
     return (await this.#deps.executor.list()).flatMap(({ operation, description = "", ...id }) => {
       if (operation === undefined || id.runUid !== runUid || id.attempt !== attempt) return [];
-      if (operation.startsWith("interpreter:")) return [];
+      // Only the agent's own processes, such as interpreters, have a colon in their names.
+      if (operation.includes(":")) return [];
       const dot = operation.lastIndexOf(".");
       return [{ id: operation.slice(0, dot), digest: operation.slice(dot + 1), text: description.slice(0, 200) }];
     });
@@ -72,6 +75,20 @@ export class Commands {
       operation.state !== "Done" &&
       (error instanceof ExecutionNotFoundError || error instanceof ExecutorUnavailableError);
     return this.#retry(() => this.#deps.executor.input({ ...this.#id(operation), ...input }), isWaiting);
+  }
+
+  /**
+   * Adds input after all earlier input.
+   * @throws ExecutionNotFoundError if the command accepts no input
+   */
+  append(operation: Operation, input: Omit<CommandInput, "offset">): Promise<unknown> {
+    const call = (fields: CommandInput) =>
+      this.#retry(() => this.#deps.executor.input({ ...this.#id(operation), ...fields }));
+    const appending = Promise.allSettled([this.#starts.get(operation), this.#appends.get(operation)]).then(async () =>
+      call({ ...input, offset: await call({ offset: 0, data: Buffer.alloc(0) }) }),
+    );
+    this.#appends.set(operation, appending);
+    return appending;
   }
 
   /** Returns those of the commands whose process is running, each with its record at the executor. */
@@ -176,7 +193,7 @@ export class Commands {
 
 function operationEventOf(event: ExecutionEvent): OperationEvent {
   const { seq } = event;
-  if (event.kind === "started") return { type: "started", seq };
+  if (event.kind === "started") return { type: "started", seq, ...(event.pid !== undefined && { pid: event.pid }) };
   if (event.kind === "output") return { type: "output", seq, stream: event.stream, data: event.bytes };
   return lastEventOf(event.exit, seq);
 }

@@ -24,6 +24,8 @@ export interface FileOperationsDeps {
   readonly clock: Clock;
   /** Specifies the directories of the session. */
   readonly base: Pick<ExecuteRequest, "workingDir" | "platformEnv">;
+  /** The value of `spec.mode.session.home`. */
+  readonly home?: string | undefined;
 }
 
 type Request<Name extends keyof SessionOperation> = NonNullable<SessionOperation[Name]>;
@@ -41,8 +43,8 @@ export class FileOperations {
   readonly #watches: Watches;
   readonly #uploads = new Map<string, Upload>();
 
-  constructor({ files, clock, base }: FileOperationsDeps, life: AbortSignal) {
-    this.paths = new SessionPaths(files, base);
+  constructor({ files, clock, base, home }: FileOperationsDeps, life: AbortSignal) {
+    this.paths = new SessionPaths(files, base, home);
     this.#files = files;
     this.#life = life;
     this.#listings = new Listings(files, clock, life);
@@ -78,10 +80,23 @@ export class FileOperations {
 
   async #do(
     operation: Operation,
-    { readFile, listFiles, writeFile, makeDirectory, remove, rename, copy, extract, stat, watch }: SessionOperation,
+    {
+      readFile,
+      listFiles,
+      writeFile,
+      makeDirectory,
+      remove,
+      rename,
+      copy,
+      extract,
+      stat,
+      watch,
+      ...others
+    }: SessionOperation,
     signal: AbortSignal,
     print: (data: Uint8Array) => Promise<void>,
   ): Promise<SessionResult> {
+    const { createWatcher, readWatcher, removeWatcher } = others;
     const [files, paths] = [this.#files, this.paths];
     const input = this.#uploads.get(operation.id)?.bytes() ?? none();
     if (readFile !== undefined) return this.#read(readFile, print, signal);
@@ -92,6 +107,11 @@ export class FileOperations {
     if (stat !== undefined) return this.#stat(stat);
     if (watch !== undefined)
       return this.#watches.watch(operation, await paths.resolve(watch.path), watch, print, signal);
+    if (createWatcher !== undefined) {
+      await this.#watches.create(operation.id, await paths.resolve(createWatcher.path), createWatcher, signal);
+    }
+    if (readWatcher !== undefined) await this.#watches.read(readWatcher.id, print, signal);
+    if (removeWatcher !== undefined) this.#watches.remove(removeWatcher.id);
     if (makeDirectory !== undefined) await files.makeDirectory(await paths.resolve(makeDirectory.path));
     if (remove !== undefined) await files.remove(await this.#entry(remove.path));
     if (rename !== undefined) {

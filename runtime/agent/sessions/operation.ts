@@ -10,7 +10,7 @@ import {
 
 /** An entry in an operation's event log. Entries are numbered from 1 without gaps. */
 export type OperationEvent = { readonly seq: number } & (
-  | { readonly type: "started" }
+  | { readonly type: "started"; readonly pid?: number }
   | { readonly type: "output"; readonly stream: "stdout" | "stderr"; readonly data: Uint8Array }
   | { readonly type: "completed"; readonly result: SessionResult }
   | { readonly type: "failed"; readonly reason: SessionFailure; readonly message: string }

@@ -11,7 +11,7 @@ import { Operation, type OperationIdentity } from "./operation.ts";
 import { isProcessRequest, performProcessRequest } from "./processes.ts";
 import { type SnapshotDeps, takeSnapshot } from "./snapshot-operation.ts";
 
-export interface OperationsDeps extends CommandDeps, SnapshotDeps, Pick<FileOperationsDeps, "files"> {
+export interface OperationsDeps extends CommandDeps, SnapshotDeps, Pick<FileOperationsDeps, "files" | "home"> {
   readonly parallelism: number;
   readonly queueSize: number;
   /** The default timeout of a command, in milliseconds. */

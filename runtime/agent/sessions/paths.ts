@@ -51,10 +51,18 @@ export class SessionPaths {
   readonly #files: Files;
   readonly #workingDirectory: string;
   readonly #home: string | undefined;
+  readonly #alias: string | undefined;
   readonly #roots: readonly string[];
 
-  constructor(files: Files, { workingDir, platformEnv = {} }: Pick<ExecuteRequest, "workingDir" | "platformEnv">) {
-    const { HOME, TMPDIR, KRUNTIME_ARTIFACTS_DIR } = platformEnv;
+  /** @param alias a second path for the working directory, which is then also the home directory */
+  constructor(
+    files: Files,
+    { workingDir, platformEnv = {} }: Pick<ExecuteRequest, "workingDir" | "platformEnv">,
+    alias?: string,
+  ) {
+    const { TMPDIR, KRUNTIME_ARTIFACTS_DIR } = platformEnv;
+    const HOME = alias === undefined ? platformEnv.HOME : workingDir;
+    this.#alias = alias;
     this.#files = files;
     this.#workingDirectory = workingDir;
     this.#home = HOME;
@@ -119,6 +127,12 @@ export class SessionPaths {
     throw new InvalidOperationError(`${quote(path)} is outside the session${via}; ${this.#rule}`);
   }
 
+  /** Returns a resolved path as the session's programs know it. */
+  withAlias(path: string): string {
+    if (this.#alias === undefined || !isWithin(this.#workingDirectory, path)) return path;
+    return `${this.#alias}${path.slice(this.#workingDirectory.length)}`;
+  }
+
   /** Rewrites the absolute paths in a message the way a client would write them. */
   shorten(text: string): string {
     const relative = text.replaceAll(`${this.#workingDirectory}/`, "");
@@ -137,6 +151,8 @@ export class SessionPaths {
 
   /** The volume may be reached through a link, as `/tmp` is on macOS. Commands then print paths that start with its real path. */
   #belowRoot(path: string): string {
+    const alias = this.#alias;
+    if (alias !== undefined && isWithin(alias, path)) return `${this.#workingDirectory}${path.slice(alias.length)}`;
     const { root, realRoot } = this.#files;
     return isWithin(realRoot, path) ? `${root}${path.slice(realRoot.length)}` : path;
   }

@@ -1,4 +1,4 @@
-/** Lists the running commands of a session, and sends signals to them. */
+/** Lists the running commands of a session, and sends signals and input to them. */
 import { errorMessage } from "#api/error-message.ts";
 import type { SessionFailure, SessionOperation, SessionResult } from "#api/session-api.ts";
 import { timestamp } from "#api/time.ts";
@@ -16,17 +16,23 @@ class NotRunningError extends Error {
   override readonly name = "NotRunningError";
 }
 
-export const isProcessRequest = ({ listProcesses, signal }: SessionOperation): boolean =>
-  listProcesses !== undefined || signal !== undefined;
+class NoInputError extends Error {
+  override readonly name = "NoInputError";
+}
+
+export const isProcessRequest = ({ listProcesses, signal, sendInput }: SessionOperation): boolean =>
+  listProcesses !== undefined || signal !== undefined || sendInput !== undefined;
 
 /** Performs the request, and ends the operation with its result. */
 export async function performProcessRequest(
   deps: ProcessDeps,
   operation: Operation,
-  { signal }: SessionOperation,
+  { listProcesses, signal, sendInput }: SessionOperation,
 ): Promise<void> {
   try {
-    const result = await (signal === undefined ? list(deps) : send(deps, signal, operation.id));
+    if (signal !== undefined) await send(deps, signal, operation.id);
+    if (sendInput !== undefined) await write(deps, sendInput);
+    const result = listProcesses === undefined ? {} : await list(deps);
     operation.add({ type: "completed", seq: 1, result });
   } catch (error) {
     operation.add({ type: "failed", seq: 1, reason: reasonOf(error), message: errorMessage(error) });
@@ -46,24 +52,39 @@ async function list({ commands, unfinished }: ProcessDeps): Promise<SessionResul
   return { processes };
 }
 
+const notRunning = (id: string) =>
+  new NotRunningError(`command ${id} is not running; list the processes to see the IDs`);
+
+function runningCommand({ unfinished }: ProcessDeps, id: string): Operation {
+  const command = unfinished.find((each) => each.isCommand && each.id === id);
+  if (command === undefined) throw notRunning(id);
+  if (command.state !== "Waiting") return command;
+  throw new NotRunningError(`command ${id} is still queued and has no process; cancel it instead`);
+}
+
 async function send(
-  { commands, unfinished }: ProcessDeps,
+  deps: ProcessDeps,
   { id, name }: NonNullable<SessionOperation["signal"]>,
   requestId: string,
-): Promise<SessionResult> {
-  const notRunning = new NotRunningError(`command ${id} is not running; list the processes to see the IDs`);
-  const command = unfinished.find((each) => each.isCommand && each.id === id);
-  if (command === undefined) throw notRunning;
-  if (command.state === "Waiting") {
-    throw new NotRunningError(`command ${id} is still queued and has no process; cancel it instead`);
-  }
-  await commands.signal(command, name, requestId).catch((error: unknown) => {
-    throw error instanceof ExecutionNotFoundError ? notRunning : error;
+): Promise<void> {
+  await deps.commands.signal(runningCommand(deps, id), name, requestId).catch((error: unknown) => {
+    throw error instanceof ExecutionNotFoundError ? notRunning(id) : error;
   });
-  return {};
+}
+
+async function write(
+  deps: ProcessDeps,
+  { id, data = "", ...rest }: NonNullable<SessionOperation["sendInput"]>,
+): Promise<void> {
+  await deps.commands
+    .append(runningCommand(deps, id), { data: Buffer.from(data, "base64"), ...rest })
+    .catch((error: unknown) => {
+      if (!(error instanceof ExecutionNotFoundError)) throw error;
+      throw new NoInputError("the command does not accept input; start it with its standard input open");
+    });
 }
 
 function reasonOf(error: unknown): SessionFailure {
   if (error instanceof NotRunningError) return "NotFound";
-  return error instanceof SignalUnsupportedError ? "Invalid" : "Lost";
+  return error instanceof SignalUnsupportedError || error instanceof NoInputError ? "Invalid" : "Lost";
 }

@@ -1,8 +1,8 @@
 import { sessionChunkBytes } from "#api/session-api.ts";
 import type { FileEvent } from "#api/sessions/files.ts";
-import { type Files, isFilesError } from "#files/port.ts";
+import { type Files, FilesError, isFilesError } from "#files/port.ts";
 import { type Clock, sleep } from "#kube/ports.ts";
-import { changesIn, droppedIn, readTree, type TreeOptions } from "./file-tree.ts";
+import { changesIn, droppedIn, type FileTree, readTree, type TreeOptions } from "./file-tree.ts";
 import type { Operation } from "./operation.ts";
 import { InvalidOperationError } from "./paths.ts";
 
@@ -20,6 +20,14 @@ const abandonedMs = 15_000;
 
 type Print = (data: Uint8Array) => Promise<void>;
 
+/** A watch that reads its directory only when a client asks for the changes. */
+interface Watcher {
+  readonly directory: string;
+  readonly options: TreeOptions;
+  /** The state at the last request. It is a promise, so that concurrent requests do not report a change twice. */
+  tree: Promise<FileTree | undefined>;
+}
+
 /**
  * Watches directories by reading them repeatedly. inotify is not an option: under gVisor it does not report the writes of another
  * container, and its limits are shared by all Pods on a node.
@@ -27,6 +35,7 @@ type Print = (data: Uint8Array) => Promise<void>;
 export class Watches {
   readonly #files: Files;
   readonly #clock: Clock;
+  readonly #watchers = new Map<string, Watcher>();
   #count = 0;
 
   constructor(files: Files, clock: Clock) {
@@ -42,11 +51,7 @@ export class Watches {
     print: Print,
     signal: AbortSignal,
   ): Promise<never> {
-    if (this.#count >= maxWatches) {
-      throw new InvalidOperationError(
-        `the session already has ${maxWatches} watches; close one, or watch a parent directory recursively`,
-      );
-    }
+    this.#checkLimit();
     this.#count++;
     const ended = new AbortController();
     void this.#stopWhenAbandoned(operation, ended.signal);
@@ -56,6 +61,49 @@ export class Watches {
       ended.abort();
       this.#count--;
     }
+  }
+
+  /** Records the state of a directory, with which the next {@link read} compares it. */
+  async create(id: string, directory: string, options: TreeOptions, signal: AbortSignal): Promise<void> {
+    this.#checkLimit();
+    const tree = readTree(this.#files, directory, options, signal);
+    this.#watchers.set(id, { directory, options, tree });
+    await tree.catch((error: unknown) => {
+      this.#watchers.delete(id);
+      throw error;
+    });
+    await sleep(this.#clock, timeStepMs, signal);
+  }
+
+  /** Prints JSON arrays of the changes since the last call. If the directory was removed, so were its entries. */
+  async read(id: string, print: Print, signal: AbortSignal): Promise<void> {
+    const watcher = this.#watcher(id);
+    const before = watcher.tree;
+    const after = before
+      .then(() => readTree(this.#files, watcher.directory, watcher.options, signal))
+      .catch((error: unknown) => (isFilesError(error, "Missing") ? undefined : Promise.reject(error)));
+    watcher.tree = after.catch(() => before);
+    const tree = await after;
+    await sleep(this.#clock, timeStepMs, signal);
+    await printEvents(changesIn(await before, tree), print);
+  }
+
+  remove(id: string): void {
+    this.#watcher(id);
+    this.#watchers.delete(id);
+  }
+
+  #watcher(id: string): Watcher {
+    const watcher = this.#watchers.get(id);
+    if (watcher !== undefined) return watcher;
+    throw new FilesError("Missing", id, `watcher ${id} not found; it was removed, or the session was restarted`);
+  }
+
+  #checkLimit(): void {
+    if (this.#count + this.#watchers.size < maxWatches) return;
+    throw new InvalidOperationError(
+      `the session already has ${maxWatches} watches; close one, or watch a parent directory recursively`,
+    );
   }
 
   async #poll(directory: string, options: TreeOptions, print: Print, signal: AbortSignal): Promise<never> {

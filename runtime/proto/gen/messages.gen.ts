@@ -90,7 +90,9 @@ export interface ExecutionEvent {
   readonly exited?: Exited | undefined;
 }
 
-export type Started = Readonly<Record<string, never>>;
+export interface Started {
+  readonly pid: number;
+}
 
 export interface Output {
   readonly stream: Stream;

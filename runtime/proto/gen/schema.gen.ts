@@ -63,7 +63,9 @@ export const schema: Schema = {
       {"number":4,"name":"output","type":"message","of":"Output","oneof":"event"},
       {"number":5,"name":"exited","type":"message","of":"Exited","oneof":"event"},
     ],
-    Started: [],
+    Started: [
+      {"number":1,"name":"pid","type":"int32"},
+    ],
     Output: [
       {"number":1,"name":"stream","type":"enum","of":"Stream","zero":"STREAM_UNSPECIFIED"},
       {"number":2,"name":"data","type":"bytes"},

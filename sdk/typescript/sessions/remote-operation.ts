@@ -33,6 +33,7 @@ export class RemoteOperation {
   readonly #pieces: (OutputPiece & { readonly seq: number })[] = [];
   #changed = Promise.withResolvers<void>();
   #received = 0;
+  #pid: number | undefined;
   #isRead = false;
   #isBackground: boolean;
   #isOver = false;
@@ -56,6 +57,11 @@ export class RemoteOperation {
 
   get isOver(): boolean {
     return this.#isOver;
+  }
+
+  /** The process ID of a command, once it has started. */
+  get pid(): number | undefined {
+    return this.#pid;
   }
 
   /** Starts the operation, or resumes it on a new connection. */
@@ -116,8 +122,8 @@ export class RemoteOperation {
     const afterGap = message.seq > this.#received + 1;
     if (this.#received === 0 && message.type !== "completed") this.#noteStart();
     this.#received = message.seq;
-    if (message.type === "started") return;
-    if (message.type === "output" && this.#isAbandoned) this.#acknowledge(message.seq);
+    if (message.type === "started") this.#pid = message.pid;
+    else if (message.type === "output" && this.#isAbandoned) this.#acknowledge(message.seq);
     else if (message.type === "output") {
       this.#pieces.push({ stream: message.stream, data, seq: message.seq, ...(afterGap && { afterGap }) });
       if (this.#isBackground && !this.#isRead) this.#discardUnread();

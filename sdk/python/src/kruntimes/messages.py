@@ -41,6 +41,24 @@ SignalOperation = TypedDict(
     },
 )
 
+SendInputOperationTerminal = TypedDict(
+    "SendInputOperationTerminal",
+    {
+        "columns": "int",
+        "rows": "int",
+    },
+)
+
+SendInputOperation = TypedDict(
+    "SendInputOperation",
+    {
+        "id": "str",
+        "data": "NotRequired[str]",
+        "end": "NotRequired[bool]",
+        "terminal": "NotRequired[SendInputOperationTerminal]",
+    },
+)
+
 ReadFileOperation = TypedDict(
     "ReadFileOperation",
     {
@@ -82,6 +100,28 @@ WatchOperation = TypedDict(
         "path": "str",
         "recursive": "NotRequired[bool]",
         "exclude": "NotRequired[list[str]]",
+    },
+)
+
+CreateWatcherOperation = TypedDict(
+    "CreateWatcherOperation",
+    {
+        "path": "str",
+        "recursive": "NotRequired[bool]",
+    },
+)
+
+ReadWatcherOperation = TypedDict(
+    "ReadWatcherOperation",
+    {
+        "id": "str",
+    },
+)
+
+RemoveWatcherOperation = TypedDict(
+    "RemoveWatcherOperation",
+    {
+        "id": "str",
     },
 )
 
@@ -182,11 +222,15 @@ SessionOperation = TypedDict(
         "command": "NotRequired[CommandOperation]",
         "listProcesses": "NotRequired[ListProcessesOperation]",
         "signal": "NotRequired[SignalOperation]",
+        "sendInput": "NotRequired[SendInputOperation]",
         "readFile": "NotRequired[ReadFileOperation]",
         "writeFile": "NotRequired[WriteFileOperation]",
         "listFiles": "NotRequired[ListFilesOperation]",
         "stat": "NotRequired[StatOperation]",
         "watch": "NotRequired[WatchOperation]",
+        "createWatcher": "NotRequired[CreateWatcherOperation]",
+        "readWatcher": "NotRequired[ReadWatcherOperation]",
+        "removeWatcher": "NotRequired[RemoveWatcherOperation]",
         "makeDirectory": "NotRequired[MakeDirectoryOperation]",
         "remove": "NotRequired[RemoveOperation]",
         "rename": "NotRequired[RenameOperation]",
@@ -290,6 +334,7 @@ StartedMessage = TypedDict(
         "type": "Literal['started']",
         "id": "str",
         "seq": "int",
+        "pid": "NotRequired[int]",
     },
 )
 

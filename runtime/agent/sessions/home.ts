@@ -1,0 +1,46 @@
+/** Gives a session with `spec.mode.session.home` one directory as its home and its working directory. */
+import type { Run } from "#api/kinds/run.ts";
+import { type ExecuteRequest, ExecutorUnavailableError } from "#runtime/executor-client.ts";
+import type { AgentDeps } from "../deps.ts";
+import { retryTransient } from "../retry.ts";
+
+/**
+ * Creates the link, and succeeds if the path leads to the working directory. The kubelet sets the variable in every container.
+ * Without it, the executor belongs to a local cluster, and must not change the machine's directories.
+ */
+const linkScript = '[ -n "$KUBERNETES_SERVICE_HOST" ] && [ ! -e "$1" ] && ln -s "$PWD" "$1"; [ "$1" -ef . ]';
+
+/** Returns the settings for the session's processes. The agent cannot see the runtime container's files, so a command creates the link. */
+export async function withHome(
+  deps: Pick<AgentDeps, "clock" | "random" | "executor" | "logger">,
+  { metadata, spec }: Pick<Run, "metadata" | "spec">,
+  base: ExecuteRequest,
+  signal: AbortSignal,
+): Promise<ExecuteRequest> {
+  const path = spec.mode?.session?.home;
+  if (path === undefined) return base;
+  const { clock, random, executor, logger } = deps;
+  const id = { runUid: base.runUid, attempt: base.attempt, operation: `home:${random.uuid()}` };
+  let isLinked = false;
+  const link = async () => {
+    await executor.execute({ ...base, ...id, env: {}, args: ["sh", "-c", linkScript, "sh", path] });
+    await executor.watch(
+      id,
+      1,
+      (event) => {
+        if (event.kind === "exited") isLinked = event.exit.exitCode === 0;
+      },
+      signal,
+    );
+    await executor.forget(id);
+  };
+  // Sessions on a shared Pod cannot all have the same path.
+  if (spec.isolation === "Pod") {
+    const isTransient = (error: unknown) => error instanceof ExecutorUnavailableError;
+    await retryTransient(link, { clock, random, signal, isTransient });
+    if (!isLinked) logger.warn("could not link a session's home directory", { run: metadata.name, path });
+  }
+  const HOME = isLinked ? path : base.workingDir;
+  // Shells report PWD instead of the real path if both lead to the same directory.
+  return { ...base, env: { ...base.env, PWD: HOME }, platformEnv: { ...base.platformEnv, HOME } };
+}
