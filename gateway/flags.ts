@@ -1,5 +1,6 @@
 import { installationFlag } from "#agent-link/flags.ts";
 import { choiceFlag, parseStrings, servingFlagNames, servingFlags, UsageError } from "#process/flags.ts";
+import { e2bFlagNames, e2bFlags } from "./e2b/flags.ts";
 import { portServerFlagNames, portServerFlags } from "./ports/flags.ts";
 
 const ownFlagNames = [
@@ -12,7 +13,11 @@ const ownFlagNames = [
 
 /** Parses the gateway's command line, which the Helm chart generates. */
 export function parseFlags(args: readonly string[]) {
-  const values = parseStrings("gateway", [...servingFlagNames, ...ownFlagNames, ...portServerFlagNames], args);
+  const values = parseStrings(
+    "gateway",
+    [...servingFlagNames, ...ownFlagNames, ...portServerFlagNames, ...e2bFlagNames],
+    args,
+  );
   const serving = servingFlags("gateway", values, 8443);
   const { "client-ca-file": clientCa, "sessions-require-create": requireCreate = "false" } = values;
   return {
@@ -20,6 +25,7 @@ export function parseFlags(args: readonly string[]) {
     ...installationFlag("gateway", values.installation),
     certificate: { ...serving.certificate, ...(clientCa !== undefined && { clientCa }) },
     ...portServerFlags(values),
+    ...e2bFlags(values),
     publishCaFile: values["publish-ca-file"],
     allowedOrigins: (values["allowed-origins"] ?? "").split(",").filter(Boolean).map(parseOrigin),
     sessionsRequireCreate:

@@ -11,9 +11,10 @@ import { probeRoutes } from "#process/probes.ts";
 import { lingerMs } from "#process/server-limits.ts";
 import { shutdownSignal } from "#process/signals.ts";
 import { tokenReviews } from "./access/token-review.ts";
+import { startE2bServer } from "./e2b/start.ts";
 import { parseFlags } from "./flags.ts";
 import { FunctionRouter } from "./functions/router.ts";
-import { startGateway } from "./gateway.ts";
+import { type GatewayOptions, startGateway } from "./gateway.ts";
 import { startPortServer } from "./ports/start.ts";
 import { publishCa } from "./publish-ca.ts";
 import type { GatewayServer } from "./server.ts";
@@ -63,12 +64,7 @@ export async function main(args: readonly string[]): Promise<void> {
   await router.start();
   const portServer =
     flags.portServer && (await startPortServer(flags.portServer, { ...ports, client, link }, shutdown));
-  const running = await startGateway({
-    ...ports,
-    client,
-    link,
-    router,
-    lingerMs,
+  const auth: Pick<GatewayOptions, "authenticate" | "connectAs" | "sessionsRequireCreate"> = {
     authenticate: tokenReviews(client.transport),
     connectAs: (token) =>
       httpTransport({
@@ -81,12 +77,21 @@ export async function main(args: readonly string[]): Promise<void> {
           return { headers: { authorization: `Bearer ${token}` }, ...(tls && { tls }) };
         },
       }),
+    sessionsRequireCreate: flags.sessionsRequireCreate,
+  };
+  const e2bServer = flags.e2b && (await startE2bServer(flags.e2b, { ...ports, ...auth, client, link }, shutdown));
+  const running = await startGateway({
+    ...ports,
+    client,
+    link,
+    router,
+    lingerMs,
+    ...auth,
     port: flags.port,
     host: "::",
     pair,
     allowedOrigins: flags.allowedOrigins,
     portSite: portServer?.site,
-    sessionsRequireCreate: flags.sessionsRequireCreate,
   });
   gateway = running;
   logger.info("serving", { port: running.port, probePort: probes.port });
@@ -96,7 +101,7 @@ export async function main(args: readonly string[]): Promise<void> {
   };
   void followKeyPair(flags.certificate, pair, use, { clock, logger, signal: shutdown });
   await untilAborted(shutdown);
-  await Promise.all([running.close(), portServer?.close(), probes.close()]);
+  await Promise.all([running.close(), portServer?.close(), e2bServer?.close(), probes.close()]);
   await router.close();
   process.exit(0);
 }

@@ -177,7 +177,7 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
     agentEnv: {
       KRUNTIMES_API_SERVER: endpoint.url,
       KRUNTIMES_TOKEN_FILE: layout.tokenFile,
-      KRUNTIMES_RESERVED_PORTS: [new URL(endpoint.url).port, gateway.port, portServer.port].join(","),
+      KRUNTIMES_RESERVED_PORTS: [new URL(endpoint.url).port, ...gateway.ports, portServer.port].join(","),
     },
   });
   begun.defer(async () => {

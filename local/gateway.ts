@@ -1,10 +1,12 @@
+import { createHmac } from "node:crypto";
 import type { AgentLink } from "#agent-link/port.ts";
 import type { PortSite } from "#agent-link/port-urls.ts";
 import { gatewayAddress } from "#api/gateway-api.ts";
 import type { UserInfo } from "#apiserver/index.ts";
+import type { SandboxSettings } from "#gateway/e2b/sandbox.ts";
+import { serveE2b } from "#gateway/e2b/server.ts";
 import type { FunctionRouter } from "#gateway/functions/router.ts";
-import { startGateway } from "#gateway/gateway.ts";
-import type { GatewayServer } from "#gateway/server.ts";
+import { type GatewayOptions, startGateway } from "#gateway/gateway.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { orNothing } from "#kube/or-nothing.ts";
@@ -13,9 +15,16 @@ import type { Client } from "#kube/resource.ts";
 import { tokenUser } from "./identities.ts";
 import type { Credentials } from "./state/credentials.ts";
 
+/** A dedicated Pod would isolate nothing on one machine, whose users can also reach all ports directly. */
+const e2bSettings: SandboxSettings = {
+  isolation: "None",
+  publicPorts: true,
+  templates: new Map(Object.entries({ base: "python", "code-interpreter-v1": "python" })),
+};
+
 /**
  * Starts the gateway of a local cluster. It is only reachable from this machine, and uses the API server's token and
- * certificate.
+ * certificate. Its E2B-compatible API speaks plain HTTP, because E2B's Python SDK rejects a self-signed certificate.
  */
 export async function startLocalGateway(deps: {
   readonly client: Client;
@@ -29,36 +38,49 @@ export async function startLocalGateway(deps: {
   /** The URL of the API server. */
   readonly url: string;
   readonly authorized: (authorization: string) => boolean;
-}): Promise<GatewayServer> {
+}): Promise<{ readonly ports: readonly number[]; close(): Promise<void> }> {
   const { client, credentials, authorized, url } = deps;
   const user: UserInfo & { readonly username: string } = tokenUser;
   const known = await orNothing(client.of(configMaps).get(gatewayAddress));
-  const start = (port: number) =>
-    startGateway({
-      ...deps,
-      authenticate: async (token) => (authorized(`Bearer ${token}`) ? user : undefined),
-      connectAs: (token) =>
-        httpTransport({
-          ...deps,
-          server: url,
-          credentials: async () => ({ headers: { authorization: `Bearer ${token}` } }),
-        }),
-      port,
-      host: "127.0.0.1",
-      pair: credentials,
-    });
-  const server = await startWhereItWas(known?.data?.url, start);
-  const data = { url: `https://127.0.0.1:${server.port}`, "ca.crt": credentials.cert };
+  const common: Omit<GatewayOptions, "port" | "pair"> = {
+    ...deps,
+    authenticate: async (token) => (authorized(`Bearer ${token}`) ? user : undefined),
+    connectAs: (token) =>
+      httpTransport({
+        ...deps,
+        server: url,
+        credentials: async () => ({ headers: { authorization: `Bearer ${token}` } }),
+      }),
+    host: "127.0.0.1",
+  };
+  await using started = new AsyncDisposableStack();
+  const server = await startWhereItWas(known?.data?.url, (port) =>
+    startGateway({ ...common, port, pair: credentials }),
+  );
+  started.defer(() => server.close());
+  const key = createHmac("sha256", credentials.token).update("E2B tokens").digest();
+  const base = (port: number) => new URL(`http://localhost:${port}`);
+  const e2b = await startWhereItWas(known?.data?.["e2b.url"], (port) =>
+    serveE2b({ ...common, port, key, base, settings: e2bSettings }),
+  );
+  started.defer(() => e2b.close());
+  const data = {
+    url: `https://127.0.0.1:${server.port}`,
+    "ca.crt": credentials.cert,
+    "e2b.url": `http://127.0.0.1:${e2b.port}`,
+    "e2b.domain": base(e2b.port).host,
+  };
   if (known === undefined) await client.of(configMaps).create({ metadata: { ...gatewayAddress }, data });
   else await client.of(configMaps).update({ ...known, data });
-  return server;
+  const servers = started.move();
+  return { ports: [server.port, e2b.port], close: () => servers.disposeAsync() };
 }
 
 /** Starts on the previous port if it is free, so that clients keep working after a restart. */
-async function startWhereItWas(
+async function startWhereItWas<Server>(
   url: string | undefined,
-  start: (port: number) => Promise<GatewayServer>,
-): Promise<GatewayServer> {
+  start: (port: number) => Promise<Server>,
+): Promise<Server> {
   const port = url !== undefined && URL.canParse(url) ? Number(new URL(url).port) : 0;
   try {
     return await start(port);

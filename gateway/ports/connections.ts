@@ -32,9 +32,12 @@ export interface PortConnectionsDeps {
   readonly link: AgentLink;
 }
 
+/** A port of a session that the caller may reach. */
+export type GrantedPort = Pick<PortGrant, "namespace" | "name" | "uid" | "port">;
+
 /** The options of a request that uses {@link PortConnections} as its agent. */
 export interface PortRequestOptions extends ClientRequestArgs {
-  readonly grant: PortGrant;
+  readonly grant: GrantedPort;
 }
 
 export class PortConnections extends Agent {
@@ -70,7 +73,7 @@ export class PortConnections extends Agent {
   }
 
   /** @throws StatusError */
-  async #connect({ namespace, name, uid, port }: PortGrant): Promise<Duplex> {
+  async #connect({ namespace, name, uid, port }: GrantedPort): Promise<Duplex> {
     const { client, link } = this.#deps;
     try {
       const lookUp = () => client.of(runs).get({ namespace, name });

@@ -2,17 +2,16 @@
 import { request as httpRequest, type IncomingMessage, type ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import type { PortGrant } from "#agent-link/port-urls.ts";
 import { errorMessage } from "#api/error-message.ts";
 import { joinStreams } from "#kube/port-stream.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { takeOver } from "#process/route-upgrades.ts";
-import type { PortConnections, PortRequestOptions } from "./connections.ts";
+import type { GrantedPort, PortConnections, PortRequestOptions } from "./connections.ts";
 import { type Headers, responseHeaders } from "./headers.ts";
 
 export interface ProxyTarget {
   readonly connections: PortConnections;
-  readonly grant: PortGrant;
+  readonly grant: GrantedPort;
   readonly path: string;
   readonly headers: Headers;
 }

@@ -1,0 +1,136 @@
+/** Adapter that connects to the sessions of sandboxes, and keeps idle connections for later requests. */
+import { once } from "node:events";
+import type { Socket } from "node:net";
+import { WebSocket } from "ws";
+import type { AgentLink } from "#agent-link/port.ts";
+import { sessionAgent } from "#agent-link/session-agent.ts";
+import { errorMessage } from "#api/error-message.ts";
+import { maxSessionMessageBytes, type SessionOperation, sessionProtocol } from "#api/session-api.ts";
+import type { Cancel, Clock, Random } from "#kube/ports.ts";
+import { type MessageSocket, TransportError } from "#kube/transport.ts";
+import { messageSocket } from "#kube/web-socket.ts";
+import { SessionConnection } from "#sdk/sessions/connection.ts";
+import { SessionEndedError } from "#sdk/sessions/errors.ts";
+import type { RemoteOperation } from "#sdk/sessions/remote-operation.ts";
+import { isRunning, type Sandbox } from "./sandbox.ts";
+
+const idleMs = 120_000;
+const maxIdlePerSandbox = 4;
+const maxIdle = 1000;
+const handshakeMs = 10_000;
+
+/** The session of a sandbox, for the duration of one request. */
+export interface SandboxSession {
+  /** Starts an operation, which is cancelled if the request ends first. */
+  begin(operation: SessionOperation, idPrefix?: string): RemoteOperation;
+  /** Starts a command that outlives the request. Without the command, attaches to an existing one. */
+  follow(id: string, command?: SessionOperation["command"]): RemoteOperation;
+}
+
+export interface SandboxConnectionsDeps {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly link: AgentLink;
+  /** Reads the current state of a sandbox. */
+  readonly find: (id: string) => Promise<Sandbox | undefined>;
+}
+
+/**
+ * A request has its connection to itself. The session protocol cannot detach from one command, so a request that leaves a command
+ * running closes the connection.
+ */
+export class SandboxConnections {
+  readonly #deps: SandboxConnectionsDeps;
+  readonly #idle = new Map<string, Map<SessionConnection, Cancel>>();
+  #idleCount = 0;
+  #isClosed = false;
+
+  constructor(deps: SandboxConnectionsDeps) {
+    this.#deps = deps;
+  }
+
+  /** @throws SessionEndedError if the sandbox is not running */
+  async use(id: string, signal: AbortSignal, work: (session: SandboxSession) => Promise<void>): Promise<void> {
+    signal.throwIfAborted();
+    const { random } = this.#deps;
+    const connection = this.#takeIdle(id) ?? this.#connect(id);
+    const followed = new Set<string>();
+    const leave = () => {
+      for (const operation of connection.running) if (!followed.has(operation.id)) connection.cancel(operation.id);
+      connection.close();
+    };
+    signal.addEventListener("abort", leave);
+    try {
+      await connection.connected;
+      await work({
+        begin: (operation, idPrefix = "") => connection.begin(`${idPrefix}${random.uuid()}`, operation),
+        follow(commandId, command) {
+          followed.add(commandId);
+          return connection.begin(commandId, command && { command });
+        },
+      });
+    } finally {
+      signal.removeEventListener("abort", leave);
+      if (connection.running.length > 0 || !this.#keep(id, connection)) leave();
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const [id, connections] of this.#idle) for (const one of connections.keys()) this.#remove(id, one).close();
+  }
+
+  #takeIdle(id: string): SessionConnection | undefined {
+    for (const connection of this.#idle.get(id)?.keys() ?? []) {
+      if (!this.#remove(id, connection).disconnected.aborted) return connection;
+    }
+    return undefined;
+  }
+
+  #keep(id: string, connection: SessionConnection): boolean {
+    const idle = this.#idle.get(id) ?? new Map<SessionConnection, Cancel>();
+    const isFull = idle.size >= maxIdlePerSandbox || this.#idleCount >= maxIdle;
+    if (isFull || this.#isClosed || connection.disconnected.aborted) return false;
+    const cancel = this.#deps.clock.after(idleMs, () => this.#remove(id, connection).close());
+    this.#idle.set(id, idle.set(connection, cancel));
+    this.#idleCount++;
+    return true;
+  }
+
+  #remove(id: string, connection: SessionConnection): SessionConnection {
+    const idle = this.#idle.get(id);
+    idle?.get(connection)?.();
+    if (idle?.delete(connection)) this.#idleCount--;
+    if (idle?.size === 0) this.#idle.delete(id);
+    return connection;
+  }
+
+  #connect(id: string): SessionConnection {
+    // Opening reads the Run, and so finds out by itself whether the session has ended.
+    return new SessionConnection({
+      ...this.#deps,
+      open: (signal) => this.#open(id, signal),
+      whyOver: async () => undefined,
+    });
+  }
+
+  async #open(id: string, signal: AbortSignal): Promise<MessageSocket> {
+    const sandbox = await this.#deps.find(id);
+    if (sandbox === undefined || !isRunning(sandbox)) throw new SessionEndedError(`sandbox ${id} is not running`);
+    try {
+      const stream = await this.#deps.link(sessionAgent(sandbox.run));
+      const socket = new WebSocket(`ws://localhost/runs/${sandbox.run.metadata.uid}/session`, [sessionProtocol], {
+        createConnection: () => stream as Socket,
+        handshakeTimeout: handshakeMs,
+        maxPayload: maxSessionMessageBytes,
+        perMessageDeflate: false,
+      });
+      const messages = messageSocket(socket, `sandbox ${id}`);
+      await once(socket, "open");
+      if (signal.aborted) messages.close();
+      return messages;
+    } catch (error) {
+      throw new TransportError(`could not reach sandbox ${id}: ${errorMessage(error)}`, { cause: error });
+    }
+  }
+}

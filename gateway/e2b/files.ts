@@ -1,0 +1,56 @@
+/** The files of a sandbox. The session handles the home directory, and commands handle everything else. */
+import type { SessionFile } from "#api/session-api.ts";
+import type { RemoteOperation } from "#sdk/sessions/remote-operation.ts";
+import { commandFiles } from "./command-files.ts";
+import type { SandboxSession } from "./connections.ts";
+import { hasFailed } from "./errors.ts";
+import { isInHome, type SandboxFiles } from "./sandbox-call.ts";
+
+function sessionFiles(session: SandboxSession): SandboxFiles {
+  const finish = async ({ result }: RemoteOperation) => void (await result);
+  return {
+    stat: async (path, followLinks = false) =>
+      (await session.begin({ stat: { path, followLinks } }).result).file as SessionFile,
+    async list(path) {
+      const all: SessionFile[] = [];
+      for (let after: string | undefined = ""; after !== undefined; ) {
+        const operation: RemoteOperation = session.begin({ listFiles: { path, limit: 10_000, after } });
+        const { files = [], next } = await operation.result;
+        all.push(...files);
+        after = next;
+      }
+      return all;
+    },
+    async read(path, onData) {
+      const operation = session.begin({ readFile: { path } });
+      for await (const { data } of operation.output()) await onData(data);
+      await operation.result;
+    },
+    async write(path, content) {
+      const operation = session.begin({ writeFile: { path } });
+      await Promise.all([operation.input.feed(content), operation.result]);
+    },
+    makeDirectory: (path) => finish(session.begin({ makeDirectory: { path } })),
+    remove: (path) => finish(session.begin({ remove: { path } })),
+    rename: (from, to) => finish(session.begin({ rename: { from, to } })),
+  };
+}
+
+export function sandboxFiles(session: SandboxSession): SandboxFiles {
+  const [direct, commands] = [sessionFiles(session), commandFiles(session)];
+  /** The session also rejects a path in the home directory if a link leads out of it. */
+  const either = <T>(paths: readonly string[], use: (files: SandboxFiles) => Promise<T>): Promise<T> =>
+    paths.every(isInHome)
+      ? use(direct).catch((error: unknown) => (hasFailed(error, "Invalid") ? use(commands) : Promise.reject(error)))
+      : use(commands);
+  return {
+    stat: (path, followLinks) => either([path], (files) => files.stat(path, followLinks)),
+    list: (path) => either([path], (files) => files.list(path)),
+    read: (path, onData) => either([path], (files) => files.read(path, onData)),
+    // The content can be read only once, so there is no second try.
+    write: (path, content) => (isInHome(path) ? direct : commands).write(path, content),
+    makeDirectory: (path) => either([path], (files) => files.makeDirectory(path)),
+    remove: (path) => either([path], (files) => files.remove(path)),
+    rename: (from, to) => either([from, to], (files) => files.rename(from, to)),
+  };
+}

@@ -1,0 +1,95 @@
+/** The HTTP API of E2B's code interpreter, on the interpreters of a session. */
+import { Type } from "@sinclair/typebox";
+import type { CodeContext, CodeEvent, CodeLanguage } from "#api/sessions/code.ts";
+import { OperationFailedError } from "#sdk/sessions/errors.ts";
+import { unsupported } from "./errors.ts";
+import { ResultBuilder } from "./results.ts";
+import { Variables } from "./sandbox.ts";
+import { absolutePath, type SandboxRoutes } from "./sandbox-call.ts";
+
+const Language = Type.Optional(Type.String());
+const ExecuteRequest = Type.Object({
+  code: Type.String(),
+  context_id: Type.Optional(Type.String()),
+  language: Language,
+  env_vars: Type.Optional(Variables),
+});
+const ContextRequest = Type.Object({ language: Language, cwd: Type.Optional(Type.String()) });
+
+/** The SDK enforces the caller's timeout by disconnecting, which interrupts the code. */
+const longestTimeoutMs = 2 ** 31 - 1;
+
+const languages = new Map<string, CodeLanguage>([
+  ["python", "python"],
+  ["javascript", "javascript"],
+  ["js", "javascript"],
+]);
+
+function languageOf(name: string | undefined): { language?: CodeLanguage } {
+  if (name === undefined) return {};
+  const language = languages.get(name.trim().toLowerCase());
+  if (language !== undefined) return { language };
+  throw unsupported(`the language ${JSON.stringify(name)}`, "use python or javascript, or run a command");
+}
+
+const contextOf = ({ name, language, directory }: CodeContext) => ({ id: name, language, cwd: directory });
+const lineOf = (message: object): string => `${JSON.stringify(message)}\n`;
+const contextIn = (path: string) => ({ context: path.split("/")[2] ?? "" });
+
+/** `ID` stands for the name of a context. */
+export const interpreterRoutes: SandboxRoutes = {
+  async "POST /execute"({ exchange, session, clock }) {
+    const { code: source, context_id: context, language, env_vars: env = {} } = await exchange.readJson(ExecuteRequest);
+    const runCode = { source, env, timeoutMs: longestTimeoutMs, ...languageOf(language), ...(context && { context }) };
+    const call = session.begin({ runCode });
+    if (!(await call.started)) await call.result;
+    exchange.begin({ "content-type": "application/x-ndjson" }, lineOf({ type: "keepalive" }));
+    exchange.response.flushHeaders();
+    const results = new ResultBuilder();
+    try {
+      for await (const { data } of call.output()) {
+        const lines = Buffer.from(data).toString().split("\n").filter(Boolean);
+        const messages = lines.flatMap((line) => messageOf(JSON.parse(line), results, clock.now()) ?? []);
+        if (messages.length > 0) await exchange.write(messages.map(lineOf).join(""));
+      }
+      const { executionCount } = await call.result;
+      exchange.response.end(lineOf({ type: "number_of_executions", execution_count: executionCount }));
+    } catch (error) {
+      if (!(error instanceof OperationFailedError)) throw error;
+      exchange.response.end(lineOf({ type: "error", name: "InterpreterError", value: error.message, traceback: "" }));
+    }
+  },
+  async "GET /contexts"({ exchange, session }) {
+    const { contexts = [] } = await session.begin({ listContexts: {} }).result;
+    exchange.send(200, contexts.map(contextOf));
+  },
+  async "POST /contexts"({ exchange, session }) {
+    const { language, cwd } = await exchange.readJson(ContextRequest);
+    const { context } = await session.begin({
+      createContext: { ...languageOf(language), directory: absolutePath(cwd) },
+    }).result;
+    exchange.send(200, contextOf(context as CodeContext));
+  },
+  async "DELETE /contexts/ID"({ exchange, session }) {
+    await session.begin({ removeContext: contextIn(exchange.path) }).result;
+    exchange.send(200, {});
+  },
+  async "POST /contexts/ID/restart"({ exchange, session }) {
+    await session.begin({ restartContext: contextIn(exchange.path) }).result;
+    exchange.send(200, {});
+  },
+};
+
+function messageOf(event: CodeEvent, results: ResultBuilder, now: number): object | undefined {
+  switch (event.type) {
+    case "text":
+      return { type: event.stream, text: event.text, timestamp: Math.floor(now) * 1e6 };
+    case "error":
+      return { type: "error", name: event.error.name, value: event.error.message, traceback: event.error.traceback };
+    case "part":
+      results.add(event);
+      return undefined;
+    case "result":
+      return results.finish(event);
+  }
+}

@@ -1,0 +1,183 @@
+/** How a sandbox is stored as the Run of a session. The name of the Run is the sandbox's ID. */
+import { Type } from "@sinclair/typebox";
+import { checkSchema } from "#api/check-schema.ts";
+import { Closed, type Infer } from "#api/contract.ts";
+import { maxE2bNamespaceLength } from "#api/e2b.ts";
+import type { Run } from "#api/kinds/run.ts";
+import type { Unnamed } from "#api/meta.ts";
+import { shouldPause } from "#api/pausing.ts";
+import { deadlineOf, isTerminal } from "#api/runs.ts";
+import { MapOf, patterns } from "#api/schema.ts";
+import { timestamp } from "#api/time.ts";
+import { sessionRun } from "#sdk/sessions/open.ts";
+import { httpError, unsupported } from "./errors.ts";
+
+/** The operator's settings. */
+export interface SandboxSettings {
+  /** Whether each sandbox gets a dedicated Pod. */
+  readonly isolation: "Pod" | "None";
+  /** Whether a sandbox can serve its ports without a token. */
+  readonly publicPorts: boolean;
+  /** Runtime names by template name. Any other template name is the name of a Runtime. */
+  readonly templates: ReadonlyMap<string, string>;
+}
+
+export const homeDirectory = "/home/user";
+/** The SDKs enable features according to this version of E2B's agent. */
+export const envdVersion = "0.6.4";
+export const defaultTimeoutSeconds = 300;
+/** How long the Run of an ended sandbox remains, so that its status can explain the end. */
+const ttlSecondsAfterFinished = 600;
+
+export const sandboxLabel = "e2b.kruntimes.io/sandbox";
+const detailsAnnotation = "e2b.kruntimes.io/details";
+
+export const Seconds = Type.Integer({ minimum: 0, maximum: 365 * 24 * 3600 });
+export const Variables = MapOf(Type.String());
+const maxMetadataBytes = 32 * 1024;
+
+/** What E2B reports about a sandbox and a Run has no field for. */
+const Details = Type.Object({
+  template: Type.String(),
+  metadata: Variables,
+  /** Milliseconds since the epoch. `creationTimestamp` is too coarse to order sandboxes. */
+  createdAt: Type.Integer({ minimum: 0, maximum: 8.64e15 }),
+  /** The subject of the creator's tokens, which verifies signed URLs. */
+  creator: Type.String(),
+  publicPorts: Type.Boolean(),
+});
+
+export interface Sandbox extends Infer<typeof Details> {
+  readonly run: Run;
+}
+
+const Unsupported = Type.Optional(Type.Unknown());
+
+/** Unknown fields are rejected, because a newer SDK may ask for a restriction that must not be ignored. */
+export const NewSandbox = Closed({
+  templateID: Type.String({ minLength: 1, maxLength: 253 }),
+  timeout: Type.Optional(Seconds),
+  metadata: Type.Optional(Variables),
+  envVars: Type.Optional(Variables),
+  autoPause: Type.Optional(Type.Boolean()),
+  /** A pause saves only files, whatever this field specifies. */
+  autoPauseMemory: Type.Optional(Type.Boolean()),
+  autoResume: Type.Optional(Type.Object({ enabled: Type.Optional(Type.Boolean()) })),
+  /** Every sandbox requires its access token, whatever this field specifies. */
+  secure: Type.Optional(Type.Boolean()),
+  allow_internet_access: Type.Optional(Type.Boolean()),
+  network: Type.Optional(Type.Object({ allowPublicTraffic: Type.Optional(Type.Boolean()) })),
+  /** The SDK starts the MCP gateway itself, with a command that the image must have. */
+  mcp: Type.Optional(Type.Unknown()),
+  cpuCount: Unsupported,
+  memoryMB: Unsupported,
+  pausedRetentionSeconds: Unsupported,
+  iam: Unsupported,
+  volumeMounts: Unsupported,
+});
+type NewSandbox = Infer<typeof NewSandbox>;
+
+/** @throws StatusError 501 */
+export function rejectResources(request: { readonly cpuCount?: unknown; readonly memoryMB?: unknown }): void {
+  if (request.cpuCount === undefined && request.memoryMB === undefined) return;
+  throw unsupported("cpuCount or memoryMB", "set the resources in the Runtime's Pod template");
+}
+
+function rejectUnsupported(request: NewSandbox): void {
+  const policy = "restrict traffic with a NetworkPolicy for the Runtime";
+  const networkOption = Object.keys(request.network ?? {}).find((name) => name !== "allowPublicTraffic");
+  rejectResources(request);
+  if (request.allow_internet_access === false) throw unsupported("allowInternetAccess: false", policy);
+  if (networkOption !== undefined) throw unsupported(`network.${networkOption}`, policy);
+  if (request.autoResume?.enabled) throw unsupported("autoResume", "call connect() to resume a paused sandbox");
+  if (request.pausedRetentionSeconds !== undefined) throw unsupported("pausedRetention", "kill the sandbox instead");
+  if (request.iam !== undefined) throw unsupported("iam", "pass credentials in envs");
+  if (request.volumeMounts !== undefined)
+    throw unsupported("volumeMounts", "mount volumes in the Runtime's Pod template");
+}
+
+/** @param digits random hexadecimal digits @throws StatusError 400 */
+export function sandboxId(namespace: string, digits: string): string {
+  if (namespace.length <= maxE2bNamespaceLength) return `${namespace}-${digits.slice(0, 20)}`;
+  throw httpError(
+    400,
+    `the name of namespace ${namespace} is too long; use at most ${maxE2bNamespaceLength} characters`,
+  );
+}
+
+/** Returns undefined if the string is not a sandbox ID. */
+export const namespaceOf = (id: string): string | undefined => /^([a-z0-9][a-z0-9-]{0,35})-[0-9a-f]{20}$/.exec(id)?.[1];
+
+/** A timeout of zero expires immediately, but a Run's timeout must be positive. */
+export const positive = (seconds: number): number => Math.max(seconds, 0.001);
+
+/** @throws StatusError 400, or 501 for an option that kruntimes does not support */
+export function sandboxRun(
+  request: NewSandbox,
+  settings: SandboxSettings,
+  { id, ...origin }: { readonly id: string; readonly creator: string; readonly createdAt: number },
+): Unnamed<Run> {
+  rejectUnsupported(request);
+  const { templateID: template, metadata = {}, timeout = defaultTimeoutSeconds, network } = request;
+  const runtime = settings.templates.get(template) ?? template;
+  if (!new RegExp(patterns.subdomain).test(runtime)) {
+    throw httpError(400, `template ${JSON.stringify(template)} is not valid; use the name of a Runtime`);
+  }
+  if (Buffer.byteLength(JSON.stringify(metadata)) > maxMetadataBytes) {
+    throw httpError(400, `metadata exceeds the limit of ${maxMetadataBytes} bytes`);
+  }
+  const publicPorts = network?.allowPublicTraffic ?? true;
+  const details: Infer<typeof Details> = { template, metadata, publicPorts, ...origin };
+  const session = { home: homeDirectory, ...(request.autoPause && { pauseOnTimeout: true }) };
+  return sessionRun({
+    name: id,
+    labels: { [sandboxLabel]: "true" },
+    annotations: { [detailsAnnotation]: JSON.stringify(details) },
+    runtime,
+    env: request.envVars,
+    timeoutSeconds: positive(timeout),
+    isolation: settings.isolation === "Pod" ? "Pod" : undefined,
+    spec: { ttlSecondsAfterFinished, mode: { session } },
+  });
+}
+
+/** Returns undefined if the Run is not a sandbox, or has ended or been killed. */
+export function sandboxOf(run: Run | undefined): Sandbox | undefined {
+  if (run?.spec.mode?.session === undefined || run.metadata.labels?.[sandboxLabel] !== "true") return undefined;
+  if (isTerminal(run.status?.phase) || run.spec.termination !== undefined) return undefined;
+  try {
+    const details: Infer<typeof Details> = JSON.parse(run.metadata.annotations?.[detailsAnnotation] ?? "");
+    return checkSchema(Details, details) === undefined ? { ...details, run } : undefined;
+  } catch {
+    return undefined; // anyone who can edit the Run can damage the annotation
+  }
+}
+
+/** Whether the sandbox accepts requests. */
+export const isRunning = ({ run }: Sandbox): boolean => run.status?.phase === "Ready" && !shouldPause(run);
+
+export const stateOf = ({ run }: Sandbox): "running" | "paused" =>
+  run.status?.phase === "Paused" ? "paused" : "running";
+
+/** The fields that every response about a sandbox has. */
+export const identityOf = (id: string, template: string) => ({
+  sandboxID: id,
+  templateID: template,
+  alias: template,
+  clientID: "kruntimes",
+  envdVersion,
+});
+
+/** Returns a sandbox as E2B lists it. Its resources belong to the Runtime, and are reported as 0. */
+export function describe(sandbox: Sandbox) {
+  const { run, metadata, createdAt } = sandbox;
+  return {
+    ...identityOf(run.metadata.name, sandbox.template),
+    metadata,
+    state: stateOf(sandbox),
+    startedAt: timestamp(createdAt),
+    endAt: timestamp(deadlineOf(run) ?? createdAt),
+    lifecycle: { onTimeout: run.spec.mode?.session?.pauseOnTimeout ? "pause" : "kill", autoResume: false },
+    ...{ cpuCount: 0, memoryMB: 0, diskSizeMB: 0, pausedRetentionSeconds: null, expiresAt: null },
+  };
+}
