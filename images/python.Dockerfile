@@ -4,7 +4,7 @@ FROM ${DEBIAN}
 RUN apt-get update \
   && DEBIAN_FRONTEND=noninteractive apt-get upgrade -y \
   && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-    bash ca-certificates git python3 python3-pip python3-venv \
+    bash ca-certificates git python-is-python3 python3 python3-pip python3-venv \
   && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* /usr/share/doc/* /usr/share/man/* /usr/share/locale/* \
   && useradd --uid 65532 --user-group --home-dir /workspace --no-create-home --shell /bin/bash kruntimes \
   && install -d -o 65532 -g 65532 /workspace /home

@@ -9,7 +9,7 @@ import { OperationFailedError } from "#sdk/sessions/errors.ts";
 import type { SandboxSession } from "./connections.ts";
 import { homeDirectory } from "./sandbox.ts";
 import type { SandboxFiles } from "./sandbox-call.ts";
-import { isInHome } from "./sandbox-call.ts";
+import { entryBytes, isInHome } from "./sandbox-call.ts";
 
 /** Marks these commands, which are not part of the sandbox's process list. */
 export const helperIdPrefix = "e2b-files-";
@@ -55,10 +55,13 @@ export function commandFiles(session: SandboxSession): SandboxFiles {
     const onData = async (data: Uint8Array) => {
       size += data.byteLength;
       if (size > maxListingBytes) throw new OperationFailedError("FileFailed", `${path} has too many entries to list`);
+      session.reserve(data.byteLength);
       chunks.push(data);
     };
     await run(`${script} ${printFile}`, [path], { onData });
-    return parseFiles(Buffer.concat(chunks).toString());
+    const files = parseFiles(Buffer.concat(chunks).toString());
+    session.reserve(files.length * entryBytes);
+    return files;
   }
 
   return {

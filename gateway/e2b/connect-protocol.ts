@@ -34,10 +34,13 @@ function envelope(message: object, flags = 0): Buffer {
 }
 
 /** Yields the messages of a streaming request. @throws StatusError 400 */
-export async function* messagesOf<T extends TSchema>(body: AsyncIterable<Buffer>, schema: T): AsyncGenerator<Infer<T>> {
+export async function* messagesOf<T extends TSchema>(exchange: Exchange, schema: T): AsyncGenerator<Infer<T>> {
   let rest: Buffer = Buffer.alloc(0);
-  for await (const chunk of body) {
+  let reserved = 0;
+  for await (const chunk of exchange.body()) {
     rest = Buffer.concat([rest, chunk]);
+    exchange.reserve(Math.max(0, rest.length - reserved));
+    reserved = Math.max(reserved, rest.length);
     while (rest.length >= prefixBytes) {
       if (rest[0] !== 0) throw unsupported("compressed messages", "send them uncompressed");
       const length = rest.readUInt32BE(1);
@@ -53,7 +56,7 @@ export async function* messagesOf<T extends TSchema>(body: AsyncIterable<Buffer>
 /** Returns the only message of a request whose response is a stream. @throws StatusError 400 */
 export async function requestOf<T extends TSchema>(exchange: Exchange, schema: T): Promise<Infer<T>> {
   const messages: Infer<T>[] = [];
-  for await (const message of messagesOf(exchange.body(), schema)) if (messages.push(message) > 1) break;
+  for await (const message of messagesOf(exchange, schema)) if (messages.push(message) > 1) break;
   const [message, extra] = messages;
   if (message === undefined || extra !== undefined) throw httpError(400, "the request must have exactly one message");
   return message;

@@ -12,6 +12,7 @@ import { messageSocket } from "#kube/web-socket.ts";
 import { SessionConnection } from "#sdk/sessions/connection.ts";
 import { SessionEndedError } from "#sdk/sessions/errors.ts";
 import type { RemoteOperation } from "#sdk/sessions/remote-operation.ts";
+import type { Exchange } from "./exchange.ts";
 import { isRunning, type Sandbox } from "./sandbox.ts";
 
 const idleMs = 120_000;
@@ -25,6 +26,8 @@ export interface SandboxSession {
   begin(operation: SessionOperation, idPrefix?: string): RemoteOperation;
   /** Starts a command that outlives the request. Without the command, attaches to an existing one. */
   follow(id: string, command?: SessionOperation["command"]): RemoteOperation;
+  /** Reserves memory for data from the session that the request has to hold. @throws StatusError 429 */
+  reserve(bytes: number): void;
 }
 
 export interface SandboxConnectionsDeps {
@@ -50,7 +53,8 @@ export class SandboxConnections {
   }
 
   /** @throws SessionEndedError if the sandbox is not running */
-  async use(id: string, signal: AbortSignal, work: (session: SandboxSession) => Promise<void>): Promise<void> {
+  async use(id: string, exchange: Exchange, work: (session: SandboxSession) => Promise<void>): Promise<void> {
+    const { signal } = exchange;
     signal.throwIfAborted();
     const { random } = this.#deps;
     const connection = this.#takeIdle(id) ?? this.#connect(id);
@@ -64,6 +68,7 @@ export class SandboxConnections {
       await connection.connected;
       await work({
         begin: (operation, idPrefix = "") => connection.begin(`${idPrefix}${random.uuid()}`, operation),
+        reserve: (bytes) => exchange.reserve(bytes),
         follow(commandId, command) {
           followed.add(commandId);
           return connection.begin(commandId, command && { command });

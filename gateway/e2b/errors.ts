@@ -13,6 +13,9 @@ export const unsupported = (feature: string, advice: string): StatusError =>
 /** The SDKs recognize a sandbox that is not running by this status code and this exact message. */
 export const notRunning = (): StatusError => httpError(502, "The sandbox was not found");
 
+export const endedDuringStream = (): StatusError =>
+  httpError(503, `${notRunning().message}: the sandbox was killed or reached its end of life, or was paused`);
+
 const statusCodes: Record<SessionFailure, number> = {
   Invalid: 400,
   FileFailed: 400,

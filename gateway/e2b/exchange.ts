@@ -5,6 +5,7 @@ import type { TSchema } from "@sinclair/typebox";
 import { checkSchema, isRecord } from "#api/check-schema.ts";
 import type { Infer } from "#api/contract.ts";
 import type { Clock } from "#kube/ports.ts";
+import type { BodyShare, ByteBudget } from "#process/byte-budget.ts";
 import { httpError } from "./errors.ts";
 
 /** The largest JSON request or message, in bytes. */
@@ -42,10 +43,13 @@ export class Exchange {
   /** Aborted if the client disconnects before the response is complete. */
   readonly signal: AbortSignal;
   readonly #clock: Clock;
+  readonly #memory: BodyShare;
 
-  constructor(request: IncomingMessage, response: ServerResponse, clock: Clock) {
+  constructor(request: IncomingMessage, response: ServerResponse, clock: Clock, budget: ByteBudget) {
     const [path = "", ...query] = (request.url ?? "").split("?");
     const left = new AbortController();
+    // Proxying to a port adds a fixed number of listeners, which exceeds the default threshold for a warning.
+    response.setMaxListeners(20);
     response.once("close", () => response.writableEnded || left.abort());
     this.request = request;
     this.response = response;
@@ -53,6 +57,17 @@ export class Exchange {
     this.query = new URLSearchParams(query.join("?"));
     this.signal = left.signal;
     this.#clock = clock;
+    this.#memory = budget.open();
+  }
+
+  /** Reserves memory until the exchange is disposed. @throws StatusError 429 */
+  reserve(bytes: number): void {
+    if (this.#memory.grow(bytes)) return;
+    throw httpError(429, "the gateway has too many large requests in progress; try again in a moment");
+  }
+
+  [Symbol.dispose](): void {
+    this.#memory.free();
   }
 
   /** The method and the path, such as `GET /health`. */
@@ -69,12 +84,22 @@ export class Exchange {
     return this.request.iterator({ destroyOnReturn: false });
   }
 
+  /** Lets the client finish sending, which it may do before it reads the response. `resume` has no effect on an abandoned iterator. */
+  discardBody(): void {
+    const discard = () => {
+      while (this.request.read() !== null);
+    };
+    this.request.on("readable", discard);
+    discard();
+  }
+
   async readJson<T extends TSchema>(schema: T): Promise<Infer<T>> {
     const chunks: Buffer[] = [];
     let size = 0;
     for await (const chunk of this.body()) {
       size += chunk.length;
       if (size > maxJsonBytes) throw tooLarge();
+      this.reserve(chunk.length);
       chunks.push(chunk);
     }
     return parseJson(schema, Buffer.concat(chunks));

@@ -1,10 +1,13 @@
 /** The files of a sandbox. The session handles the home directory, and commands handle everything else. */
-import type { SessionFile } from "#api/session-api.ts";
+import { type SessionFile, sessionChunkBytes } from "#api/session-api.ts";
 import type { RemoteOperation } from "#sdk/sessions/remote-operation.ts";
 import { commandFiles } from "./command-files.ts";
 import type { SandboxSession } from "./connections.ts";
 import { hasFailed } from "./errors.ts";
-import { isInHome, type SandboxFiles } from "./sandbox-call.ts";
+import { entryBytes, isInHome, type SandboxFiles } from "./sandbox-call.ts";
+
+/** How far the agent reads ahead of a slow client. */
+const readAheadBytes = 4 * 1024 * 1024;
 
 function sessionFiles(session: SandboxSession): SandboxFiles {
   const finish = async ({ result }: RemoteOperation) => void (await result);
@@ -16,6 +19,7 @@ function sessionFiles(session: SandboxSession): SandboxFiles {
       for (let after: string | undefined = ""; after !== undefined; ) {
         const operation: RemoteOperation = session.begin({ listFiles: { path, limit: 10_000, after } });
         const { files = [], next } = await operation.result;
+        session.reserve(files.length * entryBytes);
         all.push(...files);
         after = next;
       }
@@ -23,7 +27,12 @@ function sessionFiles(session: SandboxSession): SandboxFiles {
     },
     async read(path, onData) {
       const operation = session.begin({ readFile: { path } });
-      for await (const { data } of operation.output()) await onData(data);
+      let isLarge = false;
+      for await (const { data } of operation.output()) {
+        if (!isLarge && data.byteLength >= sessionChunkBytes) session.reserve(readAheadBytes);
+        isLarge ||= data.byteLength >= sessionChunkBytes;
+        await onData(data);
+      }
       await operation.result;
     },
     async write(path, content) {

@@ -45,7 +45,7 @@ export const interpreterRoutes: SandboxRoutes = {
     if (!(await call.started)) await call.result;
     exchange.begin({ "content-type": "application/x-ndjson" }, lineOf({ type: "keepalive" }));
     exchange.response.flushHeaders();
-    const results = new ResultBuilder();
+    const results = new ResultBuilder(session.reserve);
     try {
       for await (const { data } of call.output()) {
         const lines = Buffer.from(data).toString().split("\n").filter(Boolean);

@@ -10,7 +10,7 @@ import { messagesOf, requestOf, sendStream } from "./connect-protocol.ts";
 import type { SandboxSession } from "./connections.ts";
 import { httpError } from "./errors.ts";
 import { Variables } from "./sandbox.ts";
-import { absolutePath, isInHome, type SandboxCall, type SandboxRoutes } from "./sandbox-call.ts";
+import { absolutePath, type SandboxCall, type SandboxRoutes } from "./sandbox-call.ts";
 
 const Terminal = Type.Object({ size: Type.Object({ cols: Type.Integer(), rows: Type.Integer() }) });
 const Input = Type.Object({ stdin: Type.Optional(Type.String()), pty: Type.Optional(Type.String()) });
@@ -35,8 +35,6 @@ const StreamInputRequest = Type.Object({
   data: Type.Optional(Type.Object({ input: Input })),
 });
 
-/** A session starts commands only in its own directories, so a shell changes to any other directory. */
-const changeDirectory = ["sh", "-c", 'cd "$0" && exec "$@"'];
 /** Base64 characters per operation. This is a multiple of 4, and well below the size limit of a message. */
 const inputCharacters = 512 * 1024;
 const maxTimeoutMs = 2 ** 31 - 1;
@@ -69,7 +67,7 @@ export const processRoutes: SandboxRoutes = {
   },
   async "POST /process.Process/StreamInput"({ exchange, session }) {
     let target: ProcessInfo | undefined;
-    for await (const { start, data } of messagesOf(exchange.body(), StreamInputRequest)) {
+    for await (const { start, data } of messagesOf(exchange, StreamInputRequest)) {
       if (start !== undefined) target = await findProcess(session, start);
       if (target === undefined) throw httpError(400, "the first message must select a process");
       if (data !== undefined) await write(session, target, data.input);
@@ -92,10 +90,10 @@ function commandOf(
   { process, pty, stdin = true }: Infer<typeof StartRequest>,
   timeoutMs: number,
 ): SessionOperation["command"] {
-  const argv = [process.cmd, ...(process.args ?? [])];
   const directory = absolutePath(process.cwd);
   return {
-    ...(isInHome(directory) ? { argv, directory } : { argv: [...changeDirectory, directory, ...argv] }),
+    argv: [process.cmd, ...(process.args ?? [])],
+    directory,
     env: { PWD: directory, ...process.envs },
     background: true,
     input: stdin || pty !== undefined,
@@ -106,9 +104,7 @@ function commandOf(
 
 /** The session reports the arguments as one string. The SDKs pass a command to a shell as the argument after `-c`. */
 function configOf(command: string): { cmd: string; args: string[] } {
-  const wrapper = `${changeDirectory.join(" ")} `;
-  const text = command.startsWith(wrapper) ? command.slice(wrapper.length).replace(/^\S+ /, "") : command;
-  const [, words = text, script] = /^(.*? -c) (.*)$/s.exec(text) ?? [];
+  const [, words = command, script] = /^(.*? -c) (.*)$/s.exec(command) ?? [];
   const [cmd = "", ...args] = words.split(" ");
   return { cmd, args: script === undefined ? args : [...args, script] };
 }

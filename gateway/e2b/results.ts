@@ -20,7 +20,13 @@ const fieldNames = new Map([
 
 export class ResultBuilder {
   readonly #formats = new Map<string, string>();
+  readonly #reserve: (bytes: number) => void;
   #size = 0;
+  #reserved = 0;
+
+  constructor(reserve: (bytes: number) => void) {
+    this.#reserve = reserve;
+  }
 
   /** @throws OperationFailedError if the result is too large */
   add({ format, text }: Extract<CodeEvent, { type: "part" }>): void {
@@ -29,6 +35,8 @@ export class ResultBuilder {
       const message = `a result has more than ${maxResultCharacters} characters; write large data to a file`;
       throw new OperationFailedError("Invalid", message);
     }
+    this.#reserve(Math.max(0, this.#size - this.#reserved));
+    this.#reserved = Math.max(this.#reserved, this.#size);
     this.#formats.set(format, (this.#formats.get(format) ?? "") + text);
   }
 

@@ -159,7 +159,7 @@ export class E2bRouter {
     const handler = (port === envdPort ? envdRoutes : interpreterRoutes)[route];
     if (handler === undefined) throw unsupported(exchange.route, "see the table of supported features in the manual");
     rejectOtherAccounts(exchange);
-    await this.#sessions.use(id, exchange.signal, (session) => handler({ exchange, session, clock, random }));
+    await this.#sessions.use(id, exchange, (session) => handler({ exchange, session, clock, random }));
   }
 
   async #servePort(exchange: Exchange, { id, port }: Target, admit: Admit): Promise<void> {

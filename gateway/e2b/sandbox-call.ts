@@ -30,6 +30,9 @@ export interface SandboxFiles {
   rename(from: string, to: string): Promise<void>;
 }
 
+/** An estimate of the memory that one entry of a listing takes until it is sent. */
+export const entryBytes = 1024;
+
 /** Resolves a path as envd does. */
 export const absolutePath = (path = ""): string => posix.resolve(homeDirectory, path.replace(/^~(?=\/|$)/, "."));
 

@@ -67,8 +67,7 @@ export const NewSandbox = Closed({
   secure: Type.Optional(Type.Boolean()),
   allow_internet_access: Type.Optional(Type.Boolean()),
   network: Type.Optional(Type.Object({ allowPublicTraffic: Type.Optional(Type.Boolean()) })),
-  /** The SDK starts the MCP gateway itself, with a command that the image must have. */
-  mcp: Type.Optional(Type.Unknown()),
+  mcp: Unsupported,
   cpuCount: Unsupported,
   memoryMB: Unsupported,
   pausedRetentionSeconds: Unsupported,
@@ -91,6 +90,7 @@ function rejectUnsupported(request: NewSandbox): void {
   if (networkOption !== undefined) throw unsupported(`network.${networkOption}`, policy);
   if (request.autoResume?.enabled) throw unsupported("autoResume", "call connect() to resume a paused sandbox");
   if (request.pausedRetentionSeconds !== undefined) throw unsupported("pausedRetention", "kill the sandbox instead");
+  if (request.mcp !== undefined) throw unsupported("mcp", "start your MCP server with a command");
   if (request.iam !== undefined) throw unsupported("iam", "pass credentials in envs");
   if (request.volumeMounts !== undefined)
     throw unsupported("volumeMounts", "mount volumes in the Runtime's Pod template");

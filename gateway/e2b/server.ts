@@ -7,17 +7,20 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import { createServer as createTlsServer } from "node:https";
 import type { Socket } from "node:net";
 import type { Logger } from "#kube/ports.ts";
+import { ByteBudget } from "#process/byte-budget.ts";
 import type { HttpServer, KeyPair } from "#process/http-server.ts";
 import { routeUpgrades } from "#process/route-upgrades.ts";
 import { contextOf, serving } from "#process/server-lifecycle.ts";
 import { evictUnprotected, serverTimeouts } from "#process/server-limits.ts";
 import { isWebSocket } from "../ports/proxy.ts";
 import { isRpc, sendRpcError } from "./connect-protocol.ts";
-import { expectedError, httpError } from "./errors.ts";
+import { endedDuringStream, expectedError, httpError } from "./errors.ts";
 import { Exchange } from "./exchange.ts";
 import { E2bRouter, type E2bRouterDeps } from "./router.ts";
 
 const maxConnections = 2000;
+/** The memory for the messages, listings, results and downloads of all requests together. */
+const maxBufferedBytes = 256 * 1024 * 1024;
 /** As for the gateway's API, a load balancer must be the side that closes an idle connection. */
 const keepAliveMs = 620_000;
 /** An API key is twice as long as its token. */
@@ -48,6 +51,7 @@ export async function serveE2b(options: E2bServerOptions): Promise<HttpServer> {
   };
   const server = pair === undefined ? createServer(settings) : createTlsServer({ ...settings, ...contextOf(pair) });
   const protect = evictUnprotected(server);
+  const budget = new ByteBudget(maxBufferedBytes);
   const webSockets = new Set<Socket>();
   routeUpgrades(server);
   const served = await serving(server, {
@@ -64,7 +68,7 @@ export async function serveE2b(options: E2bServerOptions): Promise<HttpServer> {
   });
   const router = new E2bRouter({ ...options, base: options.base(served.port) });
   server.on("request", async (request: IncomingMessage, response: ServerResponse) => {
-    const exchange = new Exchange(request, response, clock);
+    using exchange = new Exchange(request, response, clock, budget);
     const { socket } = request;
     if (isWebSocket(request)) webSockets.add(socket);
     try {
@@ -80,15 +84,16 @@ export async function serveE2b(options: E2bServerOptions): Promise<HttpServer> {
 }
 
 function sendFailure(exchange: Exchange, thrown: unknown, sandboxId: string | undefined, logger: Logger): void {
-  const { request, response } = exchange;
+  const { response } = exchange;
   const expected = expectedError(thrown);
   if (expected === undefined) logger.error("an E2B request failed", { path: exchange.path, error: thrown });
   const error = expected ?? httpError(500, "internal error in the gateway; see its log for details");
   const { code, message } = error;
-  // The client may want to finish sending before it reads the response.
-  request.resume();
-  // When a stream breaks, the SDKs check whether the sandbox is still running, and report the reason.
-  if (sandboxId !== undefined && isRpc(exchange) && code !== 502) sendRpcError(exchange, error);
+  exchange.discardBody();
+  const isForRpc = sandboxId !== undefined && isRpc(exchange);
+  if (isForRpc && code !== 502) sendRpcError(exchange, error);
+  else if (isForRpc && response.headersSent) sendRpcError(exchange, endedDuringStream());
+  // When any other stream breaks, the SDKs check whether the sandbox is still running, and report the reason.
   else if (response.headersSent) response.destroy();
   else if (code === 502) exchange.send(code, { code, message, sandboxId });
   else exchange.send(code, { code, message }, code === 429 ? { "retry-after": "1" } : {});

@@ -131,7 +131,8 @@ export class Interpreters {
     const { language = "python", name = `${language}-${this.#nextSerial()}`, env = {} } = request;
     checkVariables("createContext", env);
     const { workingDir } = this.#deps.base;
-    const directory = request.directory === undefined ? workingDir : await this.#paths.resolve(request.directory);
+    const directory =
+      request.directory === undefined ? workingDir : await this.#paths.contextDirectory(request.directory);
     if (this.#contexts.has(name)) {
       throw new CodeFailure("AlreadyExists", `context "${name}" already exists; use it, or choose another name`);
     }

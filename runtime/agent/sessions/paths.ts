@@ -70,16 +70,22 @@ export class SessionPaths {
   }
 
   /**
-   * Returns the directory that a command starts in. The executor follows links in it, with the permissions of the command.
+   * Returns the directory that a command starts in. The executor follows links in it, with the permissions of the command. In a
+   * session whose working directory has an alias, it can be any directory of the container.
    *
    * @throws InvalidExecuteRequestError
    */
   commandDirectory(path = "."): string {
     const absolute = this.#absolute(path);
-    if (this.contains(absolute)) return `/${segmentsOf(absolute).join("/")}`;
+    if (this.#alias !== undefined || this.contains(absolute)) return `/${segmentsOf(absolute).join("/")}`;
     throw new InvalidExecuteRequestError(
       `operation.command.directory: ${quote(path)} is outside the session; ${this.#rule}, or use cd in the command`,
     );
+  }
+
+  /** Returns the directory that an interpreter starts in. @throws InvalidOperationError */
+  async contextDirectory(path: string): Promise<string> {
+    return this.#alias === undefined ? this.resolve(path) : this.commandDirectory(path);
   }
 
   /** Whether an absolute path is inside the session, judged by its text alone. */

@@ -107,3 +107,24 @@ test("a watch does not delay a drain, and ends only when its client has been awa
   const last = await stage.connect(session).sendMessage({ type: "attach", id: "w", after: 1 });
   expect(last).toMatchObject({ type: "failed", reason: "Cancelled" });
 });
+
+test("a watcher reports each change once to any client, however long nobody asks", async () => {
+  const stage = new SessionStage();
+  await stage.files.makeDirectory("/w/d");
+  const session = await stage.open();
+  const request = async (id: string, operation: SessionOperation) => {
+    const client = stage.connect(session);
+    await client.send(id, operation);
+    await stage.clock.elapse(60_000);
+    await client.leave();
+    return client.of(id).slice(1);
+  };
+  await request("w", { createWatcher: { path: "d" } });
+  await stage.files.makeDirectory("/w/d/new");
+  const read = { readWatcher: { id: "w" } };
+  const created = JSON.stringify([{ type: "Created", path: "new", kind: "Directory" }]);
+  expect(await request("first", read)).toMatchObject([{ text: created }, { type: "completed" }]);
+  expect(await request("second", read)).toMatchObject([{ type: "completed" }]);
+  await request("remove", { removeWatcher: { id: "w" } });
+  expect(await request("third", read)).toMatchObject([{ reason: "NotFound" }]);
+});
