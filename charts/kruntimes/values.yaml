@@ -210,11 +210,34 @@ gateway:
       # Name of a `kubernetes.io/tls` Secret with a certificate for `*.DOMAIN`. If empty, the certificate is issued according to
       # `webhook.tls.source`.
       existingSecret: ""
-    # The key that signs port URLs.
+    # The key that signs port URLs and the tokens of E2B sandboxes.
     signingKey:
       # Name of a Secret whose `key` has at least 32 random bytes. If empty, the chart generates a key and keeps it across
       # upgrades. Set this if you render the chart without access to the cluster, as Argo CD does.
       existingSecret: ""
+  # An API for programs that use E2B's SDKs. See docs/e2b.md.
+  e2b:
+    # Serves the E2B-compatible API on the Service `RELEASE-gateway-e2b`.
+    enabled: false
+    # Domain whose subdomains serve the API and the sandboxes, for example `e2b.example.net`. Add `:PORT` if clients do not connect
+    # to port 443. Use a domain that hosts nothing else, and point `*.DOMAIN` at the Service. `getHost()` and signed URLs need a domain.
+    domain: ""
+    # If you have no domain, the one URL at which clients reach the Service. Defaults to the address of the Service, which only
+    # works inside the cluster.
+    url: ""
+    # `Pod` gives each sandbox a dedicated Pod. With `None`, sandboxes share Pods, and can read each other's files.
+    isolation: Pod
+    # Lets anyone who knows a sandbox's ID reach its ports without a token, as E2B does. Users who can list Runs can see the IDs.
+    publicPorts: false
+    # Runtime names by template name. The SDKs use these two templates by default. Any other template name is the name of a Runtime.
+    templates: { base: python, code-interpreter-v1: python-data }
+    # Serving certificate for the API.
+    tls:
+      # Name of a `kubernetes.io/tls` Secret with a certificate for `*.DOMAIN`, or for the host name in `url`. If empty, the
+      # certificate is issued according to `webhook.tls.source`.
+      existingSecret: ""
+      # PEM certificate of the CA that signed the certificate. Set this if clients do not already trust that CA.
+      caBundle: ""
 
 # The agent runs in every Runtime Pod. Changing these values replaces all Pods of all Runtimes. The old Pods are drained first.
 agent:

@@ -7,7 +7,7 @@ import { clusterError } from "./errors.ts";
 import type { ClusterFlags } from "./options.ts";
 
 /** A command's connection to a cluster. */
-export interface ClusterContext extends ClientContext, Pick<Connection, "gateway"> {
+export interface ClusterContext extends ClientContext, Pick<Connection, "credentials" | "gateway"> {
   readonly server: string;
   readonly env: Environment;
 }
@@ -27,6 +27,7 @@ export async function inCluster<T>(
   const cluster = {
     client: connection.client,
     server: connection.server,
+    credentials: () => connection.credentials(),
     gateway: () => connection.gateway(),
     namespace: flags.namespace ?? connection.namespace,
     clock: env.clock,

@@ -55,7 +55,15 @@ async function krt(argv: readonly string[], { isTerminal = true } = {}) {
   const out = new Capture({ isTerminal });
   const err = new Capture({ isTerminal });
   const gateway = () => Promise.reject(new Error("there is none"));
-  const connect = async () => ({ client, server: "https://here", namespace, gateway, close: async () => {} });
+  const credentials = async () => ({ headers: {} });
+  const connect = async () => ({
+    client,
+    server: "https://here",
+    namespace,
+    gateway,
+    credentials,
+    close: async () => {},
+  });
   const env = { ...fakeEnvironment().env, out, err, connect, clock: systemClock, random: systemRandom };
   const code = await runCommand(argv, env);
   return { code, out: out.text, err: err.text };

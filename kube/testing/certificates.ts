@@ -11,14 +11,14 @@ export interface Certificate {
 }
 
 /** Creates a certificate for `name`, valid for an hour around now. It is signed by `issuer`, or is a self-signed CA. */
-export function makeCertificate(name: string, issuer?: Certificate): Certificate {
+export function makeCertificate(name: string, issuer?: Certificate, host = "localhost"): Certificate {
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const ecdsaWithSha256 = sequence(oid(0x2a, 0x86, 0x48, 0xce, 0x3d, 0x04, 0x03, 0x02));
   const extensions = [
     // basicConstraints, critical
     sequence(oid(0x55, 0x1d, 0x13), tlv(0x01, [0xff]), octets(sequence(...(issuer ? [] : [tlv(0x01, [0xff])])))),
-    // subjectAltName: DNS:localhost, IP:127.0.0.1
-    sequence(oid(0x55, 0x1d, 0x11), octets(sequence(tlv(0x82, Buffer.from("localhost")), tlv(0x87, [127, 0, 0, 1])))),
+    // subjectAltName: the host, and IP:127.0.0.1
+    sequence(oid(0x55, 0x1d, 0x11), octets(sequence(tlv(0x82, Buffer.from(host)), tlv(0x87, [127, 0, 0, 1])))),
   ];
   const body = sequence(
     tlv(0xa0, tlv(0x02, [2])),

@@ -224,6 +224,44 @@ test("port URLs get a Service, an open port, a wildcard certificate, and one key
   }
 });
 
+test.each([
+  [{}, { "e2b.url": "https://kruntimes-gateway-e2b.platform.svc" }, "kruntimes-gateway-e2b.platform.svc"],
+  [{ url: "https://e2b.example.net" }, { "e2b.url": "https://e2b.example.net" }, "e2b.example.net"],
+  [{ domain: "e2b.example.net:8445" }, { "e2b.domain": "e2b.example.net:8445" }, "api.e2b.example.net"],
+])(
+  "the E2B-compatible API with %j is published with a matching certificate, and adds no permissions",
+  async (values, published, host) => {
+    const objectsWith = async (e2b: object) => {
+      const { stdout } = await render("kruntimes", {
+        gateway: { enabled: true, e2b },
+        crds: { install: false },
+        policies: { enabled: false },
+      });
+      return parseAllDocuments(stdout).map((document) => document.toJS());
+    };
+    const objects = await objectsWith({ enabled: true, ...values });
+    const named = (kind: string, name: string) =>
+      objects.find((object) => object?.kind === kind && object.metadata.name === `kruntimes-${name}`);
+    const { data } = named("ConfigMap", "gateway");
+    expect(data).toMatchObject(published);
+    const leaf = new X509Certificate(Buffer.from(named("Secret", "gateway-e2b-tls").data["tls.crt"], "base64"));
+    expect(leaf.checkHost(host)).toBeDefined();
+    expect(leaf.verify(new X509Certificate(data[data["e2b.caKey"]]).publicKey)).toBe(true);
+    expect(named("Service", "gateway-e2b").spec.selector).toEqual(named("Service", "gateway").spec.selector);
+    expect(named("NetworkPolicy", "gateway").spec.ingress).toContainEqual({ ports: [{ port: 8445, protocol: "TCP" }] });
+    expect(Buffer.from(named("Secret", "gateway-ports-key").data.key, "base64")).toHaveLength(32);
+    expect(named("Deployment", "gateway").spec.template.spec.containers[0].args).toEqual(
+      expect.arrayContaining([
+        "--e2b-isolation=Pod",
+        "--e2b-public-ports=false",
+        "--e2b-templates=base=python,code-interpreter-v1=python-data",
+      ]),
+    );
+    const isRbac = (object: { kind?: string } | null) => /Role/.test(object?.kind ?? "");
+    expect(objects.filter(isRbac)).toEqual((await objectsWith({})).filter(isRbac));
+  },
+);
+
 test("runExtensionAPI.enabled=false omits all of its resources", async () => {
   const { stdout } = await render("kruntimes", { webhook: given, runExtensionAPI: { enabled: false } });
   expect(stdout).not.toMatch(/name: \S*run-extension-api|kind: APIService/);
@@ -239,6 +277,16 @@ const refusals: Record<string, { chart: Chart; values: object; message: string; 
     chart: "kruntimes",
     values: { gateway: { ports: { domain: "sandbox.example.net" } } },
     message: "set gateway.enabled=true",
+  },
+  "the E2B-compatible API without the gateway": {
+    chart: "kruntimes",
+    values: { gateway: { e2b: { enabled: true } } },
+    message: "set gateway.enabled=true",
+  },
+  "both a domain and a URL for the E2B-compatible API": {
+    chart: "kruntimes",
+    values: { gateway: { enabled: true, e2b: { enabled: true, domain: "example.net", url: "https://example.net" } } },
+    message: "remove the URL",
   },
   "an egress policy without the API server": {
     chart: "kruntimes-runtimes",

@@ -59,6 +59,7 @@ computed once per rendering, because the certificates and the caBundles must mat
 {{- define "kruntimes.publicHost" -}}
 {{- if eq .component "gateway" }}{{ (urlParse .root.Values.gateway.url).hostname }}{{ end -}}
 {{- if eq .component "gateway-ports" }}*.{{ include "kruntimes.ports.domain" .root | splitList ":" | first }}{{ end -}}
+{{- if eq .component "gateway-e2b" }}{{ include "kruntimes.e2b.host" .root }}{{ end -}}
 {{- end -}}
 
 {{/* The given host if it is an IP address. Empty otherwise. */}}
@@ -88,6 +89,9 @@ computed once per rendering, because the certificates and the caBundles must mat
 {{- end -}}
 {{- if include "kruntimes.ports.domain" . -}}
 {{- $components = append $components "gateway-ports" -}}
+{{- end -}}
+{{- if include "kruntimes.e2b" . -}}
+{{- $components = append $components "gateway-e2b" -}}
 {{- end -}}
 {{- range $component := $components -}}
 {{- $leaf := lookup "v1" "Secret" $namespace (printf "%s-%s-tls" $name $component) -}}

@@ -4,7 +4,7 @@ import { delimiter, join } from "node:path";
 import { errorMessage } from "#api/error-message.ts";
 import { tokenDirectory } from "#api/pod-layout.ts";
 import { createClient } from "#kube/client.ts";
-import { httpTransport } from "#kube/http-transport.ts";
+import { type Credentials, httpTransport } from "#kube/http-transport.ts";
 import {
   type ClusterAccess,
   type KubeconfigContents,
@@ -35,6 +35,8 @@ export interface Connection {
   readonly server: string;
   /** Namespace of the context. */
   readonly namespace: string;
+  /** Returns the user's current credentials. */
+  credentials(): Promise<Credentials>;
   /** Returns the cluster's gateway, with the same credentials. @throws NoGatewayError if the cluster has no gateway */
   gateway(): Promise<Gateway>;
   close(): Promise<void>;
@@ -96,6 +98,7 @@ export function openConnection(choice: ClusterChoice, search: ClusterSearchConte
     client,
     server: access.server,
     namespace: access.namespace,
+    credentials: () => access.credentials(false),
     gateway() {
       gateway ??= findGateway(client)
         .then((address) => new Gateway(address, access.credentials, systemClock))

@@ -22,6 +22,25 @@ data:
   # A proxy with a publicly trusted certificate may terminate TLS at that address.
   trustSystemCAs: "true"
   {{- end }}
+  {{- with include "kruntimes.e2b" . }}
+  {{- $e2b := fromJson . }}
+  {{- if $e2b.domain }}
+  e2b.domain: {{ $e2b.domain | quote }}
+  {{- else }}
+  e2b.url: {{ $e2b.url | default (printf "https://%s-gateway-e2b.%s.svc" (include "kruntimes.fullname" $) $.Release.Namespace) | quote }}
+  {{- end }}
+  {{- $e2bCA := $e2b.tls.caBundle }}
+  {{- if and (not $e2bCA) (not $e2b.tls.existingSecret) (eq $.Values.webhook.tls.source "chart") }}
+  {{- $e2bCA = (include "kruntimes.chartTls" $ | fromJson).ca }}
+  {{- end }}
+  {{- if $e2bCA }}
+  e2b.caKey: e2b.ca.crt
+  e2b.ca.crt: {{ $e2bCA | quote }}
+  {{- else if not $e2b.tls.existingSecret }}
+  # cert-manager issues both certificates, and the gateway publishes their CA.
+  e2b.caKey: ca.crt
+  {{- end }}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

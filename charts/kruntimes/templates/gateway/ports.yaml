@@ -22,18 +22,4 @@ spec:
 {{ include "kruntimes.chartTlsSecret" $ports }}
 {{- end }}
 {{- end }}
-{{- if not (dig "gateway" "ports" "signingKey" "existingSecret" "" .Values.AsMap) }}
-{{- $name := include "kruntimes.ports.keySecret" . }}
-{{- $kept := lookup "v1" "Secret" .Release.Namespace $name }}
----
-apiVersion: v1
-kind: Secret
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
-  labels:
-    {{- include "kruntimes.labels" $ports | nindent 4 }}
-data:
-  key: {{ dig "data" "key" (randBytes 32) ($kept | default dict) }}
-{{- end }}
 {{- end }}

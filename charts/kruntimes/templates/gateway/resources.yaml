@@ -1,6 +1,9 @@
 {{- if .Values.gateway.enabled }}
 {{- $gateway := dict "root" . "component" "gateway" }}
 {{- $publicPorts := include "kruntimes.ports.domain" . | empty | ternary (list 8443) (list 8443 8444) }}
+{{- if include "kruntimes.e2b" . }}
+{{- $publicPorts = append $publicPorts 8445 }}
+{{- end }}
 {{- include "kruntimes.componentResources" (merge (dict "publicPorts" $publicPorts) $gateway) }}
 ---
 {{ include "kruntimes.calledService" (merge (dict "port" "https") $gateway) }}
