@@ -17,6 +17,8 @@ export const labels = {
   function: "kruntimes.io/function",
   /** On a replica or a revision of a Function, the hash of its template. */
   functionRevision: "kruntimes.io/function-revision",
+  /** On a Run that executes a chunk of a Batch, the name of the Batch. */
+  batch: "kruntimes.io/batch",
   /** Set to `true` on a Runtime Pod that the Runtime's PodDisruptionBudget does not protect. */
   evictable: "kruntimes.io/evictable",
   workflow: "workflows.kruntimes.io/workflow",
@@ -42,7 +44,7 @@ export const annotations = {
   creator: "workflows.kruntimes.io/creator",
   /** On a WorkflowRun, the full name of the user who created the most recently applied WorkflowAction. */
   actor: "workflows.kruntimes.io/actor",
-  /** On a Run, Function or WorkflowRun, the user whose share of a Runtime it uses. Admission sets and protects it. */
+  /** On a Run, Function, Batch or WorkflowRun, the user whose share of a Runtime it uses. Admission sets and protects it. */
   submitter: "kruntimes.io/submitter",
   /** On an object that a client created with an idempotency key, a hash of the request. */
   requestDigest: "kruntimes.io/request-digest",

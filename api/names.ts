@@ -102,7 +102,12 @@ export function replicaName({ name, uid }: Identity, index: number): string {
   return `${hashed([name.slice(0, 40)], ["replica", uid])}-${index}`;
 }
 
-/** Returns the index in the name of a Function's replica, or 0 if the name has none. */
+/** Returns the name of the Run for a chunk of a Batch, `<batch>-<hash8>-<number>`. It has at most 63 characters. */
+export function chunkName({ name, uid }: Identity, number: number): string {
+  return `${hashed([name.slice(0, 40)], ["chunk", uid])}-${number}`;
+}
+
+/** Returns the index in the name of a Function's replica or a Batch's chunk, or 0 if the name has none. */
 export function replicaIndex(name: string): number {
   return Number(/-(\d+)$/.exec(name)?.[1] ?? 0);
 }

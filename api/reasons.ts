@@ -314,12 +314,34 @@ const rollout = {
   DrainingReplicas: ["The Function is being deleted.", "Wait until its replicas have finished their calls."],
 } as const;
 
+const batch = {
+  CompletionsReached: ["All items of the Batch succeeded.", "No action is needed."],
+  FailedIndexes: [
+    "All items of the Batch have run, and some of them failed.",
+    "Read the errors with krt batch results NAME --failed. To run the failed items again, use krt batch retry NAME.",
+  ],
+  MaxFailedIndexesExceeded: [
+    "The Batch stopped early, because more items failed than maxFailedIndexes allows.",
+    "Read the errors with krt batch results NAME --failed. To continue, use krt batch retry NAME.",
+  ],
+  ChunkFailed: [
+    "The Batch stopped, because its program could not be started, or its Pods were lost more often than backoffLimit allows.",
+    "Read the cause in the status message. To continue, use krt batch retry NAME.",
+  ],
+  BatchSuspended: ["The Batch starts no more items, because spec.suspend is true.", "Use krt batch resume NAME."],
+  ResultsStored: ["The results of the Batch are kept in the Runtime's artifact store.", "No action is needed."],
+  NoResultStore: [
+    "The Batch reports which items succeeded and failed, but does not keep their output.",
+    "To keep the results, set spec.artifactStore in the Runtime.",
+  ],
+} as const;
+
 const template = {
   Valid: ["The Workflow or Action is valid.", "No action is needed."],
   Invalid: ["The Workflow or Action is invalid.", "Correct the field that is mentioned in the status message."],
 } as const;
 
-const groups = { failures, waiting, runProgress, rollout, workspace, workflow, action, pool, template } as const;
+const groups = { failures, waiting, runProgress, rollout, batch, workspace, workflow, action, pool, template } as const;
 
 export type RunFailureReason = keyof typeof failures;
 export type WaitingReason = keyof typeof waiting | "WorkspaceLost";
@@ -328,6 +350,7 @@ export type Reason =
   | keyof typeof waiting
   | keyof typeof runProgress
   | keyof typeof rollout
+  | keyof typeof batch
   | keyof typeof workspace
   | keyof typeof workflow
   | keyof typeof action
@@ -359,6 +382,7 @@ export const reasonGroups: readonly { readonly title: string; readonly reasons: 
   { title: "Failed attempts", reasons: names(failures) },
   { title: "Run progress", reasons: names(runProgress) },
   { title: "Function", reasons: names(rollout) },
+  { title: "Batch", reasons: names(batch) },
   { title: "PersistentWorkspace", reasons: names(workspace) },
   { title: "WorkflowRun, jobs and steps", reasons: names(workflow) },
   { title: "WorkflowAction", reasons: names(action) },

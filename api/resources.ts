@@ -1,3 +1,4 @@
+import type { Batch } from "./kinds/batch.ts";
 import type { FunctionResource } from "./kinds/function.ts";
 import type { PersistentWorkspace } from "./kinds/persistent-workspace.ts";
 import type { Run } from "./kinds/run.ts";
@@ -33,6 +34,7 @@ export const runtimes = own<Runtime>("Runtime", "runtimes");
 export const persistentWorkspaces = own<PersistentWorkspace>("PersistentWorkspace", "persistentworkspaces");
 export const sessionSnapshots = own<SessionSnapshot>("SessionSnapshot", "sessionsnapshots");
 export const functions = own<FunctionResource>("Function", "functions");
+export const batches = own<Batch>("Batch", "batches");
 export const workflows = own<Workflow>("Workflow", "workflows");
 export const actions = own<Action>("Action", "actions");
 export const workflowRuns = own<WorkflowRun>("WorkflowRun", "workflowruns");
@@ -47,6 +49,7 @@ export const ownResources: readonly OwnResource<KubeObject>[] = [
   workflows,
   runs,
   functions,
+  batches,
   workflowRuns,
   workflowActions,
 ];

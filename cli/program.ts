@@ -1,5 +1,6 @@
 import { Command } from "commander";
 import { addArtifact } from "./commands/artifact.ts";
+import { addBatch } from "./commands/batch.ts";
 import { addCancel } from "./commands/cancel.ts";
 import { rejectUnknownCommands } from "./commands/command.ts";
 import { addCompletion } from "./commands/completion.ts";
@@ -12,6 +13,7 @@ import { addFunction } from "./commands/function.ts";
 import { addGet } from "./commands/get.ts";
 import { addList } from "./commands/list.ts";
 import { addLogs } from "./commands/logs.ts";
+import { addMap } from "./commands/map.ts";
 import { addMcp } from "./commands/mcp.ts";
 import { addRun } from "./commands/run.ts";
 import { addRuntime } from "./commands/runtime.ts";
@@ -36,6 +38,7 @@ ${exitCodeMeanings.map(([code, meaning]) => `  ${String(code).padStart(3)}  ${me
 /** Listed in the order in which they appear in the help. */
 const commands = [
   addRun,
+  addMap,
   addList,
   addGet,
   addDescribe,
@@ -47,6 +50,7 @@ const commands = [
   addMcp,
   addWorkflow,
   addFunction,
+  addBatch,
   addRuntime,
   addArtifact,
   addConsole,

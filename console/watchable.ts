@@ -5,6 +5,7 @@ export const watchable = [
   "workflows",
   "runs",
   "functions",
+  "batches",
   "runtimes",
   "persistentworkspaces",
   "pods",

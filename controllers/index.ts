@@ -1,10 +1,11 @@
 import type { Controller } from "#kube/controller.ts";
+import { createBatchController } from "./batch/controller.ts";
 import { createFunctionController } from "./function/index.ts";
 import { type ControllerDeps, createInformers, type Informers, startInformers } from "./informers.ts";
 import { createPersistentWorkspace } from "./persistent-workspace/index.ts";
 import { createRunRecovery } from "./run-recovery/index.ts";
 import { createRuntimePool, type PoolSettings } from "./runtime-pool/index.ts";
-import { createRunTtl, createSnapshotTtl, createWorkflowRunTtl } from "./ttl/index.ts";
+import { createBatchTtl, createRunTtl, createSnapshotTtl, createWorkflowRunTtl } from "./ttl/index.ts";
 import { type ActionSettings, createWorkflowActionController } from "./workflow-action/index.ts";
 import { createWorkflowRunController, type WorkflowSettings } from "./workflow-run/index.ts";
 import { createWorkflowSchedule } from "./workflow-schedule/controller.ts";
@@ -32,6 +33,7 @@ export function createControllers(deps: ControllerDeps, settings: ControllerSett
     createRuntimePool(deps, informers, settings.pool),
     createRunRecovery(deps, informers),
     createFunctionController(deps, informers, settings.pool.cluster?.installation),
+    createBatchController(deps, informers),
     createPersistentWorkspace(deps, informers),
     createWorkflowRunController(deps, informers, settings.workflow),
     createWorkflowActionController(deps, informers, settings.actions),
@@ -39,6 +41,7 @@ export function createControllers(deps: ControllerDeps, settings: ControllerSett
     createWorkflowSchedule(deps, informers),
     createRunTtl(deps, informers),
     createSnapshotTtl(deps, informers),
+    createBatchTtl(deps, informers),
     createWorkflowRunTtl(deps, informers),
   ];
   return {

@@ -1,3 +1,4 @@
+import type { Batch } from "#api/kinds/batch.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
@@ -10,6 +11,7 @@ import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import {
   actions,
+  batches,
   functions,
   persistentWorkspaces,
   runs,
@@ -45,6 +47,7 @@ export interface Informers {
   readonly runs: Informer<Run, "pod" | "workspace" | "owner" | "awaitsPod">;
   readonly runtimes: Informer<Runtime>;
   readonly functions: Informer<FunctionResource, "uid" | "runtime">;
+  readonly batches: Informer<Batch, "runtime" | "owner">;
   readonly workspaces: Informer<PersistentWorkspace, "pod" | "owner" | "runtime">;
   readonly workflowRuns: Informer<WorkflowRun, "owner" | "workflow" | "group">;
   /** The `uses` index prefixes the name with the kind: `Action/namespace/name`. */
@@ -97,6 +100,10 @@ export function createInformers(deps: ControllerDeps): Informers {
         uid: ({ metadata }) => [metadata.uid],
         runtime: (owner) => inNamespace(owner, owner.spec.template.spec.runtime),
       },
+    }),
+    batches: createInformer(client, batches, {
+      ...deps,
+      indexes: { runtime: (batch) => inNamespace(batch, batch.spec.runtime), owner: controllerOf },
     }),
     workspaces: createInformer(client, persistentWorkspaces, {
       ...deps,

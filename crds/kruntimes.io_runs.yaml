@@ -137,7 +137,7 @@ spec:
                 - rule: "!has(self.termination) || self.termination.mode != 'Drain' || (has(self.mode) && !has(self.mode.task))"
                   message: Drain is only valid for sessions and functions; use Immediate
                   fieldPath: .termination
-                - rule: "!has(self.source) || !has(self.source.inlinePath) || (has(self.mode) && has(self.mode.__function__))"
+                - rule: "!has(self.source) || !has(self.source.inlinePath) || (has(self.mode) && (has(self.mode.__function__) || (has(self.mode.task) && has(self.mode.task.chunk))))"
                   message: inlinePath is only valid for functions
                   fieldPath: .source.inlinePath
                 - rule: "!has(self.mode) || !has(self.mode.__function__) || (has(self.source) && (has(self.source.inlinePath) || has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))"
@@ -283,6 +283,97 @@ spec:
                           items:
                             type: string
                             maxLength: 8192
+                        chunk:
+                          description: Runs the program once for each of some items of a Batch. Only the controller can set this field.
+                          type: object
+                          required:
+                            - number
+                            - attempt
+                            - indexes
+                            - timeSliceMs
+                          properties:
+                            number:
+                              description: Number of the chunk in its Batch.
+                              type: integer
+                              format: int32
+                              minimum: 0
+                            attempt:
+                              description: Attempt of the Batch to which the chunk belongs.
+                              type: integer
+                              format: int32
+                              minimum: 0
+                            indexes:
+                              description: Indexes of the items. A set with many ranges is compressed.
+                              type: string
+                              maxLength: 131072
+                            items:
+                              description: List of items. An inline list has only the items of this chunk.
+                              type: object
+                              x-kubernetes-validations:
+                                - rule: has(self.inline) != has(self.upload)
+                                  message: exactly one of inline and upload must be set
+                              properties:
+                                inline:
+                                  description: The items, one per line.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 262144
+                                upload:
+                                  description: A file with one item per line that was uploaded to the Runtime's artifact store.
+                                  type: object
+                                  required:
+                                    - digest
+                                    - sizeBytes
+                                  properties:
+                                    digest:
+                                      description: SHA-256 digest of the content.
+                                      type: string
+                                      pattern: ^sha256:[0-9a-f]{64}$
+                                      maxLength: 71
+                                    sizeBytes:
+                                      description: Size of the content in bytes.
+                                      type: integer
+                                      minimum: 1
+                                      maximum: 67108864
+                                format:
+                                  description: With `Lines`, each line is a string. With `JSON`, each line is a JSON value. Defaults to `Lines`.
+                                  type: string
+                                  enum:
+                                    - Lines
+                                    - JSON
+                            handler:
+                              description: Function in `source` to call with each item, as `module.function`. Dependencies are installed as for a Function.
+                              type: string
+                              minLength: 1
+                              maxLength: 512
+                            itemTimeout:
+                              description: Maximum duration of one attempt of an item. If not set, there is no limit.
+                              type: string
+                              pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                              maxLength: 32
+                            backoffLimitPerIndex:
+                              description: Number of times to retry a failed item. Defaults to 0.
+                              type: integer
+                              minimum: 0
+                              maximum: 100
+                            interpreter:
+                              description: Command that runs a script that has no shebang line.
+                              type: array
+                              maxItems: 32
+                              x-kubernetes-list-type: atomic
+                              items:
+                                type: string
+                                maxLength: 4096
+                            timeSliceMs:
+                              description: Number of milliseconds after which the chunk starts no more items.
+                              type: integer
+                              format: int32
+                              minimum: 0
+                            maxFailed:
+                              description: The chunk starts no more items when more than this number have failed.
+                              type: integer
+                              format: int32
+                              minimum: 0
                     function:
                       description: Keeps the code loaded and serves calls to a function.
                       type: object
@@ -1170,6 +1261,44 @@ spec:
                         description: Time at which the artifact was stored.
                         type: string
                         format: date-time
+                chunk:
+                  description: Items that a chunk of a Batch has finished, and whose results are stored.
+                  type: object
+                  required:
+                    - succeeded
+                    - failed
+                    - held
+                    - segments
+                    - startupMs
+                    - workMs
+                  properties:
+                    succeeded:
+                      description: Indexes of the items that succeeded. A set with many ranges is compressed.
+                      type: string
+                      maxLength: 131072
+                    failed:
+                      description: Indexes of the items that failed. A set with many ranges is compressed.
+                      type: string
+                      maxLength: 131072
+                    held:
+                      description: Indexes of the items that the chunk is still executing. It does not start any others. A set with many ranges is compressed.
+                      type: string
+                      maxLength: 131072
+                    segments:
+                      description: Number of files with results that the chunk has stored.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                    startupMs:
+                      description: Number of milliseconds that the program took to load.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                    workMs:
+                      description: Number of milliseconds that the finished items took.
+                      type: integer
+                      format: int32
+                      minimum: 0
                 endpoint:
                   description: Internal endpoint at which kruntimes components reach a function or session. To connect as a user, use krt, an SDK or the API server.
                   type: object

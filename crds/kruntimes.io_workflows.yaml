@@ -139,8 +139,8 @@ spec:
                   additionalProperties:
                     type: object
                     x-kubernetes-validations:
-                      - rule: has(self.steps) != has(self.uses)
-                        message: exactly one of steps and uses must be set
+                      - rule: "(has(self.steps) ? 1 : 0) + (has(self.uses) ? 1 : 0) + (has(self.batch) ? 1 : 0) == 1"
+                        message: exactly one of steps, uses and batch must be set
                     properties:
                       runs-on:
                         description: Name of the Runtime that runs the steps. Can contain expressions.
@@ -363,6 +363,49 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 253
+                      batch:
+                        description: Runs this job as a Batch, which executes one script for each of many items.
+                        type: object
+                        x-kubernetes-validations:
+                          - rule: has(self.items) != has(self.completions)
+                            message: exactly one of items and completions must be set
+                        required:
+                          - run
+                        properties:
+                          run:
+                            description: Script to run for each item, which is its first argument. It cannot contain expressions.
+                            type: string
+                            minLength: 1
+                            maxLength: 65536
+                          items:
+                            description: The items, one per line. Can contain expressions.
+                            type: string
+                            maxLength: 262144
+                          completions:
+                            description: Number of indexes to use as the items.
+                            type: integer
+                            minimum: 1
+                            maximum: 1000000
+                          parallelism:
+                            description: Maximum number of items that run at the same time.
+                            type: integer
+                            minimum: 1
+                            maximum: 500
+                          itemTimeout:
+                            description: Maximum duration of one attempt of an item. If not set, there is no limit.
+                            type: string
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            maxLength: 32
+                          backoffLimitPerIndex:
+                            description: Number of times to retry a failed item. Defaults to 0.
+                            type: integer
+                            minimum: 0
+                            maximum: 100
+                          maxFailedIndexes:
+                            description: The job stops when more than this number of items have failed.
+                            type: integer
+                            minimum: 0
+                            maximum: 1000000
                       with:
                         description: Inputs to pass to the Action or Workflow in `uses`.
                         type: object

@@ -1,5 +1,7 @@
 import { functionsGroup, functionsVersion } from "#api/function-api.ts";
 import { logsGroup, logsVersion } from "#api/log-api.ts";
+import { batches, runs, runtimes } from "#api/resources.ts";
+import { resultsGroup, resultsVersion } from "#api/results-api.ts";
 import { sessionsGroup, sessionsVersion } from "#api/session-api.ts";
 import { uploadsGroup, uploadsVersion } from "#api/upload-api.ts";
 
@@ -10,10 +12,14 @@ interface Subresource {
   readonly verbs?: readonly string[];
 }
 
-/** Defines a group with subresources of Runs or Runtimes, and its discovery document. */
-function groupOf(name: string, version: string, parent: "Run" | "Runtime", ...subresources: readonly Subresource[]) {
+/** Defines a group with subresources of one kind, and its discovery document. */
+function groupOf(
+  name: string,
+  version: string,
+  { kind: parent, plural }: { readonly kind: string; readonly plural: string },
+  ...subresources: readonly Subresource[]
+) {
   const groupVersion = `${name}/${version}`;
-  const plural = `${parent.toLowerCase()}s`;
   const resources = [
     // List the parent without verbs. With any verb, `kubectl get runs` would query this server. Without the entry, `auth can-i` would
     // not recognize the subresource.
@@ -36,18 +42,19 @@ function groupOf(name: string, version: string, parent: "Run" | "Runtime", ...su
 
 /** The groups of the run-extension-api. */
 export const groups = {
-  logs: groupOf(logsGroup, logsVersion, "Run", { subresource: "log", kind: "RunLog" }),
-  sessions: groupOf(sessionsGroup, sessionsVersion, "Run", { subresource: "session", kind: "RunSession" }),
+  logs: groupOf(logsGroup, logsVersion, runs, { subresource: "log", kind: "RunLog" }),
+  sessions: groupOf(sessionsGroup, sessionsVersion, runs, { subresource: "session", kind: "RunSession" }),
   functions: groupOf(
     functionsGroup,
     functionsVersion,
-    "Run",
+    runs,
     { subresource: "metrics", kind: "FunctionMetrics" },
     { subresource: "proxy", kind: "FunctionCall", verbs: ["create", "delete", "get", "patch", "update"] },
   ),
-  uploads: groupOf(uploadsGroup, uploadsVersion, "Runtime", {
+  uploads: groupOf(uploadsGroup, uploadsVersion, runtimes, {
     subresource: "upload",
     kind: "RuntimeUpload",
     verbs: ["create"],
   }),
+  results: groupOf(resultsGroup, resultsVersion, batches, { subresource: "results", kind: "BatchResults" }),
 };

@@ -32,6 +32,7 @@ import { PodLogs } from "./node/pod-logs.ts";
 import { systemDirectories } from "./node/system-directories.ts";
 import { systemProcesses } from "./node/system-processes.ts";
 import { podPort } from "./pod-ports.ts";
+import { localResults } from "./results.ts";
 import { localPortUrls, serveLocalPorts } from "./session-ports.ts";
 import { sessionUpgrades } from "./session-upgrades.ts";
 import { openState, type StorageChoice } from "./state/state.ts";
@@ -119,6 +120,7 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
     ...localPortUrls({ ...deps, portSite: portServer.site }, groups.sessions.discovery),
     ...localLogs({ ...deps, layout, logs, link }),
     ...localUploads({ ...deps, link }, groups.uploads.discovery),
+    ...localResults({ ...deps, link }),
   };
   const { onExchange } = options;
   const served = withExtensions(api, extensions);

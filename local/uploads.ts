@@ -1,12 +1,13 @@
 import { uploadsRoot, uploadsVersion } from "#api/upload-api.ts";
 import { methodNotAllowed, noSuchResource } from "#apiserver/errors.ts";
 import type { Extensions } from "#apiserver/extensions.ts";
-import { relayUpload, type UploadRelayDeps } from "#extension-api/uploads/relay.ts";
+import type { StoreAgentDeps } from "#extension-api/store-agents.ts";
+import { relayUpload } from "#extension-api/uploads/relay.ts";
 
 const form = new RegExp(`^${uploadsRoot}/${uploadsVersion}/namespaces/([a-z0-9-]+)/runtimes/([a-z0-9.-]+)/upload$`);
 
 /** Serves the Upload API of a local cluster, with the same route as on Kubernetes. */
-export function localUploads(deps: UploadRelayDeps, discovery: Readonly<Record<string, object>>): Extensions {
+export function localUploads(deps: StoreAgentDeps, discovery: Readonly<Record<string, object>>): Extensions {
   const refuse = () => Promise.reject(methodNotAllowed());
   return {
     [uploadsRoot]: {

@@ -204,10 +204,17 @@ const chart = base.createStateConfig({
                   target: "Killing",
                   actions: [remember(moves.fail), "kill"],
                   description:
-                    "The program did not start, or the executor lost track of it. The agent first stops any remaining processes.",
+                    "The program did not start, the executor lost track of it, or a chunk could not store its results. The agent first stops any remaining processes.",
                   meta: {
                     writer: "agent",
-                    reason: ["StartFailed", "InstallFailed", "AttemptLost", "OutOfMemory", "PodOutOfMemory"],
+                    reason: [
+                      "StartFailed",
+                      "InstallFailed",
+                      "AttemptLost",
+                      "OutOfMemory",
+                      "PodOutOfMemory",
+                      "ArtifactStoreUnavailable",
+                    ],
                   },
                 },
               },

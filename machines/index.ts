@@ -7,6 +7,7 @@ import type { AnyMachineSnapshot, AnyStateMachine } from "xstate";
 import type { Kind } from "#api/crd/kinds.ts";
 import { timestamp } from "#api/time.ts";
 import { attemptMachine, newAttempt } from "./attempt.ts";
+import { batchMachine, batchStatus, restoreBatch } from "./batch.ts";
 import { concurrencyMachine, concurrencyStatus, restoreConcurrency } from "./concurrency.ts";
 import { functionMachine, functionStatus, restoreFunction } from "./function.ts";
 import { jobMachine, jobStatus, restoreJob } from "./job.ts";
@@ -60,6 +61,12 @@ export const lifecycles: readonly Lifecycle[] = [
     machine: functionMachine,
     initial: () => restoreFunction(undefined),
     persistence: { kind: "Function", path: "", restore: restoreFunction, toStatus: functionStatus },
+  },
+  {
+    name: "batch",
+    machine: batchMachine,
+    initial: () => restoreBatch(undefined),
+    persistence: { kind: "Batch", path: "", restore: restoreBatch, toStatus: batchStatus },
   },
   {
     name: "persistent-workspace",

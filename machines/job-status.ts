@@ -89,7 +89,7 @@ export interface Repeat {
 
 /** Restarts the job from its first step in a new workspace. The previous attempt is kept only in the history. */
 export function repeat(fields: JobFields, { reason, message, notBefore, now }: Repeat): JobFields {
-  const { collision: _collision, artifacts: _artifacts, workflowRunName: _child, ...kept } = fields;
+  const { collision: _collision, artifacts: _artifacts, workflowRunName: _child, batchName: _batch, ...kept } = fields;
   const { startTime, stopTime: _time, attempt = 1, attempts = [], steps, ...rest } = kept;
   const before = {
     number: attempt,

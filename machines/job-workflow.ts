@@ -9,9 +9,12 @@ import type { CannotStartReason } from "./step-status.ts";
 import { type AbsenceEvent, childGuards, followsChild } from "./work/child.ts";
 import { neverBegins } from "./work/turn.ts";
 
+/** Names the child of a job, which is a WorkflowRun or a Batch. */
+export type ChildName = { workflowRunName: string } | { batchName: string };
+
 /**
  * The workflow-run controller sends every event. All except READY, CANNOT_START, SKIP, START, RETRY and CANCEL report an
- * observation of the child WorkflowRun. `now` is milliseconds since the epoch.
+ * observation of the child. `now` is milliseconds since the epoch.
  */
 export type JobWorkflowEvent =
   /** The jobs in `needs` have finished, and `if` is true. */
@@ -20,8 +23,8 @@ export type JobWorkflowEvent =
   | { type: "CANNOT_START"; reason: CannotStartReason; message: string; continued?: boolean; now: number }
   /** The job will never run. */
   | { type: "SKIP"; reason: moves.JobSkipReason; message: string; now: number }
-  /** A slot is free. `workflowRunName` is the name of the WorkflowRun to create. */
-  | { type: "START"; workflowRunName: string; now: number }
+  /** A slot is free. The event names the child to create. */
+  | ({ type: "START"; now: number } & ChildName)
   /** The child exists. */
   | { type: "CHILD_SEEN"; startTime: string }
   | { type: "CHILD_SUCCEEDED"; outputs?: Record<string, string>; now: number }
@@ -36,15 +39,15 @@ export type JobWorkflowEvent =
     }
   /** The child finished after it was no longer needed. */
   | { type: "CHILD_ENDED"; outputs?: Record<string, string>; now: number }
-  | AbsenceEvent<{ workflowRunName: string }>
+  | AbsenceEvent<ChildName>
   /** The attempt failed for the given reason, and `retry` allows another attempt. */
   | ({ type: "RETRY" } & moves.Repeat)
   /** The job must stop. The child detects this without a separate request. */
   | { type: "CANCEL"; reason: moves.JobCancelReason; message: string; now: number };
 
 export type JobWorkflowEffect =
-  /** Create the child WorkflowRun. An existing WorkflowRun with that name and the right owner reference is reused. */
-  { type: "createWorkflowRun"; workflowRunName: string };
+  /** Create the child. An existing object with that name and the right owner reference is reused. */
+  { type: "createChild"; name: string };
 
 export interface JobWorkflowContext {
   /** The status without the phase, which is the state. */
@@ -56,15 +59,18 @@ function queue(fields: moves.JobFields): moves.JobFields {
   return { ...fields, attempt: fields.attempt ?? 1 };
 }
 
+const nameIn = (child: ChildName): ChildName =>
+  "batchName" in child ? { batchName: child.batchName } : { workflowRunName: child.workflowRunName };
+
 /** Records which child is to be created. */
-function order(fields: moves.JobFields, { workflowRunName }: { workflowRunName: string }): moves.JobFields {
+function order(fields: moves.JobFields, child: ChildName): moves.JobFields {
   const { reason: _reason, message: _message, nextAttemptTime: _time, ...rest } = fields;
-  return { ...rest, workflowRunName };
+  return { ...rest, ...nameIn(child) };
 }
 
 /** Records a new name for the child, because the previous name was taken. */
-function rename(fields: moves.JobFields, { workflowRunName }: { workflowRunName: string }): moves.JobFields {
-  return { ...moves.renameWorkspace(fields), workflowRunName };
+function rename(fields: moves.JobFields, child: ChildName): moves.JobFields {
+  return { ...moves.renameWorkspace(fields), ...nameIn(child) };
 }
 
 /** Records that the child exists. */
@@ -72,7 +78,7 @@ function see(fields: moves.JobFields, { startTime }: { startTime: string }): mov
   return { ...fields, startTime };
 }
 
-/** The lifecycle of a job that calls a reusable Workflow. It creates one child WorkflowRun and follows it until it ends. */
+/** The lifecycle of a job that calls a reusable Workflow or runs a Batch. It creates one child and follows it until it ends. */
 export const jobWorkflowMachine = setup({
   types: {
     context: {} as JobWorkflowContext,
@@ -82,9 +88,9 @@ export const jobWorkflowMachine = setup({
     transitionMeta: {} as TransitionMeta,
   },
   actions: {
-    createWorkflowRun: emit(({ context }) => ({
-      type: "createWorkflowRun" as const,
-      workflowRunName: context.status.workflowRunName ?? "",
+    createChild: emit(({ context }) => ({
+      type: "createChild" as const,
+      name: context.status.workflowRunName ?? context.status.batchName ?? "",
     })),
   },
   guards: {
@@ -93,7 +99,8 @@ export const jobWorkflowMachine = setup({
   },
 }).createMachine({
   id: "job-workflow",
-  description: "A job that uses a Workflow creates one child WorkflowRun and tracks it until it finishes.",
+  description:
+    "A job with `uses` creates one child WorkflowRun, and a job with `batch` creates one child Batch. The job tracks the child until it finishes.",
   context: { status: {} },
   initial: "Waiting",
   states: {
@@ -115,9 +122,9 @@ export const jobWorkflowMachine = setup({
       on: {
         START: {
           target: "Running",
-          actions: [write(order), "createWorkflowRun"],
+          actions: [write(order), "createChild"],
           description:
-            "The job has a free slot under spec.parallelism. The controller records the name of the child WorkflowRun and then creates it.",
+            "The job has a free slot under spec.parallelism. The controller records the name of the child and then creates it.",
           meta: { writer: "controller" },
         },
         SKIP: {
@@ -129,17 +136,18 @@ export const jobWorkflowMachine = setup({
       },
     },
     Running: {
-      description: "The child WorkflowRun has been requested. startTime is set once the controller observes it.",
+      description: "The child has been requested. startTime is set once the controller observes it.",
       on: {
         CHILD_SEEN: {
           guard: "childNotObserved",
           actions: write(see),
-          description: "The child WorkflowRun exists.",
+          description: "The child exists.",
           meta: { writer: "controller" },
         },
         ...followsChild({
-          nameOf: ({ workflowRunName }) => `WorkflowRun ${workflowRunName}`,
-          create: "createWorkflowRun",
+          nameOf: ({ workflowRunName, batchName }) =>
+            batchName ? `Batch ${batchName}` : `WorkflowRun ${workflowRunName}`,
+          create: "createChild",
           rename,
           succeed: moves.succeed,
           fail: moves.close,
@@ -148,39 +156,39 @@ export const jobWorkflowMachine = setup({
         RETRY: {
           target: "Queued",
           actions: write(moves.repeat),
-          description: "The child WorkflowRun failed. The job is retried with a new child.",
+          description: "The child failed. The job is retried with a new child.",
           meta: { writer: "controller", reason: "BackingOff" },
         },
         CANCEL: {
           target: "Stopping",
           actions: write(moves.stop),
-          description: "The workflow is stopping, and the child WorkflowRun stops with it.",
+          description: "The workflow is stopping, and the child stops with it.",
           meta: { writer: "controller", reason: moves.jobCancelReasons },
         },
       },
     },
     Stopping: {
-      description: "The workflow is stopping, and the child WorkflowRun has not finished yet.",
+      description: "The workflow is stopping, and the child has not finished yet.",
       on: {
         CHILD_ENDED: {
           target: "Cancelled",
           actions: write(moves.stopped),
-          description: "The child WorkflowRun has finished, with any outcome.",
+          description: "The child has finished, with any outcome.",
           meta: { writer: "controller", reason: moves.jobCancelReasons },
         },
         CHILD_MISSING: {
           target: "Cancelled",
           actions: write(moves.stopped),
-          description: "There is no child WorkflowRun to stop.",
+          description: "There is no child to stop.",
           meta: { writer: "controller", reason: moves.jobCancelReasons },
         },
       },
     },
-    Succeeded: { tags: ["terminal"], description: "The child WorkflowRun succeeded." },
-    Failed: { tags: ["terminal"], description: "The child WorkflowRun failed, was deleted, or could not be created." },
+    Succeeded: { tags: ["terminal"], description: "The child succeeded." },
+    Failed: { tags: ["terminal"], description: "The child failed, was deleted, or could not be created." },
     Cancelled: {
       tags: ["terminal"],
-      description: "The child WorkflowRun was cancelled because the workflow was stopping.",
+      description: "The child was cancelled because the workflow was stopping.",
     },
     Skipped: { tags: ["terminal"], description: "The job did not run." },
   },

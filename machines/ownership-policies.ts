@@ -21,7 +21,7 @@ export function childrenPolicy(controller: string, mayOverride: string): Admissi
         apiGroups: [group],
         apiVersions: [version],
         operations: ["CREATE", "UPDATE"],
-        resources: ["runs", "persistentworkspaces", "workflowruns"],
+        resources: ["runs", "persistentworkspaces", "workflowruns", "batches"],
       },
     ],
     matchConditions: [
@@ -44,25 +44,42 @@ export function childrenPolicy(controller: string, mayOverride: string): Admissi
 
 /** Routers send a Function's calls to every Run that it controls. This policy prevents other users from creating such a Run. */
 export function replicasPolicy(controller: string): AdmissionPolicy {
-  const owners = (object: string) => `${controllersOf(object, "Function")}.map(o, o.uid)`;
   return {
+    ...ownedRunsPolicy(
+      controller,
+      "Function",
+      "a replica of a Function; remove the ownerReference, or scale the Function",
+    ),
     name: "functions-replicas",
-    description: "Only the kruntimes controller can create Runs whose controller owner is a Function.",
+  };
+}
+
+function ownedRunsPolicy(controller: string, kind: string, denial: string): Omit<AdmissionPolicy, "name"> {
+  const owners = (object: string) => `${controllersOf(object, kind)}.map(o, o.uid)`;
+  return {
+    description: `Only the kruntimes controller can create Runs whose controller owner is a ${kind}.`,
     rules: [{ apiGroups: [group], apiVersions: [version], operations: ["CREATE", "UPDATE"], resources: ["runs"] }],
     matchConditions: [
       { name: "not-the-controller", expression: `request.userInfo.username != ${quoted(controller)}` },
-      { name: "has-a-function", expression: `size(${owners("object")}) > 0` },
+      { name: `has-a-${kind.toLowerCase()}`, expression: `size(${owners("object")}) > 0` },
     ],
     variables: [],
     validations: [
       {
         expression: `request.operation == 'UPDATE' && ${owners("object")}.all(uid, uid in ${owners("oldObject")})`,
-        messageExpression:
-          "'only the kruntimes controller may make a Run a replica of a Function; remove the ownerReference, or scale the Function'",
+        messageExpression: `'only the kruntimes controller may make a Run ${denial}'`,
         reason: "Forbidden",
       },
     ],
     auditAnnotations: [],
+  };
+}
+
+/** The Runs of a Batch write its results. This policy prevents other users from creating such a Run. */
+export function chunksPolicy(controller: string): AdmissionPolicy {
+  return {
+    ...ownedRunsPolicy(controller, "Batch", "a chunk of a Batch; remove the ownerReference"),
+    name: "batches-chunks",
   };
 }
 

@@ -9,6 +9,7 @@ import { uniteWriters } from "./lib/union.ts";
 import {
   agentLeasePolicy,
   childrenPolicy,
+  chunksPolicy,
   controllerPolicies,
   replicasPolicy,
   revisionsPolicy,
@@ -54,6 +55,7 @@ export function admissionPolicies(identities: Identities): readonly AdmissionPol
       `authorizer.group(${quoted(group)}).resource(request.resource.resource).namespace(request.namespace).check(${quoted(overrideVerb)}).allowed()`,
     ),
     replicasPolicy(identities.controller),
+    chunksPolicy(identities.controller),
     revisionsPolicy(identities.controller),
     ...controllerPolicies(identities.controller),
     ...endpointPolicies(identities.release),

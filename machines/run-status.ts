@@ -3,6 +3,7 @@
 import { removeCondition, setCondition } from "#api/conditions.ts";
 import { formatDuration } from "#api/duration.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { ChunkReport } from "#api/kinds/chunk.ts";
 import type { RunEndpoint, RunStatus } from "#api/kinds/run.ts";
 import type { Condition } from "#api/meta.ts";
 import type { Reason, RunFailureReason, WaitingReason } from "#api/reasons.ts";
@@ -120,15 +121,21 @@ export function failToResume(fields: RunFields, { message }: { message: string }
 /** Ends a Run that succeeded. */
 export function succeed(
   fields: RunFields,
-  result: { exitCode: number; outputs?: Outputs; artifactRefs?: ArtifactRef[]; now: number },
+  result: { exitCode: number; outputs?: Outputs; artifactRefs?: ArtifactRef[]; chunk?: ChunkReport; now: number },
 ): RunFields {
-  const { exitCode, outputs, artifactRefs, now } = result;
+  const { exitCode, outputs, artifactRefs, chunk, now } = result;
   return {
     ...ended(silent(fields), "True", "Completed", "the program exited with code 0", now),
     exitCode,
     ...written(outputs),
     ...(artifactRefs !== undefined && artifactRefs.length > 0 && { artifactRefs }),
+    ...(chunk !== undefined && { chunk }),
   };
+}
+
+/** Records what a running chunk of a Batch has finished. */
+export function checkpoint(fields: RunFields, { chunk }: { chunk: ChunkReport }): RunFields {
+  return { ...fields, chunk };
 }
 
 /** Ends a Run that failed permanently. */

@@ -1,6 +1,7 @@
 import { type SnapshotFrom, setup } from "xstate";
 import { jsonEqual } from "#api/json.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { ChunkReport } from "#api/kinds/chunk.ts";
 import { type RunEndpoint, RunStatus } from "#api/kinds/run.ts";
 import type { RunFailureReason, WaitingReason } from "#api/reasons.ts";
 import { isRetried, type Retry, withExcused } from "#api/runs.ts";
@@ -32,8 +33,11 @@ export type RunEvent =
       exitCode: number;
       outputs?: Record<string, string>;
       artifactRefs?: ArtifactRef[];
+      chunk?: ChunkReport;
       now: number;
     }
+  /** Agent: a slow item holds up a chunk of a Batch, so the chunk reports its other items early. */
+  | { type: "CHECKPOINT"; chunk: ChunkReport }
   /** Agent: a session or function accepts requests at this endpoint. It is sent again if the endpoint changes. */
   | { type: "SERVE"; endpoint: RunEndpoint; now: number }
   /** Agent: a drain was requested. The Run accepts no new requests, and ends when the accepted requests have finished. */
@@ -215,6 +219,12 @@ const chart = base.createStateConfig({
           actions: write(moves.succeed),
           description: "The program exited with code 0, and its outputs and artifacts are stored.",
           meta: { writer: "agent", reason: "Completed" },
+        },
+        CHECKPOINT: {
+          actions: write(moves.checkpoint),
+          description:
+            "A slow item holds up a chunk of a Batch. The agent records the finished items, and returns the rest.",
+          meta: { writer: "agent" },
         },
         SERVE: {
           target: "Ready",

@@ -21,6 +21,7 @@ interface SimOptions {
   readonly deeds?: number;
   readonly autoscaling?: boolean;
   readonly functions?: boolean;
+  readonly batches?: boolean;
   readonly trace?: boolean;
   readonly seen?: boolean;
 }
@@ -39,13 +40,14 @@ const options = new Command("npm run sim --")
   .option("--deeds <n>", "maximum number of simulated user operations", wholeNumber())
   .option("--autoscaling", "enable autoscaling on the Runtimes")
   .option("--functions", "simulate users of Functions instead of tasks and workflows")
+  .option("--batches", "simulate users of Batches instead of tasks and workflows")
   .option("--trace", "print a trace of each simulation")
   .option("--seen", "count the phases and reasons that occurred")
   .parse()
   .opts<SimOptions>();
 
 const { without = new Set(), deeds = Number.POSITIVE_INFINITY, seconds, workers } = options;
-const { autoscaling = false, functions = false } = options;
+const { autoscaling = false, functions = false, batches = false } = options;
 const from = options.seed ?? options.from;
 const count = options.seed === undefined ? options.seeds : 1;
 const ledger = new Ledger(options.resume);
@@ -79,7 +81,7 @@ async function take(outcome: SeedResult): Promise<void> {
   else {
     failures.push(outcome);
     const explains = !options.trace && failures.length <= maxExplained;
-    const again = { seed, without, deeds, seconds, autoscaling, functions };
+    const again = { seed, without, deeds, seconds, autoscaling, functions, batches };
     console.log(explains ? await explainFailure(await simulate(again), again) : violationsOf(outcome));
   }
   const now = performance.now();
@@ -91,12 +93,17 @@ async function take(outcome: SeedResult): Promise<void> {
 if (options.trace) {
   // People read traces, so the worlds run sequentially.
   for (const seed of seeds) {
-    const result = await simulate({ seed, without, deeds, seconds, autoscaling, functions });
+    const result = await simulate({ seed, without, deeds, seconds, autoscaling, functions, batches });
     console.log(result.trace.lines.join("\n"));
     await take(outcomeOf(result));
   }
 } else
-  await runWorlds(seeds, { without, deeds, seconds, autoscaling, functions }, Math.min(workers, seeds.length), take);
+  await runWorlds(
+    seeds,
+    { without, deeds, seconds, autoscaling, functions, batches },
+    Math.min(workers, seeds.length),
+    take,
+  );
 
 const list = (counts: ReadonlyMap<string, number>) =>
   [...counts]

@@ -11,6 +11,7 @@ const note = noteOf("1.0.0", lifecycles);
 
 test("the note has the charts that are the status of a kind, with their writers", () => {
   expect(Object.keys(note.charts).sort()).toEqual([
+    "batch",
     "function",
     "persistent-workspace",
     "run",

@@ -14,7 +14,7 @@ import type { Lookups } from "./lookups.ts";
 import { runtimeErrors } from "./run-runtime.ts";
 import { admitted, type Verdict, verdictOf } from "./verdict.ts";
 
-interface Write {
+export interface Write {
   readonly namespace: string;
   readonly object: KubeObject;
   readonly oldObject?: KubeObject;
@@ -26,7 +26,7 @@ export async function judgeFunction(request: Write, lookups: Lookups): Promise<V
   const [object, old] = [request.object as FunctionResource, request.oldObject as FunctionResource | undefined];
   if (old !== undefined && jsonEqual(old.spec.template, object.spec.template)) return admitted;
   const [permission, errors, namesake] = await Promise.all([
-    judgePermission(request, lookups),
+    judgePermission("spec.template", request, lookups),
     runtimeErrors(templateAsRun(object), request.namespace, lookups),
     old === undefined && object.metadata.name ? lookups.run(request.namespace, object.metadata.name) : undefined,
   ]);
@@ -36,8 +36,13 @@ export async function judgeFunction(request: Write, lookups: Lookups): Promise<V
   return verdictOf(errors.map(inTemplate), isShadowed ? [warning] : []);
 }
 
-async function judgePermission({ namespace, requester }: Write, lookups: Lookups): Promise<Verdict> {
-  const needs = `spec.template requires permission to create runs in namespace ${namespace}`;
+/** Checks that the requester may create the Runs that the controller will create for `what`. */
+export async function judgePermission(
+  what: string,
+  { namespace, requester }: Write,
+  lookups: Lookups,
+): Promise<Verdict> {
+  const needs = `${what} requires permission to create runs in namespace ${namespace}`;
   try {
     if (requester !== undefined && (await lookups.mayStart(requester, namespace, "runs")).allowed) return admitted;
     return { kind: "forbidden", message: `${needs}; ask your administrator for that permission` };

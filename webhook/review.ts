@@ -9,6 +9,7 @@ import type { KubeObject } from "#api/meta.ts";
 import { validateCreate, validateUpdate } from "#api/validation/index.ts";
 import type { Requester } from "#kube/requester.ts";
 import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
+import { judgeBatch, judgeChunk } from "./batch.ts";
 import { changedByYaml } from "./changed-by-yaml.ts";
 import { judgeFunction, judgeReplica, nameClashErrors } from "./function.ts";
 import { usageWarnings } from "./live-templates.ts";
@@ -46,8 +47,10 @@ export const isOwnKind = (kind: string): kind is Kind => Object.hasOwn(kinds, ki
 /** Decides a request. The object itself is validated first, because an invalid object needs no lookups. */
 export async function review(request: Review, deps: ReviewDeps): Promise<Verdict> {
   const { operation, kind, object, oldObject } = request;
-  const replica = kind === "Run" ? judgeReplica(request, deps.controller) : admitted;
-  if (replica.kind !== "admitted") return replica;
+  for (const judgeOwner of kind === "Run" ? [judgeReplica, judgeChunk] : []) {
+    const verdict = judgeOwner(request, deps.controller);
+    if (verdict.kind !== "admitted") return verdict;
+  }
   if (operation === "UPDATE") {
     // Without the old object, immutability cannot be checked.
     if (oldObject === undefined) return { kind: "undecided", message: `the UPDATE of a ${kind} has no oldObject` };
@@ -90,6 +93,7 @@ async function judgeRun(
 async function withReferences(request: Review, lookups: Lookups): Promise<Verdict> {
   const { operation, kind, namespace, object, oldObject } = request;
   if (kind === "Function") return judgeFunction(request, lookups);
+  if (kind === "Batch") return judgeBatch(request, lookups);
   if (kind === "Workflow") {
     const { spec } = object as Workflow;
     if (oldObject !== undefined && jsonEqual((oldObject as Workflow).spec, spec)) return admitted;

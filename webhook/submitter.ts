@@ -1,5 +1,5 @@
 /**
- * Records who created a Run or a WorkflowRun, or last changed the spec of a Function, so that the scheduler can share slots fairly.
+ * Records who created a Run, a Batch or a WorkflowRun, or last changed the spec of a Function, so that the scheduler can share slots fairly.
  * This webhook may be skipped when it is unavailable, so it is the chart's submitter policy that rejects forged values.
  */
 import { jsonEqual } from "#api/json.ts";
@@ -41,7 +41,7 @@ function wantedAnnotations(
   { kind, object, oldObject, requester }: Review,
   controller: string,
 ): Annotations | undefined {
-  if (kind !== "Run" && kind !== "WorkflowRun" && kind !== "Function") return undefined;
+  if (kind !== "Run" && kind !== "WorkflowRun" && kind !== "Function" && kind !== "Batch") return undefined;
   // Otherwise, a user could run code in the share of the user who created the Function.
   const hasNewAuthor = kind === "Function" && !jsonEqual(Object(object).spec, Object(oldObject).spec);
   // Restoring the old values lets `kubectl replace` work with a manifest that does not have them.

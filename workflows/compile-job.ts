@@ -8,6 +8,7 @@ import type { NeededJob } from "./expressions/contexts.ts";
 import { jobScopes } from "./expressions/scopes.ts";
 import { type FieldError, under } from "./field-error.ts";
 import { ancestorsOf } from "./graph.ts";
+import { batchOutputs } from "./jobs/batch.ts";
 import type { Workflow } from "./jobs/kind.ts";
 import { compileJobWork } from "./jobs/kinds.ts";
 import type { PlainJob } from "./plain/model.ts";
@@ -67,6 +68,7 @@ export function* compileJob(id: string, job: PlainJob, workflow: Workflow): Work
 
 /** Describes a job as the expressions of other jobs see it. */
 export function neededJob(id: string, job: PlainJob | undefined, uses: Uses): NeededJob {
+  if (job?.batch !== undefined) return { id, outputs: [...batchOutputs] };
   if (job?.uses === undefined) return { id, outputs: Object.keys(job?.outputs ?? {}) };
   const used = uses.workflow(job.uses);
   return { id, outputs: used.kind === "plan" ? [...used.plan.outputs.keys()] : undefined };

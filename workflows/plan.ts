@@ -1,5 +1,6 @@
 import type { FieldError } from "#api/field-error.ts";
 import type { WorkflowGithub } from "#api/kinds/github.ts";
+import type { JobBatch } from "#api/kinds/job.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { Condition, Template } from "./expressions/compile.ts";
 import type { ValueTemplate } from "./expressions/value.ts";
@@ -151,6 +152,16 @@ export interface WorkflowWork {
   readonly inputs?: ReadonlyMap<string, InputPlan>;
 }
 
+/** A job that runs as a Batch. */
+export interface BatchWork {
+  readonly kind: "batch";
+  readonly runsOn: Template;
+  readonly run: string;
+  readonly items?: Template;
+  /** The fields that are copied to the Batch. */
+  readonly settings: Omit<JobBatch, "run" | "items">;
+}
+
 export interface JobPlan {
   readonly id: string;
   /** Path of the job in the spec, for messages. */
@@ -172,7 +183,7 @@ export interface JobPlan {
   readonly retry?: RetryPlan;
   readonly strategy?: StrategyPlan;
   readonly concurrency?: ConcurrencyPlan;
-  readonly work: StepsWork | WorkflowWork;
+  readonly work: StepsWork | WorkflowWork | BatchWork;
   /** The keys of a GitHub job that are evaluated when the job or its steps run. */
   readonly github?: JobForm;
 }

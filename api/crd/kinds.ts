@@ -1,4 +1,5 @@
 import type { TSchema } from "@sinclair/typebox";
+import { BatchSpec, BatchStatus } from "../kinds/batch.ts";
 import { FunctionSpec, FunctionStatus } from "../kinds/function.ts";
 import { PersistentWorkspaceSpec, PersistentWorkspaceStatus } from "../kinds/persistent-workspace.ts";
 import { RunSpec, RunStatus } from "../kinds/run.ts";
@@ -11,6 +12,7 @@ import type { KubeObject } from "../meta.ts";
 import { maxLabelLength, maxRuntimeName } from "../names.ts";
 import {
   actions,
+  batches,
   functions,
   type OwnResource,
   persistentWorkspaces,
@@ -282,6 +284,32 @@ const workflowAction: KindEntry = {
   },
 };
 
+const batch: KindEntry = {
+  resource: batches,
+  shortNames: [],
+  description: "A Batch runs one command, script or handler for each of up to a million items.",
+  spec: BatchSpec,
+  status: BatchStatus,
+  columns: [
+    text("Runtime", ".spec.runtime", "Runtime that executes the items."),
+    phase,
+    count("Items", ".status.completions", "Number of items."),
+    count("Succeeded", ".status.succeeded", "Number of items that succeeded."),
+    count("Failed", ".status.failed", "Number of items that failed."),
+    reason,
+    age,
+    wide(count("Active", ".status.active", "Number of chunks that are running or waiting for a slot.")),
+    wide(text("Message", ".status.message", "Human-readable details about the current state.")),
+  ],
+  selectable: [],
+  conditions: {
+    Finished: "The Batch has ended, with any outcome. The condition is absent before that.",
+    Succeeded: "True if all items succeeded, and False otherwise. Absent until the Batch has ended.",
+    ResultsKept: "The Runtime has an artifact store, in which the results of the items are kept.",
+  },
+  name: { maxLength: maxLabelLength, pattern: patterns.label, why: "the name is used as a label value on its Runs" },
+};
+
 const sessionSnapshot: KindEntry = {
   resource: sessionSnapshots,
   shortNames: [],
@@ -304,6 +332,7 @@ export const kinds = {
   Run: run,
   Runtime: runtime,
   Function: functionKind,
+  Batch: batch,
   PersistentWorkspace: persistentWorkspace,
   SessionSnapshot: sessionSnapshot,
   Workflow: workflow,

@@ -1,5 +1,7 @@
 import { type Static, Type } from "@sinclair/typebox";
+import { maxInlineItemsBytes, maxItems, maxParallelism } from "../batch-limits.ts";
 import { AnyValue, AtomicList, Duration, Enum, MapOf, Opaque, WorkingPath } from "../schema.ts";
+import { itemSettings } from "./chunk.ts";
 
 /** The pattern for job IDs and step names. */
 export const identifierPattern = "^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$";
@@ -183,6 +185,43 @@ export const StepSpec = Type.Object(
 );
 export type StepSpec = Static<typeof StepSpec>;
 
+const JobBatch = Type.Object(
+  {
+    run: Type.String({
+      description: "Script to run for each item, which is its first argument. It cannot contain expressions.",
+      minLength: 1,
+      maxLength: 65536,
+    }),
+    items: Type.Optional(Expression("The items, one per line. Can contain expressions.", maxInlineItemsBytes)),
+    completions: Type.Optional(
+      Type.Integer({ description: "Number of indexes to use as the items.", minimum: 1, maximum: maxItems }),
+    ),
+    parallelism: Type.Optional(
+      Type.Integer({
+        description: "Maximum number of items that run at the same time.",
+        minimum: 1,
+        maximum: maxParallelism,
+      }),
+    ),
+    itemTimeout: itemSettings.itemTimeout,
+    backoffLimitPerIndex: itemSettings.backoffLimitPerIndex,
+    maxFailedIndexes: Type.Optional(
+      Type.Integer({
+        description: "The job stops when more than this number of items have failed.",
+        minimum: 0,
+        maximum: maxItems,
+      }),
+    ),
+  },
+  {
+    description: "Runs this job as a Batch, which executes one script for each of many items.",
+    "x-kubernetes-validations": [
+      { rule: "has(self.items) != has(self.completions)", message: "exactly one of items and completions must be set" },
+    ],
+  },
+);
+export type JobBatch = Static<typeof JobBatch>;
+
 export const JobSpec = Type.Object(
   {
     "runs-on": Type.Optional(
@@ -236,6 +275,7 @@ export const JobSpec = Type.Object(
     uses: Type.Optional(
       Type.String({ description: "Name of a reusable Workflow to run as this job.", minLength: 1, maxLength: 253 }),
     ),
+    batch: Type.Optional(JobBatch),
     with: With(),
     name: Type.Optional(Expression("Human-readable name of the job.", 256)),
     container: Type.Optional(
@@ -265,7 +305,10 @@ export const JobSpec = Type.Object(
   },
   {
     "x-kubernetes-validations": [
-      { rule: "has(self.steps) != has(self.uses)", message: "exactly one of steps and uses must be set" },
+      {
+        rule: "(has(self.steps) ? 1 : 0) + (has(self.uses) ? 1 : 0) + (has(self.batch) ? 1 : 0) == 1",
+        message: "exactly one of steps, uses and batch must be set",
+      },
     ],
   },
 );

@@ -3,6 +3,7 @@ import { Type } from "@sinclair/typebox";
 import { AtomicList, Duration, ObjectName, Quantity, WorkingPath } from "../schema.ts";
 import { maxInlineArchiveBytes } from "../source.ts";
 import { UploadRef } from "../upload-api.ts";
+import { ChunkSpec } from "./chunk.ts";
 
 export const Source = Type.Object(
   {
@@ -104,6 +105,7 @@ export const Mode = Type.Object(
               maxItems: 256,
             }),
           ),
+          chunk: Type.Optional(ChunkSpec),
         },
         { description: "Runs the program once, to completion." },
       ),

@@ -20,6 +20,7 @@ import {
   WorkingPath,
 } from "../schema.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
+import { ChunkReport } from "./chunk.ts";
 import { HistoryFields } from "./history.ts";
 import { Mode, Source } from "./run-program.ts";
 
@@ -310,7 +311,7 @@ export const RunSpec = Type.Object(
         fieldPath: ".termination",
       },
       {
-        rule: "!has(self.source) || !has(self.source.inlinePath) || (has(self.mode) && has(self.mode.__function__))",
+        rule: "!has(self.source) || !has(self.source.inlinePath) || (has(self.mode) && (has(self.mode.__function__) || (has(self.mode.task) && has(self.mode.task.chunk))))",
         message: "inlinePath is only valid for functions",
         fieldPath: ".source.inlinePath",
       },
@@ -424,6 +425,7 @@ export const RunStatus = Type.Object(
     artifactRefs: Type.Optional(
       AtomicList(ArtifactRef, { description: "Artifacts that the Run stored.", maxItems: 32 }),
     ),
+    chunk: Type.Optional(ChunkReport),
     endpoint: Type.Optional(RunEndpoint),
     snapshot: Type.Optional({
       ...ArtifactRef,

@@ -230,6 +230,9 @@ export const JobStatus = Type.Object({
   workflowRunName: Type.Optional(
     Type.String({ description: "Name of the child WorkflowRun, if the job has `uses`.", maxLength: 63 }),
   ),
+  batchName: Type.Optional(
+    Type.String({ description: "Name of the child Batch, if the job has `batch`.", maxLength: 63 }),
+  ),
   artifacts: Type.Optional(
     MapOf(ArtifactRef, { description: "Artifacts that the job produced, by name.", maxProperties: maxJobArtifacts }),
   ),

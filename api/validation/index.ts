@@ -6,12 +6,14 @@
 import { type Kind, kinds } from "../crd/kinds.ts";
 import type { FieldError } from "../field-error.ts";
 import { jsonEqual } from "../json.ts";
+import type { Batch } from "../kinds/batch.ts";
 import type { FunctionResource } from "../kinds/function.ts";
 import type { Run } from "../kinds/run.ts";
 import type { Runtime } from "../kinds/runtime.ts";
 import type { WorkflowRun } from "../kinds/workflow-run.ts";
 import type { KubeObject } from "../meta.ts";
 import { newlyUnsupported, unsupported } from "../unsupported.ts";
+import { batchAsRun, batchRules, inBatch, runChunk } from "./batch.ts";
 import { functionRules, inTemplate, templateAsRun } from "./function.ts";
 import { checkImmutable } from "./immutable.ts";
 import { checkName } from "./name.ts";
@@ -48,6 +50,7 @@ const runRules: readonly Rule<Run>[] = [
   runFunction,
   runIsolation,
   runSharing,
+  runChunk,
 ];
 const runtimeRules: readonly Rule<Runtime>[] = [
   runtimeContainers,
@@ -61,6 +64,7 @@ const runtimeRules: readonly Rule<Runtime>[] = [
 ];
 const templateRule: Rule<FunctionResource> = (object) =>
   runRules.flatMap((rule) => rule(templateAsRun(object))).map(inTemplate);
+const programRule: Rule<Batch> = (object) => runRules.flatMap((rule) => rule(batchAsRun(object))).map(inBatch);
 const workflowRunRules: readonly Rule<WorkflowRun>[] = [workflowRunDurations];
 
 /** The kinds that have additional rules. */
@@ -68,6 +72,7 @@ const rulesOf: Partial<Record<Kind, readonly Rule<never>[]>> = {
   Run: runRules,
   Runtime: runtimeRules,
   Function: [...functionRules, templateRule],
+  Batch: [...batchRules, programRule],
   WorkflowRun: workflowRunRules,
 };
 

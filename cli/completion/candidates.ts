@@ -1,6 +1,6 @@
 import type { KubeList, KubeObject } from "#api/meta.ts";
 import { reasons } from "#api/reasons.ts";
-import { functions, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { batches, functions, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { runPhases } from "#api/run-phases.ts";
 import { workflowRunPhases } from "#api/workflow-phases.ts";
 import { namespaces, pods } from "#kube/builtin.ts";
@@ -24,6 +24,7 @@ const objects: Partial<Record<WordKind, readonly ResourceType<KubeObject>[]>> = 
   run: [runs],
   session: [runs],
   function: [functions],
+  batch: [batches],
   workflow: [workflows],
   workflowRun: [workflowRuns],
   runOrWorkflowRun: [runs, workflowRuns],

@@ -6,6 +6,7 @@ export type WordKind =
   | "run"
   | "session"
   | "function"
+  | "batch"
   | "workflow"
   | "workflowRun"
   | "runOrWorkflowRun"
@@ -24,6 +25,7 @@ export type WordKind =
 /** The kinds of each command's arguments. For a variadic argument, the last kind repeats. */
 export const argumentKinds: Readonly<Record<string, readonly WordKind[]>> = {
   run: ["free"],
+  map: ["free"],
   get: ["run"],
   describe: ["run"],
   logs: ["run"],
@@ -52,6 +54,9 @@ export const argumentKinds: Readonly<Record<string, readonly WordKind[]>> = {
   "function history": ["function"],
   "function rollback": ["function"],
   "function delete": ["function"],
+  ...Object.fromEntries(
+    ["get", "results", "suspend", "resume", "cancel", "retry", "delete"].map((verb) => [`batch ${verb}`, ["batch"]]),
+  ),
   "workflow run": ["workflow"],
   "workflow get": ["workflowRun"],
   "workflow watch": ["workflowRun"],
@@ -72,7 +77,7 @@ export const argumentKinds: Readonly<Record<string, readonly WordKind[]>> = {
 };
 
 /** Commands that run a program, and the number of their arguments up to its name. Later words belong to that program. */
-const argumentsUpToProgram: Readonly<Record<string, number>> = { run: 1, "session exec": 2 };
+const argumentsUpToProgram: Readonly<Record<string, number>> = { run: 1, map: 1, "session exec": 2 };
 
 /** The kinds of flag values. Flags that are not listed have no completions. */
 const flagKinds: Readonly<Record<string, WordKind>> = {

@@ -31,6 +31,7 @@ const sound: Record<string, object | undefined> = {
   "sessions.kruntimes.io": service("True"),
   "functions.kruntimes.io": service("True"),
   "uploads.kruntimes.io": service("True"),
+  "results.kruntimes.io": service("True"),
   "/leases": lease(-9000),
 };
 

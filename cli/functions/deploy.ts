@@ -112,7 +112,7 @@ async function specOf(from: string, flags: Flags, cluster: ClusterContext): Prom
   return { ...spec, mode: { function: { ...spec.mode.function, idleTimeoutSeconds: Math.ceil(idleTimeout / 1000) } } };
 }
 
-function codeReader(cluster: ClusterContext): CodeReader {
+export function codeReader(cluster: ClusterContext): CodeReader {
   const { files, err, interrupted } = cluster.env;
   return {
     async read(path) {

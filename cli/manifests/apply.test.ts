@@ -96,7 +96,7 @@ const refusals: Record<string, { documents: string[]; want: string[] }> = {
   },
   "what is missing, at the place where it would be": {
     documents: [runtime, workflow.replace(/ {6}steps:[\s\S]*/, "")],
-    want: ["f.yaml:12:5: Workflow ci: spec.jobs[build]: exactly one of steps and uses must be set"],
+    want: ["f.yaml:12:5: Workflow ci: spec.jobs[build]: exactly one of steps, uses and batch must be set"],
   },
   "a graph that does not compile": {
     documents: [runtime, workflow.replace("runs-on: bash", "runs-on: bash\n      needs: [test]")],

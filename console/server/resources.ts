@@ -1,8 +1,10 @@
+import type { Batch } from "#api/kinds/batch.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import {
+  batches,
   functions,
   persistentWorkspaces,
   runs,
@@ -22,6 +24,7 @@ const resources: Readonly<Record<Watchable, ResourceType<KubeObject>>> = {
   workflows,
   runs,
   functions,
+  batches,
   runtimes,
   persistentworkspaces: persistentWorkspaces,
   pods,
@@ -60,6 +63,11 @@ export function shown(resource: Watchable, object: KubeObject): KubeObject {
     const { spec } = object as FunctionResource;
     const { runtime, mode } = spec.template.spec;
     return { ...object, metadata, spec: { ...spec, template: { spec: { runtime, mode } } } } as KubeObject;
+  }
+  if (resource === "batches") {
+    const { spec, status } = object as Batch;
+    const { ledger: _ledger, completedIndexes: _completed, failedIndexes: _failed, ...rest } = status ?? {};
+    return { ...object, metadata, spec: { runtime: spec.runtime }, status: rest } as KubeObject;
   }
   return object;
 }

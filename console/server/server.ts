@@ -10,6 +10,7 @@ import { addArtifactRoutes } from "./artifact-routes.ts";
 import type { Assets } from "./assets.ts";
 import { callerResolver } from "./authentication.ts";
 import type { Authenticator } from "./authenticator.ts";
+import { addBatchRoutes } from "./batch-routes.ts";
 import { ClusterProbe } from "./cluster-probe.ts";
 import { addFunctionRoutes } from "./function-routes.ts";
 import { Live, statusOf } from "./live.ts";
@@ -110,6 +111,7 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
   addStartRoutes(app, callerOf);
   addWorkflowRoutes(app, callerOf, clock);
   addFunctionRoutes(app, callerOf);
+  addBatchRoutes(app, callerOf, clock);
   addRunRoutes(app, callerOf, options);
   addArtifactRoutes(app, callerOf, { ...options, limits });
   addReportRoutes(app, callerOf, { ...options, limits });

@@ -4,6 +4,8 @@ import { LocationProvider, Route, Router, useLocation } from "preact-iso";
 import { begin, session, sessionError } from "./live/session.ts";
 import { listPath } from "./model/paths.ts";
 import type { View } from "./model/views.ts";
+import { BatchPage } from "./pages/batch.tsx";
+import { Batches } from "./pages/batches.tsx";
 import { FunctionPage } from "./pages/function.tsx";
 import { Functions } from "./pages/functions.tsx";
 import { Login, Unavailable } from "./pages/login.tsx";
@@ -36,6 +38,7 @@ function App() {
         <Route path="/ns/:namespace/workflowruns/:name/:job?/:step?" component={WorkflowRunPage} />
         <Route path="/ns/:namespace/workflows/:name" component={WorkflowPage} />
         <Route path="/ns/:namespace/runs/:name" component={RunPage} />
+        <Route path="/ns/:namespace/batches/:name" component={BatchPage} />
         <Route path="/ns/:namespace/functions/:name" component={FunctionPage} />
         <Route path="/ns/:namespace/runtimes/:name" component={RuntimePage} />
         <Route path="/ns/:namespace/persistentworkspaces/:name" component={WorkspacePage} />
@@ -51,6 +54,7 @@ const lists = {
   workflowruns: WorkflowRuns,
   workflows: Workflows,
   runs: Runs,
+  batches: Batches,
   functions: Functions,
   runtimes: Runtimes,
   persistentworkspaces: Workspaces,

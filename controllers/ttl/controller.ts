@@ -1,6 +1,7 @@
+import { isBatchDone } from "#api/batches.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
-import { runs, sessionSnapshots, workflowRuns } from "#api/resources.ts";
+import { batches, runs, sessionSnapshots, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
@@ -72,6 +73,13 @@ export function createWorkflowRunTtl(deps: ControllerDeps, informers: Informers)
 export function createSnapshotTtl(deps: ControllerDeps, informers: Informers): Controller {
   return createTtl("snapshot-ttl", deps, sessionSnapshots, informers.sessionSnapshots, ({ metadata }) =>
     parseTime(metadata.creationTimestamp),
+  );
+}
+
+/** Deletes Batches `ttlSecondsAfterFinished` after they end. The agents then sweep their results from the artifact store. */
+export function createBatchTtl(deps: ControllerDeps, informers: Informers): Controller {
+  return createTtl("batch-ttl", deps, batches, informers.batches, (batch) =>
+    isBatchDone(batch) ? parseTime(batch.status?.completionTime) : undefined,
   );
 }
 

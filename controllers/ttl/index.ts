@@ -1,1 +1,1 @@
-export { createRunTtl, createSnapshotTtl, createWorkflowRunTtl } from "./controller.ts";
+export { createBatchTtl, createRunTtl, createSnapshotTtl, createWorkflowRunTtl } from "./controller.ts";

@@ -125,7 +125,7 @@ class World {
         this.put(this.runs, withUid(built.run));
         return;
       }
-      case "createWorkflowRun": {
+      case "createChild": {
         const child = buildCall(context, status);
         if (child === undefined) throw new Error(`no child of ${effect.job}`);
         this.put(this.children, withUid(child));

@@ -137,9 +137,9 @@ function isDue(effect: Effect, { jobs }: WorkflowRunStatus): boolean {
       const step = stepOf(jobs?.[effect.job], effect);
       return step?.phase === "Running" && step.runName === effect.runName;
     }
-    case "createWorkflowRun": {
+    case "createChild": {
       const job = jobs?.[effect.job];
-      return job?.phase === "Running" && job.workflowRunName === effect.workflowRunName;
+      return job?.phase === "Running" && (job.workflowRunName ?? job.batchName) === effect.name;
     }
     default:
       return true;
@@ -152,7 +152,7 @@ const order: readonly Effect["type"][] = [
   "createWorkspace",
   "deleteRun",
   "createRun",
-  "createWorkflowRun",
+  "createChild",
   "cancelRun",
 ];
 

@@ -26,4 +26,11 @@ export function namedChildren(run: WorkflowRun): string[] {
   );
 }
 
+/** Returns the names of the child Batches of unfinished jobs. */
+export function namedBatches(run: WorkflowRun): string[] {
+  return jobsOf(run).flatMap(([, { phase, batchName }]) =>
+    hasEnded(phase) || batchName === undefined ? [] : [batchName],
+  );
+}
+
 const jobsOf = (run: WorkflowRun): [string, JobStatus][] => Object.entries(run.status?.jobs ?? {});

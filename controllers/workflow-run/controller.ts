@@ -1,6 +1,6 @@
 import type { AppliedAction, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
-import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
+import { batches, persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { withStatus } from "#api/status.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
@@ -17,7 +17,7 @@ import { isActive } from "#machines/derive.ts";
 import { isChildOf } from "#workflows/child-meta.ts";
 import { createActionInbox } from "./actions/inbox.ts";
 import { advancing, type Effect } from "./advance.ts";
-import { namedChildren, namedRuns, namedWorkspaces } from "./children.ts";
+import { namedBatches, namedChildren, namedRuns, namedWorkspaces } from "./children.ts";
 import { createGroups } from "./concurrency/groups.ts";
 import { deadlines } from "./deadlines.ts";
 import { createEffects, effectsAtOnce } from "./effects.ts";
@@ -83,6 +83,7 @@ export function createWorkflowRunController(
     } else if (old?.metadata.uid !== undefined) forget(old.metadata.uid);
   });
   informers.runs.onChange((old, next) => wakeOwner(next ?? old));
+  informers.batches.onChange((old, next) => wakeOwner(next ?? old));
   informers.workspaces.onChange((old, next) => wakeOwner(next ?? old));
   informers.workflowActions.onChange((_, next) => {
     if (next === undefined || (next.status?.phase ?? "Pending") !== "Pending") return;
@@ -188,7 +189,8 @@ export function createWorkflowRunController(
     }
     const memory = memoryOf(uid);
     const ownChildren = informers.workflowRuns.byIndex("owner", uid);
-    for (const child of [...ownRuns, ...ownChildren]) {
+    const ownBatches = informers.batches.byIndex("owner", uid);
+    for (const child of [...ownRuns, ...ownChildren, ...ownBatches]) {
       const childUid = child.metadata.uid;
       if (!memory.sightings.has(childUid)) memory.sightings.set(childUid, clock.now());
     }
@@ -209,6 +211,7 @@ export function createWorkflowRunController(
       ...(holder !== undefined && { heldBy: holder.metadata.name }),
       waitingBelow: () => [...family.below(run)].filter(waitsForResume).map(({ metadata }) => metadata.name),
       children: await find(run, ownChildren, namedChildren(run), informers.workflowRuns, workflowRunClient),
+      batches: await find(run, ownBatches, namedBatches(run), informers.batches, client.of(batches)),
       relatives: () => family.relativesOf(run),
       runtimeOf: (name) => informers.runtimes.get(`${run.metadata.namespace}/${name}`),
       turns: turnsOf(run),
@@ -259,12 +262,13 @@ export function createWorkflowRunController(
   }
 
   /** Whether a live read found a child that is missing from the caches. */
-  function isCacheStale({ run, runs: ownRuns, workspaces, children }: Seen): boolean {
+  function isCacheStale({ run, runs: ownRuns, workspaces, children, batches: ownBatches }: Seen): boolean {
     const knows = (informer: Informer<KubeObject>, found: Iterable<[string, Found<unknown>]>) =>
       [...found].every(([name, { kind }]) => kind !== "owned" || informer.get(`${run.metadata.namespace}/${name}`));
     return (
       !knows(informers.runs, ownRuns) ||
       !knows(informers.workspaces, workspaces) ||
+      !knows(informers.batches, ownBatches ?? []) ||
       !knows(informers.workflowRuns, children)
     );
   }

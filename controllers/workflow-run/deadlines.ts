@@ -15,7 +15,7 @@ import { sightingDelayMs } from "./work/observe-child.ts";
 export function deadlines(seen: Seen, status: WorkflowRunStatus, now: number): number[] {
   const times: (number | undefined)[] = [timeoutDeadline(seen, status)];
   for (const [id, job] of Object.entries(status.jobs ?? {})) times.push(...jobTimes(seen, id, job, now));
-  for (const found of [...seen.runs.values(), ...seen.children.values()]) {
+  for (const found of [...seen.runs.values(), ...seen.children.values(), ...(seen.batches?.values() ?? [])]) {
     const since = found.kind === "owned" ? seen.sightings.get(found.object.metadata.uid) : undefined;
     if (since !== undefined && since + sightingDelayMs > now) times.push(since + sightingDelayMs);
   }

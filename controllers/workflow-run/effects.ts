@@ -3,7 +3,7 @@ import { type Run, RunSpec } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { New } from "#api/meta.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
-import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
+import { batches, persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { autoscalingOf } from "#api/runtimes.ts";
 import { boundOf } from "#api/schema.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
@@ -21,6 +21,7 @@ import { memberOf } from "#workflows/values.ts";
 import { type Effect, stepOf } from "./advance.ts";
 import { buildRun } from "./build-run.ts";
 import { followUps } from "./follow-ups.ts";
+import { buildBatch } from "./job-batch.ts";
 import { type JobContext, jobContext, runtimeNameOf } from "./job-context.ts";
 import { buildCall } from "./observe-call.ts";
 import type { Seen } from "./seen.ts";
@@ -95,10 +96,13 @@ export function createEffects(
         if (run !== undefined) await create(seen, run, runClient, informers.runs);
         return;
       }
-      case "createWorkflowRun": {
+      case "createChild": {
         const run = stored(seen);
         const context = contextOf({ ...seen, run }, effect.job);
-        const child = context && buildCall(context, memberOf(run.status?.jobs, effect.job) ?? newJob());
+        const job = memberOf(run.status?.jobs, effect.job) ?? newJob();
+        const built = context?.job.work.kind === "batch" ? buildBatch(context, context.job.work, job) : undefined;
+        if (built?.ok) await create(seen, built.batch, client.of(batches), informers.batches);
+        const child = context && buildCall(context, job);
         if (child !== undefined) await create(seen, child, workflowRunClient, informers.workflowRuns);
         return;
       }

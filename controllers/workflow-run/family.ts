@@ -17,7 +17,7 @@ export interface Family {
   /**
    * Returns the run that this run is a job of. Also returns undefined if that run was deleted and garbage collection is pending.
    */
-  parentOf(run: WorkflowRun): WorkflowRun | undefined;
+  parentOf(run: KubeObject): WorkflowRun | undefined;
   /**
    * Returns the nearest ancestor that is suspended or whose end is still propagating. Nothing starts below that ancestor. An
    * ancestor that is ending overrides the ancestors above it.
@@ -47,7 +47,7 @@ export function familyOf({ workflowRuns: cache }: Pick<Informers, "workflowRuns"
     return [run, ...current.flatMap((child) => withCalled(child, level + 1))];
   }
 
-  function parentOf(run: WorkflowRun): WorkflowRun | undefined {
+  function parentOf(run: KubeObject): WorkflowRun | undefined {
     const owner = ownerOf(run);
     const found = owner && cache.get(`${run.metadata.namespace}/${owner.name}`);
     return found?.metadata.uid === owner?.uid ? found : undefined;
@@ -83,11 +83,11 @@ export function ownerOf(child: KubeObject | undefined) {
 }
 
 /** Returns the job that a run was created for. */
-export const jobIn = (parent: WorkflowRun, { metadata }: WorkflowRun) =>
+export const jobIn = (parent: WorkflowRun, { metadata }: KubeObject) =>
   memberOf(parent.status?.jobs, metadata.labels?.[labels.job] ?? "");
 
-/** Whether that job still waits for this run. */
-export function isNeededBy(parent: WorkflowRun, run: WorkflowRun): boolean {
+/** Whether that job still waits for this run or Batch. */
+export function isNeededBy(parent: WorkflowRun, run: KubeObject): boolean {
   const job = jobIn(parent, run);
-  return job?.phase === "Running" && job.workflowRunName === run.metadata.name;
+  return job?.phase === "Running" && (job.workflowRunName ?? job.batchName) === run.metadata.name;
 }

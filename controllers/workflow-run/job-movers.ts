@@ -26,6 +26,16 @@ type JobMover = (
   add: (effect: MoverEffect) => void,
 ) => JobStatus;
 
+const followChild: JobMover = (context, old, standing, add) => {
+  const settled = settle({
+    machine: jobWorkflowMachine,
+    snapshot: restoreJobWorkflow(old),
+    observe: (snapshot) => observeCall(context, jobWorkflowStatus(snapshot), standing),
+  });
+  settled.effects.forEach(add);
+  return settled.changed ? jobWorkflowStatus(settled.snapshot) : old;
+};
+
 /** The statechart and observer for each kind of job. */
 export const jobMovers: Readonly<Record<JobPlan["work"]["kind"], JobMover>> = {
   steps(context, old, standing, add) {
@@ -45,13 +55,6 @@ export const jobMovers: Readonly<Record<JobPlan["work"]["kind"], JobMover>> = {
     settled.effects.forEach(add);
     return settled.changed ? jobStatus(settled.snapshot) : old;
   },
-  workflow(context, old, standing, add) {
-    const settled = settle({
-      machine: jobWorkflowMachine,
-      snapshot: restoreJobWorkflow(old),
-      observe: (snapshot) => observeCall(context, jobWorkflowStatus(snapshot), standing),
-    });
-    settled.effects.forEach(add);
-    return settled.changed ? jobWorkflowStatus(settled.snapshot) : old;
-  },
+  workflow: followChild,
+  batch: followChild,
 };

@@ -1,10 +1,11 @@
 import { errorMessage } from "#api/error-message.ts";
+import type { Batch } from "#api/kinds/batch.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import type { New } from "#api/meta.ts";
+import type { KubeObject, New } from "#api/meta.ts";
 import { timestamp } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { instanceFailedReasons } from "#machines/job-matrix.ts";
-import type { JobWorkflowEvent } from "#machines/job-workflow.ts";
+import type { ChildName, JobWorkflowEvent } from "#machines/job-workflow.ts";
 import { notSucceeded } from "#machines/lib/text.ts";
 import { type ChildWorkflowRunInput, childWorkflowRun, childWorkflowRunNameOf } from "#workflows/child-workflow-run.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
@@ -12,12 +13,13 @@ import { callArguments } from "#workflows/github/plan/call.ts";
 import { callOf } from "#workflows/plan.ts";
 import { type Budget, bytesOf, jobBytes } from "./budget.ts";
 import { nextAttempt, passedOver } from "./failure.ts";
+import { buildBatch, endOfBatch } from "./job-batch.ts";
 import { headOf, type JobContext } from "./job-context.ts";
 import { isTime } from "./observe-job.ts";
 import { type Ending, type JobPassContext, observeNeeds } from "./observe-needs.ts";
 import { firstSeen, observeAbsence, sightingDelayMs } from "./work/observe-child.ts";
 
-/** Returns the next event for a job that uses a Workflow. */
+/** Returns the next event for a job that uses a Workflow or runs a Batch. */
 export function observeCall(
   context: JobContext,
   job: JobStatus,
@@ -30,7 +32,7 @@ export function observeCall(
     case "Queued":
       if (ending !== undefined) return { type: "SKIP", ...ending, now };
       return canStart && isTime(job, now)
-        ? { type: "START", workflowRunName: nameOf(context, job, job.collision ?? 0), now }
+        ? { type: "START", ...nameOf(context, job, job.collision ?? 0), now }
         : undefined;
     case "Running":
     case "Stopping":
@@ -40,8 +42,9 @@ export function observeCall(
   }
 }
 
-function nameOf({ seen, job }: JobContext, { attempt = 1 }: JobStatus, collision: number): string {
-  return childWorkflowRunNameOf({ owner: seen.run, job: job.id, jobAttempt: attempt, collision });
+function nameOf({ seen, job }: JobContext, { attempt = 1 }: JobStatus, collision: number): ChildName {
+  const name = childWorkflowRunNameOf({ owner: seen.run, job: job.id, jobAttempt: attempt, collision });
+  return job.work.kind === "batch" ? { batchName: name } : { workflowRunName: name };
 }
 
 function observeWaiting(context: JobContext, ending: Ending | undefined): JobWorkflowEvent | undefined {
@@ -49,7 +52,8 @@ function observeWaiting(context: JobContext, ending: Ending | undefined): JobWor
   const needs = observeNeeds(context, ending);
   if (needs === "wait") return undefined;
   if (needs !== "ready") return needs.type === "SKIP" ? needs : { ...needs, ...passedOver(context) };
-  const given = inputsOf(context);
+  const { work } = context.job;
+  const given = work.kind === "batch" ? buildBatch(context, work, { phase: "Waiting" }) : inputsOf(context);
   if (given.ok) return { type: "READY", now };
   return { type: "CANNOT_START", reason: "ExpressionFailed", message: given.message, ...passedOver(context), now };
 }
@@ -103,18 +107,19 @@ function observeChild(
   budget: Budget,
 ): JobWorkflowEvent | undefined {
   const { seen, now } = context;
-  const name = job.workflowRunName ?? "";
+  const name = job.workflowRunName ?? job.batchName ?? "";
+  const kind = job.batchName === undefined ? "WorkflowRun" : "Batch";
   // The child was requested in this pass, so it cannot exist yet.
-  if (stored?.workflowRunName !== name) return undefined;
-  const found = seen.children.get(name) ?? { kind: "absent" };
+  if ((stored?.workflowRunName ?? stored?.batchName) !== name) return undefined;
+  const found = (kind === "Batch" ? seen.batches : seen.children)?.get(name) ?? { kind: "absent" };
   if (found.kind !== "owned") {
     const child = {
-      kind: "WorkflowRun",
+      kind,
       name,
       isTaken: found.kind === "foreign",
       isStopping: job.phase === "Stopping",
     };
-    const nextName = () => ({ workflowRunName: nameOf(context, job, (job.collision ?? 0) + 1) });
+    const nextName = () => nameOf(context, job, (job.collision ?? 0) + 1);
     return observeAbsence(
       context,
       { ...child, nextName, cancel: ending && { type: "CANCEL", ...ending, now } },
@@ -131,12 +136,14 @@ function observeChild(
 function observeEnd(
   context: JobContext,
   job: JobStatus,
-  child: WorkflowRun,
+  child: WorkflowRun | Batch,
   ending: Ending | undefined,
   budget: Budget,
 ): JobWorkflowEvent | undefined {
   const { now } = context;
-  const { phase, reason, message, outputs } = child.status ?? { phase: "Pending" };
+  const { phase, reason, message, outputs } = (job.batchName === undefined
+    ? (child as WorkflowRun).status
+    : endOfBatch(child as Batch)) ?? { phase: "Pending" };
   if (!hasEnded(phase)) return undefined;
   const fits = budget.take(jobBytes + bytesOf(outputs ?? {}));
   const left = fits && outputs !== undefined ? { outputs } : {};
@@ -146,17 +153,16 @@ function observeEnd(
     const again = ending !== undefined ? undefined : nextAttempt(context, job, { reason: known, message: why });
     return again ?? { type: "CHILD_FAILED", reason: known, message: why, ...left, ...passedOver(context), now };
   };
+  const what = `${job.batchName === undefined ? "WorkflowRun" : "Batch"} ${child.metadata.name}`;
   if (phase === "Succeeded") {
     if (fits) return { type: "CHILD_SUCCEEDED", ...left, now };
-    return failed(
-      `the outputs of WorkflowRun ${child.metadata.name} would exceed the size limit of the calling WorkflowRun's status`,
-    );
+    return failed(`the outputs of ${what} would exceed the size limit of the calling WorkflowRun's status`);
   }
-  return failed(notSucceeded(`WorkflowRun ${child.metadata.name}`, { reason, message }));
+  return failed(notSucceeded(what, { reason, message }));
 }
 
 /** Records that the child exists once it has reached the same minimum age as child Runs. */
-function observeChildStatus(context: JobContext, job: JobStatus, child: WorkflowRun): JobWorkflowEvent | undefined {
+function observeChildStatus(context: JobContext, job: JobStatus, child: KubeObject): JobWorkflowEvent | undefined {
   const since = firstSeen(context, child);
   if (job.phase !== "Running" || job.startTime !== undefined || context.now - since < sightingDelayMs) return undefined;
   return { type: "CHILD_SEEN", startTime: child.metadata.creationTimestamp ?? timestamp(since) };

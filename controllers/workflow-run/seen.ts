@@ -1,3 +1,4 @@
+import type { Batch } from "#api/kinds/batch.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
@@ -57,6 +58,8 @@ export interface Seen {
   waitingBelow(): readonly string[];
   /** The WorkflowRuns of jobs that use Workflows, by name, as for Runs. */
   readonly children: ReadonlyMap<string, Found<WorkflowRun>>;
+  /** The Batches of jobs with `batch`, by name, as for Runs. */
+  readonly batches?: ReadonlyMap<string, Found<Batch>>;
   /** The other runs that belong to the current attempt of the same top-level run. */
   relatives?(): readonly WorkflowRun[];
   runtimeOf(name: string): Runtime | undefined;

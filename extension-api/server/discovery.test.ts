@@ -54,6 +54,10 @@ test("both forms of discovery list runs without verbs, and the get verb on its l
         metadata: { name: "uploads.kruntimes.io" },
         versions: [{ resources: [{ resource: "runtimes", verbs: [], subresources: [{ subresource: "upload" }] }] }],
       },
+      {
+        metadata: { name: "results.kruntimes.io" },
+        versions: [{ resources: [{ resource: "batches", verbs: [], subresources: [{ subresource: "results" }] }] }],
+      },
     ],
   });
 });

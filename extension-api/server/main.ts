@@ -20,6 +20,7 @@ import { keptLogs } from "../kept-logs/kept-logs.ts";
 import { createLogService } from "../logs/service.ts";
 import { clusterRuns } from "../pod-logs/cluster-runs.ts";
 import { podLogs } from "../pod-logs/pod-logs.ts";
+import { addResultsRoute } from "../results/routes.ts";
 import { addUploadRoutes } from "../uploads/routes.ts";
 import { Counters, streamMetrics } from "./exposition.ts";
 import { parseFlags } from "./flags.ts";
@@ -106,7 +107,9 @@ export async function main(args: readonly string[]): Promise<void> {
         }),
       );
       addUploadRoutes(app, { client, clock, link });
-      for (const [path, document] of Object.entries(groups.uploads.discovery)) app.get(path, () => document);
+      addResultsRoute(app, { client, clock, link });
+      const documents = { ...groups.uploads.discovery, ...groups.results.discovery };
+      for (const [path, document] of Object.entries(documents)) app.get(path, () => document);
       addLogRoutes(app, {
         service,
         clock,

@@ -1,39 +1,17 @@
-import type { AgentLink } from "#agent-link/port.ts";
 import { checkSchema } from "#api/check-schema.ts";
-import { errorMessage } from "#api/error-message.ts";
-import { annotations, labels } from "#api/labels.ts";
 import { runtimes } from "#api/resources.ts";
 import { maxInlineArchiveBytes } from "#api/source.ts";
-import { agentUploadPath, noAgentReason, UploadRequest, type UploadResponse } from "#api/upload-api.ts";
-import { readAll } from "#files/bytes.ts";
-import { type Pod, pods } from "#kube/builtin.ts";
-import { statusError } from "#kube/http-status.ts";
-import type { Clock } from "#kube/ports.ts";
-import type { Client } from "#kube/resource.ts";
+import { agentUploadPath, UploadRequest, type UploadResponse } from "#api/upload-api.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { agentsAmong } from "#sdk/artifacts/artifact-pods.ts";
-import { postOver } from "#sdk/artifacts/http-over.ts";
-
-/** The number of agents to try for one request. */
-const maxAgents = 3;
-/** How long an agent has to respond, in milliseconds. The API server ends a request after a minute. */
-const answerMs = 50_000;
-const retryMs = 1000;
-
-export interface UploadRelayDeps {
-  readonly client: Client;
-  readonly clock: Clock;
-  readonly link: AgentLink;
-}
+import { askStoreAgent, type StoreAgentDeps } from "../store-agents.ts";
 
 /**
- * Passes an authorized request of the Upload API to an agent of the Runtime, because this service has neither the volumes nor the
- * Secrets of any store.
+ * Passes an authorized request of the Upload API to an agent of the Runtime.
  *
  * @throws StatusError
  */
 export async function relayUpload(
-  deps: UploadRelayDeps,
+  deps: StoreAgentDeps,
   { namespace, name }: { readonly namespace: string; readonly name: string },
   body: unknown,
 ): Promise<UploadResponse> {
@@ -48,39 +26,5 @@ export async function relayUpload(
       `use a Git repository, or reduce the folder to ${maxInlineArchiveBytes / 1024} KiB compressed by listing files in .gitignore`;
     throw new StatusError(failure(409, "Conflict", message));
   }
-  const labelSelector = `${labels.runtime}=${name},!${labels.isolation}`;
-  const { items } = await deps.client.of(pods).list({ namespace, labelSelector });
-  // While the Runtime's store is being changed, the newest Pods have the new store.
-  const createdAt = ({ metadata }: Pod) => metadata.creationTimestamp ?? "";
-  const agents = agentsAmong(items.toSorted((a, b) => createdAt(b).localeCompare(createdAt(a))));
-  if (agents.length === 0) {
-    const message = `Runtime "${name}" has no running Pod; to start a temporary Pod, set its annotation ${annotations.readUntil} to a time in the future`;
-    throw new StatusError(failure(503, noAgentReason, message), retryMs);
-  }
-  let why = "";
-  for (const pod of agents.slice(0, maxAgents)) {
-    try {
-      return await ask(deps, namespace, pod, JSON.stringify(body));
-    } catch (error) {
-      // An agent responds with 403 if its Pod is older than the Runtime's store.
-      if (error instanceof StatusError && error.code !== 403 && error.code !== 503) throw error;
-      why = errorMessage(error);
-    }
-  }
-  const message = `no Pod of Runtime "${name}" could accept the upload: ${why}`;
-  throw new StatusError(failure(503, "ServiceUnavailable", message), retryMs);
-}
-
-async function ask({ link, clock }: UploadRelayDeps, namespace: string, { metadata, status }: Pod, body: string) {
-  const connection = await link({ namespace, name: metadata.name, uid: metadata.uid, ip: status?.podIP });
-  const cancel = clock.after(answerMs, () => connection.destroy(new Error("the artifact store did not respond")));
-  try {
-    const answer = await postOver(connection, agentUploadPath, body);
-    const text = (await readAll(answer.body)).toString();
-    if (answer.code === 200) return JSON.parse(text) as UploadResponse;
-    throw statusError(`upload to Pod ${metadata.name}`, answer.code, text, undefined, clock.now());
-  } finally {
-    cancel();
-    connection.destroy();
-  }
+  return askStoreAgent(deps, { namespace, name }, { path: agentUploadPath, body, purpose: "accept the upload" });
 }

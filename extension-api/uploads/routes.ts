@@ -2,13 +2,14 @@ import { maxUploadRequestBytes, uploadsRoot, uploadsVersion } from "#api/upload-
 import { failure, StatusError } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import type { Api } from "../server/https-server.ts";
-import { relayUpload, type UploadRelayDeps } from "./relay.ts";
+import type { StoreAgentDeps } from "../store-agents.ts";
+import { relayUpload } from "./relay.ts";
 
 /** Each request holds a part in memory. */
 const maxRequests = 32;
 
 /** The Upload API. The API server has authorized `create` on `runtimes/upload` before it passes a request on. */
-export function addUploadRoutes(api: Api, deps: UploadRelayDeps): void {
+export function addUploadRoutes(api: Api, deps: StoreAgentDeps): void {
   const slots = new ConnectionLimiter("uploads", maxRequests, maxRequests / 4);
   api.register(async (scope) => {
     scope.removeAllContentTypeParsers();

@@ -5,8 +5,10 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { Closed, Count, Flag, PassedOn } from "#api/contract.ts";
+import { ResultsPage, ResultsQuery } from "#api/gateway/batches.ts";
 import { apiVersion } from "#api/labels.ts";
 import {
+  batches,
   functions,
   runs,
   runtimes,
@@ -15,9 +17,11 @@ import {
   workflowRuns,
   workflows,
 } from "#api/resources.ts";
+import { resultsPath } from "#api/results-api.ts";
 import { Enum } from "#api/schema.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { addRoute, type Route } from "#process/routes.ts";
+import { requestFromStore } from "#sdk/source/upload.ts";
 import { tokenOf } from "../access/access.ts";
 import { authorizationOf } from "../access/credentials.ts";
 import type { TaskRouteDeps } from "../tasks/routes.ts";
@@ -32,6 +36,7 @@ const served: readonly (readonly [{ readonly kind: string; readonly plural: stri
   [workflowActions, "get", "list", "create"],
   [sessionSnapshots, "get", "list", "create", "delete"],
   [functions, "get", "list"],
+  [batches, "get", "list", "create", "patch", "delete"],
   [workflows, "get"],
   [runtimes, "get"],
 ];
@@ -119,6 +124,16 @@ const selfReviewRoute: Route = {
   responses: returning(201, "The SelfSubjectReview, with the caller in `status.userInfo`."),
 };
 
+const resultsRoute = {
+  method: "GET",
+  url: resultsPath(":namespace", ":name"),
+  params: named,
+  operationId: "getBatchResults",
+  summary: "Returns a page of the results of a Batch",
+  query: ResultsQuery,
+  responses: { 200: { description: "The page.", schema: ResultsPage } },
+} as const;
+
 function upstreamOf(route: Route, { method, params, query, body }: FastifyRequest): ApiRequest {
   const names = params as Readonly<Record<string, string>>;
   return {
@@ -130,8 +145,16 @@ function upstreamOf(route: Route, { method, params, query, body }: FastifyReques
   };
 }
 
-/** Adds the routes for workflows and their actions, and for the Runs behind tasks and sessions. */
+/** Adds the routes for workflows and their actions, for Batches, and for the Runs behind tasks and sessions. */
 export function addResourceRoutes(gateway: FastifyInstance, deps: Omit<TaskRouteDeps, "random">): void {
+  addRoute(gateway, resultsRoute, ({ params: { namespace, name }, query, raw }) =>
+    deps.callers.as(tokenOf(authorizationOf(raw)), async (client) => {
+      // The name of the Runtime is needed to request a Pod if it has scaled to zero.
+      const { spec } = await client.of(batches).get({ namespace, name });
+      const request = { method: "GET", path: resultsPath(namespace, name), query: { ...query } } as const;
+      return requestFromStore<ResultsPage>({ client, clock: deps.clock, namespace }, spec.runtime, request);
+    }),
+  );
   const routes = served.flatMap(([resource, ...verbs]) => verbs.map((verb) => routeOf(resource, verb)));
   for (const route of [...routes, selfReviewRoute]) {
     addRoute(gateway, route, (request: FastifyRequest, reply: FastifyReply) =>

@@ -263,7 +263,9 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
 
   /** Resumes a Run that a previous agent process claimed. */
   function resume(run: Run, summary: ExecutionSummary | undefined, boot: { bootId: string; bootTime: number }): void {
-    const event = run.status && resumption(run.status, summary !== undefined, boot.bootTime);
+    // The unreported results of a chunk were in the previous agent's memory, so its attempt is lost.
+    const bootTime = run.spec.mode?.task?.chunk === undefined ? boot.bootTime : Number.POSITIVE_INFINITY;
+    const event = run.status && resumption(run.status, summary !== undefined, bootTime);
     if (event === undefined) return;
     const runner = new AttemptRunner(run, context);
     runners.set(runner.runUid, runner);

@@ -6,6 +6,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { Command } from "commander";
 import { namesOf, wholeNumber } from "../options.ts";
 import { bursts, coldStart } from "./parts/autoscaling.ts";
+import { batches } from "./parts/batches.ts";
 import { actions, demo, logs } from "./parts/others.ts";
 import { backlog, idle, taskRuns, workflows } from "./parts/runs.ts";
 import { scheduler } from "./parts/scheduler.ts";
@@ -18,6 +19,7 @@ const onCluster = {
   runs: taskRuns,
   backlog,
   workflows,
+  batches: (site: Site, table: Table, repeats: number) => batches(site, table, repeats, options),
   sessions,
   actions,
   logs,
@@ -41,6 +43,9 @@ interface Options {
   mebibytes: number;
   idlePods: number;
   image: string;
+  pythonImage: string;
+  items: number;
+  storageClass?: string;
   json?: string;
   compare?: string;
 }
@@ -52,6 +57,14 @@ const options: Options = new Command("npm run bench --")
   .option("--mebibytes <number>", "size of the artifact in S3", wholeNumber(1), 1024)
   .option("--idle-pods <number>", "size of the idle pool; the budget assumes 100", wholeNumber(1), 2)
   .option("--image <name>", "an image with bash", "localhost/kruntimes-bash:test")
+  .option("--python-image <name>", "an image with Python", "localhost/kruntimes-python:test")
+  .option(
+    "--items <number>",
+    "number of commands in a Batch; a handler gets ten times as many",
+    wholeNumber(1),
+    100_000,
+  )
+  .option("--storage-class <name>", "ReadWriteMany storage for results (default: a directory on this machine)")
   .option("--json <file>", "write the results to this file")
   .option("--compare <file>", "show the results of an earlier --json run for comparison")
   .parse()

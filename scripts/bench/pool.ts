@@ -1,5 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { setTimeout } from "node:timers/promises";
+import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
@@ -17,12 +18,13 @@ export async function poolOf(
   name: string,
   slots: number,
   replicas = 2,
+  more: Partial<RuntimeSpec> = {},
 ): Promise<AsyncDisposable> {
   const metadata = { name, namespace };
   const containers = [{ name: "runtime", image, imagePullPolicy: "IfNotPresent" }];
   await client.of(runtimes).create({
     metadata,
-    spec: { replicas, capacity: { resources: { runs: slots } }, template: { spec: { containers } } },
+    spec: { replicas, capacity: { resources: { runs: slots } }, template: { spec: { containers } }, ...more },
   });
   await until(
     client,

@@ -71,10 +71,7 @@ export async function openSite(isLocal: boolean, image: string, ending: AsyncDis
   };
 }
 
-/**
- * Installs the Run CustomResourceDefinition and its status policy in another group. The copy has no webhook, so the webhook's
- * cost counts as kruntimes overhead.
- */
+/** Installs the Run CustomResourceDefinition in another group, with the status policy and the webhooks that a Run passes. */
 async function copyOfRuns(client: Client, ending: AsyncDisposableStack): Promise<ResourceClient<Run>> {
   const { transport } = client;
   const path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
@@ -101,6 +98,22 @@ async function copyOfRuns(client: Client, ending: AsyncDisposableStack): Promise
       .replace('"runs/status"', `"${plural}/status"`)
       .replace(kruntimes.metadata.name, name);
     await transport.request({ method: "POST", path, body: { metadata: { name }, spec: JSON.parse(spec) } });
+    ending.defer(() => transport.request({ method: "DELETE", path: `${path}/${name}` }));
+  }
+  for (const kinds of ["mutatingwebhookconfigurations", "validatingwebhookconfigurations"]) {
+    const path = `/apis/admissionregistration.k8s.io/v1/${kinds}`;
+    const { items } = await transport.request<{ items: { webhooks?: { name: string; rules: object[] }[] }[] }>({
+      method: "GET",
+      path,
+    });
+    const webhooks = items
+      .flatMap((item) => item.webhooks ?? [])
+      .filter((webhook) => ["trim-runs.kruntimes.io", "objects.kruntimes.io"].includes(webhook.name))
+      .map((webhook) => ({
+        ...webhook,
+        rules: webhook.rules.map((rule) => ({ ...rule, apiGroups: [group], resources: [plural] })),
+      }));
+    await transport.request({ method: "POST", path, body: { metadata: { name }, webhooks } });
     ending.defer(() => transport.request({ method: "DELETE", path: `${path}/${name}` }));
   }
   // The API server delays every creation for the first five seconds.

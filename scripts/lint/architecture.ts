@@ -67,7 +67,7 @@ const watching = {
 
 /** Packages that a pure layer may use; other layers may use any dependency. */
 const packages: Readonly<Record<string, readonly string[]>> = {
-  api: ["@sinclair/typebox", "node:crypto"],
+  api: ["@sinclair/typebox", "node:crypto", "node:zlib"],
   machines: ["xstate"],
 };
 

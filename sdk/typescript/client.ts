@@ -1,3 +1,4 @@
+import { type BatchClient, batchClient } from "./batches/client.ts";
 import type { ClientDeps } from "./client-deps.ts";
 import { type FunctionClient, functionClient } from "./functions/client.ts";
 import { type SessionClient, sessionClient } from "./sessions/client.ts";
@@ -14,6 +15,7 @@ export interface KruntimesClient
   extends TaskClient,
     WorkflowClient,
     FunctionClient,
+    BatchClient,
     SessionClient,
     SnapshotClient,
     AsyncDisposable {
@@ -33,6 +35,7 @@ export function kruntimesClient<S extends ClientSession>(
     ...taskClient(deps),
     ...workflowClient(deps),
     ...functionClient(deps.route, deps.context.namespace),
+    ...batchClient(deps),
     ...sessionClient(sessions),
     ...snapshotClient(deps.context),
     close,

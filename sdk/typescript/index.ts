@@ -1,6 +1,7 @@
 /// <reference types="node" preserve="true" />
 /** The kruntimes TypeScript SDK: `import { connect } from "kruntimes"`. */
 
+export type { BatchInfo, ItemError, ItemResult } from "#api/gateway/batches.ts";
 export type { FunctionSummary, Revision } from "#api/gateway/functions.ts";
 export type { PortUrl } from "#api/gateway/ports.ts";
 export type { SessionInfo } from "#api/gateway/session-info.ts";
@@ -8,6 +9,7 @@ export type { LogLine } from "#api/gateway/tasks.ts";
 export type { ActionResult, Gate, JobArtifact, JobInfo, StepInfo, WorkflowRunInfo } from "#api/gateway/workflows.ts";
 export type { Task } from "#api/gateway-api.ts";
 export type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+export type { Batch, BatchSpec, BatchStatus } from "#api/kinds/batch.ts";
 export type { FunctionResource, FunctionRevision, FunctionSpec, FunctionStatus } from "#api/kinds/function.ts";
 export type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 export type { Run, RunPhase, RunSpec, RunStatus } from "#api/kinds/run.ts";
@@ -20,6 +22,7 @@ export type { LogItem } from "#api/log-api.ts";
 export type { KubeList, KubeObject, ObjectMeta, WatchEvent } from "#api/meta.ts";
 export {
   actions,
+  batches,
   functions,
   persistentWorkspaces,
   runs,
@@ -38,6 +41,10 @@ export { isAlreadyExists, isConflict, isForbidden, isNotFound, StatusError, Tran
 export { DeletedError } from "#kube/watch-object.ts";
 export type { ArtifactEntry } from "#sdk/artifacts/artifact-refs.ts";
 export { ArtifactDamagedError, ArtifactNotReadableError } from "#sdk/artifacts/artifacts.ts";
+export { BatchStoppedError } from "#sdk/batches/batches.ts";
+export type { BatchClient, MapOptions } from "#sdk/batches/client.ts";
+export type { ResultOptions } from "#sdk/batches/results.ts";
+export type { BatchWork } from "#sdk/batches/work.ts";
 export type { KruntimesClient } from "#sdk/client.ts";
 export { type Cluster, type ConnectOptions, connect } from "#sdk/cluster/cluster.ts";
 export { NoClusterError } from "#sdk/cluster/connection.ts";

@@ -88,6 +88,7 @@ async function logsAvailable(): Promise<void> {
     "v1alpha1.sessions.kruntimes.io",
     "v1alpha1.functions.kruntimes.io",
     "v1alpha1.uploads.kruntimes.io",
+    "v1alpha1.results.kruntimes.io",
     "--for=condition=Available",
     "--timeout=60s",
   ]);

@@ -41,6 +41,7 @@ interface Permissions {
 
 const written = [
   "actions",
+  "batches",
   "functions",
   "persistentworkspaces",
   "runs",
@@ -72,6 +73,7 @@ const table: Record<string, Permissions> = {
         (plural) => `${plural}.kruntimes.io [get list watch create patch delete]`,
       ),
       "functions.kruntimes.io [list watch patch]",
+      "batches.kruntimes.io [get list watch create delete]",
       "workflowactions.kruntimes.io [get list watch delete]",
       "sessionsnapshots.kruntimes.io [get list watch delete]",
       ...written.map((plural) => `${plural}.kruntimes.io/status [update]`),
@@ -108,6 +110,7 @@ const table: Record<string, Permissions> = {
       `runs.kruntimes.io ${read}`,
       `functions.kruntimes.io ${read}`,
       "runtimes.kruntimes.io [get]",
+      "batches.kruntimes.io [get]",
       "pods [get list]",
       "pods/log [get]",
       "leases.coordination.k8s.io [get]",
@@ -148,6 +151,7 @@ test("an agent has permissions only in its namespace, and cannot access Secrets 
       "workflowruns.kruntimes.io [get list]",
       "sessionsnapshots.kruntimes.io [get list]",
       "functions.kruntimes.io [list]",
+      "batches.kruntimes.io [list]",
       "persistentworkspaces.kruntimes.io [get list watch patch act-as-agent]",
       "runs.kruntimes.io/status [update]",
       "pods [get]",

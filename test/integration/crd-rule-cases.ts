@@ -247,10 +247,13 @@ const workflowCases: Record<string, RuleCase> = {
   "a job with steps": workflow(jobs({ steps: [step({ run: "true" }), step({ run: "true" }, "b")] })),
   "a workflow without jobs": workflow({ jobs: {} }, by("spec.jobs", /at least 1 properties/)),
   "a job without steps": workflow(jobs({ steps: [] }), by(steps, /should have at least 1 items/)),
-  "a job with neither steps nor uses": workflow(jobs({}), by("spec.jobs.build", /exactly one of steps and uses/)),
+  "a job with neither steps nor uses": workflow(
+    jobs({}),
+    by("spec.jobs.build", /exactly one of steps, uses and batch/),
+  ),
   "a job with steps and uses": workflow(
     jobs({ steps: [step({ run: "true" })], uses: "w" }),
-    by("spec.jobs.build", /exactly one of steps and uses/),
+    by("spec.jobs.build", /exactly one of steps, uses and batch/),
   ),
   "a step with an id that is none": workflow(
     jobs({ steps: [{ run: "true", id: "9 lives" }] }),

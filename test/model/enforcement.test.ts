@@ -1,11 +1,12 @@
 /** Checks real writes to the embedded API server, with the generated definitions, against the statecharts. */
 
 import { beforeEach, expect, describe as group, test } from "vitest";
+import { batchPhases } from "#api/kinds/batch.ts";
 import { functionPhases } from "#api/kinds/function.ts";
 import { workspacePhases } from "#api/kinds/persistent-workspace.ts";
 import { workflowActionPhases } from "#api/kinds/workflow-action.ts";
 import type { KubeObject, New } from "#api/meta.ts";
-import { functions, persistentWorkspaces, runs, workflowActions, workflowRuns } from "#api/resources.ts";
+import { batches, functions, persistentWorkspaces, runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { runPhases } from "#api/run-phases.ts";
 import { workflowRunPhases } from "#api/workflow-phases.ts";
 import { platformCrds } from "#apiserver/crds.ts";
@@ -41,6 +42,7 @@ const kinds = [
       },
     },
   },
+  { chart: "batch", resource: batches, phases: batchPhases, spec: { runtime: "bash", args: ["true"], completions: 1 } },
   {
     chart: "persistent-workspace",
     resource: persistentWorkspaces,

@@ -1,4 +1,5 @@
 import type { TSchema } from "@sinclair/typebox";
+import { BatchStatus } from "#api/kinds/batch.ts";
 import { FunctionStatus } from "#api/kinds/function.ts";
 import { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import { RunStatus } from "#api/kinds/run.ts";
@@ -6,6 +7,7 @@ import { WorkflowActionStatus } from "#api/kinds/workflow-action.ts";
 import { ConcurrencyStatus, JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { type Lifecycle, lifecycles } from "#machines/index.ts";
 import { attemptOracle } from "./oracles/attempt.ts";
+import { batchOracle } from "./oracles/batch.ts";
 import { concurrencyOracle } from "./oracles/concurrency.ts";
 import { functionOracle } from "./oracles/function.ts";
 import type { Oracle } from "./oracles/oracle.ts";
@@ -18,6 +20,7 @@ import { jobOracle, stepOracle, workflowRunOracle } from "./oracles/workflow.ts"
 import { workflowActionOracle } from "./oracles/workflow-action.ts";
 import { jobMatrixOracle, jobWorkflowOracle, stepActionOracle } from "./oracles/workflow-groups.ts";
 import { attemptWalk } from "./samples/attempt.ts";
+import { batchWalk } from "./samples/batch.ts";
 import { concurrencyWalk } from "./samples/concurrency.ts";
 import { functionWalk } from "./samples/function.ts";
 import { jobWalk } from "./samples/job.ts";
@@ -123,6 +126,20 @@ const models: Readonly<Record<string, Model>> = {
       coveringPaths: 20,
       simplePaths: 10,
       arrangedPaths: 20,
+      arrangedRefusals: 0,
+    },
+  },
+  batch: {
+    walk: batchWalk,
+    oracle: batchOracle,
+    schema: BatchStatus,
+    minimums: {
+      states: 7,
+      transitions: 11,
+      refusals: 0,
+      coveringPaths: 11,
+      simplePaths: 7,
+      arrangedPaths: 11,
       arrangedRefusals: 0,
     },
   },

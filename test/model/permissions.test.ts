@@ -5,6 +5,7 @@ import { tlsLink } from "#agent-link/links.ts";
 import { keptLogs } from "#extension-api/kept-logs/kept-logs.ts";
 import { clusterRuns } from "#extension-api/pod-logs/cluster-runs.ts";
 import { podLogs } from "#extension-api/pod-logs/pod-logs.ts";
+import { relayResults } from "#extension-api/results/relay.ts";
 import { requireCreate } from "#extension-api/server/session-permission.ts";
 import { relayUpload } from "#extension-api/uploads/relay.ts";
 import { AccessControl } from "#gateway/access/access.ts";
@@ -123,6 +124,7 @@ test("the run-extension-api has exactly the permissions that its code needs", as
   });
   const wanted = { namespace, runtime: "r", runUid: "u", pod: "gone", from: 1, to: 1, endedMs: 0 };
   await expect(keptLogs({ ...deps, link }).open(wanted, signal)).rejects.toThrow("has not published its address");
+  await expect(relayResults({ ...deps, link }, { namespace, name: "a" }, {})).rejects.toThrow("not found");
   await route(deps, asked);
   const upload = { digest: `sha256:${"0".repeat(64)}`, sizeBytes: 1 };
   await expect(relayUpload({ ...deps, link }, { namespace, name: "r" }, upload)).rejects.toThrow("not found");

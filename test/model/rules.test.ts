@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { AnyMachineSnapshot } from "xstate";
+import { batchPhases } from "#api/kinds/batch.ts";
 import { functionPhases } from "#api/kinds/function.ts";
 import { workspacePhases } from "#api/kinds/persistent-workspace.ts";
 import { workflowActionPhases } from "#api/kinds/workflow-action.ts";
@@ -48,6 +49,7 @@ function evaluator(rule: string): (before: Part | undefined, after: Part) => boo
 const kinds = [
   { kind: "Run", chart: "run", phases: runPhases },
   { kind: "Function", chart: "function", phases: functionPhases },
+  { kind: "Batch", chart: "batch", phases: batchPhases },
   { kind: "PersistentWorkspace", chart: "persistent-workspace", phases: workspacePhases },
   { kind: "WorkflowRun", chart: "workflow-run", phases: workflowRunPhases },
   { kind: "WorkflowAction", chart: "workflow-action", phases: workflowActionPhases },

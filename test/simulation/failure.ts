@@ -22,6 +22,7 @@ export async function explainFailure(failed: SimulationResult, options: Simulati
     short.seconds === undefined ? "" : `--seconds ${short.seconds}`,
     short.autoscaling ? "--autoscaling" : "",
     short.functions ? "--functions" : "",
+    short.batches ? "--batches" : "",
     "--trace",
   ];
   return [

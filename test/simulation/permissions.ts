@@ -49,6 +49,10 @@ const components: Record<string, Component> = {
       "update functions.kruntimes.io/status": "the same",
       "list controllerrevisions.apps": "the same",
       "delete controllerrevisions.apps": "the same",
+      ...Object.fromEntries(
+        ["get", "create", "delete"].map((verb) => [`${verb} batches.kruntimes.io`, "jobs with `batch`, and the TTL"]),
+      ),
+      "update batches.kruntimes.io/status": "Batches, which have separate worlds (batches.test.ts)",
       "get namespaces": "the identity of the cluster (main.ts)",
       "update actions.kruntimes.io/status": "nobody in the simulation makes an Action",
       "update runtimes.kruntimes.io/finalizers": "admission: to be named as an owner that blocks",
@@ -61,6 +65,7 @@ const components: Record<string, Component> = {
     elsewhere: {
       "get workflowruns.kruntimes.io": "who downloads an artifact of a WorkflowRun (artifact-server.ts)",
       "list functions.kruntimes.io": "which uploads are still referenced",
+      "list batches.kruntimes.io": "which results are still referenced",
       "get pods": "whether the Pod is being deleted (drain.ts)",
       "get namespaces": "whether the namespace is (drain.ts)",
       "act-as-agent persistentworkspaces.kruntimes.io": "a mark for the admission policies",

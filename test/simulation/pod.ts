@@ -12,6 +12,7 @@ import {
 } from "#runtime/executor-client.ts";
 import { type ExecutorMethod, SimulatedExecutor } from "#runtime/testing/simulated-executor.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
+import { itemWorker } from "./item-worker.ts";
 import type { Life } from "./life.ts";
 import type { PodFacts, Rule } from "./rules/rule.ts";
 import { readScript } from "./script.ts";
@@ -33,6 +34,8 @@ export class SimPod implements PodFacts {
   readonly #world: World;
   readonly #programs: SimulatedExecutor;
   readonly #volume: MemoryFiles;
+  /** The scripts of the workers of chunks, by path. */
+  readonly #workerScripts = new Map<unknown, string>();
   /** The executor process, while there is one. */
   #executorLife: Life | undefined;
 
@@ -47,6 +50,8 @@ export class SimPod implements PodFacts {
         if (typeof member !== "function") return member;
         return (...args: unknown[]) => {
           if (key === "remove") world.notifyRules((rule) => rule.remove?.(this, String(args[0])));
+          if (key === "writeFile" && /\/items-.*\.sh$/.test(String(args[0])))
+            this.#workerScripts.set(args[0], String(args[1]));
           return Reflect.apply(member, target, args);
         };
       },
@@ -86,6 +91,8 @@ export class SimPod implements PodFacts {
 
   #program(request: ExecuteRequest): SimulatedProgram {
     const run = this.#world.runOf(request.runUid);
+    const worker = this.#workerScripts.get(request.args[1]);
+    if (worker !== undefined) return itemWorker(request, worker, run?.spec.mode?.task?.chunk?.timeSliceMs ?? 1);
     const script = readScript(run?.spec.source?.inline ?? "", request.env, request);
     this.#world.trace.add(`${this.name} starts ${executionKey(request)} of ${request.platformEnv?.KRUNTIME_RUN_NAME}`);
     this.#world.notifyRules((rule) => rule.start?.({ pod: this, request, script }));

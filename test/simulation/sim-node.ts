@@ -13,10 +13,11 @@ import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
 import { noReferences } from "#runtime/references/port.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
+import type { ArtifactStore } from "#stores/port.ts";
 import type { Defect } from "./defects.ts";
 import type { Life } from "./life.ts";
 import { nodeMachine, SimPod } from "./pod.ts";
-import type { World } from "./world.ts";
+import { namespace, type World } from "./world.ts";
 
 interface Running extends Process {
   readonly life: Life;
@@ -74,6 +75,13 @@ export class SimNode {
       this.#world.notifyRules((rule) => rule.podRemoved?.(pod));
       this.pods.delete(pod.uid);
     }
+  }
+
+  /** Returns the store in the first claim that an agent has mounted. */
+  storeOf(clusterUid: string): ArtifactStore {
+    const [root = "/artifacts"] = this.#claims.keys();
+    const { random } = this.#world.faults.dice("reader of the store");
+    return createFilesystemStore({ files: this.#claim(root), owner: { clusterUid, namespace }, random });
   }
 
   /** Makes all claims unreadable and unwritable for the given time. */

@@ -3,6 +3,7 @@ import { Components } from "./components.ts";
 import type { Defect } from "./defects.ts";
 import { Disturbances } from "./disturbances.ts";
 import type { FaultKind } from "./faults.ts";
+import { BatchWorkload } from "./people/batches.ts";
 import { FunctionWorkload } from "./people/functions.ts";
 import { Operations } from "./people/operations.ts";
 import { Workload } from "./people/workload.ts";
@@ -10,6 +11,7 @@ import { actionRules } from "./rules/actions.ts";
 import { artifactRules } from "./rules/artifacts.ts";
 import { attemptRules } from "./rules/attempts.ts";
 import { autoscalingRules } from "./rules/autoscaling.ts";
+import { batchRules, unsettledBatches } from "./rules/batches.ts";
 import { capacityRules } from "./rules/capacity.ts";
 import { concurrencyRules } from "./rules/concurrency.ts";
 import { unsettled } from "./rules/convergence.ts";
@@ -38,6 +40,8 @@ export interface SimulationOptions {
   readonly autoscaling?: boolean;
   /** Whether the users work with Functions instead of tasks and workflows. */
   readonly functions?: boolean;
+  /** Whether the users work with Batches instead. */
+  readonly batches?: boolean;
 }
 
 export interface SimulationResult {
@@ -70,13 +74,14 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   const world = new World(seed, without);
   const node = new SimNode(world, defect);
   const seen = new Map<string, number>();
+  const hasPlainRuns = !options.functions && !options.batches;
   world.addRules(
     phaseRules(world.report),
     historyRules(world, world.report),
     autoscalingRules(world, world.report),
     // The rules for attempts and capacity assume that a Run is one program that ends.
-    ...(options.functions
-      ? [functionRules(world, world.report)]
+    ...(!hasPlainRuns
+      ? [options.functions ? functionRules(world, world.report) : batchRules(world.report)]
       : [attemptRules(world, world.report, () => node.pods.values()), capacityRules(world, world.report)]),
     workspaceRules(world, world.report),
     artifactRules(world, world.report),
@@ -90,8 +95,11 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   await world.user.of(namespaces).create({ metadata: { name: namespace } });
   const components = new Components(world, node, system.metadata.uid, defect);
   const disturbances = new Disturbances(world, node);
-  const workload = options.functions ? new FunctionWorkload(world, deeds) : new Workload(world, deeds);
-  const operations = new Operations(world, options.functions ? 0 : deeds);
+  const workload = new (options.functions ? FunctionWorkload : options.batches ? BatchWorkload : Workload)(
+    world,
+    deeds,
+  );
+  const operations = new Operations(world, hasPlainRuns ? deeds : 0);
 
   components.startAll();
   disturbances.start();
@@ -106,7 +114,11 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     await workload.end();
     await operations.end();
     await settle(world, async () =>
-      options.functions ? unsettledFunctions(world) : unsettled(world, [...node.pods.values()]),
+      options.batches
+        ? unsettledBatches(world, node.storeOf(system.metadata.uid))
+        : options.functions
+          ? unsettledFunctions(world)
+          : unsettled(world, [...node.pods.values()]),
     );
   }
   // End all processes, so that the trace is final.

@@ -4,6 +4,7 @@ import { foreignErrors, under } from "../field-error.ts";
 import type { PlainJob } from "../plain/model.ts";
 import type { JobPlan, StepsWork } from "../plan.ts";
 import type { CompiledWork } from "../steps/kind.ts";
+import { batchJob } from "./batch.ts";
 import { callJob } from "./call.ts";
 import type { JobCompileContext, JobKind } from "./kind.ts";
 import { stepsJob } from "./steps.ts";
@@ -11,12 +12,13 @@ import { stepsJob } from "./steps.ts";
 type JobWork = JobPlan["work"];
 
 /** All kinds of jobs, by the field that selects the kind. */
-const byField = { steps: stepsJob, uses: callJob } as const;
+const byField = { steps: stepsJob, uses: callJob, batch: batchJob } as const;
 const fields = Object.keys(byField) as (keyof typeof byField)[];
 
 const byWork: { readonly [Kind in JobWork["kind"]]: JobKind<Extract<JobWork, { kind: Kind }>> } = {
   steps: stepsJob,
   workflow: callJob,
+  batch: batchJob,
 };
 
 /** Returns the kind of a compiled job. */
@@ -28,10 +30,11 @@ const nothing: StepsWork = { kind: "steps", runsOn: { text: "", expressions: [] 
 export function* compileJobWork(spec: PlainJob, context: JobCompileContext): Work<CompiledWork<JobWork>> {
   const { id, path } = context;
   const [field, ...more] = fields.filter((key) => spec[key] !== undefined);
-  const advice = "Specify exactly one of steps and uses.";
+  const advice = "Specify exactly one of steps, uses and batch.";
   if (field === undefined)
     return { work: nothing, errors: [required(under(path, "steps"), `job "${id}" has no steps`, advice)] };
-  if (more.length > 0) return { work: nothing, errors: [invalid(path, `job "${id}" has both steps and uses`, advice)] };
+  if (more.length > 0)
+    return { work: nothing, errors: [invalid(path, `job "${id}" has both ${field} and ${more[0]}`, advice)] };
   const kind: JobKind<JobWork> = byField[field];
   const { work, errors } = yield* kind.compile(spec, context);
   return { work, errors: [...foreignErrors(spec, kind.foreign, `a job with ${field}`, path), ...errors] };

@@ -54,9 +54,10 @@ function plainJob({ steps, needs: written = [], ...job }: JobSpec, around: Norma
   const head = { ...job, needs, ...plainTimeout(job, around) };
   if (steps === undefined) {
     for (const key of (["container", "services", "defaults"] as const).filter((each) => each in job)) {
-      errors.push(
-        forbidden(at(key).path, `a job with uses cannot have ${key}`, "Set it on the jobs of the called Workflow."),
-      );
+      const [kind, advice] = job.batch
+        ? ["batch", "Remove it."]
+        : ["uses", "Set it on the jobs of the called Workflow."];
+      errors.push(forbidden(at(key).path, `a job with ${kind} cannot have ${key}`, advice));
     }
     return head;
   }

@@ -3,6 +3,7 @@ export const views = {
   workflowruns: "Workflow runs",
   workflows: "Workflows",
   runs: "Runs",
+  batches: "Batches",
   functions: "Functions",
   runtimes: "Runtimes",
   persistentworkspaces: "Workspaces",

@@ -72,6 +72,7 @@ function detailOf({ status, instances, steps }: GraphJob): string {
     if (failed > 0) return `${failed} of ${instances.length} instances failed`;
     return `${ended} of ${instances.length} instances`;
   }
+  if (status?.batchName !== undefined) return "runs a Batch";
   if (status?.workflowRunName !== undefined) return "calls a Workflow";
   if (status?.phase === "Skipped") return "skipped";
   const all = status?.steps ?? [];

@@ -30,7 +30,7 @@ interface Props {
 /** One job: the log of one of its steps, the instances of its matrix, or the jobs of the Workflow that it calls. */
 export function JobPane({ run, job, step, summary, isLoading, links, mayAct, onAction }: Props) {
   const { namespace = "" } = run.metadata;
-  const { workflowRunName, outputs } = job.status;
+  const { workflowRunName, batchName, outputs } = job.status;
   const rerun = rerunVerb(run, job);
   return (
     <section class="job-pane" aria-label={`Job ${job.path}`}>
@@ -44,6 +44,7 @@ export function JobPane({ run, job, step, summary, isLoading, links, mayAct, onA
         {(step ?? job.status).continued && <span class="dim">tolerated by continue-on-error</span>}
         {step?.runName !== undefined && <a href={objectPath("runs", namespace, step.runName)}>view Run</a>}
         {workflowRunName !== undefined && <a href={runPath(namespace, workflowRunName)}>{workflowRunName}</a>}
+        {batchName !== undefined && <a href={objectPath("batches", namespace, batchName)}>view Batch</a>}
         {job.kind !== "matrix" && <JobAttempts job={job} step={step} links={links} />}
         {mayAct && <Actions run={run} verbs={rerun ? [rerun] : []} subject={job.label} onDone={onAction} />}
       </header>
@@ -69,6 +70,7 @@ function whyEmpty({ status, latest, needs = [], called }: JobNode): string {
   if (called?.status?.message !== undefined) return called.status.message;
   if (message !== undefined) return message;
   if (workflowRunName !== undefined) return `The jobs of WorkflowRun ${workflowRunName} are not available.`;
+  if (status.batchName !== undefined) return `The items of this job run in Batch ${status.batchName}.`;
   if (phase === "Waiting" && needs.length > 0) return `This job starts after ${needs.join(", ")}.`;
   return "No step of this job has started.";
 }

@@ -1,9 +1,10 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { functions, runs, sessionSnapshots, workflowRuns } from "#api/resources.ts";
+import { batches, functions, runs, sessionSnapshots, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import type { Client, ListOptions, ResourceType } from "#kube/resource.ts";
+import { batchEntry } from "#stores/batch-results.ts";
 import { runUidOf } from "#stores/location.ts";
 import type { ArtifactStore } from "#stores/port.ts";
 import { isSnapshotEntry } from "#stores/snapshots.ts";
@@ -22,7 +23,8 @@ const pageSize = 500;
 
 /**
  * Removes the artifacts of deleted Runs that no existing WorkflowRun and no unfinished Run references, the uploads that no Run
- * and no revision of a Function references, and the snapshots that no SessionSnapshot and no paused session references. It considers
+ * and no revision of a Function references, and the snapshots that no SessionSnapshot and no paused session references. A Batch
+ * keeps its results, uploads and inputs for as long as it exists. The sweep considers
  * only artifacts whose owner marker names this cluster and namespace, and skips those stored in the last `minAgeMs`. Any read error
  * ends the sweep before anything is removed.
  *
@@ -36,6 +38,7 @@ export async function sweepArtifacts(deps: SweepDeps, minAgeMs: number, signal: 
     if (clock.now() - modifiedAt >= minAgeMs) unclaimed.add(runUid);
   }
   if (unclaimed.size > 0) await keepReferenced(deps, unclaimed, signal);
+  if (unclaimed.size > 0) await keepForBatches(deps, unclaimed, signal);
   if ([...unclaimed].some(isUploadEntry)) await keepUploads(deps, unclaimed, minAgeMs, signal);
   const removed: string[] = [];
   for (const runUid of unclaimed) {
@@ -78,6 +81,17 @@ async function keepReferenced({ client, namespace, store }: SweepDeps, unclaimed
   await keepRecorded();
   if (![...unclaimed].some(isSnapshotEntry)) return;
   for await (const { spec } of pages(client, sessionSnapshots, options)) keep([spec.ref]);
+}
+
+/** A Batch that has ended can be retried, so it still needs its inputs. */
+async function keepForBatches({ client, namespace, store }: SweepDeps, unclaimed: Set<string>, signal: AbortSignal) {
+  for await (const { metadata, spec } of pages(client, batches, { namespace, signal })) {
+    unclaimed.delete(batchEntry(metadata.uid));
+    for (const { ref } of spec.artifactInputs ?? []) unclaimed.delete(runUidOf(ref) ?? "");
+    for (const upload of [spec.source?.upload, spec.items?.upload]) {
+      if (upload !== undefined) unclaimed.delete(uploadTarget(store, upload.digest).runUid);
+    }
+  }
 }
 
 /** Removes from `unclaimed` the uploads that Functions refer to, and the uploads that a client has reused during the scan. */

@@ -16,6 +16,7 @@ import { step } from "#machines/lib/settle.ts";
 import type { ExecutionId } from "#runtime/executor-client.ts";
 import { maskedLogger } from "#runtime/logs/text-mask.ts";
 import { collect, stage, upload } from "../artifacts/transfer.ts";
+import { isChunk, runChunk } from "../batches/run-chunk.ts";
 import { killGraceMs } from "../deps.ts";
 import type { Service } from "../services/service.ts";
 import { isService } from "../services/services.ts";
@@ -216,6 +217,8 @@ export class AttemptRunner {
         return;
       case "start":
         this.#runEffect(async (signal) => {
+          // A chunk starts its workers itself.
+          if (isChunk(this.run)) return { type: "STARTED" };
           const request = executeRequest(deps, this.#attempt, this.#prepared ?? {});
           if (!isService(this.run)) return start(deps, request, signal);
           const base = await withHome(deps, this.run, request, signal);
@@ -319,6 +322,10 @@ export class AttemptRunner {
   #followProgram(): void {
     const { life, onDone } = this.#context;
     const send = (event: AttemptEvent) => this.#send(event);
+    if (isChunk(this.run)) {
+      this.#runEffect((signal) => runChunk(this.#context, this.#attempt, this.#prepared, signal));
+      return;
+    }
     if (isService(this.run)) {
       const onReopened = () => this.observe(this.run);
       const onProcessesExited = () => this.#processesExited.abort("gone");

@@ -67,7 +67,10 @@ async function writeOutcome(context: AttemptContext, attempt: Attempt, outcome: 
   const written = await writeStatus(
     context,
     attempt,
-    (now) => outcomeEvent(outcome, retryOf(attempt.run.spec), now),
+    (now) => {
+      const event = outcomeEvent(outcome, retryOf(attempt.run.spec), now);
+      return event.type === "SUCCEED" && attempt.chunk ? { ...event, chunk: attempt.chunk } : event;
+    },
     // After the claim, either this agent or the controller that reassigned the Run may have written the status.
     () => false,
   );

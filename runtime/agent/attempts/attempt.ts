@@ -1,3 +1,4 @@
+import type { ChunkReport } from "#api/kinds/chunk.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { keyOf } from "#api/meta.ts";
 import type { RunLayout } from "#files/layout.ts";
@@ -27,6 +28,8 @@ export class Attempt {
   bootId = "";
   number: number;
   layout: RunLayout;
+  /** Set when a chunk of a Batch has run to its end. It is written together with the success of the Run. */
+  chunk: ChunkReport | undefined;
   readonly #deps: AgentDeps;
 
   constructor(run: Run, deps: AgentDeps) {

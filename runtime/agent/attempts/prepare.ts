@@ -123,6 +123,8 @@ async function findWorkspace(
   return workspaces.get(name) ?? orNothing(client.of(persistentWorkspaces).get({ name, namespace }));
 }
 
+const hasHandler = ({ spec: { mode } }: Run): boolean => (mode?.function ?? mode?.task?.chunk)?.handler !== undefined;
+
 async function writeSource(
   { deps, pools }: AttemptDeps,
   lookup: Lookup,
@@ -150,7 +152,7 @@ async function writeSource(
       ? {}
       : { credentials: gitCredentials(source.repoURL, secret, await lookup.data("Secret", secret)) }),
     ...(source.commitSHA === undefined ? {} : { ref: source.commitSHA }),
-    ...(mode?.function !== undefined && { entrypoint: false as const }),
+    ...(hasHandler(run) && { entrypoint: false as const }),
     ...(mode?.task?.entrypoint !== undefined && { entrypoint: mode.task.entrypoint }),
   };
   const { script } = await pools.clone.run(() => fetchGitSource(files, git, layout, request, signal), signal);
@@ -174,5 +176,7 @@ async function writeFolder(
   } else {
     return undefined;
   }
-  return modeOf(run.spec) === "task" ? findEntrypoint(files, directory, mode?.task?.entrypoint) : undefined;
+  return modeOf(run.spec) === "task" && !hasHandler(run)
+    ? findEntrypoint(files, directory, mode?.task?.entrypoint)
+    : undefined;
 }

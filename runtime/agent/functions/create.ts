@@ -21,7 +21,7 @@ import { HandlerNotFoundError } from "./handler.ts";
 export const maxAnswerBytes = 1024 * 1024;
 const defaultParallelism = 4;
 const defaultQueueSize = 64;
-const defaultInstallMs = 600_000;
+export const defaultInstallMs = 600_000;
 
 type FunctionMode = NonNullable<NonNullable<Run["spec"]["mode"]>["function"]>;
 

@@ -23,7 +23,7 @@ import { listen } from "../listen.ts";
 import { answerKeptLog } from "../logs/kept-log-route.ts";
 import type { LogKeeper } from "../logs/log-keeper.ts";
 import { PortTunnels } from "../ports/port-tunnels.ts";
-import { answerUpload } from "../uploads/upload-route.ts";
+import { answerStoreRequest } from "../uploads/upload-route.ts";
 import type { Service } from "./service.ts";
 
 /** Path of a Run's service on the port. */
@@ -86,7 +86,7 @@ function guardedServer(
   return { server, isFrom };
 }
 
-/** Serves sessions and functions to both callers, and stored logs and uploads to the run-extension-api. */
+/** Serves sessions and functions to both callers, and stored logs, uploads and results to the run-extension-api. */
 export async function serveServices(address: ServiceAddress, deps: ServicePortDeps): Promise<ServicePort> {
   const { find, keeper, store, maxConnections = defaultMaxConnections } = deps;
   const { server, isFrom } = guardedServer(address, deps.logger);
@@ -96,7 +96,7 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
     if ((await isFrom(request, ...callerNames)) && answerCall(request, response, (uid) => functionOf(find(uid))))
       return;
     if (keeper && (await isFrom(request, "run-extension-api")) && answerKeptLog(request, response, keeper)) return;
-    if (store && (await isFrom(request, "run-extension-api")) && answerUpload(request, response, store)) return;
+    if (store && (await isFrom(request, "run-extension-api")) && answerStoreRequest(request, response, store)) return;
     response.writeHead(403, { "content-type": "application/json" });
     response.end(
       JSON.stringify(failure(403, "Forbidden", "this caller is not allowed to make this request to the agent")),

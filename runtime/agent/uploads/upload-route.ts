@@ -1,21 +1,34 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { errorMessage } from "#api/error-message.ts";
 import type { ApiStatus } from "#api/meta.ts";
-import { agentUploadPath, maxUploadRequestBytes, type UploadRequest } from "#api/upload-api.ts";
+import { agentResultsPath, maxResultsRequestBytes } from "#api/results-api.ts";
+import { agentUploadPath, maxUploadRequestBytes } from "#api/upload-api.ts";
 import { readAll } from "#files/bytes.ts";
 import { failure } from "#kube/transport.ts";
 import { ArtifactInvalidError, type ArtifactStore, isRetryable } from "#stores/port.ts";
 import { receiveUpload } from "#stores/uploads.ts";
+import { readResults } from "../batches/read-results.ts";
+
+interface Route {
+  readonly maxBytes: number;
+  answer(store: ArtifactStore, request: never): Promise<object>;
+}
+
+const routes: ReadonlyMap<string | undefined, Route> = new Map([
+  [agentUploadPath, { maxBytes: maxUploadRequestBytes, answer: receiveUpload }],
+  [agentResultsPath, { maxBytes: maxResultsRequestBytes, answer: readResults }],
+]);
 
 /**
- * Serves the requests of the Upload API that the run-extension-api has authorized and validated.
+ * Serves the requests of the Upload API and the Results API that the run-extension-api has authorized and validated.
  * @returns false for any other request
  */
-export function answerUpload(request: IncomingMessage, response: ServerResponse, store: ArtifactStore): boolean {
-  if (request.method !== "POST" || request.url !== agentUploadPath) return false;
+export function answerStoreRequest(request: IncomingMessage, response: ServerResponse, store: ArtifactStore): boolean {
+  const route = routes.get(request.url);
+  if (request.method !== "POST" || route === undefined) return false;
   const send = (code: number, body: object) =>
     response.writeHead(code, { "content-type": "application/json" }).end(JSON.stringify(body));
-  receive(request, store).then(
+  receive(request, route, store).then(
     (answer) => send(200, answer),
     (error: unknown) => {
       const status = statusOf(error);
@@ -25,11 +38,11 @@ export function answerUpload(request: IncomingMessage, response: ServerResponse,
   return true;
 }
 
-async function receive(request: IncomingMessage, store: ArtifactStore): Promise<object> {
-  if (!(Number(request.headers["content-length"]) <= maxUploadRequestBytes)) {
-    throw new ArtifactInvalidError(`the request must have a Content-Length of at most ${maxUploadRequestBytes}`);
+async function receive(request: IncomingMessage, { maxBytes, answer }: Route, store: ArtifactStore): Promise<object> {
+  if (!(Number(request.headers["content-length"]) <= maxBytes)) {
+    throw new ArtifactInvalidError(`the request must have a Content-Length of at most ${maxBytes}`);
   }
-  return receiveUpload(store, JSON.parse((await readAll(request)).toString()) as UploadRequest);
+  return answer(store, JSON.parse((await readAll(request)).toString()) as never);
 }
 
 function statusOf(error: unknown): ApiStatus {

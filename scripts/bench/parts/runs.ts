@@ -17,15 +17,19 @@ import type { Table } from "../table.ts";
 const command = (runtime: string, ...args: string[]): RunSpec => ({ runtime, mode: { task: { args } } });
 const isKruntimesProcess = (name: string) => !/apiserver|etcd|cluster/.test(name);
 
-/** Replays the writes of a real Run, and returns the duration of each status write in milliseconds. */
-const replay =
-  ({ bare, namespace }: Site, real: readonly Sighting<Run>[]) =>
-  async () => {
-    let stored = await bare.create({ metadata: { name: randomUUID(), namespace }, spec: command("runs", "true") });
+/** Replays the writes of a real Run. The baseline's objects have managedFields only if the real Run has them. */
+function floorOf({ bare, namespace }: Site, real: readonly Sighting<Run>[]) {
+  const create = () => bare.create({ metadata: { name: randomUUID(), namespace }, spec: command("runs", "true") });
+  const hasRecord = (run: Run | undefined) => run !== undefined && "managedFields" in run.metadata;
+  // The webhook trims a real Run as part of its creation, so this additional write is never timed.
+  const trim = async (run: Run) =>
+    hasRecord(run) && !hasRecord(real[0]?.object)
+      ? bare.patch(run.metadata, { metadata: { managedFields: [{}] } })
+      : run;
+  async function finish(run: Run): Promise<number[]> {
     const times: number[] = [];
-    for (const {
-      object: { status },
-    } of real) {
+    let stored = run;
+    for (const { status } of real.map(({ object }) => object)) {
       if (status === undefined || status.phase === "Pending") continue;
       times.push(
         await timed(async () => {
@@ -34,22 +38,35 @@ const replay =
       );
     }
     return times;
+  }
+  return {
+    /** Returns the median duration of a status write, in milliseconds. */
+    writeMs: async () => percentile((await repeat(30, 1, () => create().then(trim).then(finish))).flat(), 0.5),
+    /** Returns the objects per second, with 25 in flight. */
+    async rate(count: number): Promise<number> {
+      const created: Run[] = [];
+      const creationMs = await timed(() => repeat(count, 25, async () => created.push(await create())));
+      const trimmed = await repeat(count, 25, () => trim(created.pop() as Run));
+      const statusMs = await timed(() => repeat(count, 25, () => finish(trimmed.pop() as Run)));
+      return (1000 * count) / (creationMs + statusMs);
+    },
   };
+}
 
 /** Warms up Node's JIT compiler, to match a Pod that has been running for a while. */
-async function warmUp(one: () => Promise<unknown>, bare: () => Promise<unknown>): Promise<void> {
+async function warmUp(one: () => Promise<unknown>, bare: ReturnType<typeof floorOf>): Promise<void> {
   await repeat(1500, 25, one);
-  await repeat(200, 25, bare);
+  await bare.rate(200);
 }
 
 export async function taskRuns(site: Site, table: Table, repeats: number): Promise<void> {
   await using _ = await poolOf(site, "runs", 64);
   using all = await follower(site, runs);
   const one = () => all.create(command("runs", "true"));
-  const bare = replay(site, await one());
+  const bare = floorOf(site, await one());
   await warmUp(one, bare);
   for (let n = 0; n < repeats; n++) {
-    const floor = percentile((await repeat(30, 1, bare)).flat(), 0.5);
+    const floor = await bare.writeMs();
     const alone = await repeat(60, 1, () => setTimeout(20).then(one));
     table.add("create to Running, alone, p50 ms", percentile(timesTo("Running", alone), 0.5), {
       floor,
@@ -73,7 +90,7 @@ export async function taskRuns(site: Site, table: Table, repeats: number): Promi
     table.add("startTime to completionTime of `true`, p50 ms", percentile(lasted, 0.5), { budget: "15 ms" });
 
     const count = 400;
-    const bareRate = await rate(count, 25, bare);
+    const bareRate = await bare.rate(count);
     const before = await site.writes();
     const used = countCpu(site.nameOf);
     table.add("Runs/s, 25 in flight", await rate(count, 25, one), { floor: bareRate, budget: "at least 0.7" });
@@ -88,7 +105,7 @@ export async function taskRuns(site: Site, table: Table, repeats: number): Promi
     for (const [name, ms] of cpu)
       table.add(`CPU ms for a Run, ${name}`, ms / count, { budget: name === "agent" ? "6 ms" : undefined });
     table.add("Runs/s, backlog of 1,000", await rate(1000, 1000, one), {
-      floor: await rate(count, 25, bare),
+      floor: await bare.rate(count),
       budget: "at least 0.7",
     });
   }
@@ -100,11 +117,11 @@ export async function backlog(site: Site, table: Table, repeats: number): Promis
   await using _ = await poolOf(site, "backlog", 8);
   using all = await follower(site, runs);
   const one = () => all.create(command("backlog", "sleep", "0.1"));
-  const bare = replay(site, await one());
+  const bare = floorOf(site, await one());
   await warmUp(one, bare);
   for (let n = 0; n < repeats; n++) {
     table.add("Runs/s, backlog of 1,000 of 100 ms on 16 slots", await rate(1000, 1000, one), {
-      floor: await rate(400, 25, bare),
+      floor: await bare.rate(400),
       budget: "at least 0.7",
     });
   }
@@ -114,19 +131,19 @@ export async function backlog(site: Site, table: Table, repeats: number): Promis
 export async function workflows(site: Site, table: Table, repeats: number): Promise<void> {
   await using _ = await poolOf(site, "workflows", 64);
   using plain = await follower(site, runs);
-  const bare = replay(site, await plain.create(command("workflows", "true")));
+  const bare = floorOf(site, await plain.create(command("workflows", "true")));
   plain[Symbol.dispose]();
   using all = await follower(site, workflowRuns);
   const one = () => all.create({ jobs: { only: { "runs-on": "workflows", steps: [{ name: "only", run: "true" }] } } });
   await repeat(100, 25, one);
   for (let n = 0; n < repeats; n++) {
-    const floor = percentile((await repeat(30, 1, bare)).flat(), 0.5);
+    const floor = await bare.writeMs();
     const alone = await repeat(20, 1, () => setTimeout(100).then(one));
     table.add("workflow of one step, alone, p50 ms", percentile(timesTo("Succeeded", alone), 0.5), {
       floor,
       budget: "12 writes",
     });
-    const bareWrites = 4 * (await rate(200, 25, bare));
+    const bareWrites = 4 * (await bare.rate(200));
     const before = await site.writes();
     const perSecond = await rate(100, 25, one);
     await setTimeout(1000); // let the last workflow's follow-up work finish

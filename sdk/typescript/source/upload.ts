@@ -15,7 +15,7 @@ import {
 import { readAll } from "#files/bytes.ts";
 import { type Clock, sleep } from "#kube/ports.ts";
 import { systemClock } from "#kube/system-clock.ts";
-import { failure, isForbidden, StatusError, TransportError } from "#kube/transport.ts";
+import { type ApiRequest, failure, isForbidden, StatusError, TransportError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import type { Gateway } from "#sdk/gateway/gateway.ts";
 
@@ -89,22 +89,34 @@ export function uploadThroughGateway(
   });
 }
 
-/**
- * Sends one request to the API server. If the Runtime has scaled to zero, it requests a temporary Pod and throws the 503 error, so
- * that the caller tries again.
- */
-export async function requestUpload(
-  { client, clock, namespace }: Omit<ClientContext, "random">,
+/** Sends one request of the Upload API to the API server. */
+export function requestUpload(
+  context: Omit<ClientContext, "random">,
   runtime: string,
   body: unknown,
   signal?: AbortSignal,
 ): Promise<UploadResponse> {
+  return requestFromStore(
+    context,
+    runtime,
+    { method: "POST", path: uploadPath(context.namespace, runtime), body },
+    signal,
+  );
+}
+
+/**
+ * Sends one request that an agent of the Runtime answers. If the Runtime has scaled to zero, it requests a temporary Pod and throws the 503 error, so
+ * that the caller tries again.
+ */
+export async function requestFromStore<T>(
+  { client, clock, namespace }: Omit<ClientContext, "random">,
+  runtime: string,
+  request: ApiRequest,
+  signal?: AbortSignal,
+): Promise<T> {
   try {
-    const path = uploadPath(namespace, runtime);
     return await client.transport.request({
-      method: "POST",
-      path,
-      body,
+      ...request,
       timeoutMs: requestMs,
       ...(signal && { signal }),
     });
@@ -117,17 +129,21 @@ export async function requestUpload(
       .patch({ namespace, name: runtime }, { metadata })
       .catch((cause: unknown) => {
         if (!isForbidden(cause)) throw cause;
-        const message = `${none}, and starting a temporary Pod for the upload requires permission to patch runtimes`;
+        const message = `${none}, and starting a temporary Pod for its artifact store requires permission to patch runtimes`;
         throw new StatusError(failure(403, "Forbidden", message), undefined, { cause });
       });
-    const message = `${none}, and the temporary Pod for the upload has not started yet; if this persists, see kubectl describe pods -n ${namespace}`;
+    const message = `${none}, and the temporary Pod for its artifact store has not started yet; if this persists, see kubectl describe pods -n ${namespace}`;
     throw new StatusError(failure(503, noAgentReason, message), pauseMs);
   }
 }
 
 /** Every request is idempotent. A connection that never worked is not retried, so that a wrong address fails at once. */
-function withRetries(clock: Clock, send: SendUpload): SendUpload {
-  let hasResponded = false;
+export function withRetries<Request = UploadRequest, Response = UploadResponse>(
+  clock: Clock,
+  send: (request: Request, signal?: AbortSignal) => Promise<Response>,
+  hasRespondedBefore = false,
+): typeof send {
+  let hasResponded = hasRespondedBefore;
   return async (request, signal) => {
     for (const until = clock.monotonic() + retryForMs; ; ) {
       try {

@@ -125,7 +125,11 @@ function jobNode(id: string, job: JobStatus, branch: Branch): TreeNode {
     phase: job.phase,
     durationMs: durationOf(job, now),
     // Users need the child WorkflowRun's name to resume, stop or inspect it.
-    remarks: [...attemptOf(job), ...(job.workflowRunName === undefined ? [] : [`as ${job.workflowRunName}`])],
+    remarks: [
+      ...attemptOf(job),
+      ...(job.workflowRunName === undefined ? [] : [`as ${job.workflowRunName}`]),
+      ...(job.batchName === undefined ? [] : [`as Batch ${job.batchName}`]),
+    ],
     message: whyOf(job, job.phase) ?? (child && whyOf(lackOf(child) ?? {}, "")),
     outputs: sorted(job.outputs),
     artifacts: sorted(job.artifacts).map(([, ref]) => ref),

@@ -60,7 +60,7 @@ export class AgentWorld {
   readonly references = new MemoryReferences();
   readonly executor: SimulatedExecutor;
   /** The program of each Run, by Run name. */
-  readonly programs = new Map<string, (attempt: number) => SimulatedProgram>();
+  readonly programs = new Map<string, (attempt: number, request: ExecuteRequest) => SimulatedProgram>();
   watcher: Watcher = () => {};
   /** Called before each port call. If it returns a promise, the call waits for it and fails if it rejects. */
   hold: (point: string, args: readonly unknown[]) => Promise<void> | undefined = () => undefined;
@@ -93,9 +93,10 @@ export class AgentWorld {
     });
   }
 
-  #program({ platformEnv = {}, attempt }: ExecuteRequest): SimulatedProgram {
+  #program(request: ExecuteRequest): SimulatedProgram {
+    const { platformEnv = {}, attempt } = request;
     const program = this.programs.get(platformEnv.KRUNTIME_RUN_NAME ?? "");
-    return program?.(attempt) ?? { durationMs: 10 };
+    return program?.(attempt, request) ?? { durationMs: 10 };
   }
 
   /** Pauses virtual time during volume calls, because real volumes take real time. */

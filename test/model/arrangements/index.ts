@@ -1,5 +1,6 @@
 import type { AnyArrangements } from "./arranged.ts";
 import { attemptArrangements } from "./attempt.ts";
+import { batchArrangements } from "./batch.ts";
 import { concurrencyArrangements } from "./concurrency.ts";
 import { functionArrangements } from "./function.ts";
 import { jobArrangements } from "./job.ts";
@@ -21,6 +22,7 @@ const arrangements: Readonly<Record<string, AnyArrangements>> = {
   concurrency: concurrencyArrangements,
   session: sessionArrangements,
   "session-operation": sessionOperationArrangements,
+  batch: batchArrangements,
   function: functionArrangements,
   "persistent-workspace": persistentWorkspaceArrangements,
   "workflow-run": workflowRunArrangements,

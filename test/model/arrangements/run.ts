@@ -1,16 +1,18 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { RunEndpoint, RunSpec } from "#api/kinds/run.ts";
-import { runs } from "#api/resources.ts";
+import { batches, runs } from "#api/resources.ts";
 import type { Retry } from "#api/runs.ts";
 import { createInformers, startInformers } from "#controllers/informers.ts";
 import { createRunRecovery } from "#controllers/run-recovery/index.ts";
 import { createScheduler } from "#controllers/scheduler/index.ts";
-import type { Pod } from "#kube/builtin.ts";
+import { controllerReference, type Pod } from "#kube/builtin.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { type RunEvent, restoreRun } from "#machines/run.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { AgentWorld } from "#test/integration/support/agent-world.ts";
+import { itemWorker } from "#test/simulation/item-worker.ts";
+import { chunk } from "../samples/run.ts";
 import { artifact } from "../samples/samples.ts";
 import { arranged, type Scene, type Stage } from "./arranged.ts";
 import { Gates } from "./gates.ts";
@@ -60,7 +62,17 @@ class RunStage implements Stage {
 
   /** Creates the subject when an arrangement first needs it. */
   async exists(): Promise<void> {
-    if ((await this.state()) === undefined) await this.world.createRun(name, this.#spec);
+    if ((await this.state()) !== undefined) return;
+    const { client } = this.world;
+    if (this.#spec.mode?.task?.chunk === undefined) return void (await this.world.createRun(name, this.#spec));
+    const metadata = { name, namespace };
+    const owner = await client
+      .of(batches)
+      .create({ metadata, spec: { runtime: "bash", args: ["sleep"], completions: 2 } });
+    const ownerReferences = [controllerReference(batches, owner)];
+    await client
+      .of(runs)
+      .create({ metadata: { ...metadata, ownerReferences }, spec: { runtime: "bash", ...this.#spec } });
   }
 
   /** Replaces the previous Pod with a new one. */
@@ -97,6 +109,12 @@ class RunStage implements Stage {
   /** Runs this program for the attempt that is waiting to start. */
   async runProgram(program: { durationMs: number; exitCode?: number }): Promise<void> {
     this.world.programs.set(name, () => program);
+    this.gates.open("executor.execute");
+  }
+
+  /** Runs a worker whose second item is slow. */
+  runSlowItem(): void {
+    this.world.programs.set(name, (_, request) => itemWorker(request, "__krt_run 0 '10'\n__krt_run 1 '60000'", 500));
     this.gates.open("executor.execute");
   }
 
@@ -225,6 +243,13 @@ function pauseEvents(snapshot: AnyMachineSnapshot): RunEvent[] {
   ];
 }
 
+const chunkMode = { task: { args: ["sleep"], chunk: { number: 0, attempt: 1, indexes: "0-1", timeSliceMs: 500 } } };
+
+function chunkEvents(snapshot: AnyMachineSnapshot): RunEvent[] {
+  if (snapshot.value !== "Running") return sessionEvents(snapshot);
+  return statusOf(snapshot).chunk === undefined ? [{ type: "CHECKPOINT", chunk }] : [];
+}
+
 function scene(sceneName: string, spec: Partial<RunSpec>, of: Scene["events"]): Scene<RunStage, RunEvent> {
   return {
     name: sceneName,
@@ -246,6 +271,7 @@ export const runArrangements = arranged<RunStage, RunEvent>({
     ),
     scene("a session", { timeout, mode: { session: {} } }, sessionEvents),
     scene("a session that is paused", { mode: { session: {} } }, pauseEvents),
+    scene("a chunk of a Batch", { mode: chunkMode }, chunkEvents),
     scene("a Run that asks for half a place", { resources: { requests: { runs: "500m" } } }, ({ value }) =>
       value === "Pending" ? [{ type: "INVALID", reason: "InvalidResources", message, now } satisfies RunEvent] : [],
     ),
@@ -304,6 +330,7 @@ export const runArrangements = arranged<RunStage, RunEvent>({
       if (phase === "Scheduled") stage.startAgent();
       if (phase === "Running") await stage.runProgram({ durationMs: minute / 2 });
     },
+    CHECKPOINT: (stage) => stage.runSlowItem(),
     SUCCEED: (stage) => stage.runProgram({ durationMs: 10 }),
     FAIL: async (stage, { reason, exitCode = 0 }) => {
       if (reason === "AttemptLost") stage.world.executor.boot();

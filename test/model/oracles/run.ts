@@ -71,7 +71,7 @@ export const runOracle: Oracle = {
       RUNTIME_DELETED: (before) => number(before.assignmentEpoch) > 0,
     },
     Scheduled: always("CLAIM", "TAKE_BACK", "HAND_BACK", "POD_LOST", "CANCEL"),
-    Running: always("SUCCEED", "SERVE", "FAIL", "POD_LOST", "CANCEL"),
+    Running: always("SUCCEED", "CHECKPOINT", "SERVE", "FAIL", "POD_LOST", "CANCEL"),
     Ready: {
       ...always("FINALIZE", "PAUSE", "FAIL", "POD_LOST", "CANCEL"),
       PAUSE_FAILED: (before, event) =>
@@ -88,6 +88,7 @@ export const runOracle: Oracle = {
     HAND_BACK: ["Pending"],
     CLAIM: ["Running"],
     SUCCEED: ["Succeeded"],
+    CHECKPOINT: ["Running"],
     SERVE: ["Ready"],
     FINALIZE: ["Finalizing"],
     FAIL: afterFailure,
@@ -136,6 +137,8 @@ export const runOracle: Oracle = {
       "Scheduled=False has the reason of the status": waits === undefined || waits.reason === after.reason,
       "a retried failure is in the history": !retried || attempts.at(-1)?.number === before.attempt,
       "a retry states when": !retried || has(after, "nextAttemptTime"),
+      "a chunk's report is kept until the next report":
+        JSON.stringify(after.chunk) === JSON.stringify(field(move.event, "chunk") ?? before.chunk),
       "the history is bounded": attempts.length <= 10,
       "a success has exit code 0": after.phase !== "Succeeded" || after.exitCode === 0,
       "only a timeout ends as Timeout": (after.phase === "Timeout") === (after.reason === "Timeout"),

@@ -92,8 +92,8 @@ export const jobWorkflowOracle: Oracle = {
       ...group(move),
       "a job at work names its child": !isActive(after) || has(after, "workflowRunName"),
       "a child is ordered only of a job that is recorded as Running":
-        !effects.includes("createWorkflowRun") || after.phase === "Running",
-      "what was seen is never ordered again": !(effects.includes("createWorkflowRun") && isSeen(before)),
+        !effects.includes("createChild") || after.phase === "Running",
+      "what was seen is never ordered again": !(effects.includes("createChild") && isSeen(before)),
       "only another attempt raises the number, by one":
         (event.type === "RETRY") === number(after.attempt) > Math.max(1, number(before.attempt)),
       "at most 100 names are tried": number(after.collision) <= 100,

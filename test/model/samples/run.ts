@@ -9,6 +9,8 @@ const timeouts: Retry = { maxAttempts: 3, backoffMs: 1000, reasons: ["Timeout"] 
 const message = "text for people";
 const endpoint = { protocol: "HTTPS", url: "https://10.0.0.1:10845" } as const;
 
+export const chunk = { succeeded: "0", failed: "", held: "1", segments: 1, startupMs: 1, workMs: 1 };
+
 export const runSamples: Samples<RunEvent> = {
   WAIT: [
     { type: "WAIT", reason: "NoReadyPods", message, now: at(1) },
@@ -24,6 +26,7 @@ export const runSamples: Samples<RunEvent> = {
   CLAIM: [{ type: "CLAIM", now: at(60) }],
   SUCCEED: [
     { type: "SUCCEED", exitCode: 0, now: at(61) },
+    { type: "SUCCEED", exitCode: 0, chunk, now: at(61) },
     {
       type: "SUCCEED",
       exitCode: 0,
@@ -32,6 +35,7 @@ export const runSamples: Samples<RunEvent> = {
       now: at(62),
     },
   ],
+  CHECKPOINT: [{ type: "CHECKPOINT", chunk }],
   SERVE: [
     { type: "SERVE", endpoint, now: at(63) },
     { type: "SERVE", endpoint: { ...endpoint, caBundle: "new" }, now: at(64) },

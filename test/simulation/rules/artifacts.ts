@@ -1,5 +1,6 @@
-import { runs, workflowRuns } from "#api/resources.ts";
+import { batches, runs, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
+import { batchEntry } from "#stores/batch-results.ts";
 import { runUidOf } from "#stores/location.ts";
 import type { World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
@@ -14,6 +15,9 @@ export function artifactRules(world: World, report: Report): Rule {
         if (metadata.uid === runUid) report(rule, subject, "the Run is there");
         const reads = spec.artifactInputs?.some(({ ref }) => runUidOf(ref) === runUid) ?? false;
         if (reads && !isTerminal(status?.phase)) report(rule, subject, `Run ${metadata.name} needs them`);
+      }
+      for (const { metadata } of world.objects(batches)) {
+        if (batchEntry(metadata.uid) === runUid) report(rule, subject, `Batch ${metadata.name} exists`);
       }
       for (const { metadata, status } of world.objects(workflowRuns)) {
         const refs = Object.values(status?.jobs ?? {}).flatMap(({ artifacts }) => Object.values(artifacts ?? {}));

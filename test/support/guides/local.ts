@@ -366,6 +366,10 @@ const helloRun = "kubectl delete run hello --ignore-not-found; krt run --name he
 const commandLine: readonly BlockTest[] = [
   { page: "README.md", contains: "krt local up", replace: { "npx --no -- ": "" } },
   { page: "README.md", contains: "submitTask", script: program, output: "computing\nthe answer is 42" },
+  { page: "docs/batches.md", contains: "item {}", output: "item 1\nitem 2\nitem 3" },
+  { page: "docs/batches.md", contains: "divide.py", output: "6\n4\n3" },
+  { page: "docs/batches.md", contains: "for await", script: program, output: "0 4\n1 ExitNonZero" },
+  { page: "docs/batches.md", contains: "--name tens", output: '10\n50\n{"index":4,...\nBatch tens deleted' },
   { page: "docs/sdks.md", contains: "runTask", script: program, output: "Succeeded 42" },
   { page: "docs/sdks.md", contains: "submitWorkflow", script: program, output: "Deploy?\nSucceeded" },
   { page: "docs/troubleshooting.md", contains: "krt local up" },

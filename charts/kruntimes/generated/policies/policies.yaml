@@ -95,6 +95,50 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: KRUNTIMES_NAME-batches-status
+  annotations:
+    kruntimes.io/description: Restricts which component can make each transition of the batch statechart.
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - kruntimes.io
+        apiVersions:
+          - v1alpha1
+        operations:
+          - UPDATE
+        resources:
+          - batches/status
+  variables:
+    - name: writer
+      expression: "request.userInfo.username == 'KRUNTIMES_SCHEDULER_USERNAME' ? 'scheduler' : request.userInfo.username == 'KRUNTIMES_CONTROLLER_USERNAME' ? 'controller' : 'agent'"
+    - name: moves
+      expression: "{'controller': {'Pending': ['Pending', 'Running', 'Suspended', 'Stopping', 'Succeeded', 'Failed', 'Cancelled'], 'Running': ['Running', 'Suspended', 'Stopping', 'Succeeded', 'Failed', 'Cancelled'], 'Suspended': ['Running', 'Suspended', 'Stopping', 'Succeeded', 'Failed', 'Cancelled'], 'Stopping': ['Stopping', 'Failed', 'Cancelled'], 'Succeeded': ['Succeeded'], 'Failed': ['Failed'], 'Cancelled': ['Cancelled']}}"
+    - name: reopens
+      expression: "{'controller': {'Failed': ['Running'], 'Cancelled': ['Running']}}"
+    - name: override
+      expression: authorizer.group('kruntimes.io').resource('batches').subresource('status').namespace(request.namespace).name(request.name).check('override').allowed()
+  validations:
+    - expression: (variables.writer in variables.moves && oldObject.status.phase in variables.moves[variables.writer] && object.status.phase in variables.moves[variables.writer][oldObject.status.phase]) || (variables.writer in variables.reopens && oldObject.status.phase in variables.reopens[variables.writer] && object.status.phase in variables.reopens[variables.writer][oldObject.status.phase] && has(object.status.attempt) && has(oldObject.status.attempt) && object.status.attempt == oldObject.status.attempt + 1) || variables.override
+      messageExpression: request.userInfo.username + ' (as ' + variables.writer + ') may not move this ' + 'Batch from ' + oldObject.status.phase + ' to ' + object.status.phase + '; see docs/statecharts/batch.md'
+      reason: Forbidden
+  auditAnnotations:
+    - key: against-the-rules
+      valueExpression: "((variables.writer in variables.moves && oldObject.status.phase in variables.moves[variables.writer] && object.status.phase in variables.moves[variables.writer][oldObject.status.phase]) || (variables.writer in variables.reopens && oldObject.status.phase in variables.reopens[variables.writer] && object.status.phase in variables.reopens[variables.writer][oldObject.status.phase] && has(object.status.attempt) && has(oldObject.status.attempt) && object.status.attempt == oldObject.status.attempt + 1)) ? '' : 'Batch from ' + oldObject.status.phase + ' to ' + object.status.phase"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: KRUNTIMES_NAME-batches-status
+spec:
+  policyName: KRUNTIMES_NAME-batches-status
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: KRUNTIMES_NAME-persistentworkspaces-status
   annotations:
     kruntimes.io/description: Restricts which component can make each transition of the persistent-workspace statechart.
@@ -319,6 +363,7 @@ spec:
           - runs
           - persistentworkspaces
           - workflowruns
+          - batches
   matchConditions:
     - name: not-the-controller
       expression: request.userInfo.username != 'KRUNTIMES_CONTROLLER_USERNAME'
@@ -375,6 +420,44 @@ metadata:
   name: KRUNTIMES_NAME-functions-replicas
 spec:
   policyName: KRUNTIMES_NAME-functions-replicas
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: KRUNTIMES_NAME-batches-chunks
+  annotations:
+    kruntimes.io/description: Only the kruntimes controller can create Runs whose controller owner is a Batch.
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - kruntimes.io
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - runs
+  matchConditions:
+    - name: not-the-controller
+      expression: request.userInfo.username != 'KRUNTIMES_CONTROLLER_USERNAME'
+    - name: has-a-batch
+      expression: "size((has(object.metadata.ownerReferences) ? object.metadata.ownerReferences : []).filter(o, has(o.controller) && o.controller && o.kind == 'Batch' && o.apiVersion.startsWith('kruntimes.io/')).map(o, o.uid)) > 0"
+  validations:
+    - expression: "request.operation == 'UPDATE' && (has(object.metadata.ownerReferences) ? object.metadata.ownerReferences : []).filter(o, has(o.controller) && o.controller && o.kind == 'Batch' && o.apiVersion.startsWith('kruntimes.io/')).map(o, o.uid).all(uid, uid in (has(oldObject.metadata.ownerReferences) ? oldObject.metadata.ownerReferences : []).filter(o, has(o.controller) && o.controller && o.kind == 'Batch' && o.apiVersion.startsWith('kruntimes.io/')).map(o, o.uid))"
+      messageExpression: "'only the kruntimes controller may make a Run a chunk of a Batch; remove the ownerReference'"
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: KRUNTIMES_NAME-batches-chunks
+spec:
+  policyName: KRUNTIMES_NAME-batches-chunks
   validationActions:
     - Deny
 ---

@@ -14,9 +14,9 @@ rules:
   - apiGroups: [kruntimes.io]
     resources: [workflowruns, sessionsnapshots]
     verbs: [get, list]
-  # To check which uploads are still referenced.
+  # To check which uploads and results are still referenced.
   - apiGroups: [kruntimes.io]
-    resources: [functions]
+    resources: [functions, batches]
     verbs: [list]
   - apiGroups: [kruntimes.io]
     resources: [runs/status]

@@ -16,12 +16,16 @@
 - apiGroups: [kruntimes.io]
   resources: [workflowactions]
   verbs: [delete]
+# To create the Batches of jobs, and to delete Batches after their TTL.
+- apiGroups: [kruntimes.io]
+  resources: [batches]
+  verbs: [get, list, watch, create, delete]
 # To delete snapshots after their TTL.
 - apiGroups: [kruntimes.io]
   resources: [sessionsnapshots]
   verbs: [get, list, watch, delete]
 - apiGroups: [kruntimes.io]
-  resources: [runs/status, runtimes/status, functions/status, persistentworkspaces/status, workflows/status, actions/status, workflowruns/status, workflowactions/status]
+  resources: [runs/status, runtimes/status, functions/status, batches/status, persistentworkspaces/status, workflows/status, actions/status, workflowruns/status, workflowactions/status]
   verbs: [update]
 # Required to set blockOwnerDeletion on clusters that enable OwnerReferencesPermissionEnforcement.
 - apiGroups: [kruntimes.io]

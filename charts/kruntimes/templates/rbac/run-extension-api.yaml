@@ -13,9 +13,9 @@
 - apiGroups: [kruntimes.io]
   resources: [runs]
   verbs: [get, list, watch]
-# To check that a Runtime has a store for an upload.
+# To check that a Runtime has a store, and to find the stored results of a Batch.
 - apiGroups: [kruntimes.io]
-  resources: [runtimes]
+  resources: [runtimes, batches]
   verbs: [get]
 # To find the replicas of a Function.
 - apiGroups: [kruntimes.io]

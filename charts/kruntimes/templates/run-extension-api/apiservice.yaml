@@ -1,6 +1,6 @@
 {{- if .Values.runExtensionAPI.enabled }}
 {{- $api := dict "root" . "component" "run-extension-api" }}
-{{- $groups := list "logs.kruntimes.io" "sessions.kruntimes.io" "functions.kruntimes.io" "uploads.kruntimes.io" }}
+{{- $groups := list "logs.kruntimes.io" "sessions.kruntimes.io" "functions.kruntimes.io" "uploads.kruntimes.io" "results.kruntimes.io" }}
 {{- range $groups }}
 {{- $name := printf "v1alpha1.%s" . }}
 {{- $existing := lookup "apiregistration.k8s.io/v1" "APIService" "" $name }}

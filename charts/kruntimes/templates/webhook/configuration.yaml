@@ -45,7 +45,7 @@ webhooks:
 {{- /* The controller validates these again, so they can be admitted while the webhook is unavailable. */}}
 {{- $revalidated := list "workflows" "actions" "workflowruns" "workflowactions" }}
 {{- $others := include "kruntimes.resources" . | splitList ", " }}
-{{- range append $revalidated "functions" }}{{ $others = without $others . }}{{ end }}
+{{- range concat $revalidated (list "functions" "batches") }}{{ $others = without $others . }}{{ end }}
 {{- $webhooks := list
   (dict "name" "run-in-workspace.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "runs")
     "matchConditions" (list (dict "name" "in-a-workspace" "expression" $inWorkspace)))
@@ -55,6 +55,8 @@ webhooks:
     "resources" $others
     "matchConditions" (list $changed (dict "name" "not-asked-already" "expression" (printf "request.operation == 'UPDATE' || !(%s || %s)" $inWorkspace $fromSnapshot))))
   (dict "name" "functions.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "functions")
+    "matchConditions" (list $changed))
+  (dict "name" "batches.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "batches")
     "matchConditions" (list $changed))
   (dict "name" "schedules.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "workflows")
     "matchConditions" (list $changed (dict "name" "has-triggers" "expression" "'on' in object.spec || 'true' in object.spec")))
@@ -110,7 +112,7 @@ webhooks:
         apiVersions: [v1alpha1]
         scope: Namespaced
         operations: [CREATE, UPDATE]
-        resources: [runs, functions, workflowruns]
+        resources: [runs, functions, batches, workflowruns]
     matchConditions:
       - name: needs-recording
         expression: >-

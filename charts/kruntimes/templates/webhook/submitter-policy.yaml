@@ -20,7 +20,7 @@ spec:
       - apiGroups: [kruntimes.io]
         apiVersions: [v1alpha1]
         operations: [CREATE, UPDATE]
-        resources: [runs, functions, workflowruns]
+        resources: [runs, functions, batches, workflowruns]
   variables:
     - name: isNew
       expression: request.operation == 'CREATE' || {{ include "kruntimes.hasNewAuthor" . }}

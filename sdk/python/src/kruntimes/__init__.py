@@ -8,6 +8,7 @@ from .aio_commands import AsyncSessionCommand
 from .aio_directory_watch import AsyncDirectoryWatch
 from .aio_ports import AsyncPortForward
 from .aio_session import AsyncSession
+from .batches import BatchStoppedError
 from .client import Cluster, connect
 from .code_results import CodeExecution, CodeResult
 from .commands import TerminalSize
@@ -36,6 +37,7 @@ from .models import Artifact, CodeContext, CodeError, CodeTable, CommandResult, 
 from .models import CommandExit, FileEvent, FolderResult, OperationInfo, ProcessInfo, SessionFile, SkippedEntry
 from .operations import OutputPiece
 from .models import PortUrl
+from .models import BatchInfo, ItemError, ItemResult
 from .models import ActionResult, Gate, JobArtifact, JobInfo, StepInfo, WorkflowRunInfo
 from .models import Snapshot
 from .session import Session
@@ -55,6 +57,8 @@ __all__ = [
     "AsyncPortForward",
     "AsyncSession",
     "AsyncSessionCommand",
+    "BatchInfo",
+    "BatchStoppedError",
     "CallError",
     "Cluster",
     "CodeContext",
@@ -72,6 +76,8 @@ __all__ = [
     "FunctionCodeError",
     "FunctionNotReadyError",
     "Gate",
+    "ItemError",
+    "ItemResult",
     "JobArtifact",
     "JobInfo",
     "KruntimesError",

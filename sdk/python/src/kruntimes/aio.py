@@ -8,6 +8,7 @@ from types import TracebackType
 from . import endpoints
 from .aio_api import AsyncApi
 from .aio_artifacts import AsyncArtifactMethods
+from .aio_batches import AsyncBatchMethods
 from .aio_calls import AsyncCallMethods
 from .aio_functions import AsyncFunctionMethods
 from .aio_logs import AsyncLogMethods
@@ -28,6 +29,7 @@ class AsyncCluster(
     AsyncSnapshotMethods,
     AsyncFunctionMethods,
     AsyncCallMethods,
+    AsyncBatchMethods,
     AsyncLogMethods,
     AsyncArtifactMethods,
 ):

@@ -9,6 +9,7 @@ from types import TracebackType
 from . import endpoints
 from .sync_api import Api
 from .sync_artifacts import ArtifactMethods
+from .sync_batches import BatchMethods
 from .sync_calls import CallMethods
 from .sync_functions import FunctionMethods
 from .sync_logs import LogMethods
@@ -29,6 +30,7 @@ class Cluster(
     SnapshotMethods,
     FunctionMethods,
     CallMethods,
+    BatchMethods,
     LogMethods,
     ArtifactMethods,
 ):

@@ -59,6 +59,54 @@ class Artifact:
 
 
 @dataclass(frozen=True)
+class BatchInfo:
+    """The state of a Batch at one point in time."""
+
+    name: str
+    """The name of the Batch."""
+    phase: str
+    """`Pending`, `Running`, `Suspended`, `Stopping`, `Succeeded`, `Failed` or `Cancelled`."""
+    done: bool
+    """Whether the Batch has ended, and no retry is pending."""
+    completions: int
+    """The number of items."""
+    succeeded: int
+    """The number of items that succeeded."""
+    failed: int
+    """The number of items that failed."""
+    completed_indexes: str
+    """The items that succeeded, such as `0-4,7`. A list that is too long ends with `,...`."""
+    failed_indexes: str
+    """The items that failed, in the same format."""
+    reason: str | None = None
+    """A machine-readable reason for the current state."""
+    message: str | None = None
+    """A human-readable explanation of the current state."""
+    start_time: str | None = None
+    """The time at which the current attempt started."""
+    completion_time: str | None = None
+    """The time at which the Batch ended."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            name=value["name"],
+            phase=value["phase"],
+            done=value["done"],
+            completions=value["completions"],
+            succeeded=value["succeeded"],
+            failed=value["failed"],
+            completed_indexes=value["completedIndexes"],
+            failed_indexes=value["failedIndexes"],
+            reason=value.get("reason"),
+            message=value.get("message"),
+            start_time=value.get("startTime"),
+            completion_time=value.get("completionTime"),
+        )
+
+
+@dataclass(frozen=True)
 class CodeContext:
     """An interpreter in a session, with its own variables."""
 
@@ -286,6 +334,66 @@ class Gate:
             job=value["job"],
             step=value["step"],
             message=value.get("message"),
+        )
+
+
+@dataclass(frozen=True)
+class ItemError:
+    """Why an item of a Batch failed."""
+
+    reason: str
+    """A machine-readable reason, such as `ExitNonZero`, `HandlerFailed` or `Timeout`."""
+    message: str
+    """A human-readable explanation."""
+    item: str | None = None
+    """The first 256 characters of the item."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            reason=value["reason"],
+            message=value["message"],
+            item=value.get("item"),
+        )
+
+
+@dataclass(frozen=True)
+class ItemResult:
+    """The result of one item of a Batch."""
+
+    index: int
+    """The position of the item, starting at 0."""
+    error: ItemError | None = None
+    """Why the item failed. It is absent if the item succeeded."""
+    value: Any | None = None
+    """The value that the handler returned."""
+    exit_code: int | None = None
+    """The exit code of the command or script."""
+    outputs: dict[str, str] | None = None
+    """The values that the item wrote to `$KRUNTIME_OUTPUTS`."""
+    stdout: str = ""
+    """The item's standard output, as UTF-8 text."""
+    stderr: str = ""
+    """The item's standard error, as UTF-8 text."""
+    truncated: bool = False
+    """Whether the output exceeded its limit."""
+    attempts: int = 1
+    """How often the item was tried."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            index=value["index"],
+            error=None if value.get("error") is None else ItemError.from_json(value["error"]),
+            value=value.get("value"),
+            exit_code=value.get("exitCode"),
+            outputs=value.get("outputs"),
+            stdout=value.get("stdout", ""),
+            stderr=value.get("stderr", ""),
+            truncated=value.get("truncated", False),
+            attempts=value.get("attempts", 1),
         )
 
 

@@ -102,6 +102,11 @@ async def async_source_of(packed: PackedFolder, send: Callable[[Json], Awaitable
 def _source_steps(archive: bytes) -> Generator[Json, Json, Json]:
     if len(archive) <= _MAX_INLINE_BYTES:
         return {"archive": base64.b64encode(archive).decode()}
+    return (yield from upload_steps(archive))
+
+
+def upload_steps(archive: bytes | bytearray) -> Generator[Json, Json, Json]:
+    """Yields the requests that upload any content, and receives their responses."""
     ref = {"digest": f"sha256:{hashlib.sha256(archive).hexdigest()}", "sizeBytes": len(archive)}
     offset = (yield ref)["nextOffset"]
     rewinds = 0

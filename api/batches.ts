@@ -1,0 +1,36 @@
+/** How a Batch relates to its items, and to the Runs that execute them. */
+import type { Batch, BatchPhase, BatchSpec } from "./kinds/batch.ts";
+import { apiVersion } from "./labels.ts";
+import type { KubeObject, OwnerReference } from "./meta.ts";
+import { batches } from "./resources.ts";
+
+/** In an argument, this is replaced with the item. */
+export const itemPlaceholder = "{}";
+
+/** Returns the items of an inline list. The last line does not need a newline. */
+export const linesOf = (text: string): string[] => (text === "" ? [] : text.replace(/\n$/, "").split("\n"));
+
+/** Returns the number of items. */
+export const completionsOf = ({ completions, items }: BatchSpec): number =>
+  completions ?? linesOf(items?.inline ?? "").length;
+
+export const hasBatchEnded = (phase: BatchPhase | undefined): boolean =>
+  phase === "Succeeded" || phase === "Failed" || phase === "Cancelled";
+
+/** Returns the Batch that controls an object. Admission lets only the controller set this reference on a Run. */
+export const controllingBatch = ({ metadata }: KubeObject): OwnerReference | undefined =>
+  metadata.ownerReferences?.find(
+    (owner) => owner.controller === true && owner.kind === batches.kind && owner.apiVersion === apiVersion,
+  );
+
+/** A chunk stores its results in at most two segments: one if a slow item holds it up, and one when it ends. */
+export const segmentsPerChunk = 2;
+
+/** Returns the number of a chunk's first segment. */
+export const firstSegmentOf = (chunk: number): number => chunk * segmentsPerChunk;
+
+/** Whether a Batch has ended, and the controller will not begin another attempt. */
+export function isBatchDone({ spec, status }: Batch): boolean {
+  const { phase, attempt = 0 } = status ?? {};
+  return hasBatchEnded(phase) && (phase === "Succeeded" || spec.cancel === true || attempt >= (spec.attempts ?? 1));
+}

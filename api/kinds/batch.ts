@@ -1,0 +1,192 @@
+import { type Static, Type } from "@sinclair/typebox";
+import { maxItems, maxParallelism } from "../batch-limits.ts";
+import type { Resource } from "../meta.ts";
+import { AtomicList, Conditions, Enum, immutable, ObservedGeneration, Time } from "../schema.ts";
+import { Amount, Items, itemSettings, PackedIndexes } from "./chunk.ts";
+import { RunSpec } from "./run.ts";
+import { Mode } from "./run-program.ts";
+
+export const batchPhases = ["Pending", "Running", "Suspended", "Stopping", "Succeeded", "Failed", "Cancelled"] as const;
+export type BatchPhase = (typeof batchPhases)[number];
+
+/** The maximum length of `completedIndexes` and `failedIndexes`. */
+export const maxRangesLength = 4096;
+/** Any set of a million indexes fits, because compression needs less than three bits for each index. */
+const maxPackedLength = 500_000;
+
+const run = RunSpec.properties;
+const task = Mode.properties.task.properties;
+
+/** The fields that determine what the items are, and what runs for each of them. */
+export const batchWork = {
+  source: { ...run.source, description: "Source of the script or the handler. If not set, `args` is the command." },
+  entrypoint: task.entrypoint,
+  args: {
+    ...task.args,
+    description:
+      "Arguments of the script or, without a source, the command. `{}` in an argument is replaced with the item. If no argument has `{}`, the item is appended.",
+  },
+  ...itemSettings,
+  items: Type.Optional(Items),
+  completions: Type.Optional(
+    Type.Integer({
+      description: "Number of items. With `items.inline`, it defaults to the number of lines.",
+      minimum: 1,
+      maximum: maxItems,
+    }),
+  ),
+  maxFailedIndexes: Type.Optional(
+    Type.Integer({
+      description: "The Batch stops when more than this number of items have failed. If not set, all items run.",
+      minimum: 0,
+      maximum: maxItems,
+    }),
+  ),
+  env: run.env,
+  artifactInputs: run.artifactInputs,
+  resources: run.resources,
+  priority: run.priority,
+};
+
+const hasTree = "has(self.source) && (has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload))";
+
+export const BatchSpec = Type.Object(
+  {
+    runtime: { ...run.runtime, description: "Name of the Runtime that executes the items." },
+    ...batchWork,
+    parallelism: Type.Optional(
+      Type.Integer({
+        description: `Maximum number of items that run at the same time. Each uses one slot of the Runtime. Defaults to the number of slots that the Runtime has at its largest size, up to ${maxParallelism}.`,
+        minimum: 1,
+        maximum: maxParallelism,
+      }),
+    ),
+    backoffLimit: Type.Optional(
+      Type.Integer({
+        description:
+          "Number of consecutive times to retry after the loss of a Pod, while no item finishes. Defaults to 6.",
+        minimum: 0,
+        maximum: 100,
+      }),
+    ),
+    suspend: Type.Optional(
+      Type.Boolean({ description: "If true, the Batch starts no more chunks of items. Running chunks finish." }),
+    ),
+    cancel: Type.Optional(Type.Boolean({ description: "If true, running items are killed and the Batch ends." })),
+    attempts: Type.Optional(
+      Type.Integer({
+        description:
+          "Number of attempts of the Batch. Increase it to run the failed and unfinished items of a Batch that has ended. Defaults to 1.",
+        minimum: 1,
+        maximum: 1000,
+      }),
+    ),
+    ttlSecondsAfterFinished: {
+      ...run.ttlSecondsAfterFinished,
+      description: "Number of seconds after the Batch ends before it is deleted. If not set, the Batch is kept.",
+    },
+    // The schema keeps this field so that it is rejected instead of dropped.
+    workspace: { ...run.workspace, description: "Not allowed, because the items of a Batch run on many Pods." },
+  },
+  {
+    description: "Specification of the items, and of the program to run for each item.",
+    "x-kubernetes-validations": [
+      ...immutable("runtime", ...Object.keys(batchWork)),
+      {
+        rule: "!has(self.workspace)",
+        message: "a Batch cannot use a workspace; pass files in source or artifactInputs",
+        fieldPath: ".workspace",
+        reason: "FieldValueForbidden",
+      },
+      {
+        rule: "has(self.completions) || (has(self.items) && has(self.items.inline))",
+        message: "completions is required unless items.inline is set",
+        fieldPath: ".completions",
+      },
+      {
+        rule: `has(self.args) || (has(self.source) && has(self.source.inline)) || (${hasTree})`,
+        message: "a Batch requires a program: a source, or a command in args",
+        fieldPath: ".source",
+      },
+      {
+        rule: "!has(self.handler) || (!has(self.args) && !has(self.entrypoint))",
+        message: "handler cannot be combined with args or entrypoint",
+        fieldPath: ".handler",
+      },
+      {
+        rule: "!has(self.source) || !has(self.source.inline) || has(self.source.inlinePath) == has(self.handler)",
+        message: "with source.inline, set both handler and source.inlinePath, or neither",
+        fieldPath: ".source",
+      },
+      {
+        rule: `!has(self.entrypoint) || (${hasTree})`,
+        message: "entrypoint requires source.repoURL, source.archive or source.upload",
+        fieldPath: ".entrypoint",
+      },
+    ],
+  },
+);
+export type BatchSpec = Static<typeof BatchSpec>;
+
+const ActiveChunk = Type.Object({
+  number: Amount("Number of the chunk, from which the name of its Run is derived."),
+  indexes: PackedIndexes("Indexes of the chunk's unfinished items."),
+  failures: Type.Optional(Amount("Value of `failures` when the chunk was created.")),
+});
+export type ActiveChunk = Static<typeof ActiveChunk>;
+
+const Ledger = Type.Object(
+  {
+    pending: PackedIndexes("Indexes of the items that wait for a chunk.", maxPackedLength),
+    failed: PackedIndexes("Indexes of all failed items.", maxPackedLength),
+    segments: PackedIndexes("Numbers of the stored files that have the recorded results.", maxPackedLength),
+    chunks: AtomicList(ActiveChunk, { description: "Chunks that have not ended.", maxItems: maxParallelism }),
+    nextChunk: Amount("Number of the next chunk."),
+    itemMicroseconds: Type.Optional(Type.Integer({ description: "Recent duration of one item.", minimum: 0 })),
+    startupMs: Type.Optional(Amount("Recent time that the program took to load.")),
+    failures: Type.Optional(Amount("Number of consecutive times that chunks were lost while no item finished.")),
+    retryTime: Type.Optional(Time("Earliest time at which the next chunk is created after a failure.")),
+    problem: Type.Optional(Type.String({ description: "Why the last chunk was lost.", maxLength: 4096 })),
+  },
+  { description: "The controller's exact record of the items. Its format is internal to kruntimes." },
+);
+export type StoredLedger = Static<typeof Ledger>;
+
+const Ranges = (what: string) =>
+  Type.Optional(
+    Type.String({
+      description: `Indexes of the items that ${what}, such as \`0-4,7\`. A list that is too long ends with \`,...\`.`,
+      maxLength: maxRangesLength,
+    }),
+  );
+
+export const BatchStatus = Type.Object(
+  {
+    phase: Enum(batchPhases, { description: "Current phase of the Batch." }),
+    observedGeneration: ObservedGeneration(),
+    reason: Type.Optional(
+      Type.String({
+        description: "Machine-readable reason for the current state. Run `krt explain REASON` for details.",
+        maxLength: 63,
+      }),
+    ),
+    message: Type.Optional(
+      Type.String({ description: "Human-readable details about the current state.", maxLength: 4096 }),
+    ),
+    attempt: Type.Optional(Amount("Number of the current attempt, starting at 1.")),
+    completions: Type.Optional(Amount("Number of items.")),
+    succeeded: Type.Optional(Amount("Number of items that succeeded.")),
+    failed: Type.Optional(Amount("Number of items that failed.")),
+    active: Type.Optional(Amount("Number of chunks that are running or waiting for a slot.")),
+    completedIndexes: Ranges("succeeded"),
+    failedIndexes: Ranges("failed"),
+    startTime: Type.Optional(Time("Time at which the current attempt started.")),
+    completionTime: Type.Optional(Time("Time at which the Batch ended.")),
+    ledger: Type.Optional(Ledger),
+    conditions: Type.Optional(Conditions()),
+  },
+  { description: "Observed state of the Batch.", default: { phase: "Pending" } },
+);
+export type BatchStatus = Static<typeof BatchStatus>;
+
+export interface Batch extends Resource<BatchSpec, BatchStatus> {}

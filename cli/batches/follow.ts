@@ -1,0 +1,126 @@
+/** Prints the results of a Batch. */
+import type { BatchInfo, ItemResult } from "#api/gateway/batches.ts";
+import type { Batch } from "#api/kinds/batch.ts";
+import { batchInfoOf, changeBatch } from "#sdk/batches/batches.ts";
+import { type ResultOptions, resultPages, watchBatch } from "#sdk/batches/results.ts";
+import { printable } from "#sdk/text.ts";
+import { wasAbortedBy } from "../aborted.ts";
+import type { ClusterContext } from "../cluster/context.ts";
+import { onInterrupt } from "../cluster/interrupt.ts";
+import type { Environment, Output } from "../environment.ts";
+import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import { count, Progress } from "./progress.ts";
+
+const maxListedFailures = 10;
+
+export interface PrintOptions extends ResultOptions {
+  /** Whether to print each result as a line of JSON, instead of its output. */
+  readonly json?: boolean | undefined;
+}
+
+/**
+ * Prints one page in few writes, and keeps the output of each item together.
+ * @returns the results that have an error
+ */
+export function printPage(page: readonly string[], { json }: PrintOptions, { out, err }: Environment): ItemResult[] {
+  let [target, text]: [Output, string] = [out, ""];
+  function print(output: Output, more: string): void {
+    if (more === "") return;
+    if (output !== target && text !== "") target.write(Buffer.from(text));
+    // The progress line would overwrite an unfinished line.
+    text = (output === target ? text : "") + more + (output.isTerminal && !more.endsWith("\n") ? "\n" : "");
+    target = output;
+  }
+  const failures: ItemResult[] = [];
+  for (const line of page) {
+    const result = JSON.parse(line) as ItemResult;
+    const { index, stdout = "", stderr = "", truncated, value } = result;
+    if (result.error !== undefined) failures.push(result);
+    if (json) {
+      print(out, `${line}\n`);
+      continue;
+    }
+    print(out, stdout);
+    print(err, stderr);
+    if (truncated) print(err, `krt: the output of item ${index} is truncated\n`);
+    if (value === undefined || value === null) continue;
+    // The value is the last field. It is printed as it was stored, because parsing rounds large integers.
+    print(out, `${typeof value === "string" ? value : valueIn(line, result)}\n`);
+  }
+  if (text !== "") target.write(Buffer.from(text));
+  return failures;
+}
+
+function valueIn(line: string, { value: _, ...others }: ItemResult): string {
+  return line.slice(JSON.stringify(others).length + '"value":'.length, -1);
+}
+
+export const failureLine = ({ index, error }: ItemResult): string =>
+  printable(`item ${index} (${error?.item}): ${error?.message}`);
+
+/** Follows a Batch that this command has created. Ctrl-C cancels it. */
+export async function followBatch(
+  created: Batch,
+  options: PrintOptions & { readonly hasResults: boolean },
+  cluster: ClusterContext,
+): Promise<ExitCode> {
+  const { env } = cluster;
+  const { name } = created.metadata;
+  const progress = new Progress(env);
+  const leaving = new AbortController();
+  const { signal } = leaving;
+  const failures: ItemResult[] = [];
+  let latest = created;
+  const onChange = (batch: Batch) => {
+    latest = batch;
+    progress.update(batchInfoOf(batch));
+  };
+  const end = () => changeBatch(name, { cancel: true }, cluster);
+  const asking = (begins: boolean) => progress.pause(begins);
+  const forget = onInterrupt({ what: `Batch ${name}`, verb: ["Cancel", "Cancelling"], end, asking }, cluster, leaving);
+  try {
+    if (!options.hasResults) await watchBatch(created, { signal }, cluster, onChange);
+    for await (const page of options.hasResults
+      ? resultPages(created, { ...options, signal }, cluster, onChange)
+      : []) {
+      progress.hide();
+      failures.push(...printPage(page, options, env).slice(0, maxListedFailures - failures.length));
+      progress.show();
+    }
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  } finally {
+    forget();
+    progress.pause(true);
+  }
+  const batch = batchInfoOf(latest);
+  if (!batch.done) env.err.write(`To follow Batch ${name}, run \`${env.invokedAs} batch results ${name} --follow\`.\n`);
+  else if (batch.phase !== "Succeeded" || env.err.isTerminal) env.err.write(summary(batch, failures, options, env));
+  if (batch.phase === "Succeeded") return exitCodes.succeeded;
+  const wasInterrupted = !batch.done || wasAbortedBy(env.interrupted, "SIGINT", "SIGTERM", "SIGHUP");
+  return wasInterrupted ? exitCodes.interrupted : exitCodes.failed;
+}
+
+function summary(
+  { name, phase, completions, succeeded, failed, failedIndexes, message }: BatchInfo,
+  failures: readonly ItemResult[],
+  { hasResults }: { readonly hasResults: boolean },
+  { invokedAs: krt }: Environment,
+): string {
+  const notRun = completions - succeeded - failed;
+  const counts = [
+    `${count(succeeded)} succeeded`,
+    failed > 0 && `${count(failed)} failed`,
+    notRun > 0 && `${count(notRun)} did not finish`,
+  ];
+  const unlisted = failed - failures.length;
+  const lines = [
+    `Batch ${name}: ${counts.filter(Boolean).join(", ")}.`,
+    notRun > 0 && `  ${message}`,
+    ...failures.map((result) => `  ${failureLine(result)}`),
+    unlisted > 0 && hasResults && `  and ${count(unlisted)} more; see \`${krt} batch results ${name} --failed\``,
+    unlisted > 0 && !hasResults && `  failed indexes: ${failedIndexes}`,
+    phase !== "Succeeded" && `To run these items again, use \`${krt} batch retry ${name}\`.`,
+  ];
+  return `${lines.filter(Boolean).join("\n")}\n`;
+}

@@ -1,0 +1,148 @@
+import { type Command, InvalidArgumentError } from "commander";
+import { isBatchDone } from "#api/batches.ts";
+import { parseIndexes } from "#api/index-set.ts";
+import { batches } from "#api/resources.ts";
+import { changeBatch, retryBatch } from "#sdk/batches/batches.ts";
+import { resultPages } from "#sdk/batches/results.ts";
+import { failureLine, printPage } from "../batches/follow.ts";
+import { type ClusterContext, inCluster } from "../cluster/context.ts";
+import { forEachName } from "../cluster/for-each-name.ts";
+import { bareName } from "../cluster/object-name.ts";
+import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { formatHelp, parseFormat } from "../output/format.ts";
+import { type AddCommand, rejectUnknownCommands, withExamples } from "./command.ts";
+import { getNamed } from "./get.ts";
+import { outputOption } from "./map.ts";
+import { showList } from "./show-list.ts";
+
+interface Flags extends ClusterFlags {
+  readonly allNamespaces?: true;
+  readonly selector?: string;
+  readonly output?: string;
+  readonly indexes?: string;
+  readonly failed?: true;
+  readonly follow?: true;
+  readonly unordered?: true;
+}
+
+/** A command that changes Batches. `apply` returns what happened. */
+interface Change {
+  readonly description: string;
+  apply(name: string, cluster: ClusterContext): Promise<string>;
+}
+
+const setting =
+  (spec: Parameters<typeof changeBatch>[1], outcome: string): Change["apply"] =>
+  async (name, cluster) =>
+    isBatchDone(await changeBatch(name, spec, cluster)) ? "has already ended" : outcome;
+
+const changes: Readonly<Record<string, Change>> = {
+  suspend: {
+    description: "Suspends Batches. The chunks of items that are running finish first.",
+    apply: setting({ suspend: true }, "suspended"),
+  },
+  resume: { description: "Resumes suspended Batches.", apply: setting({ suspend: false }, "resumed") },
+  cancel: {
+    description: "Cancels Batches, and kills their running items. The recorded results are kept.",
+    apply: setting({ cancel: true }, "is being cancelled"),
+  },
+  retry: {
+    description: "Runs the failed and unfinished items of Batches again.",
+    apply: (name, cluster) => retryBatch(name, cluster).then(() => "is being retried"),
+  },
+  delete: {
+    description: "Deletes Batches with their results.",
+    apply: (name, { client, namespace }) =>
+      client
+        .of(batches)
+        .delete({ name, namespace })
+        .then(() => "deleted"),
+  },
+};
+
+function indexes(text: string): string {
+  if (parseIndexes(text)?.length) return text;
+  throw new InvalidArgumentError("Use ascending indexes and ranges, such as 0-4,7.");
+}
+
+/** `krt batch` */
+export const addBatch: AddCommand = (parent, env, end) => {
+  const batch = parent.command("batch").description("inspect and control Batches, which krt map creates");
+  batch.showHelpAfterError(`     See ${env.invokedAs} batch --help.`);
+  const finish = (command: Command, what: string, args: string) =>
+    withExamples(withClusterOptions(command), env, `batch ${command.name()}`, [
+      [what, `batch ${command.name()} ${args}`],
+    ]);
+
+  const list = batch
+    .command("list")
+    .alias("ls")
+    .description("Lists Batches.")
+    .option("-A, --all-namespaces", "list Batches in all namespaces")
+    .option("-l, --selector <labels>", "only show Batches that match this label selector")
+    .option("-o, --output <format>", formatHelp)
+    .action(async (flags: Flags) => {
+      const { selector: labelSelector, allNamespaces = false } = flags;
+      const options = { format: parseFormat(flags.output), labelSelector, allNamespaces };
+      await inCluster(flags, env, (cluster) => showList(batches, options, cluster));
+      end(exitCodes.succeeded);
+    });
+  finish(list, "List Batches in all namespaces", "-A");
+
+  const get = batch
+    .command("get")
+    .description("Shows Batches by name, as a table or in another output format.")
+    .argument("<NAME...>", "names of Batches")
+    .option("-o, --output <format>", formatHelp)
+    .action(async (names: string[], flags: Flags) => {
+      const format = parseFormat(flags.output);
+      end(await inCluster(flags, env, (cluster) => getNamed(batches, names, format, cluster)));
+    });
+  finish(get, "Show the indexes of the failed items", "resize -o jsonpath={.status.failedIndexes}");
+
+  const results = batch
+    .command("results")
+    .description("Prints the output of the items of a Batch, in the order of the items.")
+    .argument("<NAME>", "name of the Batch")
+    .option("--indexes <ranges>", "only show these items, e.g. 0-4,7", indexes)
+    .option("--failed", "only show the items that failed")
+    .option("-f, --follow", "wait for more results until the Batch ends")
+    .option("--unordered", "print the results as they finished, without waiting for earlier items")
+    .addOption(outputOption())
+    .action(async (name: string, flags: Flags) => {
+      await inCluster(flags, env, (cluster) => printResults(bareName(batches, name), flags, cluster));
+      end(exitCodes.succeeded);
+    });
+  finish(results, "Show the failed items as JSON", "resize --failed -o json");
+
+  for (const [verb, { description, apply }] of Object.entries(changes)) {
+    const command = batch
+      .command(verb)
+      .description(description)
+      .argument("<NAME...>", "names of Batches")
+      .action(async (names: string[], flags: Flags) => {
+        const change = (cluster: ClusterContext) =>
+          forEachName(batches, names, cluster, async (name) => {
+            env.out.write(`Batch ${name} ${await apply(name, cluster)}\n`);
+            return undefined;
+          });
+        end(await inCluster(flags, env, change));
+      });
+    finish(command, `${verb.charAt(0).toUpperCase()}${verb.slice(1)} a Batch`, "resize");
+  }
+  rejectUnknownCommands(batch, env, "batch", { run: "Use `krt map`.", create: "Use `krt map`." });
+};
+
+async function printResults(name: string, flags: Flags, cluster: ClusterContext): Promise<void> {
+  const { client, namespace, env } = cluster;
+  const { indexes, failed, follow = false } = flags;
+  const batch = await client.of(batches).get({ name, namespace });
+  const json = flags.output === "json";
+  const options = { indexes, failed, follow, json, ordered: !flags.unordered, signal: env.interrupted };
+  for await (const page of resultPages(batch, options, cluster)) {
+    const failures = printPage(page, options, env);
+    if (!json) env.err.write(failures.map((result) => `${failureLine(result)}\n`).join(""));
+  }
+  if (!follow && !isBatchDone(batch)) env.err.write(`Batch ${name} has not ended. To wait for it, use --follow.\n`);
+}

@@ -1,0 +1,153 @@
+import { Option } from "commander";
+import { maxItems, maxParallelism } from "#api/batch-limits.ts";
+import { formatDuration } from "#api/duration.ts";
+import type { BatchSpec } from "#api/kinds/batch.ts";
+import { batches, runtimes } from "#api/resources.ts";
+import { isForbidden } from "#kube/transport.ts";
+import { mapTtlSeconds } from "#sdk/batches/batches.ts";
+import { itemFields } from "#sdk/batches/items.ts";
+import { specOfWork } from "#sdk/batches/work.ts";
+import { FunctionCodeError } from "#sdk/functions/code.ts";
+import { uploadThroughApi } from "#sdk/source/upload.ts";
+import { followBatch } from "../batches/follow.ts";
+import { type ItemFlags, readItems } from "../batches/read-items.ts";
+import { type ClusterContext, inCluster } from "../cluster/context.ts";
+import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
+import { CliError } from "../errors.ts";
+import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import { codeReader } from "../functions/deploy.ts";
+import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
+
+interface Flags extends ClusterFlags, ItemFlags {
+  readonly runtime?: string;
+  readonly file?: string;
+  readonly handler?: string;
+  readonly count?: number;
+  readonly parallelism?: number;
+  readonly env?: Readonly<Record<string, string>>;
+  readonly timeout?: number;
+  readonly retries?: number;
+  readonly maxFailed?: number;
+  readonly keepOrder?: true;
+  readonly output?: "json";
+  readonly name?: string;
+  readonly detach?: true;
+}
+
+export const outputOption = () =>
+  new Option("-o, --output <format>", "print each result as a line of JSON, instead of its output").choices(["json"]);
+
+/** `krt map` */
+export const addMap: AddCommand = (parent, env, end) => {
+  const command = parent
+    .command("map")
+    .summary("run a command, a script or a handler for each line of input")
+    .description(
+      "Reads one item from each line of standard input, and runs a program for each item in a Batch. {} in an argument is " +
+        "replaced with the item. Without {}, the item is the last argument. An item is never split or interpreted by a shell. " +
+        "The output of each item is printed in one piece. The exit code is 1 if any item failed.",
+    )
+    .argument("[COMMAND...]", "command and its arguments, after --; with --file, the arguments for the script")
+    .option("-r, --runtime <name>", "Runtime to use (default: bash, or the Runtime for the language of the handler)")
+    .option("--file <file>", "script to run; with --handler, the file or folder that contains the handler")
+    .option("--handler <function>", "call this function with each item, as FUNCTION or FILE.FUNCTION")
+    .addOption(
+      new Option("--count <number>", "use this many indexes, starting at 0, instead of reading items")
+        .argParser(wholeNumber(1, maxItems))
+        .conflicts(["json", "null"]),
+    )
+    .option("--json", "read each line as a JSON value")
+    .addOption(new Option("-0, --null", "read items that are separated by NUL bytes").conflicts("json"))
+    .option(
+      "-P, --parallelism <number>",
+      "maximum number of items that run at the same time (default: all slots of the Runtime)",
+      wholeNumber(1, maxParallelism),
+    )
+    .option("--env <name=value>", "set an environment variable for the program (repeatable)", pairs)
+    .option("--timeout <duration>", "time limit for each attempt of an item, e.g. 90s", duration)
+    .option("--retries <number>", "number of times to retry a failed item (default: 0)", wholeNumber(0, 100))
+    .option("--max-failed <number>", "stop when more than this many items have failed", wholeNumber(0, maxItems))
+    .option("-k, --keep-order", "print the results in the order of the items, instead of as they finish")
+    .addOption(outputOption())
+    .option("--name <name>", "name of the Batch (default: a generated name)")
+    .option("-d, --detach", "print the Batch's name and exit without waiting; the Batch is kept until you delete it")
+    .passThroughOptions()
+    .action(async (args: string[], flags: Flags) => {
+      checkProgram(args, flags);
+      end(await inCluster(flags, env, (cluster) => map(args, flags, cluster)));
+    });
+  withExamples(withClusterOptions(command), env, "map", [
+    ["Run a command for each line of a file", "map -- curl -sI {} < urls.txt"],
+    ["Run a script for the indexes 0 to 999, and keep their order", "map --count 1000 -k --file simulate.sh"],
+    [
+      "Call the function score() in model.py with each JSON value",
+      "map --json --file model.py --handler score < rows.jsonl",
+    ],
+  ]);
+};
+
+function checkProgram(args: readonly string[], { file, handler }: Flags): void {
+  if (file === "-") throw new CliError("--file cannot be -", { advice: "Standard input has the items. Use a file." });
+  if (handler !== undefined && (file === undefined || args.length > 0)) {
+    throw new CliError("--handler requires --file, and cannot be combined with a command");
+  }
+  if (file === undefined && args.length === 0) {
+    throw new CliError("no command or script specified", {
+      advice: "Specify a command after --, or a script with --file.",
+    });
+  }
+}
+
+async function map(args: readonly string[], flags: Flags, cluster: ClusterContext): Promise<ExitCode> {
+  const { env, client, namespace } = cluster;
+  const program = await programOf(args, flags, cluster);
+  const list = flags.count ?? (await readItems(flags, env));
+  if (typeof list !== "number" && list.bytes.length === 0) {
+    env.err.write("Standard input has no items, so nothing was run.\n");
+    return exitCodes.succeeded;
+  }
+  const runtime = await client
+    .of(runtimes)
+    .get({ namespace, name: program.runtime })
+    .catch((error: unknown) => (isForbidden(error) ? undefined : Promise.reject(error)));
+  const hasResults = runtime === undefined || runtime.spec.artifactStore !== undefined;
+  if (!hasResults) {
+    env.err.write(
+      `Warning: Runtime ${program.runtime} has no artifact store, so the output of the items is not kept.\n`,
+    );
+  }
+  const items = await itemFields(list, uploadThroughApi(cluster, program.runtime), env.interrupted);
+  const created = await client.of(batches).create({
+    metadata: { namespace, ...(flags.name === undefined ? { generateName: "map-" } : { name: flags.name }) },
+    spec: { ...program, ...items },
+  });
+  if (!flags.detach) {
+    return followBatch(
+      created,
+      { hasResults, ordered: flags.keepOrder === true, json: flags.output === "json" },
+      cluster,
+    );
+  }
+  env.out.write(`${created.metadata.name}\n`);
+  return exitCodes.succeeded;
+}
+
+async function programOf(args: readonly string[], flags: Flags, cluster: ClusterContext): Promise<BatchSpec> {
+  const { runtime, file, handler, env, parallelism, timeout, retries, maxFailed } = flags;
+  const readScript = async (path: string) =>
+    (await import("../manifests/read-text.ts")).readScript(path, cluster.env.files);
+  const work = {
+    runtime,
+    args,
+    env,
+    ...(handler === undefined ? { script: file && (await readScript(file)) } : { code: file, handler }),
+    ...(parallelism !== undefined && { parallelism }),
+    ...(timeout !== undefined && { itemTimeout: formatDuration(timeout) }),
+    ...(retries !== undefined && { backoffLimitPerIndex: retries }),
+    ...(maxFailed !== undefined && { maxFailedIndexes: maxFailed }),
+    ...(!flags.detach && { ttlSecondsAfterFinished: mapTtlSeconds }),
+  };
+  return specOfWork(work, codeReader(cluster)).catch((error: unknown) => {
+    throw error instanceof FunctionCodeError ? new CliError(error.problem, { advice: error.advice }) : error;
+  });
+}

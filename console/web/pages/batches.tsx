@@ -1,0 +1,51 @@
+import type { Batch } from "#api/kinds/batch.ts";
+import { objectPath } from "../model/paths.ts";
+import { ObjectList } from "../parts/object-list.tsx";
+import { Phase } from "../parts/phase.tsx";
+import type { Column } from "../parts/table.tsx";
+import { Ago } from "../parts/time.tsx";
+
+export const phaseOf = ({ status }: Batch): string => status?.phase ?? "Pending";
+
+export const count = (number = 0): string => number.toLocaleString("en-US");
+
+export function BatchProgress({ of: { status } }: { readonly of: Batch }) {
+  const { succeeded = 0, failed = 0, completions = 0 } = status ?? {};
+  return (
+    <span>
+      <progress aria-label="Finished items" value={succeeded + failed} max={Math.max(1, completions)} />{" "}
+      {count(succeeded + failed)} of {count(completions)}
+    </span>
+  );
+}
+
+const columns: readonly Column<Batch>[] = [
+  {
+    title: "Name",
+    main: true,
+    cell: ({ metadata: { namespace, name } }) => <a href={objectPath("batches", namespace, name)}>{name}</a>,
+  },
+  { title: "Phase", cell: (batch) => <Phase phase={phaseOf(batch)} /> },
+  { title: "Progress", wide: true, cell: (batch) => <BatchProgress of={batch} /> },
+  { title: "Failed", cell: ({ status }) => count(status?.failed) },
+  { title: "Runtime", wide: true, cell: ({ spec }) => spec.runtime },
+  { title: "Created", wide: true, cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
+];
+
+export function Batches({ namespace }: { readonly namespace?: string }) {
+  return (
+    <ObjectList<Batch>
+      resource="batches"
+      namespace={namespace}
+      columns={columns}
+      phases={["Pending", "Running", "Suspended", "Stopping", "Succeeded", "Failed", "Cancelled"]}
+      phaseOf={phaseOf}
+      wordsOf={({ spec, status }) => [spec.runtime, status?.reason]}
+      empty={
+        <>
+          No Batches found. To start one, run <code>seq 1 100 | krt map -- echo</code>.
+        </>
+      }
+    />
+  );
+}

@@ -1,0 +1,82 @@
+/** Records in the ledger what the chunks have reported. Recording the same report again changes nothing. */
+import type { Chunk, Ledger } from "#api/batch-ledger.ts";
+import { firstSegmentOf } from "#api/batches.ts";
+import { intersect, sizeOf, span, subtract, unite } from "#api/index-set.ts";
+import type { ChunkReport } from "#api/kinds/chunk.ts";
+import { unpackIndexes } from "#api/packed-indexes.ts";
+import { finalRunFailures } from "#api/reasons.ts";
+import { isTerminal } from "#api/runs.ts";
+import { clip } from "#api/text.ts";
+import { timestamp } from "#api/time.ts";
+import type { Seen } from "./seen.ts";
+
+const defaultBackoffLimit = 6;
+const maxBackoffMs = 60_000;
+
+/** Every other chunk would fail in the same way. */
+const finalReasons: ReadonlySet<string> = new Set([...finalRunFailures, "StartFailed", "InstallFailed"]);
+
+export interface Accounted {
+  readonly ledger: Ledger;
+  /** Set if the Batch cannot continue. */
+  readonly fatal?: string;
+}
+
+export function account({ batch, runs, absent }: Seen, before: Ledger, now: number): Accounted {
+  let ledger: Ledger = { ...before, chunks: [] };
+  let fatal: string | undefined;
+  for (const old of before.chunks) {
+    const run = runs.get(old.number);
+    const { phase, reason = "", message, chunk: report } = run?.status ?? {};
+    const absence = absent.get(old.number);
+    let chunk = old;
+    if (report !== undefined) [ledger, chunk] = record(ledger, chunk, report);
+    if (absence === undefined && !isTerminal(phase)) {
+      ledger = { ...ledger, chunks: [...ledger.chunks, chunk] };
+      continue;
+    }
+    ledger = { ...ledger, pending: unite(ledger.pending, chunk.indexes) };
+    if (phase === "Succeeded" || phase === "Cancelled") continue;
+    const problem = clip(absence?.message ?? `Run ${run?.metadata.name} failed (${reason}): ${message}`);
+    ledger = backOff(ledger, chunk, problem, now);
+    // As in a Job, a Run that cannot be created, for example because of a quota, does not count against the limit.
+    const isOverLimit = run !== undefined && (ledger.failures ?? 0) > (batch.spec.backoffLimit ?? defaultBackoffLimit);
+    if (absence?.isFinal || finalReasons.has(reason) || isOverLimit) fatal ??= problem;
+  }
+  return { ledger, ...(fatal !== undefined && { fatal }) };
+}
+
+/** Moves the finished items out of a chunk, and makes the items that it will not start pending again. */
+function record(ledger: Ledger, chunk: Chunk, report: ChunkReport): [Ledger, Chunk] {
+  const [succeeded, failed] = [unpackIndexes(report.succeeded), unpackIndexes(report.failed)];
+  const reported = unite(succeeded, failed);
+  const unfinished = subtract(chunk.indexes, reported);
+  const indexes = intersect(unfinished, unpackIndexes(report.held));
+  const first = firstSegmentOf(chunk.number);
+  const moved = {
+    ...ledger,
+    pending: unite(ledger.pending, subtract(unfinished, indexes)),
+    failed: unite(ledger.failed, intersect(failed, chunk.indexes)),
+    segments: unite(ledger.segments, span(first, first + report.segments)),
+  };
+  if (sizeOf(unfinished) === sizeOf(chunk.indexes)) return [moved, { ...chunk, indexes }];
+  const { failures: _failures, retryTime: _retryTime, problem: _problem, ...recovered } = moved;
+  const itemMicroseconds = Math.ceil((1000 * report.workMs) / sizeOf(reported));
+  return [
+    { ...recovered, itemMicroseconds, startupMs: report.startupMs },
+    { ...chunk, indexes },
+  ];
+}
+
+/** Chunks that were created together count as one failure, because the loss of one node can end many of them. */
+function backOff(ledger: Ledger, chunk: Chunk, problem: string, now: number): Ledger {
+  const { failures = 0 } = ledger;
+  if ((chunk.failures ?? 0) < failures) return ledger;
+  const delayMs = failures === 0 ? 0 : Math.min(maxBackoffMs, 500 * 2 ** failures);
+  return { ...ledger, failures: failures + 1, retryTime: timestamp(now + delayMs), problem };
+}
+
+/** Makes the failed items pending again, for the next attempt of the Batch. */
+export function reopen({ pending, failed, segments, chunks, nextChunk }: Ledger): Ledger {
+  return { pending: unite(pending, failed), failed: [], segments, chunks, nextChunk };
+}

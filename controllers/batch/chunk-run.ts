@@ -1,0 +1,67 @@
+import type { Chunk } from "#api/batch-ledger.ts";
+import { linesOf } from "#api/batches.ts";
+import { rangesOf } from "#api/index-set.ts";
+import type { Batch } from "#api/kinds/batch.ts";
+import type { ChunkSpec } from "#api/kinds/chunk.ts";
+import type { Run } from "#api/kinds/run.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
+import { annotations, apiVersion, labels } from "#api/labels.ts";
+import type { New } from "#api/meta.ts";
+import { chunkName } from "#api/names.ts";
+import { packIndexes } from "#api/packed-indexes.ts";
+import { batches } from "#api/resources.ts";
+
+export type NewChunk = New<Run>;
+
+const interpreters = { bash: ["bash"], python: ["python3", "-u"], node: ["node"] };
+
+/** Copies the fields that are set. */
+const only = <T extends object, K extends keyof T>(object: T, ...keys: readonly K[]) =>
+  Object.fromEntries(keys.flatMap((key) => (object[key] === undefined ? [] : [[key, object[key]]]))) as Pick<T, K>;
+
+/**
+ * Returns a function that builds the Run of a chunk. The Runs of a Batch take turns with the other work of its submitter, as the
+ * Runs of a WorkflowRun do.
+ */
+export function buildChunk(
+  { metadata, spec }: Batch,
+  { spec: { server } }: Runtime,
+  { attempt, sliceMs, failed }: { readonly attempt: number; readonly sliceMs: number; readonly failed: number },
+): (chunk: Chunk) => NewChunk {
+  const { name, uid, namespace = "" } = metadata;
+  const { items, source, handler, maxFailedIndexes } = spec;
+  const lines = linesOf(items?.inline ?? "");
+  const isScript = source !== undefined && handler === undefined;
+  return ({ number, indexes }) => {
+    const inline = () => [...rangesOf(indexes)].map(([start, end]) => `${lines.slice(start, end).join("\n")}\n`);
+    const chunk: ChunkSpec = {
+      number,
+      attempt,
+      indexes: packIndexes(indexes),
+      timeSliceMs: sliceMs,
+      ...only(spec, "handler", "itemTimeout", "backoffLimitPerIndex"),
+      ...(items && { items: items.inline === undefined ? items : { ...items, inline: trimmed(inline().join("")) } }),
+      ...(isScript && { interpreter: server?.command ?? interpreters[server?.interpreter ?? "bash"] }),
+      ...(maxFailedIndexes !== undefined && { maxFailed: Math.max(0, maxFailedIndexes - failed) }),
+    };
+    return {
+      metadata: {
+        name: chunkName(metadata, number),
+        namespace,
+        labels: { [labels.batch]: name },
+        annotations: {
+          ...only(metadata.annotations ?? {}, annotations.submitter),
+          [annotations.shareGroup]: metadata.annotations?.[annotations.shareGroup] || uid,
+        },
+        ownerReferences: [{ apiVersion, kind: batches.kind, name, uid, controller: true }],
+      },
+      spec: {
+        ...only(spec, "runtime", "source", "env", "artifactInputs", "resources", "priority"),
+        mode: { task: { ...only(spec, "args", "entrypoint"), chunk } },
+      },
+    };
+  };
+}
+
+/** Removes the last newline unless it ends an empty item, so that a chunk's list is never longer than the Batch's list. */
+const trimmed = (list: string): string => list.replace(/(?<=[^\n])\n$/, "");

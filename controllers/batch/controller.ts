@@ -1,0 +1,133 @@
+import { controllingBatch, hasBatchEnded } from "#api/batches.ts";
+import { errorMessage } from "#api/error-message.ts";
+import type { Batch, BatchStatus } from "#api/kinds/batch.ts";
+import type { Run } from "#api/kinds/run.ts";
+import { keyOf } from "#api/meta.ts";
+import { chunkName, replicaIndex } from "#api/names.ts";
+import { batches, runs } from "#api/resources.ts";
+import { parseTime } from "#api/time.ts";
+import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { recordEvent } from "#controllers/status-events.ts";
+import { familyOf, isNeededBy } from "#controllers/workflow-run/family.ts";
+import { type Controller, createController } from "#kube/controller.ts";
+import { drive } from "#kube/drive.ts";
+import { orNothing } from "#kube/or-nothing.ts";
+import { after, done, type Outcome } from "#kube/outcome.ts";
+import { StatusError } from "#kube/transport.ts";
+import type { Absence, Seen } from "./seen.ts";
+import { type Effect, step } from "./step.ts";
+
+/**
+ * Creates the controller that runs the items of each Batch in chunks.
+ *
+ * Only the pass that adds a chunk to the ledger tries to create its Run, and only once. If the Run is missing later, its items get
+ * a new chunk. Two Runs therefore never share a number, so a Run that was given up cannot overwrite recorded results.
+ */
+export function createBatchController(deps: ControllerDeps, informers: Informers): Controller {
+  const { client, clock } = deps;
+  const controller = createController({ name: "batch", reconcile, workers: 4, ...deps });
+  const family = familyOf(informers);
+  /** Why the last pass could not create Runs, by the UID of the Batch and the number of the chunk. */
+  const rejections = new Map<string, Map<number, Absence>>();
+
+  informers.batches.onChange((old, next) => {
+    if (next !== undefined) controller.enqueue(keyOf(next));
+    if (old !== undefined && old.metadata.uid !== next?.metadata.uid) rejections.delete(old.metadata.uid);
+  });
+  informers.runs.onChange((old, next) => {
+    const run = next ?? old;
+    const owner = run && controllingBatch(run);
+    if (owner !== undefined) controller.enqueue(`${run?.metadata.namespace}/${owner.name}`);
+  });
+  informers.workflowRuns.onChange((_, next) => {
+    for (const owner of next === undefined ? [] : [next, ...family.below(next)]) {
+      for (const batch of informers.batches.byIndex("owner", owner.metadata.uid)) controller.enqueue(keyOf(batch));
+    }
+  });
+  informers.runtimes.onChange((old, next) => {
+    const runtime = next ?? old;
+    if (runtime === undefined || old?.metadata.generation === next?.metadata.generation) return;
+    for (const batch of informers.batches.byIndex("runtime", keyOf(runtime))) controller.enqueue(keyOf(batch));
+  });
+
+  function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    const lanes = { laneOf: ({ run }: Effect) => run.metadata.name, limit: 8 };
+    return drive<Seen, BatchStatus, Effect>(
+      { gather: () => gather(key), step, persist, run, lanes, nextWake },
+      clock,
+      signal,
+    );
+  }
+
+  async function gather(key: string): Promise<Seen | undefined> {
+    const batch = informers.batches.get(key);
+    if (batch === undefined || batch.metadata.deletionTimestamp !== undefined) return undefined;
+    const { namespace, uid } = batch.metadata;
+    const isChunk = (run: Run) => run.metadata.namespace === namespace && controllingBatch(run)?.uid === uid;
+    const cached = informers.runs.byIndex("owner", uid).filter(isChunk);
+    const found = new Map(cached.map((run) => [replicaIndex(run.metadata.name), run]));
+    const absent = new Map<number, Absence>();
+    for (const { number } of batch.status?.ledger?.chunks ?? []) {
+      if (found.has(number)) continue;
+      const name = chunkName(batch.metadata, number);
+      const live = await orNothing(client.of(runs).get({ namespace, name }));
+      const missing = { message: `Run ${name} was deleted or was never created`, isFinal: false };
+      if (live !== undefined && isChunk(live)) found.set(number, live);
+      else absent.set(number, rejections.get(uid)?.get(number) ?? missing);
+    }
+    // A chunk that is newer than the cached Batch must not be deleted as a leftover.
+    const { nextChunk = 0 } = batch.status?.ledger ?? {};
+    for (const number of found.keys()) if (number >= nextChunk) found.delete(number);
+    const runtime = informers.runtimes.get(`${namespace}/${batch.spec.runtime}`);
+    const parent = family.parentOf(batch);
+    const workflow = parent && {
+      cancel: !isNeededBy(parent, batch),
+      suspend: parent.status?.phase === "Suspended" || family.holderOf(parent) !== undefined,
+    };
+    return { batch, runtime, runs: found, absent, ...(workflow && { workflow }) };
+  }
+
+  async function persist({ batch }: Seen, status: BatchStatus): Promise<void> {
+    const written = await client.of(batches).update({ ...batch, status }, "status");
+    informers.batches.noteWrite(written, batch.metadata.resourceVersion);
+    rejections.delete(batch.metadata.uid);
+    const { phase, reason, message } = status;
+    if (!hasBatchEnded(phase) || phase === batch.status?.phase || reason === undefined) return;
+    const type = phase === "Failed" ? "Warning" : "Normal";
+    recordEvent(deps.recorder, batches, batch, { type, reason, message: message ?? "" });
+  }
+
+  async function run(effect: Effect, { batch }: Seen): Promise<void> {
+    if (effect.type === "create") return create(batch, effect);
+    const { metadata } = effect.run;
+    const { uid, resourceVersion } = metadata;
+    if (effect.type === "delete") {
+      await orNothing(client.of(runs).delete(metadata, { preconditions: { uid } }));
+      return informers.runs.noteDelete(effect.run);
+    }
+    const termination = { mode: "Immediate", message: `Batch ${batch.metadata.name} was stopped or suspended` };
+    // The resourceVersion keeps a suspension from killing a chunk that has just started.
+    const patch = { metadata: { uid, resourceVersion }, spec: { termination } };
+    const written = await orNothing(client.of(runs).patch(metadata, patch));
+    if (written !== undefined) informers.runs.noteWrite(written, resourceVersion);
+  }
+
+  async function create(batch: Batch, { number, run }: Extract<Effect, { type: "create" }>): Promise<void> {
+    try {
+      informers.runs.noteWrite(await client.of(runs).create(run));
+    } catch (error) {
+      const { uid } = batch.metadata;
+      const isFinal = error instanceof StatusError && [400, 413, 422].includes(error.code);
+      const absence = { message: `could not create Run ${run.metadata.name}: ${errorMessage(error)}`, isFinal };
+      rejections.set(uid, (rejections.get(uid) ?? new Map()).set(number, absence));
+      controller.enqueue(keyOf(batch));
+    }
+  }
+
+  return controller;
+}
+
+function nextWake({ phase, ledger }: BatchStatus, _: Seen, now: number): Outcome {
+  const left = (parseTime(ledger?.retryTime) ?? 0) - now;
+  return phase === "Running" && left > 0 ? after(left, "a back-off") : done;
+}

@@ -1,0 +1,58 @@
+/**
+ * Divides the pending items into chunks. A chunk costs about six API writes, so its size follows from the measured duration of an
+ * item. A wrong estimate is cheap, because a chunk returns the items that it has not started when its time slice ends.
+ */
+import type { Chunk, Ledger } from "#api/batch-ledger.ts";
+import { maxChunkItems, maxParallelism } from "#api/batch-limits.ts";
+import { lowest, sizeOf, subtract } from "#api/index-set.ts";
+import type { BatchSpec } from "#api/kinds/batch.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
+import { capacityOf, replicasOf } from "#api/runtimes.ts";
+import { parseTime } from "#api/time.ts";
+
+/** Slices start short, so that the first results arrive early. The longest slice is how long another user can wait for a slot. */
+const [minSliceMs, maxSliceMs] = [500, 8000];
+/** A program that loads slowly gets longer slices, up to this limit, so that it spends a tenth of its time loading. */
+const maxLoadingSliceMs = 300_000;
+/** Less work than this is not worth dividing further. */
+const minWorkMs = 250;
+/** The size of a chunk before any item has been measured. */
+const firstChunkItems = 256;
+
+const clamp = (value: number, least: number, most: number) => Math.max(least, Math.min(most, value));
+
+export function parallelismOf(spec: BatchSpec, runtime: Runtime): number {
+  const pods = runtime.spec.autoscaling?.maxReplicas ?? replicasOf(runtime.spec);
+  return spec.parallelism ?? clamp(pods * (capacityOf(runtime.spec)?.runs ?? 1), 1, maxParallelism);
+}
+
+export function timeSliceMs({ startupMs = 0 }: Ledger, elapsedMs: number): number {
+  return Math.round(Math.max(clamp(elapsedMs, minSliceMs, maxSliceMs), Math.min(10 * startupMs, maxLoadingSliceMs)));
+}
+
+/** Returns the ledger with new chunks for the free share of the parallelism. */
+export function handOut(ledger: Ledger, parallelism: number, sliceMs: number, now: number): Ledger {
+  if ((parseTime(ledger.retryTime) ?? 0) > now) return ledger;
+  const { failures, chunks } = ledger;
+  let { pending, nextChunk } = ledger;
+  const size = chunkSize(ledger, parallelism, sliceMs);
+  const added: Chunk[] = [];
+  while (chunks.length + added.length < parallelism && pending.length > 0) {
+    const indexes = lowest(pending, size);
+    pending = subtract(pending, indexes);
+    added.push({ number: nextChunk++, indexes, ...(failures !== undefined && { failures }) });
+  }
+  return { ...ledger, pending, nextChunk, chunks: [...chunks, ...added] };
+}
+
+function chunkSize({ pending, itemMicroseconds, failures = 0 }: Ledger, parallelism: number, sliceMs: number): number {
+  // Chunks shrink towards the end of the Batch, so that they all finish at about the same time.
+  const share = Math.ceil(sizeOf(pending) / parallelism);
+  const itemsIn = (ms: number) => Math.floor((1000 * ms) / Math.max(1, itemMicroseconds ?? 0));
+  const size =
+    itemMicroseconds === undefined
+      ? Math.min(share, firstChunkItems)
+      : clamp(share, itemsIn(minWorkMs), itemsIn(sliceMs));
+  // Smaller chunks separate an item that destroys its Pod from the other items.
+  return clamp(Math.floor(size / 8 ** Math.max(0, failures - 1)), 1, maxChunkItems);
+}

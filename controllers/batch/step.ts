@@ -1,0 +1,159 @@
+/** One pass over a Batch, as a pure function: record the reports, advance the statechart, and hand out chunks. */
+import { type Chunk, type Ledger, readLedger, succeededOf, writeLedger } from "#api/batch-ledger.ts";
+import { completionsOf, hasBatchEnded } from "#api/batches.ts";
+import { removeCondition, setCondition } from "#api/conditions.ts";
+import { formatIndexes, sizeOf } from "#api/index-set.ts";
+import { jsonEqual } from "#api/json.ts";
+import { type BatchStatus, maxRangesLength } from "#api/kinds/batch.ts";
+import type { Run } from "#api/kinds/run.ts";
+import type { Condition } from "#api/meta.ts";
+import type { Reason } from "#api/reasons.ts";
+import { isTerminal } from "#api/runs.ts";
+import { parseTime } from "#api/time.ts";
+import type { Step } from "#kube/drive.ts";
+import { type BatchEvent, batchMachine, batchStatus, restoreBatch } from "#machines/batch.ts";
+import { settle } from "#machines/lib/settle.ts";
+import { type Accounted, account, reopen } from "./account.ts";
+import { buildChunk, type NewChunk } from "./chunk-run.ts";
+import { handOut, parallelismOf, timeSliceMs } from "./plan.ts";
+import type { Seen } from "./seen.ts";
+
+export type Effect =
+  | { readonly type: "create"; readonly number: number; readonly run: NewChunk }
+  | { readonly type: "cancel" | "delete"; readonly run: Run };
+
+export function step(seen: Seen, now: number): Step<BatchStatus, Effect> {
+  const { batch, runtime } = seen;
+  const old = batch.status ?? { phase: "Pending" };
+  const accounted = account(seen, readLedger(old.ledger, completionsOf(batch.spec)), now);
+  const { snapshot } = settle({
+    machine: batchMachine,
+    snapshot: restoreBatch(withoutWaiting(old)),
+    observe: (current) => observe(seen, batchStatus(current), accounted, now),
+  });
+  const moved = batchStatus(snapshot);
+  const before = hasBatchEnded(old.phase) && moved.phase === "Running" ? reopen(accounted.ledger) : accounted.ledger;
+  let ledger = before;
+  const effects: Effect[] = [];
+  if (moved.phase === "Running" && runtime !== undefined) {
+    const sliceMs = timeSliceMs(before, now - (parseTime(moved.startTime) ?? now));
+    ledger = handOut(before, parallelismOf(batch.spec, runtime), sliceMs, now);
+    const build = buildChunk(batch, runtime, { attempt: moved.attempt ?? 1, sliceMs, failed: sizeOf(ledger.failed) });
+    const create = (chunk: Chunk): Effect => ({ type: "create", number: chunk.number, run: build(chunk) });
+    effects.push(...ledger.chunks.slice(before.chunks.length).map(create));
+  }
+  const status = report(seen, moved, ledger, now);
+  return { changed: !jsonEqual(old, status), status, effects: [...effects, ...cleanUp(seen, moved, ledger)] };
+}
+
+function observe(
+  { batch, workflow }: Seen,
+  status: BatchStatus,
+  { ledger, fatal }: Accounted,
+  now: number,
+): BatchEvent | undefined {
+  const [cancel, suspend] = [batch.spec.cancel || workflow?.cancel, batch.spec.suspend || workflow?.suspend];
+  const { attempts = 1, maxFailedIndexes = Number.POSITIVE_INFINITY } = batch.spec;
+  const { phase, attempt = 0 } = status;
+  const failed = sizeOf(ledger.failed);
+  if (phase === "Pending") return { type: "START", now };
+  // The end of an attempt and the start of the next are separate writes, which is what the CRD's rule allows.
+  if (hasBatchEnded(phase) !== hasBatchEnded(batch.status?.phase)) return undefined;
+  if (hasBatchEnded(phase)) {
+    return phase !== "Succeeded" && attempt < attempts && !cancel && !suspend ? { type: "RETRY", now } : undefined;
+  }
+  if (phase === "Stopping") return ledger.chunks.length === 0 ? { type: "FINISH", failed, now } : undefined;
+  const isDone = ledger.chunks.length === 0 && ledger.pending.length === 0;
+  if (isDone && phase === "Running") return { type: "FINISH", failed, now };
+  if (cancel)
+    return {
+      type: "STOP",
+      reason: "Cancelled",
+      message: batch.spec.cancel ? "cancelled by user" : "its WorkflowRun is stopping",
+    };
+  if (fatal !== undefined) return { type: "STOP", reason: "ChunkFailed", message: fatal };
+  if (failed > maxFailedIndexes) {
+    const message = `more items failed than the ${maxFailedIndexes} that maxFailedIndexes allows`;
+    return { type: "STOP", reason: "MaxFailedIndexesExceeded", message };
+  }
+  if (phase === "Running") return suspend ? { type: "SUSPEND" } : undefined;
+  return suspend ? undefined : { type: "RESUME" };
+}
+
+/** Cancels the chunks that must not run, and deletes the Runs that the ledger no longer needs. */
+function cleanUp({ runs }: Seen, { phase }: BatchStatus, ledger: Ledger): Effect[] {
+  const active = new Set(ledger.chunks.map(({ number }) => number));
+  return [...runs].flatMap(([number, run]): Effect[] => {
+    if (!active.has(number)) return run.metadata.deletionTimestamp === undefined ? [{ type: "delete", run }] : [];
+    const mustEnd = phase === "Stopping" || (phase === "Suspended" && isWaiting(run));
+    return mustEnd && run.spec.termination === undefined && !isTerminal(run.status?.phase)
+      ? [{ type: "cancel", run }]
+      : [];
+  });
+}
+
+const isWaiting = ({ status }: Run): boolean => (status?.phase ?? "Pending") === "Pending";
+
+const isOpen = ({ phase }: BatchStatus): boolean => phase === "Running" || phase === "Suspended";
+
+/** Each pass derives the reason of an open Batch again. */
+function withoutWaiting(status: BatchStatus): BatchStatus {
+  const { reason: _reason, message: _message, ...rest } = status;
+  return isOpen(status) ? rest : status;
+}
+
+/** Explains why an open Batch makes no progress. */
+function waiting({ batch, runtime, runs }: Seen, status: BatchStatus, ledger: Ledger) {
+  const because = (reason: Reason, message: string) => ({ reason, message });
+  if (status.phase === "Suspended")
+    return because("BatchSuspended", batch.spec.suspend ? "spec.suspend is true" : "its WorkflowRun is suspended");
+  if (runtime === undefined) return because("RuntimeNotFound", `Runtime ${batch.spec.runtime} does not exist`);
+  if (ledger.problem !== undefined) return because("BackingOff", ledger.problem);
+  const active = ledger.chunks.flatMap(({ number }) => runs.get(number) ?? []);
+  const { reason, message = "" } = active[0]?.status ?? {};
+  return reason !== undefined && active.every(isWaiting) ? { reason, message } : undefined;
+}
+
+function report(seen: Seen, status: BatchStatus, ledger: Ledger, now: number): BatchStatus {
+  const { metadata, spec } = seen.batch;
+  const completions = completionsOf(spec);
+  const succeeded = succeededOf(ledger, completions);
+  return {
+    ...status,
+    ...(isOpen(status) && waiting(seen, status, ledger)),
+    ...(metadata.generation !== undefined && { observedGeneration: metadata.generation }),
+    completions,
+    succeeded: sizeOf(succeeded),
+    failed: sizeOf(ledger.failed),
+    active: ledger.chunks.length,
+    completedIndexes: formatIndexes(succeeded, maxRangesLength),
+    failedIndexes: formatIndexes(ledger.failed, maxRangesLength),
+    ledger: writeLedger(ledger),
+    conditions: [...conditionsOf(seen, status, now)],
+  };
+}
+
+function conditionsOf({ runtime }: Seen, status: BatchStatus, now: number): readonly Condition[] {
+  const { phase, message = "" } = status;
+  if (hasBatchEnded(phase)) {
+    const end = { reason: status.reason as Reason, message };
+    const finished = setCondition(status.conditions, { type: "Finished", status: "True", ...end }, now);
+    return setCondition(finished, { type: "Succeeded", status: phase === "Succeeded" ? "True" : "False", ...end }, now);
+  }
+  const conditions = ["Finished", "Succeeded"].reduce<readonly Condition[]>(removeCondition, status.conditions ?? []);
+  if (runtime === undefined) return conditions;
+  const { name } = runtime.metadata;
+  const kept =
+    runtime.spec.artifactStore === undefined
+      ? ({
+          status: "False",
+          reason: "NoResultStore",
+          message: `Runtime ${name} has no artifact store, so results are not kept`,
+        } as const)
+      : ({
+          status: "True",
+          reason: "ResultsStored",
+          message: `results are kept in the artifact store of Runtime ${name}`,
+        } as const);
+  return setCondition(conditions, { type: "ResultsKept", ...kept }, now);
+}

@@ -1,0 +1,80 @@
+/** Reaches a Runtime's artifact store through its agents, because this service has neither the volumes nor the Secrets of any store. */
+import type { AgentLink } from "#agent-link/port.ts";
+import { errorMessage } from "#api/error-message.ts";
+import { annotations, labels } from "#api/labels.ts";
+import { noAgentReason } from "#api/upload-api.ts";
+import { readAll } from "#files/bytes.ts";
+import { type Pod, pods } from "#kube/builtin.ts";
+import { statusError } from "#kube/http-status.ts";
+import type { Clock } from "#kube/ports.ts";
+import type { Client } from "#kube/resource.ts";
+import { failure, StatusError } from "#kube/transport.ts";
+import { agentsAmong } from "#sdk/artifacts/artifact-pods.ts";
+import { postOver } from "#sdk/artifacts/http-over.ts";
+
+/** The number of agents to try for one request. */
+const maxAgents = 3;
+/** How long an agent has to respond, in milliseconds. The API server ends a request after a minute. */
+const answerMs = 50_000;
+const retryMs = 1000;
+
+export interface StoreAgentDeps {
+  readonly client: Client;
+  readonly clock: Clock;
+  readonly link: AgentLink;
+}
+
+interface AgentRequest {
+  readonly path: string;
+  readonly body: unknown;
+  /** Completes the sentence "no Pod could ...". */
+  readonly purpose: string;
+}
+
+/** Posts a request to an agent of the Runtime, and returns its response. @throws StatusError */
+export async function askStoreAgent<T>(
+  deps: StoreAgentDeps,
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+  request: AgentRequest,
+): Promise<T> {
+  const labelSelector = `${labels.runtime}=${name},!${labels.isolation}`;
+  const { items } = await deps.client.of(pods).list({ namespace, labelSelector });
+  // While the Runtime's store is being changed, the newest Pods have the new store.
+  const createdAt = ({ metadata }: Pod) => metadata.creationTimestamp ?? "";
+  const agents = agentsAmong(items.toSorted((a, b) => createdAt(b).localeCompare(createdAt(a))));
+  if (agents.length === 0) {
+    const message = `Runtime "${name}" has no running Pod; to start a temporary Pod, set its annotation ${annotations.readUntil} to a time in the future`;
+    throw new StatusError(failure(503, noAgentReason, message), retryMs);
+  }
+  let why = "";
+  for (const pod of agents.slice(0, maxAgents)) {
+    try {
+      return await ask<T>(deps, namespace, pod, request);
+    } catch (error) {
+      // An agent responds with 403 if its Pod is older than the Runtime's store.
+      if (error instanceof StatusError && error.code !== 403 && error.code !== 503) throw error;
+      why = errorMessage(error);
+    }
+  }
+  const message = `no Pod of Runtime "${name}" could ${request.purpose}: ${why}`;
+  throw new StatusError(failure(503, "ServiceUnavailable", message), retryMs);
+}
+
+async function ask<T>(
+  { link, clock }: StoreAgentDeps,
+  namespace: string,
+  { metadata, status }: Pod,
+  { path, body }: AgentRequest,
+) {
+  const connection = await link({ namespace, name: metadata.name, uid: metadata.uid, ip: status?.podIP });
+  const cancel = clock.after(answerMs, () => connection.destroy(new Error("the artifact store did not respond")));
+  try {
+    const answer = await postOver(connection, path, JSON.stringify(body));
+    const text = (await readAll(answer.body)).toString();
+    if (answer.code === 200) return JSON.parse(text) as T;
+    throw statusError(`request to Pod ${metadata.name}`, answer.code, text, undefined, clock.now());
+  } finally {
+    cancel();
+    connection.destroy();
+  }
+}

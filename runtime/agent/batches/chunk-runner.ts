@@ -1,0 +1,161 @@
+import { type IndexSet, setOf, unite } from "#api/index-set.ts";
+import type { ChunkReport, ChunkSpec } from "#api/kinds/chunk.ts";
+import { packIndexes } from "#api/packed-indexes.ts";
+import { sleep } from "#kube/ports.ts";
+import type { Segment } from "#stores/batch-results.ts";
+import type { Item } from "./item-list.ts";
+import { failure, type ItemEnd, resultLine } from "./item-result.ts";
+import { ItemWorker, type WorkerContext } from "./item-worker.ts";
+
+export interface ChunkContext extends Omit<WorkerContext, "onReady" | "onItem"> {
+  readonly spec: ChunkSpec;
+  /** Stores results as the chunk's segment with this position, from 0. Absent if the Runtime has no store. */
+  readonly store: ((position: number, segment: Segment) => Promise<void>) | undefined;
+  /** Publishes a report while the chunk is still running. */
+  checkpoint(report: ChunkReport): Promise<void>;
+}
+
+/** A chunk starts no more items when its results have this size, so that the agent's memory does not depend on the output. */
+const fullBytes = 4 * 1024 * 1024;
+/** An item is slow if it still runs this long after the chunk has stopped starting items. */
+const slowMs = 1000;
+const [firstRetryMs, maxRetryMs] = [100, 10_000];
+
+interface Finished {
+  readonly index: number;
+  readonly hasFailed: boolean;
+  readonly line: string;
+}
+
+/**
+ * Runs the items of a chunk until its time slice ends, and then retries the items that failed. Items that it has not started return
+ * to the Batch. A report includes an item only after its result is stored.
+ */
+export class ChunkRunner {
+  readonly #context: ChunkContext;
+  readonly #stopped = new AbortController();
+  #worker: ItemWorker | undefined;
+  #round = 0;
+  /** The items that still need a result from this chunk, although no worker is running them now. */
+  readonly #retrying = new Set<Item>();
+  /** Set by a checkpoint. All other items may already be in another chunk. */
+  #held: ReadonlySet<Item> | undefined;
+  #unsaved: Finished[] = [];
+  #unsavedBytes = 0;
+  #failures = 0;
+  #saved: { succeeded: IndexSet; failed: IndexSet; segments: number } = { succeeded: [], failed: [], segments: 0 };
+  readonly #begunAt: number;
+  #readyAt: number | undefined;
+  #finishedAt = 0;
+
+  constructor(context: ChunkContext) {
+    this.#context = context;
+    this.#begunAt = context.deps.clock.monotonic();
+  }
+
+  async run(all: readonly Item[]): Promise<ChunkReport> {
+    const { deps, program, signal } = this.#context;
+    const items = all.filter((item) => {
+      const problem = program.reject(item);
+      if (problem !== undefined) this.#finish(item, failure("InvalidItem", problem));
+      return problem === undefined;
+    });
+    const over = new AbortController();
+    const work = async () => {
+      await this.#runRound(items);
+      while (this.#retrying.size > 0) {
+        await sleep(deps.clock, Math.min(maxRetryMs, firstRetryMs * 2 ** this.#round++), signal);
+        await this.#runRound([...this.#retrying]);
+      }
+    };
+    await Promise.all([work().finally(() => over.abort()), this.#supervise(over.signal)]);
+    return this.#save([]);
+  }
+
+  /** Only the first round can be stopped, because the attempts of an item are counted only in this chunk. */
+  async #runRound(items: readonly Item[]): Promise<void> {
+    for (let left = items; left.length > 0 && (this.#round > 0 || !this.#stopped.signal.aborted); ) {
+      this.#context.signal.throwIfAborted();
+      const onReady = () => {
+        this.#readyAt ??= this.#context.deps.clock.monotonic();
+      };
+      this.#worker = new ItemWorker(left, { ...this.#context, onReady, onItem: (item, end) => this.#note(item, end) });
+      left = await this.#worker.run();
+    }
+  }
+
+  #note(item: Item, end: ItemEnd): void {
+    if (this.#held?.has(item) === false) return;
+    if (end.error !== undefined && this.#round < (this.#context.spec.backoffLimitPerIndex ?? 0)) {
+      this.#retrying.add(item);
+    } else if (this.#unsavedBytes > 4 * fullBytes) {
+      // The worker was far ahead, or these are retries. The item has no result, so it runs again in another chunk.
+      this.#retrying.delete(item);
+    } else {
+      this.#retrying.delete(item);
+      this.#finish(item, end);
+    }
+  }
+
+  #finish(item: Item, end: ItemEnd): void {
+    const { deps, spec, store, hidden } = this.#context;
+    const line = store === undefined ? "" : resultLine(item, end, this.#round + 1, hidden);
+    this.#unsaved.push({ index: item.index, hasFailed: end.error !== undefined, line });
+    this.#unsavedBytes += line.length;
+    this.#finishedAt = deps.clock.monotonic();
+    if (end.error !== undefined) this.#failures++;
+    if (this.#unsavedBytes > fullBytes || this.#failures > (spec.maxFailed ?? this.#failures)) this.#stopped.abort();
+  }
+
+  /** Ends the time slice. If a slow item then holds up the chunk, it reports the other items, so that they do not wait. */
+  async #supervise(over: AbortSignal): Promise<void> {
+    const { deps, spec } = this.#context;
+    const { clock } = deps;
+    const stoppedOrOver = AbortSignal.any([over, this.#stopped.signal]);
+    // The slice begins when the program has loaded.
+    for (let left = spec.timeSliceMs; left > 0 && !stoppedOrOver.aborted; ) {
+      await sleep(clock, left, stoppedOrOver);
+      left = this.#readyAt === undefined ? spec.timeSliceMs : this.#readyAt + spec.timeSliceMs - clock.monotonic();
+    }
+    if (over.aborted) return;
+    this.#stopped.abort();
+    if (this.#round === 0) await this.#worker?.stop();
+    for (let before = this.#worker?.current; ; before = this.#worker?.current) {
+      await sleep(clock, slowMs, over);
+      if (over.aborted) return;
+      // While the first round still makes progress, it is not known which item will be its last.
+      if (this.#round > 0 || this.#worker?.current === before) break;
+    }
+    const current = this.#worker?.current;
+    this.#held = new Set([...this.#retrying, ...(current ? [current] : [])]);
+    await this.#context.checkpoint(await this.#save([...this.#held].map(({ index }) => index)));
+  }
+
+  async #save(held: number[]): Promise<ChunkReport> {
+    const { spec, store } = this.#context;
+    const results = this.#unsaved.sort((a, b) => a.index - b.index);
+    const readyAt = this.#readyAt ?? this.#begunAt;
+    const workMs = Math.max(0, Math.round(this.#finishedAt - readyAt));
+    [this.#unsaved, this.#unsavedBytes] = [[], 0];
+    const indexes = (hasFailed: boolean) =>
+      setOf(results.filter((result) => result.hasFailed === hasFailed).map(({ index }) => index));
+    const [succeeded, failed] = [indexes(false), indexes(true)];
+    let { segments } = this.#saved;
+    if (store !== undefined && results.length > 0) {
+      await store(segments++, { attempt: spec.attempt, succeeded, failed, lines: results.map(({ line }) => line) });
+    }
+    this.#saved = {
+      succeeded: unite(this.#saved.succeeded, succeeded),
+      failed: unite(this.#saved.failed, failed),
+      segments,
+    };
+    return {
+      succeeded: packIndexes(this.#saved.succeeded),
+      failed: packIndexes(this.#saved.failed),
+      held: packIndexes(setOf(held.sort((a, b) => a - b))),
+      segments,
+      startupMs: Math.round(readyAt - this.#begunAt),
+      workMs,
+    };
+  }
+}

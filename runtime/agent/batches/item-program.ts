@@ -1,0 +1,78 @@
+/** Builds the worker of a chunk: one process that runs the items in order, so that an item costs no request to the executor. */
+import { maxItemOutputBytes } from "#api/batch-limits.ts";
+import { itemPlaceholder } from "#api/batches.ts";
+import { workerPrograms } from "../functions/gen/programs.gen.ts";
+import type { Handler } from "../functions/handler.ts";
+import { itemPrograms } from "./gen/programs.gen.ts";
+import type { Item } from "./item-list.ts";
+
+export interface ItemProgram {
+  readonly pathPrefix?: string | undefined;
+  /** Returns why the program cannot receive the item, if it cannot. */
+  reject(item: Item): string | undefined;
+  /** Returns the files to write, by path, and the command. `prefix` is an unused path in `directory`. */
+  launch(items: readonly Item[], worker: WorkerNames): { files: Record<string, string>; args: string[] };
+}
+
+export interface WorkerNames {
+  readonly mark: string;
+  readonly directory: string;
+  readonly prefix: string;
+}
+
+/** Inside single quotes, no character has a special meaning to the shell. */
+const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
+
+/** A JSON string is passed without its quotes, and any other JSON value as it is written. */
+const argumentOf = ({ line, isJson }: Item): string => (isJson && /^\s*"/.test(line) ? JSON.parse(line) : line);
+
+function jsonProblem({ line, isJson }: Item): string | undefined {
+  try {
+    if (isJson) JSON.parse(line);
+    return undefined;
+  } catch {
+    return "the item is not valid JSON";
+  }
+}
+
+/**
+ * Runs a command for each item.
+ * @param fixed the start of the command, in which `{}` is not replaced
+ */
+export function commandProgram(fixed: readonly string[], args: readonly string[]): ItemProgram {
+  const words = args.some((arg) => arg.includes(itemPlaceholder)) ? args : [...args, itemPlaceholder];
+  const templates = [...fixed.map((word) => [word]), ...words.map((word) => word.split(itemPlaceholder))];
+  // The constant parts are written once, so that the size of the script does not depend on the length of the command.
+  const command = templates.map((parts) => parts.map(quoted).join('"$2"')).join(" ");
+  return {
+    reject: (item) =>
+      jsonProblem(item) ??
+      (argumentOf(item).includes("\0") ? "the item contains a NUL byte, so it cannot be an argument" : undefined),
+    launch(items, { mark, prefix }) {
+      const calls = items.map((item) => `__krt_run ${item.index} ${quoted(argumentOf(item))}\n`);
+      const script = `${itemPrograms["items.sh"]}__krt_run() { __krt_item "$1" ${command}; }\n${calls.join("")}`;
+      return { files: { [`${prefix}.sh`]: script }, args: ["/bin/sh", `${prefix}.sh`, mark, prefix] };
+    },
+  };
+}
+
+/** Calls a handler for each item. A Bash function gets the item as its argument and, as in a Function, on standard input. */
+export function handlerProgram({ program, interpreter, args, pathPrefix }: Handler): ItemProgram {
+  if (program === "worker.sh") return commandProgram(["bash", "-c", 'source "$0" && "$1" "$2" <<<"$2"', ...args], []);
+  const name = program === "worker.py" ? "items.py" : "items.mjs";
+  return {
+    pathPrefix,
+    reject: jsonProblem,
+    launch(items, { mark, directory, prefix }) {
+      const lines = items.map(({ index, line, isJson }) => `${index} ${isJson ? line : JSON.stringify(line)}\n`);
+      return {
+        files: {
+          [`${directory}/${name}`]: itemPrograms[name],
+          ...(program === "worker.py" && { [`${directory}/${program}`]: workerPrograms[program] }),
+          [`${prefix}.items`]: lines.join(""),
+        },
+        args: [...interpreter, `${directory}/${name}`, mark, prefix, String(maxItemOutputBytes), ...args],
+      };
+    },
+  };
+}

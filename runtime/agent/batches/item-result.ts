@@ -1,0 +1,74 @@
+/** Turns what a worker printed for an item into the line that is stored for it. */
+import { maxItemOutputBytes } from "#api/batch-limits.ts";
+import type { ItemResult } from "#api/gateway/batches.ts";
+import { clip } from "#api/text.ts";
+import type { TextMask } from "#runtime/logs/text-mask.ts";
+import type { Item } from "./item-list.ts";
+import type { Printed } from "./item-stream.ts";
+
+/** How one attempt of an item ended. */
+export interface ItemEnd extends Pick<ItemResult, "exitCode" | "outputs" | "error"> {
+  /** The return value of a handler as JSON. It is stored as written, because parsing would round large integers. */
+  readonly json?: string;
+  readonly stdout?: Printed;
+  readonly stderr?: Printed;
+}
+
+export interface Secrets {
+  readonly secrets: readonly string[];
+  readonly mask: TextMask;
+}
+
+const maxQuotedItem = 256;
+
+const decoded = (bytes: string): string =>
+  /[\x80-\xff]/.test(bytes) ? Buffer.from(bytes, "latin1").toString() : bytes;
+
+export const failure = (reason: NonNullable<ItemEnd["error"]>["reason"], message: string): ItemEnd => ({
+  error: { reason, message },
+});
+
+/** Interprets the note of an item, after its index. Returns undefined if the worker cannot have written it. */
+export function endOf(note: string): ItemEnd | undefined {
+  if (note === "l") return failure("OutputsTooLarge", `the return value is larger than ${maxItemOutputBytes} bytes`);
+  if (/^x\d{1,3}o?$/.test(note)) {
+    const exitCode = Number.parseInt(note.slice(1), 10);
+    return exitCode === 0 ? { exitCode } : { exitCode, ...failure("ExitNonZero", `exit code ${exitCode}`) };
+  }
+  try {
+    const json = decoded(note.slice(1));
+    const value: unknown = JSON.parse(json);
+    if (note.startsWith("v")) return { json };
+    return note.startsWith("e") && typeof value === "string" ? failure("HandlerFailed", value) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Decodes and masks output. */
+export function textOf(printed: Printed | undefined, { secrets, mask }: Secrets): string {
+  if (printed === undefined || printed.bytes === "") return "";
+  const text = mask(decoded(printed.bytes));
+  if (!printed.isTruncated || secrets.length === 0) return text;
+  // The cut may have left the start of a Secret, which cannot be recognized. Escaping makes a value up to six times as long.
+  return text.slice(0, -6 * Math.max(1, ...secrets.map(({ length }) => length)));
+}
+
+export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number, hidden: Secrets): string {
+  const { mask } = hidden;
+  const { exitCode, outputs, error, json } = end;
+  const fields = JSON.stringify({
+    index,
+    exitCode,
+    outputs: outputs && Object.fromEntries(Object.entries(outputs).map((entry) => entry.map(mask))),
+    stdout: textOf(end.stdout, hidden) || undefined,
+    stderr: textOf(end.stderr, hidden) || undefined,
+    truncated: end.stdout?.isTruncated || end.stderr?.isTruncated || undefined,
+    attempts: attempts > 1 ? attempts : undefined,
+    error: error && { reason: error.reason, message: clip(mask(error.message)), item: clip(line, maxQuotedItem) },
+  });
+  if (json === undefined) return fields;
+  const maskString = (string: string) => JSON.stringify(mask(JSON.parse(string)));
+  const value = hidden.secrets.length === 0 ? json : json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"/g, maskString);
+  return `${fields.slice(0, -1)},"value":${value}}`;
+}

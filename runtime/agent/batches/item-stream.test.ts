@@ -1,0 +1,43 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { resultLine } from "./item-result.ts";
+import { ItemStream } from "./item-stream.ts";
+
+const mark = "\x1emark:";
+
+test("items are separated wherever the stream is cut, and each keeps at most the limit", () => {
+  fc.assert(
+    fc.property(
+      fc.array(fc.string({ unit: fc.constantFrom("a", "\n", "\x1e", "m") })),
+      fc.integer({ min: 1, max: 20 }),
+      (outputs, size) => {
+        const bytes = Buffer.from(`${outputs.map((output, index) => `${output}${mark}${index}\n`).join("")}rest`);
+        const stream = new ItemStream(mark, 8);
+        const items = [];
+        for (let at = 0; at < bytes.length; at += size) items.push(...stream.push(bytes.subarray(at, at + size)));
+        expect(items).toEqual(
+          outputs.map((output, index) => ({
+            bytes: output.slice(0, 8),
+            isTruncated: output.length > 8,
+            note: String(index),
+          })),
+        );
+        expect(stream.end().bytes).toBe("rest");
+      },
+    ),
+  );
+});
+
+test("a result has no part of a Secret, even if the output was cut in the middle of it", () => {
+  const secret = "correct-horse";
+  const hidden = { secrets: [secret], mask: (text: string) => text.replaceAll(secret, "***") };
+  const stdout = { bytes: `${secret}${".".repeat(100)}correct-ho`, isTruncated: true };
+  const end = { stdout, json: JSON.stringify({ [secret]: [secret, '"'] }), outputs: { token: secret } };
+  const line = resultLine({ index: 0, line: "0", isJson: true }, end, 1, hidden);
+  expect(line).not.toContain("correct");
+  expect(JSON.parse(line)).toMatchObject({
+    value: { "***": ["***", '"'] },
+    outputs: { token: "***" },
+    truncated: true,
+  });
+});

@@ -1,0 +1,215 @@
+import { maxItemOutputBytes } from "#api/batch-limits.ts";
+import { formatDuration } from "#api/duration.ts";
+import { isFilesError } from "#files/port.ts";
+import type { Cancel } from "#kube/ports.ts";
+import {
+  type ExecuteRequest,
+  type ExecutionEvent,
+  type ExecutionExit,
+  ExecutorUnavailableError,
+} from "#runtime/executor-client.ts";
+import { outputReadBytes, parseOutputs } from "#runtime/outputs/parse.ts";
+import { type AgentDeps, killGraceMs } from "../deps.ts";
+import { retryTransient } from "../retry.ts";
+import type { Item } from "./item-list.ts";
+import type { ItemProgram } from "./item-program.ts";
+import { endOf, failure, type ItemEnd, type Secrets, textOf } from "./item-result.ts";
+import { ItemStream, type Marked } from "./item-stream.ts";
+
+export interface WorkerContext {
+  readonly deps: Pick<AgentDeps, "clock" | "random" | "executor" | "files">;
+  readonly base: ExecuteRequest;
+  readonly program: ItemProgram;
+  /** The directory for the worker's files. */
+  readonly directory: string;
+  readonly itemTimeoutMs: number | undefined;
+  readonly hidden: Secrets;
+  readonly signal: AbortSignal;
+  onReady(): void;
+  /** Called once for each item that the worker has started, in order. */
+  onItem(item: Item, end: ItemEnd): void;
+}
+
+/** The worker could not load its program, so no item can run. */
+export class WorkerStartError extends Error {
+  override readonly name = "WorkerStartError";
+}
+
+/** The executor ended the worker, so the running item is not to blame. */
+export class WorkerLostError extends Error {
+  override readonly name = "WorkerLostError";
+}
+
+const loadTimeoutMs = 600_000;
+/** A worker marks both streams after each item, so one stream is never far ahead of the other. */
+const maxUnpairedBytes = 8 * 1024 * 1024;
+
+/** One process that runs items in order. It ends early if it is asked to stop, or if an item kills it or times out. */
+export class ItemWorker {
+  readonly #context: WorkerContext;
+  readonly #items: readonly Item[];
+  readonly #operation: string;
+  readonly #mark: string;
+  readonly #streams: Record<"stdout" | "stderr", ItemStream>;
+  readonly #unpaired: Record<"stdout" | "stderr", Marked[]> = { stdout: [], stderr: [] };
+  #finished = 0;
+  #isReady = false;
+  #hasEnded = false;
+  #isStopping = false;
+  /** Why the agent killed the worker. */
+  #verdict: ItemEnd | undefined;
+  #cancelTimer: Cancel | undefined;
+  #progressAt: number;
+
+  constructor(items: readonly Item[], context: WorkerContext) {
+    const id = context.deps.random.uuid();
+    this.#context = context;
+    this.#items = items;
+    this.#operation = `items-${id}`;
+    this.#mark = `\x1e${id.slice(-12)}:`;
+    const stream = () => new ItemStream(this.#mark, maxItemOutputBytes);
+    this.#streams = { stdout: stream(), stderr: stream() };
+    this.#progressAt = context.deps.clock.monotonic();
+  }
+
+  /** The item that is running, unless the worker is loading. */
+  get current(): Item | undefined {
+    return this.#isReady ? this.#items[this.#finished] : undefined;
+  }
+
+  get #prefix(): string {
+    return `${this.#context.directory}/${this.#operation}`;
+  }
+
+  get #id() {
+    const { runUid, attempt } = this.#context.base;
+    return { runUid, attempt, operation: this.#operation };
+  }
+
+  /**
+   * Runs the worker to its end.
+   * @returns the items that have no result
+   * @throws WorkerStartError, WorkerLostError, and the errors of the executor
+   */
+  async run(): Promise<readonly Item[]> {
+    const { deps, base, program, directory, signal } = this.#context;
+    const { files, args } = program.launch(this.#items, { mark: this.#mark, directory, prefix: this.#prefix });
+    await Promise.all(Object.entries(files).map(([path, text]) => deps.files.writeFile(path, Buffer.from(text))));
+    const { pathPrefix } = program;
+    await this.#call(() => deps.executor.execute({ ...base, ...this.#id, args, ...(pathPrefix && { pathPrefix }) }));
+    let [seq, exit]: [number, ExecutionExit | undefined] = [0, undefined];
+    const onEvent = (event: ExecutionEvent) => {
+      if (event.seq <= seq) return undefined;
+      seq = event.seq;
+      if (event.kind === "exited") exit = event.exit;
+      if (event.kind !== "output" || this.#verdict !== undefined) return undefined;
+      this.#unpaired[event.stream] = this.#unpaired[event.stream].concat(this.#streams[event.stream].push(event.bytes));
+      return this.#pair();
+    };
+    this.#watchTime();
+    await this.#call(() => deps.executor.watch(this.#id, seq + 1, onEvent, signal)).finally(() =>
+      this.#cancelTimer?.(),
+    );
+    signal.throwIfAborted();
+    void this.#call(() => deps.executor.forget(this.#id)).catch(() => {}); // the attempt's end also removes it
+    this.#blame(exit);
+    return this.#items.slice(this.#finished);
+  }
+
+  /** Asks the worker to start no more items. */
+  async stop(): Promise<void> {
+    if (this.#isStopping) return;
+    this.#isStopping = true;
+    await this.#context.deps.files.writeFile(`${this.#prefix}.stop`, Buffer.alloc(0));
+  }
+
+  /** Kills the worker. The running item ends with this result. */
+  kill(verdict: ItemEnd): void {
+    if (this.#verdict !== undefined) return;
+    this.#verdict = verdict;
+    const cancel = () => this.#context.deps.executor.cancel(this.#id, killGraceMs, "timed-out");
+    void this.#call(cancel).catch(() => {}); // the attempt's end also kills it
+  }
+
+  /** Reports the items that are complete on both streams. */
+  async #pair(): Promise<void> {
+    const { stdout, stderr } = this.#unpaired;
+    const count = Math.min(stdout.length, stderr.length);
+    const errors = stderr.splice(0, count);
+    for (const [at, out] of stdout.splice(0, count).entries()) {
+      if (this.#verdict !== undefined) return;
+      this.#progressAt = this.#context.deps.clock.monotonic();
+      if (!this.#isReady) {
+        this.#isReady = true;
+        this.#watchTime();
+        this.#context.onReady();
+        continue;
+      }
+      const [item, err] = [this.current, errors[at]];
+      const index = String(item?.index);
+      const end = out.note.startsWith(`${index} `) && err?.note === index && endOf(out.note.slice(index.length + 1));
+      if (!end || item === undefined || err === undefined) return this.#killConfused();
+      const outputs = end.exitCode !== undefined && out.note.endsWith("o") ? await this.#outputs(item, end) : undefined;
+      if (this.#verdict !== undefined) return;
+      this.#finished++;
+      this.#context.onItem(item, { ...end, ...outputs, stdout: out, stderr: err });
+    }
+    this.#hasEnded = stdout[0]?.note === "end";
+    const unpaired = [...stdout, ...stderr].reduce((sum, { bytes, note }) => sum + bytes.length + note.length + 64, 0);
+    if (unpaired > maxUnpairedBytes) this.#killConfused();
+  }
+
+  #killConfused(): void {
+    this.kill(failure("WorkerFailed", "the item interfered with the output of the process that runs the items"));
+  }
+
+  async #outputs({ index }: Item, { error }: ItemEnd): Promise<ItemEnd> {
+    const { deps, hidden } = this.#context;
+    const path = `${this.#prefix}.outputs-${index}`;
+    try {
+      const parsed = parseOutputs(await deps.files.readFile(path, outputReadBytes), hidden.mask);
+      await deps.files.remove(path);
+      return parsed.ok ? { outputs: parsed.outputs } : error ? {} : failure(parsed.reason, parsed.message);
+    } catch (thrown) {
+      if (!isFilesError(thrown)) throw thrown;
+      return error ? {} : failure("OutputsInvalid", `the outputs file cannot be read: ${thrown.message}`);
+    }
+  }
+
+  /** One timer serves all items, because setting a timer for each item would take longer than a fast item. */
+  #watchTime(): void {
+    const { deps, itemTimeoutMs } = this.#context;
+    const limitMs = this.#isReady ? itemTimeoutMs : loadTimeoutMs;
+    this.#cancelTimer?.();
+    if (limitMs === undefined) return;
+    const left = this.#progressAt + limitMs - deps.clock.monotonic();
+    if (left > 0) this.#cancelTimer = deps.clock.after(left, () => this.#watchTime());
+    else this.kill(failure("Timeout", `the item ran longer than ${formatDuration(limitMs)}`));
+  }
+
+  /** Fails the item that was running when the worker ended. */
+  #blame(exit: ExecutionExit | undefined): void {
+    const { hidden, onItem } = this.#context;
+    if (exit === undefined || exit.cause === "executor-stopped" || exit.cause === "cancelled") {
+      throw new WorkerLostError("the executor terminated the program");
+    }
+    const stdout = this.#unpaired.stdout[0] ?? this.#streams.stdout.end();
+    const stderr = this.#unpaired.stderr[0] ?? this.#streams.stderr.end();
+    const how = exit.signal === undefined ? `exited with code ${exit.exitCode}` : `was ended by ${exit.signal}`;
+    if (!this.#isReady) {
+      if (this.#verdict) throw new WorkerStartError(`the program did not load within ${formatDuration(loadTimeoutMs)}`);
+      throw new WorkerStartError(textOf(stderr, hidden).trim().slice(-2048) || exit.message || `the program ${how}`);
+    }
+    const item = this.current;
+    if (item === undefined || (this.#hasEnded && (this.#isStopping || this.#finished > 0))) return;
+    const crash = failure(exit.outOfMemory ? "OutOfMemory" : "WorkerFailed", `the process that ran the item ${how}`);
+    this.#finished++;
+    onItem(item, { ...(this.#verdict ?? crash), stdout, stderr });
+  }
+
+  #call<T>(work: () => Promise<T>): Promise<T> {
+    const { deps, signal } = this.#context;
+    const isTransient = (error: unknown) => error instanceof ExecutorUnavailableError;
+    return retryTransient(work, { ...deps, signal, isTransient, baseMs: 20, maxMs: 1000 });
+  }
+}

@@ -1,0 +1,135 @@
+/** Connects the runner of a chunk to its attempt. The agent knows the chunk's items, but nothing about the rest of the Batch. */
+import { controllingBatch, firstSegmentOf } from "#api/batches.ts";
+import { parseDuration } from "#api/duration.ts";
+import { errorMessage } from "#api/error-message.ts";
+import type { ChunkReport, ChunkSpec } from "#api/kinds/chunk.ts";
+import type { Run } from "#api/kinds/run.ts";
+import { unpackIndexes } from "#api/packed-indexes.ts";
+import type { RunFailureReason } from "#api/reasons.ts";
+import { isTree } from "#api/source.ts";
+import { isFilesError } from "#files/port.ts";
+import type { AttemptEvent } from "#machines/attempt.ts";
+import { type ExecuteRequest, ExecutionNotFoundError } from "#runtime/executor-client.ts";
+import { putSegment, type Segment } from "#stores/batch-results.ts";
+import { ArtifactInvalidError, ArtifactMissingError, StoreUnavailableError } from "#stores/port.ts";
+import { withStore } from "../artifacts/transfer.ts";
+import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import { writeStatus } from "../attempts/attempt-status.ts";
+import { executeRequest, killAttempt } from "../attempts/execute.ts";
+import { type Prepared, sourceDirectory } from "../attempts/prepare.ts";
+import { installDependencies } from "../dependencies/install.ts";
+import { defaultInstallMs, loadFailure, maxAnswerBytes } from "../functions/create.ts";
+import { findHandler } from "../functions/handler.ts";
+import { WorkerStarter } from "../functions/worker-starter.ts";
+import { ChunkRunner } from "./chunk-runner.ts";
+import { type Item, inlineItems, uploadedItems } from "./item-list.ts";
+import { commandProgram, handlerProgram, type ItemProgram } from "./item-program.ts";
+import { WorkerLostError, WorkerStartError } from "./item-worker.ts";
+
+export const isChunk = ({ spec }: Run): boolean => spec.mode?.task?.chunk !== undefined;
+
+/** Runs the items of a chunk, and leaves its report in `attempt.chunk`. Items that fail do not fail the Run. */
+export async function runChunk(
+  context: AttemptContext,
+  attempt: Attempt,
+  prepared: Prepared | undefined,
+  signal: AbortSignal,
+): Promise<AttemptEvent> {
+  const { deps } = context;
+  const spec = attempt.run.spec.mode?.task?.chunk;
+  const batchUid = controllingBatch(attempt.run)?.uid;
+  if (spec === undefined || batchUid === undefined) {
+    return { type: "FAILED", reason: "StartFailed", message: "only the Runs of a Batch can have a chunk" };
+  }
+  const { script, ...base } = executeRequest(deps, attempt, prepared ?? {});
+  const store = (position: number, segment: Segment) =>
+    withStore(context, attempt.run, signal, async (opened) => {
+      if (opened) await putSegment(opened, batchUid, firstSegmentOf(spec.number) + position, segment, signal);
+    });
+  async function checkpoint(chunk: ChunkReport): Promise<void> {
+    const isDone = ({ status }: Run) => status?.chunk !== undefined;
+    const written = await writeStatus(context, attempt, () => ({ type: "CHECKPOINT", chunk }), isDone);
+    if (written.kind === "written") attempt.run = written.run;
+  }
+  try {
+    const items = await itemsOf(context, attempt.run, spec, signal);
+    attempt.chunk = await new ChunkRunner({
+      deps,
+      base,
+      spec,
+      signal,
+      program: await programOf(context, attempt, spec, { base, script }, signal),
+      directory: attempt.layout.attemptDirectory,
+      itemTimeoutMs: parseDuration(spec.itemTimeout),
+      hidden: attempt.log,
+      store: deps.store && store,
+      checkpoint,
+    }).run(items);
+    // Background processes must exit before the slot is reused.
+    await killAttempt(deps, attempt.id, "cancelled", signal);
+    return { type: "EXIT", exitCode: 0 };
+  } catch (error) {
+    signal.throwIfAborted();
+    return { type: "FAILED", ...(loadFailure(error) ?? { reason: reasonOf(error), message: errorMessage(error) }) };
+  } finally {
+    await attempt.log.end(attempt.run, attempt.layout);
+  }
+}
+
+function reasonOf(error: unknown): RunFailureReason {
+  if (error instanceof WorkerStartError) return "StartFailed";
+  if (error instanceof StoreUnavailableError) return "ArtifactStoreUnavailable";
+  if (error instanceof WorkerLostError || error instanceof ExecutionNotFoundError || isFilesError(error)) {
+    return "AttemptLost";
+  }
+  return "StartFailed";
+}
+
+async function itemsOf(context: AttemptContext, run: Run, spec: ChunkSpec, signal: AbortSignal): Promise<Item[]> {
+  const indexes = unpackIndexes(spec.indexes);
+  const { upload, format } = spec.items ?? {};
+  if (upload === undefined) return inlineItems(indexes, spec.items);
+  return withStore(context, run, signal, async (store) => {
+    try {
+      if (store === undefined) throw new ArtifactInvalidError("the Runtime has no artifactStore");
+      return await uploadedItems(store, upload, indexes, format === "JSON");
+    } catch (error) {
+      if (!(error instanceof ArtifactInvalidError || error instanceof ArtifactMissingError)) throw error;
+      throw new WorkerStartError(`items.upload: ${error.message}`);
+    }
+  });
+}
+
+async function programOf(
+  { deps }: AttemptContext,
+  { run, layout, log, id }: Attempt,
+  { handler, interpreter = [] }: ChunkSpec,
+  { base, script }: { readonly base: ExecuteRequest; readonly script: string | undefined },
+  signal: AbortSignal,
+): Promise<ItemProgram> {
+  const { files, workers: port } = deps;
+  if (handler === undefined) {
+    if (script === undefined) return commandProgram([], base.args);
+    const [info, head] = await Promise.all([files.stat(script), files.readFile(script, 2)]).catch(() => []); // a link
+    const isProgram = Buffer.from(head ?? []).toString() === "#!" && ((info?.mode ?? 0) & 0o100) !== 0;
+    return commandProgram([...(isProgram ? [] : interpreter), script], base.args);
+  }
+  const directory = sourceDirectory(run.spec, layout);
+  const found = await findHandler(files, directory, handler);
+  const { source, env, artifactInputs } = run.spec;
+  if (!isTree(source) || port === undefined) return handlerProgram(found);
+  const { attemptDirectory: programs, inputs } = layout;
+  const starter = new WorkerStarter({
+    ...deps,
+    port,
+    base,
+    programs,
+    inputs,
+    log: log.open(id),
+    maxAnswerBytes,
+    signal,
+  });
+  const identity = { pod: deps.self.podUid, source, env, artifactInputs };
+  const install = { ...deps, starter, directory, signal, identity, runUid: id.runUid, timeoutMs: defaultInstallMs };
+  return handlerProgram(await installDependencies(found, install));
+}

@@ -1,0 +1,55 @@
+/** Other tools that run many short commands. Each returns items per second, or undefined if it is not installed. */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+
+/** Runs a script that prints a number of seconds. The script exits with 127 if its tool is missing. */
+async function rateOf(tool: string, count: number, script: string): Promise<number | undefined> {
+  try {
+    const { stdout } = await promisify(execFile)("bash", ["-ec", script]);
+    return count / Number(stdout.trim().split("\n").at(-1));
+  } catch (error) {
+    if (Object(error).code !== 127) throw error;
+    console.error(`${tool} is not installed, so it is not measured`);
+    return undefined;
+  }
+}
+
+const timed = (command: string) => `TIMEFORMAT=%R; { time ${command} > /dev/null 2>&1; } 2>&1`;
+
+export const xargs = (count: number, slots: number) =>
+  rateOf("xargs", count, timed(`seq ${count} | xargs -n1 -P${slots} true`));
+
+export const gnuParallel = (count: number, slots: number) =>
+  rateOf("GNU parallel", count, timed(`seq ${count} | parallel -j${slots} true`));
+
+/** HyperQueue listens on all interfaces, so it runs in a network namespace that has only the loopback interface. */
+export const hyperQueue = (count: number, slots: number) =>
+  rateOf(
+    "HyperQueue, unshare or ip",
+    count,
+    `type hq unshare ip > /dev/null 2>&1 || exit 127
+    export HQ_SERVER_DIR=$(mktemp -d); trap 'rm -r "$HQ_SERVER_DIR"' EXIT
+    unshare --user --map-root-user --net bash -ec '
+      ip link set lo up
+      hq server start --host 127.0.0.1 > /dev/null 2>&1 &
+      trap "hq server stop 2> /dev/null; wait" EXIT
+      until hq server info > /dev/null 2>&1; do kill -0 $!; sleep 0.1; done
+      hq worker start --cpus ${slots} > /dev/null 2>&1 &
+      hq worker wait 1 > /dev/null 2>&1
+      ${timed(`hq submit --wait --array 1-${count} --stdout none --stderr none true`)}'`,
+  );
+
+/** `client.map` makes one task of each item. A bag groups the items into partitions, as a Batch does. */
+export const dask = (api: "map" | "bag", count: number, slots: number) =>
+  rateOf(
+    "Dask",
+    count,
+    `python3 -c 'import distributed' 2> /dev/null || exit 127
+    python3 -c '
+import time, dask.bag, distributed
+cluster = distributed.LocalCluster(host="127.0.0.1", n_workers=${slots}, threads_per_worker=1, dashboard_address="127.0.0.1:0")
+with cluster, distributed.Client(cluster) as client:
+    double, items, begun = lambda item: item * 2, range(${count}), time.monotonic()
+    ${api === "map" ? "client.gather(client.map(double, items))" : "dask.bag.from_sequence(items).map(double).compute()"}
+    print(time.monotonic() - begun)'`,
+  );

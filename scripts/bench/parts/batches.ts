@@ -1,0 +1,116 @@
+/** Measures Batches with four slots, next to other tools on the benchmark's machine. All results are read by the client. */
+import { chmod, mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { type BatchWork, connect } from "#sdk/index.ts";
+import { countCpu, largestMemory } from "../cpu.ts";
+import { repeat, timed } from "../load.ts";
+import { percentile } from "../percentiles.ts";
+import { poolOf } from "../pool.ts";
+import type { Site } from "../site.ts";
+import type { Table } from "../table.ts";
+import { dask, gnuParallel, hyperQueue, xargs } from "./batch-peers.ts";
+
+const slots = 4;
+/** The slower tools get fewer items. Their rate does not improve with more. */
+const maxPeerItems = 10_000;
+const command: BatchWork = { runtime: "batches", args: ["true"] };
+const handler: BatchWork = {
+  runtime: "batches",
+  handler: "main.handle",
+  source: { inlinePath: "main.py", inline: "def handle(item): return item * 2" },
+};
+
+export interface BatchSettings {
+  /** The number of commands. The handler gets ten times as many items. */
+  readonly items: number;
+  readonly pythonImage: string;
+  readonly storageClass?: string;
+}
+
+export async function batches(
+  site: Site,
+  table: Table,
+  repeats: number,
+  { items, pythonImage, storageClass }: BatchSettings,
+) {
+  await using ending = new AsyncDisposableStack();
+  await createClaim(site, storageClass, ending);
+  const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "batches" } } as const;
+  ending.use(await poolOf({ ...site, image: pythonImage }, "batches", slots / 2, 2, { artifactStore }));
+  const { kubeconfig, namespace } = site;
+  const cluster = ending.use(await connect({ ...(kubeconfig && { kubeconfig }), namespace }));
+
+  /** Returns the items per second, and the peak memory of each component in MB. */
+  async function run(count: number, work: BatchWork) {
+    const peaks = new Map<string, number>();
+    function sample() {
+      const memory = [...largestMemory(site.nameOf), ["client", process.memoryUsage.rss() / 1e6] as const];
+      for (const [name, mb] of memory) peaks.set(name, Math.max(mb, peaks.get(name) ?? 0));
+    }
+    using _ = setInterval(sample, 2000);
+    let next = 0;
+    const ms = await timed(async () => {
+      for await (const { index, error } of cluster.map(count, work)) {
+        if (index !== next++ || error !== undefined) throw new Error(`item ${index} is wrong: ${error?.message}`);
+      }
+    });
+    sample();
+    return { rate: (1000 * count) / ms, peaks };
+  }
+
+  async function firstResult(): Promise<number> {
+    const results = cluster.map(10, command);
+    const ms = await timed(() => results.next());
+    await Array.fromAsync(results);
+    return ms;
+  }
+
+  function compare(name: string, rate: number, floor: number | undefined, budget?: string): void {
+    if (floor !== undefined) table.add(name, rate, { floor, budget });
+  }
+
+  await repeat(20, 1, firstResult);
+  await run(items, handler);
+  const few = Math.min(items, maxPeerItems);
+  for (let n = 0; n < repeats; n++) {
+    table.add("first result of 10 items, p50 ms", percentile(await repeat(15, 1, firstResult), 0.5), {
+      budget: "150 ms",
+    });
+
+    const [before, used] = [await site.writes(), countCpu(site.nameOf)];
+    const { rate } = await run(items, command);
+    table.add("writes for 100 commands", (100 * ((await site.writes()) - before)) / items, { budget: "under 1" });
+    for (const [name, ms] of [...used()].sort()) table.add(`CPU ms for a command, ${name}`, ms / items);
+    compare("commands/s, against xargs", rate, await xargs(items, slots), "at least 0.7");
+    compare("commands/s, against GNU parallel", rate, await gnuParallel(few, slots), "at least 2");
+    compare("commands/s, against HyperQueue", rate, await hyperQueue(few, slots));
+
+    const [small, large] = [await run(items, handler), await run(10 * items, handler)];
+    table.add("items/s through a Python handler", large.rate, { budget: "at least 20,000" });
+    compare("items/s, against Dask's client.map", large.rate, await dask("map", few, slots), "over 1");
+    compare("items/s, against a Dask bag", large.rate, await dask("bag", 10 * items, slots));
+    for (const [name, mb] of [...large.peaks].filter(([name]) => /agent|controller|client|local/.test(name))) {
+      compare(`peak MB, ${name}, against a tenth of the items`, mb, small.peaks.get(name), "at most 1.2");
+    }
+  }
+}
+
+/** Without a storage class, a Kubernetes cluster gets a directory on this machine, which must be its only node. */
+async function createClaim(site: Site, storageClass: string | undefined, ending: AsyncDisposableStack): Promise<void> {
+  const { client, namespace, kubeconfig } = site;
+  const metadata = { name: "batches", namespace };
+  const shared = { accessModes: ["ReadWriteMany"], storageClassName: storageClass ?? "kruntimes-bench" };
+  const size = { storage: "1Gi" };
+  if (kubeconfig === undefined && storageClass === undefined) {
+    const directory = await mkdtemp(join(tmpdir(), "krt-bench-"));
+    ending.defer(() => rm(directory, { recursive: true, force: true }));
+    await chmod(directory, 0o777);
+    const path = "/api/v1/persistentvolumes";
+    const spec = { ...shared, capacity: size, claimRef: metadata, hostPath: { path: directory } };
+    await client.transport.request({ method: "POST", path, body: { metadata: { name: namespace }, spec } });
+    ending.defer(() => client.transport.request({ method: "DELETE", path: `${path}/${namespace}` }));
+  }
+  await client.of(persistentVolumeClaims).create({ metadata, spec: { ...shared, resources: { requests: size } } });
+}

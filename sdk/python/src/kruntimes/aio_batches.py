@@ -1,0 +1,283 @@
+"""The methods of a cluster that run one program for each of many items."""
+
+from __future__ import annotations
+
+import json
+import os
+import uuid
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping, Sequence
+from contextlib import aclosing, suppress
+from typing import Any
+
+from .aio_api import AsyncFeature
+from .aio_concurrency import to_thread, uninterrupted
+from .aio_functions import perform
+from .aio_objects import list_all, read_unless
+from .aio_workflow_actions import create_once
+from .arguments import checked_env, duration_of, seconds
+from .batches import MAP_TTL_SECONDS, MAX_INLINE_BYTES, BatchStoppedError, info_of, json_lines, merged, new_batch, segments_of
+from .code import read_code
+from .errors import KruntimesError, StatusError, WaitTimeoutError
+from .functions import ApiServerFunctions, GatewayFunctions
+from .models import BatchInfo, ItemResult
+from .requests import Request, json_request, request_reader, resource_path
+from .retries import is_retryable
+from .source import PackedFolder, async_source_of, upload_steps
+
+Object = dict[str, Any]
+
+
+class AsyncBatchMethods(AsyncFeature):
+    async def map(
+        self,
+        items: Iterable[Any] | int,
+        *,
+        args: Sequence[str] = (),
+        script: str | None = None,
+        code: str | os.PathLike[str] | None = None,
+        handler: str | None = None,
+        runtime: str | None = None,
+        env: Mapping[str, str] | None = None,
+        parallelism: int | None = None,
+        item_timeout_seconds: float | None = None,
+        backoff_limit_per_index: int | None = None,
+        max_failed_indexes: int | None = None,
+        spec: Mapping[str, Any] | None = None,
+        name: str | None = None,
+        labels: Mapping[str, str] | None = None,
+        key: str | None = None,
+        ordered: bool = True,
+    ) -> AsyncGenerator[ItemResult, None]:
+        """Runs a program for each item, and yields one result for each. The arguments are the same as for `submit_batch`.
+
+        An item that fails does not raise an error: its result has an `error`. Results arrive in the order of the items,
+        or as they finish if `ordered` is false. If you close the iterator early, the Batch is cancelled. It is deleted an
+        hour after it ends, unless `spec` sets `ttlSecondsAfterFinished`.
+
+        Raises `BatchStoppedError` after the last result if some items did not run, and `StatusError` with the code 409
+        if the Runtime has no artifact store.
+        """
+        settings = _settings(args, env, parallelism, item_timeout_seconds, backoff_limit_per_index, max_failed_indexes)
+        whole = merged(settings, {"ttlSecondsAfterFinished": MAP_TTL_SECONDS, **(spec or {})})
+        completed = await self._batch_spec(items, whole, script, code, handler, runtime, True)
+        if completed is None:
+            return
+        batch = await create_once(self._api, "batches", new_batch(completed, key or uuid.uuid4().hex, name, labels), name is not None)
+        name, is_complete = batch["metadata"]["name"], False
+        try:
+            async with aclosing(self._batch_pages(batch, {"order": "index" if ordered else "finished"}, True)) as pages:
+                async for page in pages:
+                    for result in page:
+                        yield ItemResult.from_json(result)
+            is_complete = True
+        finally:
+            if not is_complete:
+                await uninterrupted(self._abandon_batch, name)
+        ended = await self.get_batch(name)
+        if ended.succeeded + ended.failed < ended.completions:
+            raise BatchStoppedError(ended)
+
+    async def submit_batch(
+        self,
+        items: Iterable[Any] | int,
+        *,
+        args: Sequence[str] = (),
+        script: str | None = None,
+        code: str | os.PathLike[str] | None = None,
+        handler: str | None = None,
+        runtime: str | None = None,
+        env: Mapping[str, str] | None = None,
+        parallelism: int | None = None,
+        item_timeout_seconds: float | None = None,
+        backoff_limit_per_index: int | None = None,
+        max_failed_indexes: int | None = None,
+        spec: Mapping[str, Any] | None = None,
+        name: str | None = None,
+        labels: Mapping[str, str] | None = None,
+        key: str | None = None,
+    ) -> BatchInfo:
+        """Submits a Batch, and returns without waiting for it.
+
+        `items` are JSON values, or a number to use the indexes from 0 up to that number. The program is a command in
+        `args`, a `script` with its `args`, or a `handler` in the file, folder or Git repository `code`, as for
+        `deploy_function`. `{}` in an argument is replaced with the item. Without `{}`, the item is appended. `runtime`
+        defaults to `bash`, or to the Runtime for the language of the handler.
+
+        `parallelism` limits the items that run at the same time. A failed item is retried `backoff_limit_per_index` times,
+        and the Batch stops when more than `max_failed_indexes` items have failed. `spec` sets any other field of the
+        Batch's spec, and `key` is an idempotency key.
+        """
+        settings = _settings(args, env, parallelism, item_timeout_seconds, backoff_limit_per_index, max_failed_indexes)
+        completed = await self._batch_spec(items, merged(settings, spec), script, code, handler, runtime, False)
+        wanted = new_batch(completed or {}, key or uuid.uuid4().hex, name, labels)
+        return info_of(await create_once(self._api, "batches", wanted, name is not None))
+
+    async def get_batch(self, name: str) -> BatchInfo:
+        """Returns the current state of a Batch."""
+        return info_of(await self._read_batch(name))
+
+    async def list_batches(self, *, labels: Mapping[str, str] | None = None) -> list[BatchInfo]:
+        """Lists the Batches that have all these labels, oldest first."""
+        return [info_of(batch) for batch in await list_all(self._api, "batches", labels)]
+
+    async def wait_for_batch(self, name: str, *, timeout_seconds: float | None = None) -> BatchInfo:
+        """Waits for a Batch to end, successfully or not. Raises `WaitTimeoutError` after `timeout_seconds`."""
+        timeout = seconds("timeout_seconds", timeout_seconds)
+        with suppress(TimeoutError):
+            return info_of(await self._api.wait_for("batches", name, lambda batch: info_of(batch).done, timeout))
+        batch = await self.get_batch(name)
+        if batch.done:
+            return batch
+        raise WaitTimeoutError(f"Batch {name} is still {batch.phase} after {timeout_seconds} s")
+
+    async def batch_results(
+        self, name: str, *, ordered: bool = True, indexes: int | str | None = None, failed: bool = False, follow: bool = True
+    ) -> AsyncGenerator[ItemResult, None]:
+        """Yields the results of a Batch, and by default follows them until the Batch ends. Items that never ran are skipped.
+
+        `indexes` selects one item or ranges such as `"0-4,7"`, and `failed` selects only the items that failed.
+        """
+        query = {"order": "index" if ordered else "finished", "failed": "true" if failed else "false"}
+        if indexes is not None:
+            query["indexes"] = str(indexes)
+        async with aclosing(self._batch_pages(await self._read_batch(name), query, follow)) as pages:
+            async for page in pages:
+                for result in page:
+                    yield ItemResult.from_json(result)
+
+    async def suspend_batch(self, name: str) -> BatchInfo:
+        """Stops handing out items. The chunks of items that are running finish first."""
+        return await self._change_batch(name, {"suspend": True})
+
+    async def resume_batch(self, name: str) -> BatchInfo:
+        """Resumes a suspended Batch."""
+        return await self._change_batch(name, {"suspend": False})
+
+    async def cancel_batch(self, name: str) -> BatchInfo:
+        """Requests cancellation of a Batch, without waiting for it to stop. The recorded results are kept."""
+        return await self._change_batch(name, {"cancel": True})
+
+    async def retry_batch(self, name: str) -> BatchInfo:
+        """Runs the failed and unfinished items of a Batch again, without waiting for them.
+
+        Raises `StatusError` with the code 409 unless the Batch has failed or was cancelled.
+        """
+        batch = await self._read_batch(name)
+        if run := batch["metadata"].get("labels", {}).get("workflows.kruntimes.io/workflow-run"):
+            raise StatusError(409, "Conflict", f"Batch {name} is a job of WorkflowRun {run}; retry the WorkflowRun instead")
+        status = batch.get("status", {})
+        phase = status.get("phase", "Pending")
+        if phase not in ("Failed", "Cancelled"):
+            raise StatusError(409, "Conflict", f"Batch {name} is {phase}; only a Batch that has failed or was cancelled can be retried")
+        return await self._change_batch(name, {"attempts": status["attempt"] + 1, "cancel": False, "suspend": False})
+
+    async def delete_batch(self, name: str) -> None:
+        """Deletes a Batch with its results. Running items are killed."""
+        await self._api.json(Request("DELETE", resource_path(self.namespace, "batches", name)))
+
+    async def _read_batch(self, name: str) -> Object:
+        return dict(await self._api.json(Request("GET", resource_path(self.namespace, "batches", name))))
+
+    async def _change_batch(self, name: str, spec: Object) -> BatchInfo:
+        return info_of(await self._api.json(json_request("PATCH", resource_path(self.namespace, "batches", name), {"spec": spec})))
+
+    async def _abandon_batch(self, name: str) -> None:
+        with suppress(KruntimesError):
+            await self._api.json_once(json_request("PATCH", resource_path(self.namespace, "batches", name), {"spec": {"cancel": True}}))
+
+    async def _batch_spec(
+        self,
+        items: Iterable[Any] | int,
+        spec: Object,
+        script: str | None,
+        code: str | os.PathLike[str] | None,
+        handler: str | None,
+        runtime: str | None,
+        needs_results: bool,
+    ) -> Object | None:
+        """Completes the spec, and uploads what does not fit into it. Returns None if there are no results to wait for."""
+        if script is not None and code is not None:
+            raise TypeError("set only one of script and code")
+        lines, count = (None, items) if isinstance(items, int) else await to_thread(json_lines, items)
+        if needs_results and count == 0:
+            return None
+        found = None if code is None else await to_thread(read_code, code, handler or "handle", runtime, None, None)
+        chosen = found.runtime if found else runtime or spec.get("runtime", "bash")
+        pool = await read_unless(self._api, 403, resource_path(self.namespace, "runtimes", chosen))
+        if needs_results and pool is not None and "artifactStore" not in pool["spec"]:
+            message = f'Runtime "{chosen}" has no artifact store, so it cannot keep results; set its spec.artifactStore, or use submit_batch'
+            raise StatusError(409, "Conflict", message)
+        functions = (ApiServerFunctions if self._api.uses_api_server else GatewayFunctions)(self.namespace)
+
+        def send(body: Object) -> Awaitable[Object]:
+            return perform(self._api, functions.upload(chosen, body))
+
+        source = found.source if found else None if script is None else {"inline": script}
+        given = {
+            "runtime": chosen,
+            "source": await async_source_of(source, send) if isinstance(source, PackedFolder) else source,
+            "handler": found.handler if found else handler,
+            "completions": count,
+            "items": None if lines is None else {"format": "JSON", **await _stored(lines, send)},
+        }
+        return merged(given, spec)
+
+    async def _batch_pages(self, batch: Object, query: dict[str, str], follow: bool) -> AsyncGenerator[list[Object], None]:
+        segments = ""
+        async with aclosing(self._api.watch("batches", batch["metadata"]["name"], None, batch)) as versions:
+            async for current in versions:
+                if follow and segments_of(current) == segments and not info_of(current).done:
+                    continue
+                segments = segments_of(current)
+                while True:
+                    page = await self._batch_page(batch, query)
+                    yield json.loads("[" + page["results"][:-1].replace("\n", ",") + "]")
+                    query = {**query, "cursor": page["cursor"]}
+                    if not page["more"]:
+                        break
+                if page["done"] or not follow:
+                    return
+
+    async def _batch_page(self, batch: Object, query: Mapping[str, str]) -> Object:
+        path = resource_path(self.namespace, "batches", batch["metadata"]["name"], "results", group="results.kruntimes.io/v1alpha1")
+        try:
+            return dict(await self._api.json_once(Request("GET", path, query)))
+        except KruntimesError as error:
+            if not is_retryable(error):
+                raise
+            # A Runtime that has scaled to zero needs a temporary Pod. The gateway requests it itself.
+            if isinstance(error, StatusError) and error.reason == "NoAgent" and self._api.uses_api_server:
+                await self._api.json(request_reader(self.namespace, batch["spec"]["runtime"]))
+        return dict(await self._api.json(Request("GET", path, query)))
+
+
+async def _stored(lines: bytearray, send: Callable[[Object], Awaitable[Object]]) -> Object:
+    if len(lines) <= MAX_INLINE_BYTES:
+        return {"inline": lines.decode()}
+    steps = upload_steps(lines)
+    try:
+        request = next(steps)
+        while True:
+            request = steps.send(await send(request))
+    except StopIteration as end:
+        return dict(end.value)
+
+
+def _settings(
+    args: Sequence[str],
+    env: Mapping[str, str] | None,
+    parallelism: int | None,
+    item_timeout_seconds: float | None,
+    backoff_limit_per_index: int | None,
+    max_failed_indexes: int | None,
+) -> Object:
+    if isinstance(args, str):
+        raise TypeError(f"args is {args!r}, but it must be a list of strings")
+    return {
+        "args": list(args) or None,
+        "env": [{"name": name, "value": value} for name, value in checked_env(env).items()] if env else None,
+        "parallelism": parallelism,
+        "itemTimeout": duration_of("item_timeout_seconds", item_timeout_seconds),
+        "backoffLimitPerIndex": backoff_limit_per_index,
+        "maxFailedIndexes": max_failed_indexes,
+    }

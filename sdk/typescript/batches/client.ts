@@ -1,0 +1,148 @@
+/** The methods for Batches, which are the same with a kubeconfig and through the gateway. */
+import { isBatchDone } from "#api/batches.ts";
+import type { BatchInfo, ItemResult } from "#api/gateway/batches.ts";
+import type { Batch } from "#api/kinds/batch.ts";
+import { batches, runtimes } from "#api/resources.ts";
+import { listAll } from "#kube/client.ts";
+import { failure, isForbidden, StatusError } from "#kube/transport.ts";
+import type { ClientDeps } from "#sdk/client-deps.ts";
+import { createOnce, keyedName, type SubmitOptions, submitOptionNames } from "#sdk/cluster/create-once.ts";
+import { type WaitForOptions, WaitTimeoutError, waitFor, waitOptionNames, withTimeout } from "#sdk/cluster/wait.ts";
+import { type ListOptions, labelSelectorOf, oldestFirst, rejectUnknownOptions } from "#sdk/options.ts";
+import { sourceOf } from "#sdk/source/source.ts";
+import { BatchStoppedError, batchInfoOf, changeBatch, mapTtlSeconds, retryBatch } from "./batches.ts";
+import { itemFields, jsonList } from "./items.ts";
+import { type ResultOptions, resultPages } from "./results.ts";
+import { type BatchWork, specOfWork } from "./work.ts";
+
+/** Options for {@link BatchClient.map}. */
+export interface MapOptions extends SubmitOptions {
+  /** Whether to yield the results in the order of the items. If false, results arrive as they finish. Default: true. */
+  readonly ordered?: boolean | undefined;
+  /** Aborting this signal cancels the Batch. The iteration then throws the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Runs Batches, which apply one program to many items. A request that the cluster rejects throws a StatusError. */
+export interface BatchClient {
+  /**
+   * Runs a program for each item, and yields one result for each. An item that fails does not throw: its result has an `error`.
+   * If you stop iterating, the Batch is cancelled. It is deleted an hour after it ends, unless you set `ttlSecondsAfterFinished`.
+   *
+   * @param items JSON values, or a number to use the indexes from 0 up to that number
+   * @throws BatchStoppedError after the last result, if some items did not run
+   * @throws StatusError with code 404 if the Runtime does not exist, or with code 409 if it has no artifact store
+   */
+  map(items: Iterable<unknown> | number, work: BatchWork, options?: MapOptions): AsyncGenerator<ItemResult>;
+  /** Submits a Batch, and returns without waiting for it. */
+  submitBatch(items: Iterable<unknown> | number, work: BatchWork, options?: SubmitOptions): Promise<BatchInfo>;
+  /** Returns the current state of a Batch. */
+  getBatch(name: string): Promise<BatchInfo>;
+  /** Lists the Batches in the namespace, oldest first. */
+  listBatches(options?: ListOptions): Promise<BatchInfo[]>;
+  /**
+   * Waits for a Batch to end, successfully or not.
+   *
+   * @throws WaitTimeoutError after `timeoutSeconds`
+   */
+  waitForBatch(name: string, options?: WaitForOptions): Promise<BatchInfo>;
+  /** Yields the results of a Batch, and by default follows them until the Batch ends. Items that never ran are skipped. */
+  batchResults(name: string, options?: ResultOptions): AsyncGenerator<ItemResult>;
+  /** Stops handing out items. The chunks of items that are running finish first. */
+  suspendBatch(name: string): Promise<BatchInfo>;
+  /** Resumes a suspended Batch. */
+  resumeBatch(name: string): Promise<BatchInfo>;
+  /** Requests cancellation of a Batch, without waiting for it to stop. The recorded results are kept. */
+  cancelBatch(name: string): Promise<BatchInfo>;
+  /**
+   * Runs the failed and unfinished items of a Batch again, without waiting for them.
+   *
+   * @throws StatusError with code 409 unless the Batch has failed or was cancelled
+   */
+  retryBatch(name: string): Promise<BatchInfo>;
+  /** Deletes a Batch with its results. Running items are killed. */
+  deleteBatch(name: string): Promise<void>;
+}
+
+export function batchClient({ context, once, route }: ClientDeps): BatchClient {
+  const { client, namespace, clock, random } = context;
+  const get = (name: string) => client.of(batches).get({ name, namespace });
+
+  async function submit(items: Iterable<unknown> | number, work: BatchWork, options: MapOptions, needsResults = false) {
+    const { key = random.uuid(), signal } = options;
+    const list = typeof items === "number" ? items : jsonList(items);
+    if (needsResults && (typeof list === "number" ? list : list.bytes.length) === 0) return undefined;
+    const program = await specOfWork(work, {
+      read: async (path) => (await import("#sdk/functions/code-files.ts")).readCode(path),
+      store: (folder, runtime) => sourceOf(folder, route.functions.upload(runtime), { signal }),
+    });
+    await checkRuntime(program.runtime, needsResults);
+    const spec = { ...program, ...(await itemFields(list, route.functions.upload(program.runtime), signal)) };
+    signal?.throwIfAborted();
+    const submission = { ...options, key, spec, defaultName: keyedName("batch", key) };
+    return (await createOnce(batches, submission, (batch) => client.of(batches).create(batch), context)).object;
+  }
+
+  async function checkRuntime(name: string, needsResults: boolean): Promise<void> {
+    const runtime = await client
+      .of(runtimes)
+      .get({ name, namespace })
+      .catch((error: unknown) => (isForbidden(error) ? undefined : Promise.reject(error)));
+    if (!needsResults || runtime === undefined || runtime.spec.artifactStore !== undefined) return;
+    const message = `Runtime "${name}" has no artifact store, so it cannot keep results; set its spec.artifactStore, or use submitBatch`;
+    throw new StatusError(failure(409, "Conflict", message));
+  }
+
+  async function* results(batch: Batch, options: ResultOptions, onChange?: (batch: Batch) => void) {
+    for await (const page of resultPages(batch, options, once, onChange)) {
+      for (const line of page) yield JSON.parse(line) as ItemResult;
+    }
+  }
+
+  return {
+    async *map(items, work, options = {}) {
+      rejectUnknownOptions(options, [...submitOptionNames, "ordered", "signal"]);
+      const created = await submit(items, { ttlSecondsAfterFinished: mapTtlSeconds, ...work }, options, true);
+      if (created === undefined) return;
+      let latest = created;
+      try {
+        yield* results(created, options, (batch) => {
+          latest = batch;
+        });
+      } finally {
+        // Another error, or the caller's own exit from the loop, is what matters.
+        if (!isBatchDone(latest)) await changeBatch(latest.metadata.name, { cancel: true }, once).catch(() => {});
+      }
+      const info = batchInfoOf(latest);
+      if (info.succeeded + info.failed < info.completions) throw new BatchStoppedError(info);
+    },
+    async submitBatch(items, work, options = {}) {
+      rejectUnknownOptions(options, submitOptionNames);
+      return batchInfoOf((await submit(items, work, options)) as Batch);
+    },
+    getBatch: async (name) => batchInfoOf(await get(name)),
+    async listBatches(options = {}) {
+      const { items } = await listAll(client.of(batches), { namespace, labelSelector: labelSelectorOf(options) });
+      return oldestFirst(items).map(batchInfoOf);
+    },
+    async waitForBatch(name, options = {}) {
+      rejectUnknownOptions(options, waitOptionNames);
+      const wait = (signal: AbortSignal | undefined) => waitFor(batches, name, isBatchDone, signal, context);
+      const ended = await withTimeout(options, clock, wait, async () => {
+        const batch = await get(name);
+        if (isBatchDone(batch)) return batch;
+        throw new WaitTimeoutError(`Batch ${name} is still ${batch.status?.phase} after ${options.timeoutSeconds} s`);
+      });
+      return batchInfoOf(ended);
+    },
+    async *batchResults(name, options = {}) {
+      rejectUnknownOptions(options, ["ordered", "indexes", "failed", "follow", "signal"]);
+      yield* results(await get(name), options);
+    },
+    suspendBatch: async (name) => batchInfoOf(await changeBatch(name, { suspend: true }, context)),
+    resumeBatch: async (name) => batchInfoOf(await changeBatch(name, { suspend: false }, context)),
+    cancelBatch: async (name) => batchInfoOf(await changeBatch(name, { cancel: true }, context)),
+    retryBatch: async (name) => batchInfoOf(await retryBatch(name, context)),
+    deleteBatch: async (name) => void (await client.of(batches).delete({ name, namespace })),
+  };
+}

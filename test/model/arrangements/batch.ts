@@ -1,0 +1,121 @@
+import type { AnyMachineSnapshot } from "xstate";
+import type { BatchSpec } from "#api/kinds/batch.ts";
+import type { Run, RunStatus } from "#api/kinds/run.ts";
+import { batches, runs } from "#api/resources.ts";
+import { isTerminal } from "#api/runs.ts";
+import { createBatchController } from "#controllers/batch/controller.ts";
+import { type BatchEvent, type BatchSnapshot, restoreBatch } from "#machines/batch.ts";
+import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { arranged, type Stage } from "./arranged.ts";
+import { namespace, Pool } from "./pool.ts";
+
+const ref = { name: "squares", namespace };
+const now = 1_751_803_200_000;
+const message = "text for people";
+
+/** The real controller with two chunks of one item each. The test has the role of the scheduler and the agents. */
+class BatchStage implements Stage {
+  readonly #plane = new ControlPlane();
+  readonly #batches = this.#plane.client.of(batches);
+  readonly #runs = this.#plane.client.of(runs);
+
+  async start(): Promise<void> {
+    await new Pool(this.#plane.client).ensureRuntime();
+    await this.#batches.create({
+      metadata: ref,
+      spec: { runtime: "bash", args: ["true"], completions: 2, parallelism: 2 },
+    });
+    await this.#plane.start((deps, informers) => [createBatchController(deps, informers)]);
+    await this.claim();
+  }
+
+  /** Starts the chunks that are waiting, so that a suspension does not cancel them. */
+  async claim(): Promise<void> {
+    await this.until(async () => (await this.#active()).length > 0);
+    await this.#plane.settle();
+    for (const run of await this.#active()) {
+      if (run.status?.phase !== "Pending") continue;
+      await this.#write(await this.#write(run, { phase: "Scheduled" }), { phase: "Running" });
+    }
+  }
+
+  async change(spec: Partial<BatchSpec>): Promise<void> {
+    await this.#batches.patch(ref, { spec });
+  }
+
+  async retry(): Promise<void> {
+    const { status } = await this.#batches.get(ref);
+    await this.change({ attempts: (status?.attempt ?? 0) + 1, cancel: false, suspend: false });
+    await this.claim();
+  }
+
+  async failOneChunk(): Promise<void> {
+    const [run] = await this.#active();
+    if (run !== undefined) await this.#write(run, { phase: "Failed", reason: "StartFailed", message });
+  }
+
+  /** Ends the chunks. A chunk that the controller has cancelled reports nothing. */
+  async finish(result: "succeeded" | "failed"): Promise<void> {
+    await this.#plane.settle();
+    for (const run of await this.#active()) {
+      const report = { succeeded: "", failed: "", held: "", segments: 1, startupMs: 0, workMs: 1 };
+      const chunk = { ...report, [result]: run.spec.mode?.task?.chunk?.indexes };
+      await this.#write(run, run.spec.termination ? { phase: "Cancelled" } : { phase: "Succeeded", chunk });
+    }
+  }
+
+  until(holds: () => boolean | Promise<boolean>, ms?: number): Promise<void> {
+    return this.#plane.until(holds, ms);
+  }
+
+  async state(): Promise<string | undefined> {
+    return (await this.#plane.find(batches, ref.name))?.status?.phase;
+  }
+
+  stop(): void {
+    this.#plane.stop();
+  }
+
+  #write(run: Run, status: RunStatus): Promise<Run> {
+    return this.#runs.update({ ...run, status }, "status");
+  }
+
+  async #active(): Promise<Run[]> {
+    return (await this.#runs.list({ namespace })).items.filter(({ status }) => !isTerminal(status?.phase));
+  }
+}
+
+const stops = (["Cancelled", "ChunkFailed"] as const).map((reason): BatchEvent => ({ type: "STOP", reason, message }));
+const finish = (failed: number): BatchEvent => ({ type: "FINISH", failed, now });
+const retry: BatchEvent = { type: "RETRY", now };
+
+const events: Readonly<Record<string, readonly BatchEvent[]>> = {
+  Pending: [{ type: "START", now }],
+  Running: [{ type: "SUSPEND" }, ...stops, finish(0), finish(2)],
+  Suspended: [{ type: "RESUME" }, ...stops],
+  Stopping: [finish(0)],
+  Failed: [retry],
+  Cancelled: [retry],
+};
+
+export const batchArrangements = arranged<BatchStage, BatchEvent>({
+  scenes: [
+    {
+      name: "a Batch with two items",
+      start: restoreBatch(undefined),
+      events(snapshot: AnyMachineSnapshot) {
+        const { value, context } = snapshot as BatchSnapshot;
+        return (context.status.attempt ?? 0) > 1 ? [] : (events[value] ?? []);
+      },
+      build: async () => new BatchStage(),
+    },
+  ],
+  arrange: {
+    START: (stage) => stage.start(),
+    SUSPEND: (stage) => stage.change({ suspend: true }),
+    RESUME: (stage) => stage.change({ suspend: false }),
+    STOP: (stage, { reason }) => (reason === "Cancelled" ? stage.change({ cancel: true }) : stage.failOneChunk()),
+    FINISH: (stage, { failed }) => stage.finish(failed > 0 ? "failed" : "succeeded"),
+    RETRY: (stage) => stage.retry(),
+  },
+});

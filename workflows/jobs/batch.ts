@@ -1,0 +1,53 @@
+import type { JobBatch } from "#api/kinds/job.ts";
+import { checkDuration } from "#api/validation/duration.ts";
+import { invalid, required } from "#api/validation/rule.ts";
+import type { Work } from "#api/work.ts";
+import { compileTemplate } from "../expressions/compile.ts";
+import { type FieldError, under } from "../field-error.ts";
+import type { PlainJob } from "../plain/model.ts";
+import type { BatchWork } from "../plan.ts";
+import { runtimeName } from "../runtime-name.ts";
+import type { CompiledWork } from "../steps/kind.ts";
+import type { JobCompileContext, JobKind } from "./kind.ts";
+
+/** The outputs of every job with `batch`. */
+export const batchOutputs = ["batch", "succeeded", "failed"] as const;
+
+/** A job with `batch`, which runs a script for each item as a child Batch. */
+export const batchJob: JobKind<BatchWork> = {
+  foreign: {
+    with: "Use env to set variables. The with field only passes inputs to a called Workflow.",
+    outputs: `Remove it. The job has the outputs ${batchOutputs.join(", ")}.`,
+    timeout: "Set batch.itemTimeout, or the timeout of the WorkflowRun.",
+  },
+  inheritsEnv: true,
+  compile,
+  templates: ({ runsOn, items }) => (items === undefined ? [runsOn] : [runsOn, items]),
+};
+
+function* compile(job: PlainJob, { id, path, scopes }: JobCompileContext): Work<CompiledWork<BatchWork>> {
+  yield;
+  const { run, items: list, ...settings }: JobBatch = job.batch ?? { run: "" };
+  const at = under(path, "runs-on");
+  const runsOn = compileTemplate(job["runs-on"] ?? "", scopes.head, at);
+  const items = list === undefined ? undefined : compileTemplate(list, scopes.head, under(path, "batch", "items"));
+  const errors: FieldError[] = [
+    ...runsOn.errors,
+    ...(items?.errors ?? []),
+    ...checkDuration(under(path, "batch", "itemTimeout"), settings.itemTimeout),
+  ];
+  if (job["runs-on"] === undefined) {
+    errors.push(required(at, `job "${id}" does not specify a Runtime`, "Set runs-on to the name of a Runtime."));
+  } else if (runsOn.template.expressions.length === 0 && runsOn.errors.length === 0) {
+    const known = runtimeName(runsOn.template, {});
+    if (!known.ok) errors.push(invalid(at, known.message, "Use the name of a Runtime."));
+  }
+  if (run.includes("${{")) {
+    const advice = "Set a variable in the job's env, and read the variable in the script.";
+    errors.push(invalid(under(path, "batch", "run"), "the script of a batch cannot contain expressions", advice));
+  }
+  return {
+    work: { kind: "batch", runsOn: runsOn.template, run, settings, ...(items && { items: items.template }) },
+    errors,
+  };
+}
