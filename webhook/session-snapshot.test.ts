@@ -50,7 +50,9 @@ test.each<[string, Partial<Lookups>, RegExp]>([
   expect(await judge({ snapshot: "base" }, given)).toMatch(verdict);
 });
 
-test("pauseOnDrain requires an artifact store", async () => {
-  expect(await judge({ pauseOnDrain: true }, {})).toMatch(/admitted/);
-  expect(await judge({ pauseOnDrain: true }, { runtime: runtimeWith() })).toMatch(/pauseOnDrain.*has no artifactStore/);
+test.each(["pauseOnDrain", "pauseOnTimeout"])("%s requires an artifact store", async (field) => {
+  expect(await judge({ [field]: true }, {})).toMatch(/admitted/);
+  expect(await judge({ [field]: true }, { runtime: runtimeWith() })).toMatch(
+    new RegExp(`${field}.*has no artifactStore`),
+  );
 });

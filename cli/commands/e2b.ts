@@ -2,7 +2,6 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { encodeE2bKey, maxE2bNamespaceLength, noE2bDomain } from "#api/e2b.ts";
 import { sha256 } from "#api/hash.ts";
-import { findE2b, requestToken } from "#sdk/gateway/e2b.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import type { Environment } from "../environment.ts";
@@ -16,6 +15,9 @@ interface Flags extends ClusterFlags {
 }
 
 const defaultDurationMs = 8 * 3600_000;
+
+/** Only this command needs the system's CAs, which would slow down the start of `krt`. */
+const loadSdk = () => import("#sdk/gateway/e2b.ts");
 
 /** `krt e2b` */
 export const addE2b: AddCommand = (parent, env, end) => {
@@ -52,7 +54,7 @@ const shellCommandOf = ([name, value]: [string, string | undefined]): string =>
 /** An undefined variable must be removed, because an earlier value would take precedence. */
 async function variablesOf(flags: Flags, cluster: ClusterContext): Promise<Record<string, string | undefined>> {
   const { namespace, env } = cluster;
-  const address = await findE2b(cluster);
+  const address = await (await loadSdk()).findE2b(cluster);
   if (address === undefined) {
     throw new CliError("the cluster does not serve the E2B-compatible API", {
       advice: "Set the Helm values gateway.enabled=true and gateway.e2b.enabled=true.",
@@ -79,7 +81,11 @@ async function tokenOf(
   cluster: ClusterContext,
 ): Promise<string> {
   if (serviceAccount !== undefined) {
-    const { token, expirationTimestamp } = await requestToken(serviceAccount, Math.ceil(duration / 1000), cluster);
+    const { token, expirationTimestamp } = await (await loadSdk()).requestToken(
+      serviceAccount,
+      Math.ceil(duration / 1000),
+      cluster,
+    );
     cluster.env.err.write(`The API key expires at ${expirationTimestamp}.\n`);
     return token;
   }

@@ -105,10 +105,11 @@ export class Exchange {
     return parseJson(schema, Buffer.concat(chunks));
   }
 
-  /** Sends a whole response, whose body is JSON or empty. */
-  send(code: number, body?: unknown, headers: OutgoingHttpHeaders = {}): void {
-    const text = body === undefined ? "" : JSON.stringify(body);
-    const content = text && { "content-type": "application/json", "content-length": Buffer.byteLength(text) };
+  /** Sends a whole response, whose body is plain text, JSON or empty. */
+  send(code: number, body: object | string = "", headers: OutgoingHttpHeaders = {}): void {
+    const [type, text] =
+      typeof body === "string" ? ["text/plain; charset=utf-8", body] : ["application/json", JSON.stringify(body)];
+    const content = text && { "content-type": type, "content-length": Buffer.byteLength(text) };
     this.response.writeHead(code, { ...commonHeaders, ...content, ...headers }).end(text);
   }
 

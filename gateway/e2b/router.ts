@@ -45,7 +45,7 @@ export interface E2bRouterDeps {
 
 /** The ports on which E2B runs its agent and its code interpreter. */
 const envdPort = 49_983;
-const interpreterPort = 49_999;
+export const interpreterPort = 49_999;
 const envdRoutes = { ...processRoutes, ...filesystemRoutes, ...watchRoutes, ...fileTransferRoutes };
 
 const tokenHeaders = { access: "x-access-token", traffic: "e2b-traffic-access-token" } as const;
@@ -59,7 +59,7 @@ const maxAnonymousLookups = 32;
 const lookupMs = 1000;
 
 /** A port of a sandbox. */
-interface Target {
+export interface Target {
   readonly id: string;
   readonly port: number;
 }

@@ -16,7 +16,7 @@ import { isWebSocket } from "../ports/proxy.ts";
 import { isRpc, sendRpcError } from "./connect-protocol.ts";
 import { endedDuringStream, expectedError, httpError } from "./errors.ts";
 import { Exchange } from "./exchange.ts";
-import { E2bRouter, type E2bRouterDeps } from "./router.ts";
+import { E2bRouter, type E2bRouterDeps, interpreterPort, type Target } from "./router.ts";
 
 const maxConnections = 2000;
 /** The memory for the messages, listings, results and downloads of all requests together. */
@@ -75,7 +75,7 @@ export async function serveE2b(options: E2bServerOptions): Promise<HttpServer> {
       if (!exchange.path.startsWith("/")) throw httpError(400, "the request target must be a path");
       await router.serve(exchange, () => protect(response));
     } catch (error) {
-      if (!exchange.signal.aborted) sendFailure(exchange, error, router.targetOf(exchange)?.id, logger);
+      if (!exchange.signal.aborted) sendFailure(exchange, error, router.targetOf(exchange), logger);
     } finally {
       webSockets.delete(socket);
     }
@@ -83,18 +83,20 @@ export async function serveE2b(options: E2bServerOptions): Promise<HttpServer> {
   return served;
 }
 
-function sendFailure(exchange: Exchange, thrown: unknown, sandboxId: string | undefined, logger: Logger): void {
+function sendFailure(exchange: Exchange, thrown: unknown, target: Target | undefined, logger: Logger): void {
   const { response } = exchange;
   const expected = expectedError(thrown);
   if (expected === undefined) logger.error("an E2B request failed", { path: exchange.path, error: thrown });
   const error = expected ?? httpError(500, "internal error in the gateway; see its log for details");
   const { code, message } = error;
   exchange.discardBody();
-  const isForRpc = sandboxId !== undefined && isRpc(exchange);
+  const isForRpc = target !== undefined && isRpc(exchange);
   if (isForRpc && code !== 502) sendRpcError(exchange, error);
   else if (isForRpc && response.headersSent) sendRpcError(exchange, endedDuringStream());
   // When any other stream breaks, the SDKs check whether the sandbox is still running, and report the reason.
   else if (response.headersSent) response.destroy();
-  else if (code === 502) exchange.send(code, { code, message, sandboxId });
+  // The code interpreter's SDKs show the whole body as the message.
+  else if (target?.port === interpreterPort) exchange.send(code, message);
+  else if (code === 502) exchange.send(code, { code, message, sandboxId: target?.id });
   else exchange.send(code, { code, message }, code === 429 ? { "retry-after": "1" } : {});
 }

@@ -110,6 +110,7 @@ const readingAFifo = [
   "local run PIPE",
   "local run greet.py --secret-file PIPE",
   "mcp config --kubeconfig PIPE",
+  "e2b env --kubeconfig PIPE",
   "console --kubeconfig PIPE",
 ];
 

@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { e2bPython } from "../e2b/python.ts";
 import { root } from "../integration/support/krt.ts";
 import { guidePages, runBlockTest, runnableBlocksOf } from "../support/guides/blocks.ts";
 import { exemptBlocks, kubernetesBlockTests } from "../support/guides/kubernetes.ts";
@@ -68,6 +69,13 @@ test.each(["agent-sandbox", "deploy-function"])("task page %s", async (name) => 
   await shell.follow(await readTaskPage(name));
 });
 
+test("task page e2b-program", async () => {
+  await using shell = await openShell();
+  await shell.follow(
+    await readTaskPage("e2b-program", { "python3 program.py": `${await e2bPython()}/python3 program.py` }),
+  );
+}, 600_000);
+
 test("task page github-workflow", async () => {
   const replacements = { "https://git.example.com/my-team/hello.git": await serveEmptyRepository() };
   await using shell = await openShell();
@@ -91,7 +99,7 @@ test("task page schedule-workflow", async () => {
 });
 
 test("every task page is tested here or in test/cluster/alone/tasks.test.ts", async () => {
-  const here = ["agent-sandbox", "deploy-function", "github-workflow", "schedule-workflow"];
+  const here = ["agent-sandbox", "deploy-function", "e2b-program", "github-workflow", "schedule-workflow"];
   const onKubernetes = ["install", "own-image", "s3-artifacts"];
   const pages = await readdir(join(root, "docs/tasks"));
   expect(pages.sort()).toEqual([...here, ...onKubernetes].map((name) => `${name}.md`).sort());

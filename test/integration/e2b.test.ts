@@ -1,0 +1,316 @@
+/** E2B's published JavaScript SDKs against a local cluster, with one URL for all requests. */
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { createServer, request } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { Sandbox, type SandboxOpts } from "@e2b/code-interpreter";
+import { Template } from "e2b";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { encodeE2bKey } from "#api/e2b.ts";
+import { runs, runtimes } from "#api/resources.ts";
+import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { createClient } from "#kube/client.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import type { ApiRequest, Transport } from "#kube/transport.ts";
+import { startReplica } from "../e2b/replica.ts";
+import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
+import { krtHere } from "./support/krt-in-process.ts";
+
+let cluster: TestCluster;
+let sandbox: Sandbox;
+
+beforeAll(async () => {
+  cluster = await TestCluster.start();
+  await cluster.create(persistentVolumeClaims, claim);
+  await cluster.create(runtimes, bashRuntime({}, "python"));
+  const { out } = await krtHere(join(cluster.directory, "kubeconfig"), ["e2b", "env"]);
+  const variables = Object.fromEntries([...out.matchAll(/^export (\w+)='(.*)'$/gm)].map((match) => match.slice(1)));
+  // Without these variables, the SDK would contact E2B itself.
+  expect(variables).toEqual({
+    E2B_API_KEY: expect.stringMatching(/^e2b_[0-9a-f]+$/),
+    E2B_DOMAIN: expect.stringMatching(/^localhost:\d+$/),
+    E2B_API_URL: expect.stringMatching(/^http:\/\/127\.0\.0\.1:\d+$/),
+    E2B_SANDBOX_URL: variables.E2B_API_URL,
+  });
+  for (const [name, value] of Object.entries<string>(variables)) vi.stubEnv(name, value);
+  sandbox = await Sandbox.create({ envs: { GREETING: "hello" } });
+});
+afterAll(async () => {
+  vi.unstubAllEnvs();
+  await cluster.stop();
+});
+
+async function create(options: SandboxOpts = {}): Promise<Sandbox> {
+  const created = await Sandbox.create(options);
+  onTestFinished(async () => void (await Sandbox.kill(created.sandboxId)));
+  return created;
+}
+
+const at = (port: number) => ({ apiUrl: `http://127.0.0.1:${port}`, sandboxUrl: `http://127.0.0.1:${port}` });
+
+describe("commands", () => {
+  test("have the sandbox's variables, and start in the home directory or in any other directory", async () => {
+    const { stdout } = await sandbox.commands.run('[ "$PWD" = ~ ] && echo $GREETING $NAME', { envs: { NAME: "you" } });
+    expect(stdout).toBe("hello you\n");
+    expect((await sandbox.commands.run("pwd", { cwd: "/usr" })).stdout).toBe("/usr\n");
+    await expect(sandbox.commands.run("echo no >&2; exit 3")).rejects.toMatchObject({ exitCode: 3, stderr: "no\n" });
+    await expect(sandbox.commands.run("true", { cwd: "missing" })).rejects.toThrow("could not start the command");
+  });
+
+  test("deliver all of a large output", async () => {
+    expect((await sandbox.commands.run("head -c 3000000 /dev/zero")).stdout).toHaveLength(3_000_000);
+  });
+
+  test("outlive their client, and can be listed and killed by their real process ID", async () => {
+    const command = await sandbox.commands.run("echo $$; sleep 600", { background: true, cwd: "/" });
+    await expect.poll(() => command.stdout).toBe(`${command.pid}\n`);
+    await command.disconnect();
+    const config = { pid: command.pid, cmd: "/bin/bash", args: ["-l", "-c", "echo $$; sleep 600"] };
+    expect(await sandbox.commands.list()).toContainEqual(expect.objectContaining(config));
+    await expect(sandbox.commands.sendStdin(command.pid, "text")).rejects.toThrow("does not accept input");
+    const attached = await sandbox.commands.connect(command.pid);
+    expect(await attached.kill()).toBe(true);
+    await expect(attached.wait()).rejects.toMatchObject({ exitCode: -1 });
+    expect(await attached.kill()).toBe(false);
+  });
+
+  test("are killed at their timeout", async () => {
+    await expect(sandbox.commands.run("sleep 601", { timeoutMs: 300 })).rejects.toMatchObject({ name: "TimeoutError" });
+    await expect.poll(async () => JSON.stringify(await sandbox.commands.list())).not.toContain("sleep 601");
+  });
+
+  test("run on a terminal that can be resized", async () => {
+    let screen = "";
+    const onData = (data: Uint8Array) => {
+      screen += Buffer.from(data);
+    };
+    const terminal = await sandbox.pty.create({ cols: 80, rows: 24, onData });
+    await sandbox.pty.resize(terminal.pid, { cols: 111, rows: 33 });
+    await sandbox.pty.sendInput(terminal.pid, Buffer.from("stty size; exit\n"));
+    await terminal.wait();
+    expect(screen).toContain("33 111");
+  });
+});
+
+describe("files", () => {
+  test.for(["the home directory", "another directory"])(
+    "in %s can be written, listed, moved and removed",
+    async (place) => {
+      const { files } = sandbox;
+      const directory = place === "the home directory" ? "/home/user/it's $HOME" : `${cluster.directory}/it's $HOME`;
+      const data = randomBytes(1_500_000);
+      await files.write([
+        { path: `${directory}/a/large`, data: new Uint8Array(data).buffer },
+        { path: `${directory}/empty`, data: "" },
+      ]);
+      await sandbox.commands.run("ln -s /bin/sh link", { cwd: directory });
+      expect(await files.list(directory, { depth: 2 })).toMatchObject([
+        { name: "a", type: "dir", owner: "user" },
+        { path: `${directory}/a/large`, type: "file", size: data.length },
+        { name: "empty", size: 0 },
+        { name: "link", symlinkTarget: "/bin/sh" },
+      ]);
+      await files.rename(`${directory}/a/large`, `${directory}/b/moved`);
+      expect(data.equals(await files.read(`${directory}/b/moved`, { format: "bytes" }))).toBe(true);
+      expect(await files.makeDir(`${directory}/b`)).toBe(false);
+      await expect(files.read(`${directory}/a/large`)).rejects.toMatchObject({ name: "FileNotFoundError" });
+      await expect(files.write(`${directory}/b`, new Uint8Array(data).buffer)).rejects.toMatchObject({
+        name: "InvalidArgumentError",
+      });
+      await files.remove(directory);
+      expect(await files.exists(directory)).toBe(false);
+    },
+  );
+
+  test("are watched", async () => {
+    const events: string[] = [];
+    await sandbox.files.makeDir("watched");
+    const watch = await sandbox.files.watchDir("watched", ({ type, name }) => void events.push(`${type} ${name}`));
+    await sandbox.commands.run("mkdir ~/watched/new");
+    await expect.poll(() => events).toEqual(["create new"]);
+    await watch.stop();
+  });
+});
+
+test("the code interpreter keeps variables in contexts, and is interrupted at the client's timeout", async () => {
+  expect((await sandbox.runCode("word = 'yes'; print(word); word")).toJSON()).toMatchObject({
+    logs: { stdout: ["yes\n"] },
+    results: [{ text: "yes" }],
+  });
+  await expect(sandbox.runCode("while True: pass", { timeoutMs: 300 })).rejects.toMatchObject({ name: "TimeoutError" });
+  expect((await sandbox.runCode("word")).text).toBe("yes");
+  const context = await sandbox.createCodeContext({ language: "javascript" });
+  expect(context.cwd).toBe("/home/user");
+  expect((await sandbox.runCode("word", { context })).error).toMatchObject({ name: "ReferenceError" });
+  await sandbox.removeCodeContext(context);
+  await expect(sandbox.runCode("1", { context })).rejects.toMatchObject({ name: "NotFoundError" });
+});
+
+describe("a sandbox", () => {
+  test("is listed by its metadata until it is killed, which also ends its commands", async () => {
+    const metadata = { "a key": "50% & more" };
+    const [first, second] = [await create({ metadata }), await create({ metadata })];
+    const pages = Sandbox.list({ query: { metadata }, limit: 1 });
+    expect(await pages.nextItems()).toMatchObject([{ sandboxId: second.sandboxId, metadata }]);
+    expect(await pages.nextItems()).toMatchObject([{ sandboxId: first.sandboxId, state: "running" }]);
+    expect(pages.hasNext).toBe(false);
+    const command = await first.commands.run("sleep 600", { background: true });
+    await first.kill();
+    await expect(command.wait()).rejects.toThrow(/sandbox/i);
+    expect(await first.isRunning()).toBe(false);
+    expect(await Sandbox.list({ query: { metadata } }).nextItems()).toHaveLength(1);
+  });
+
+  test("ends at its timeout, or is paused with its files if it asks for that", async () => {
+    const [ending, pausing] = [await create(), await create({ lifecycle: { onTimeout: "pause" } })];
+    await pausing.files.write("kept", "yes");
+    await Promise.all([ending.setTimeout(0), pausing.setTimeout(0)]);
+    expect((await cluster.finished(ending.sandboxId)).status?.phase).toBe("Timeout");
+    await expect.poll(async () => (await pausing.getInfo()).state).toBe("paused");
+    await pausing.connect();
+    expect((await pausing.commands.run("cat ~/kept")).stdout).toBe("yes");
+  });
+
+  test("gets a dedicated Pod if the operator has chosen that", async () => {
+    await using replica = await startReplica(cluster, {
+      settings: { isolation: "Pod", publicPorts: false, templates: new Map() },
+    });
+    const isolated = await Sandbox.create("python", at(replica.port));
+    expect((await cluster.get(runs, isolated.sandboxId)).spec.isolation).toBe("Pod");
+    expect((await isolated.commands.run('[ . -ef ~ ] && echo "$HOME"')).stdout).toContain(cluster.directory);
+    await isolated.kill();
+  });
+});
+
+test.for<[string, () => Promise<unknown>]>([
+  ['template "missing" not found', () => Sandbox.create("missing")],
+  ["does not support allowInternetAccess: false", () => Sandbox.create({ allowInternetAccess: false })],
+  ["does not support network.denyOut", () => Sandbox.create({ network: { denyOut: ["192.0.2.1"] } })],
+  ["does not support template builds", () => Template.build(Template().fromBaseImage(), "mine")],
+  ["does not support memory snapshots", () => sandbox.createSnapshot()],
+  ['does not support the user "root"', () => sandbox.commands.run("true", { user: "root" })],
+  ["does not support file metadata", () => sandbox.files.write("a", "", { metadata: { a: "b" } })],
+  ['does not support the language "r"', () => sandbox.runCode("1", { language: "r" })],
+  ["krt e2b env", () => Sandbox.create({ apiKey: `e2b_${"0".repeat(40)}` })],
+  ["has expired", () => Sandbox.create({ apiKey: encodeE2bKey({ namespace, token: "expired" }) })],
+])("the SDK shows the error: %s", async ([message, call]) => {
+  await expect(call()).rejects.toThrow(message);
+});
+
+test("malformed requests are rejected, and an incomplete upload leaves no file", async () => {
+  const { sandboxId } = sandbox;
+  const post = (path: string, headers: Record<string, string>, body: string | Uint8Array) =>
+    fetch(process.env.E2B_API_URL + path, { method: "POST", headers, body });
+  const connected = await post(`/sandboxes/${sandboxId}/connect`, { "x-api-key": `${process.env.E2B_API_KEY}` }, "");
+  const own = { "e2b-sandbox-id": sandboxId, "x-access-token": Object(await connected.json()).envdAccessToken };
+  const form = { ...own, "content-type": "multipart/form-data; boundary=b" };
+  const part = '--b\r\ncontent-disposition: form-data; name="file"; filename="cut"\r\n\r\ntext';
+  const stream = { ...own, "content-type": "application/connect+json" };
+  for (const [response, message] of [
+    [await post("/files", form, part), "could not read the upload"],
+    [await post("/files", form, "--b\r\n no header\r\n"), "could not read the upload"],
+    [await post("/files", { ...own, "content-type": "multipart/form-data" }, part), "could not read the upload"],
+    [await post("/files?path=cut", { ...own, "content-encoding": "gzip" }, "text"), "could not read the upload"],
+    [await post("/files", own, "text"), "the file has no path"],
+    [await post("/filesystem.Filesystem/Stat", own, "{"), "is not JSON"],
+    [await post("/filesystem.Filesystem/Stat", own, '{"path":"/a\\u0000"}'), "invalid_argument"],
+    [await post("/filesystem.Filesystem/Stat", own, Buffer.alloc(8_000_000)), "exceeds the limit"],
+    [await post("/process.Process/Start", stream, "\0\0\0\0\x09{"), "in the middle of a message"],
+    [await post("/process.Process/Start", stream, "\0\0\0\0\x02{}"), "process: is required"],
+  ] as const) {
+    expect(await response.text()).toContain(message);
+  }
+  expect(await sandbox.files.exists("cut")).toBe(false);
+});
+
+test("two replicas can take turns with the requests for one sandbox", async () => {
+  await using one = await startReplica(cluster);
+  await using other = await startReplica(cluster);
+  let turn = 0;
+  const balancer = createServer((incoming, response) => {
+    const { method, url: path, headers } = incoming;
+    const { port } = turn++ % 2 === 0 ? one : other;
+    const outgoing = request({ host: "127.0.0.1", port, method, path, headers, agent: false }, (answer) =>
+      answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers)),
+    );
+    incoming.pipe(outgoing);
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => balancer.close().closeAllConnections());
+  await once(balancer, "listening");
+  const { commands } = await create(at((balancer.address() as AddressInfo).port));
+  const cat = await commands.run("cat", { background: true, stdin: true });
+  for (const letter of "abcd") await commands.sendStdin(cat.pid, letter);
+  await commands.closeStdin(cat.pid);
+  expect((await cat.wait()).stdout).toBe("abcd");
+});
+
+describe("access", () => {
+  /** Starts a server that responds with the headers that it receives, and returns the headers that select its port. */
+  async function serve({ commands, sandboxId }: Sandbox): Promise<Record<string, string>> {
+    const script = `const server = http.createServer((request, response) => response.end(JSON.stringify(request.headers)));
+      server.listen(0, "127.0.0.1", () => console.log(server.address().port))`;
+    const server = await commands.run('exec "$NODE" -e "$SCRIPT"', {
+      background: true,
+      envs: { NODE: process.execPath, SCRIPT: script },
+    });
+    await expect.poll(() => server.stdout).toMatch(/\n/);
+    return { "e2b-sandbox-id": sandboxId, "e2b-sandbox-port": server.stdout.trim() };
+  }
+
+  test("to a private port needs the sandbox's own traffic token, which the server does not receive", async () => {
+    const own = await create({ network: { allowPublicTraffic: false } });
+    const target = await serve(own);
+    const get = (token = "", path = "/", port = {}) =>
+      fetch(process.env.E2B_API_URL + path, {
+        headers: { ...target, ...port, "e2b-traffic-access-token": token, "x-api-key": `${process.env.E2B_API_KEY}` },
+      });
+    expect((await get()).status).toBe(403);
+    expect((await get(sandbox.trafficAccessToken)).status).toBe(403);
+    expect((await get(own.trafficAccessToken, "/files?path=a", { "e2b-sandbox-port": "49983" })).status).toBe(401);
+    const received = await (await get(own.trafficAccessToken)).json();
+    expect(received).toMatchObject(target);
+    expect(Object.keys(received as object).filter((name) => /token|key/.test(name))).toEqual([]);
+  });
+
+  test("to a port without a token needs the operator's consent", async () => {
+    const headers = await serve(sandbox);
+    await using replica = await startReplica(cluster, {
+      settings: { isolation: "None", publicPorts: false, templates: new Map() },
+    });
+    expect((await fetch(`${process.env.E2B_API_URL}`, { headers })).status).toBe(200);
+    expect((await fetch(at(replica.port).apiUrl, { headers })).status).toBe(403);
+  });
+
+  test("to a sandbox ends with the permission to work in it, also for a client that is already connected", async () => {
+    const denied = new Set<string>();
+    const { transport } = cluster.client;
+    // The local cluster has no RBAC, so this test answers the gateway's access reviews.
+    const review = ({ body }: ApiRequest) => ({
+      status: { allowed: !denied.has(Object(body).spec.resourceAttributes.name) },
+    });
+    const reviewing = {
+      request: async (asked: ApiRequest) =>
+        asked.path.endsWith("/subjectaccessreviews") ? review(asked) : transport.request(asked),
+    };
+    const clock = new VirtualClock();
+    await using replica = await startReplica(cluster, { client: createClient(reviewing as Transport), clock });
+    const connected = await Sandbox.connect(sandbox.sandboxId, at(replica.port));
+    await connected.commands.run("true");
+    denied.add(sandbox.sandboxId);
+    await clock.elapse(5000);
+    await expect(connected.commands.run("true")).rejects.toThrow("may not work in");
+    await expect(connected.files.read("a")).rejects.toThrow("may not work in");
+    await expect(connected.runCode("1")).rejects.toThrow("may not work in");
+    await expect(connected.listCodeContexts()).rejects.toThrow("may not work in");
+    await expect(Sandbox.connect(sandbox.sandboxId, at(replica.port))).rejects.toThrow("may not work in");
+  });
+
+  test("is limited to the namespace of the key, and to Runs that are sandboxes", async () => {
+    const apiKey = encodeE2bKey({ namespace: "other", token: await cluster.token() });
+    await expect(Sandbox.connect(sandbox.sandboxId, { apiKey })).rejects.toThrow("not found");
+    const name = `${namespace}-${"0".repeat(20)}`;
+    await cluster.create(runs, { metadata: { name, namespace }, spec: { runtime: "python", mode: { session: {} } } });
+    expect(await Sandbox.kill(name)).toBe(false);
+  });
+});
