@@ -61,6 +61,8 @@ async function apiServer({ onTestFinished }: TestContext, answer?: RequestListen
 
 const usingTheCluster = [
   ...["run -- true", "list", "get a", "describe a", "logs a", "wait a", "cancel a", "delete a"],
+  ...["map --count 1 -- true", "batch list"],
+  ...["get", "results", "suspend", "resume", "cancel", "retry", "delete"].map((verb) => `batch ${verb} a`),
   ...[
     "session start",
     "session exec a true",
