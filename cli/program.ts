@@ -8,6 +8,7 @@ import { addConsole } from "./commands/console.ts";
 import { addDelete } from "./commands/delete.ts";
 import { addDescribe } from "./commands/describe.ts";
 import { addDoctor } from "./commands/doctor.ts";
+import { addE2b } from "./commands/e2b.ts";
 import { addExplain } from "./commands/explain.ts";
 import { addFunction } from "./commands/function.ts";
 import { addGet } from "./commands/get.ts";
@@ -48,6 +49,7 @@ const commands = [
   addDelete,
   addSession,
   addMcp,
+  addE2b,
   addWorkflow,
   addFunction,
   addBatch,
