@@ -16,9 +16,10 @@ import { currentSearchContext, openConnection } from "#sdk/cluster/connection.ts
 import { connectGateway } from "#sdk/index.ts";
 import { percentile, percentiles } from "./percentiles.ts";
 
-const rounds = 1000;
-/** E2B's SDKs run every command in a login shell. */
-const argv = ["/bin/bash", "-l", "-c", "echo hello"] as const;
+const rounds = 500;
+const argv = ["/bin/echo", "hello"] as const;
+/** E2B's SDKs run every command in a login shell, whose profile can take longer than everything else. */
+const inShell = ["/bin/bash", "-l", "-c", "echo hello"] as const;
 
 await using cleanup = new AsyncDisposableStack();
 const state = cleanup.use(await mkdtempDisposable(join(tmpdir(), "krt-bench-"))).path;
@@ -55,23 +56,26 @@ async function plainClient(): Promise<() => Promise<string>> {
   };
 }
 
-const clients = Object.entries({
-  "Floor: the kruntimes SDK": async () => (await session.exec(argv)).stdout,
-  "E2B's API, plain HTTP client": await plainClient(),
-  "E2B's API, E2B's JavaScript SDK": async () => (await sandbox.commands.run(argv[3])).stdout,
-}).map(([name, run]) => ({ name, run, times: [] as number[] }));
-
-for (let round = 0; round < rounds; round++) {
-  for (const { name, run, times } of clients) {
-    const begun = performance.now();
-    if ((await run()) !== "hello\n") throw new Error(`${name} returned the wrong output`);
-    // The first fifth warms up the JIT compilers.
-    if (round >= rounds / 5) times.push(performance.now() - begun);
+/** Prints the times of a client and of its floor. */
+async function compare(name: string, floorArgv: readonly string[], run: () => Promise<string>): Promise<void> {
+  const floor = { run: async () => (await session.exec(floorArgv)).stdout, times: [] as number[] };
+  const e2b = { run, times: [] as number[] };
+  for (let round = 0; round < rounds; round++) {
+    for (const client of [floor, e2b]) {
+      const begun = performance.now();
+      if ((await client.run()) !== "hello\n") throw new Error(`${name}: the output is wrong`);
+      // The first fifth warms up the JIT compilers.
+      if (round >= rounds / 5) client.times.push(performance.now() - begun);
+    }
   }
+  const added = percentile(e2b.times, 0.5) - percentile(floor.times, 0.5);
+  console.log(`| ${name} | ${percentiles(floor.times)} | ${percentiles(e2b.times)} | ${added.toFixed(2)} |`);
 }
 
-const floor = percentile(clients[0]?.times ?? [], 0.5);
-console.log("| | p50 / p95 / p99 / max, ms | added to p50, ms (target: below 2) |\n| --- | --- | --- |");
-for (const { name, times } of clients) {
-  console.log(`| ${name} | ${percentiles(times)} | ${(percentile(times, 0.5) - floor).toFixed(2)} |`);
-}
+console.log("| | kruntimes SDK, p50 / p95 / p99 / max, ms | E2B's API | added to p50 |\n| --- | --- | --- | --- |");
+await compare("The translation: echo from a plain HTTP client (target: adds below 2 ms)", argv, await plainClient());
+await compare(
+  "With E2B's JavaScript SDK: echo in a login shell",
+  inShell,
+  async () => (await sandbox.commands.run(inShell[3])).stdout,
+);
