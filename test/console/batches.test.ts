@@ -12,7 +12,7 @@ test("the page of a Batch shows its progress and its failed items", async () => 
   await page.getByRole("link", { name: "check" }).click();
   await page.getByText("3 of 3").waitFor();
   const failed = page.getByRole("region", { name: "Failed items" });
-  await failed.getByText("Item 1 <b>bold</b>: exit code 3").click();
+  await failed.getByText('Item 1 "<b>bold</b>": exit code 3').click();
   await failed.getByText("cannot read <b>bold</b>").waitFor();
   expect(world.complaints).toEqual([]);
 });

@@ -31,10 +31,10 @@ test("there is less than one API write for each 100 items", async () => {
       if (counted.includes(resource)) writes++;
     },
   });
-  await submit(calm.world, Array<number>(8000).fill(2));
-  await calm.elapse(20_000);
-  expect(statusIn(calm.world)).toMatchObject({ phase: "Succeeded", succeeded: 8000 });
-  expect(writes).toBeLessThan(80);
+  await submit(calm.world, Array<number>(12_000).fill(2));
+  await calm.elapse(30_000);
+  expect(statusIn(calm.world)).toMatchObject({ phase: "Succeeded", succeeded: 12_000 });
+  expect(writes).toBeLessThan(120);
 });
 
 test("a Batch scales its Runtime up, and lets another Run in between its chunks", async () => {
