@@ -33,7 +33,8 @@ const refused: Record<string, { text: string; namespace?: string; want: string }
     text: "apiVersion: v1\nkind: Gizmo\nmetadata: {name: a}\n",
     want:
       'f.yaml:2:1: unknown kind "Gizmo". Supported kinds: Namespace, Secret, ConfigMap, ServiceAccount, RoleBinding, Service, ' +
-      "NetworkPolicy, PersistentVolumeClaim, Runtime, PersistentWorkspace, Action, Workflow, Run, Function, WorkflowRun, WorkflowAction.",
+      "NetworkPolicy, PersistentVolumeClaim, Runtime, PersistentWorkspace, SessionSnapshot, Action, Workflow, " +
+      "Run, Function, WorkflowRun, WorkflowAction.",
   },
   "a kind that has another form here": {
     text: "apiVersion: batch/v1\nkind: Job\nmetadata: {name: a}\n",
