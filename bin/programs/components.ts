@@ -9,7 +9,7 @@ export const components: Readonly<Record<string, (args: readonly string[]) => Pr
   agent: async (args) => {
     // The cluster has exited, so there is no reason to drain.
     whenParentEnds(() => process.exit(1));
-    return (await import("../../runtime/agent/main.ts")).main(args);
+    return (await import("../../runtime/agent/start.ts")).start(args);
   },
   executor: async (args) => {
     // Behave like a stopping container, which ends its programs before the process exits.

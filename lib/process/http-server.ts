@@ -7,6 +7,7 @@ import { clip } from "#api/text.ts";
 import type { Logger } from "#kube/ports.ts";
 import { contextOf, type HttpServer, type KeyPair, serving } from "#process/server-lifecycle.ts";
 import { type BodyShare, ByteBudget } from "./byte-budget.ts";
+import type { EarlyPort } from "./early-port.ts";
 import { evictUnprotected, keepAliveMs, serverTimeouts } from "./server-limits.ts";
 
 export type { HttpServer, KeyPair };
@@ -37,6 +38,8 @@ export interface ServeOptions {
   readonly logger: Logger;
   /** 0 selects a free port. */
   readonly port: number;
+  /** The same port, if it is already open. */
+  readonly early?: EarlyPort | undefined;
   /** Default: all addresses of the Pod. */
   readonly host?: string;
   /** Serves HTTPS. */
@@ -118,7 +121,7 @@ export async function serveHttp(options: ServeOptions): Promise<RetiringServer> 
   const served = await serving(server, {
     connections: options.connections ?? 200,
     logger,
-    listen: () => once(server.listen(options.port, options.host), "listening"),
+    listen: () => options.early?.(server) ?? once(server.listen(options.port, options.host), "listening"),
     close: () =>
       new Promise((resolve) => {
         closing = true;

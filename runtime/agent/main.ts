@@ -5,7 +5,8 @@ import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { createLogger, systemClock, systemRandom } from "#kube/system.ts";
 import { apiAccess } from "#process/api-access.ts";
-import { serveHttp } from "#process/http-server.ts";
+import type { EarlyPort } from "#process/early-port.ts";
+import { type ServeOptions, serveHttp } from "#process/http-server.ts";
 import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
 import { directChannel } from "#runtime/link/direct-channel.ts";
 import { grpcChannel } from "#runtime/link/grpc-channel.ts";
@@ -35,7 +36,7 @@ import { openServices } from "./services/open-services.ts";
 const writeDownMs = 20_000;
 
 /** `kruntimes agent`: the process in the container `runtimed`. Ends with SIGTERM. */
-export async function main(args: readonly string[]): Promise<void> {
+export async function main(args: readonly string[], early?: EarlyPort): Promise<void> {
   const flags = parseFlags(args, process.env);
   const logger = createLogger("agent", "info");
   const client = createClient(
@@ -101,7 +102,7 @@ export async function main(args: readonly string[]): Promise<void> {
   if (flags.port === undefined) {
     process.once("SIGTERM", () => void agent.drain(flags.drainMs).then(() => process.exit(0)));
   } else {
-    await serveKubelet(agent, { ...ports, self: flags.self, storeErrors }, flags.drainMs, flags.port);
+    await serveKubelet(agent, { ...ports, self: flags.self, storeErrors }, flags.drainMs, { port: flags.port, early });
   }
   await agent.start();
 }
@@ -115,10 +116,10 @@ async function serveKubelet(
   agent: Agent,
   deps: Parameters<typeof createDrain>[0] & { readonly storeErrors: StoreErrors },
   drainMs: number,
-  port: number,
+  address: Pick<ServeOptions, "port" | "early">,
 ): Promise<void> {
   const drain = createDrain(deps, agent, drainMs);
-  await serveHttp({ port, logger: deps.logger, routes: agentRoutes(agent, drain, deps.storeErrors) });
+  await serveHttp({ ...address, logger: deps.logger, routes: agentRoutes(agent, drain, deps.storeErrors) });
   process.once("SIGTERM", () => {
     deps.logger.info("ending", { drained: drain.confirmed });
     // In a terminating namespace, nobody needs the results.
