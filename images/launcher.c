@@ -1,13 +1,16 @@
 // Starts our Node with its own loader and libraries, so that the image around it may have any libc or none. Linked
 // statically; a shell script would drop variables whose names no shell takes, such as spring.profiles.active.
+#include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sendfile.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "launcher.h" // generated: NODE_ARGUMENTS, STEP_NODE_ARGUMENTS, KEPT_VARIABLES, KEPT_PREFIX
+#include "launcher.h" // generated: NODE_ARGUMENTS, STEP_NODE_ARGUMENTS, KEPT_VARIABLES, KEPT_PREFIX, INCOMPLETE_MARKER
 
 static const char *const node_arguments[] = {NODE_ARGUMENTS};
 static const char *const step_node_arguments[] = {STEP_NODE_ARGUMENTS};
@@ -41,19 +44,61 @@ static void set_aside(void) {
   }
 }
 
+// The agent's container may still be copying Node and the programs.
+static void wait_for_copy(const char *here) {
+  const char *marker = joined(here, "/" INCOMPLETE_MARKER);
+  for (int waited_ms = 0; access(marker, F_OK) == 0; waited_ms += 5) {
+    if (waited_ms >= 120 * 1000) {
+      fputs("kruntimes: the executor was not copied into this Pod within 2 minutes; check that the node has 120 MB of "
+            "free disk space, and that the container runtimed is running\n",
+            stderr);
+      exit(127);
+    }
+    usleep(5000);
+  }
+}
+
+static int copy_file(const char *from, const char *to, const char *name) {
+  int in = open(joined(from, name), O_RDONLY | O_CLOEXEC);
+  int out = open(joined(to, name), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0555);
+  ssize_t sent = -1;
+  while (in >= 0 && out >= 0 && (sent = sendfile(out, in, NULL, 1 << 30)) > 0) continue;
+  return sent == 0 && close(out) == 0;
+}
+
+// Copies the command of the user's container and ends the hook, so that the kubelet can start that container while the rest is
+// copied. Returns 1 in the background process. Returns 0 in any unusual case, such as an earlier copy or little free space. Node
+// then copies everything in the foreground, where it can report an error.
+static int inject_in_background(const char *here, const char *target) {
+  struct statvfs volume;
+  if (statvfs(target, &volume) != 0 || volume.f_bavail * volume.f_frsize < 512 << 20) return 0;
+  if (access(joined(target, "/tini"), F_OK) == 0) return 0;
+  if (close(open(joined(target, "/" INCOMPLETE_MARKER), O_WRONLY | O_CREAT, 0644)) != 0) return 0;
+  if (!copy_file(here, target, "/tini") || !copy_file(here, target, "/kruntimes")) return 0;
+  int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+  pid_t child = null < 0 ? -1 : fork();
+  if (child < 0) return 0;
+  if (child > 0) exit(0);
+  // A hook lasts until its output is closed.
+  setsid();
+  for (int stream = 0; stream <= 2; stream++) dup2(null, stream);
+  return 1;
+}
+
 int main(int count, char **arguments) {
   char self[PATH_MAX + 1];
   ssize_t length = readlink("/proc/self/exe", self, PATH_MAX);
   if (length < 0) fail("kruntimes: /proc/self/exe");
   self[length] = '\0';
   const char *here = dirname(self);
+  wait_for_copy(here);
 
   // The step runner of GitHub workflows has a separate build, which starts faster.
   int is_step = count > 1 && strcmp(arguments[1], "github-step") == 0;
   const char *const *options = is_step ? step_node_arguments : node_arguments;
   size_t option_count = is_step ? COUNT(step_node_arguments) : COUNT(node_arguments);
 
-  char **command = calloc(5 + option_count + (size_t)count, sizeof(char *));
+  char **command = calloc(6 + option_count + (size_t)count, sizeof(char *));
   if (command == NULL) fail("kruntimes: memory");
   size_t next = 0;
   command[next++] = joined(here, "/lib/ld.so");
@@ -63,6 +108,8 @@ int main(int count, char **arguments) {
   for (size_t i = 0; i < option_count; i++) command[next++] = (char *)options[i];
   command[next++] = joined(here, is_step ? "/app/github-step/main.cjs" : "/app/kruntimes.mjs");
   for (int i = 1; i < count; i++) command[next++] = arguments[i];
+  int is_inject = count == 3 && strcmp(arguments[1], "inject") == 0 && strncmp(arguments[2], "--target=", 9) == 0;
+  if (is_inject && inject_in_background(here, arguments[2] + 9)) command[next++] = "--part=rest";
 
   set_aside();
   execv(command[0], command);

@@ -6,6 +6,7 @@ import { constants, copyFile, cp, mkdir, rm, stat, writeFile } from "node:fs/pro
 import { basename, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { executorNodeArguments } from "#runtime/executor/node-arguments.ts";
+import { incompleteMarker } from "#runtime/injector/copy.ts";
 import { keptPrefix, keptVariables } from "#runtime/injector/kept-variables.ts";
 import { stepNodeArguments } from "#workflows/github/runner/launch.ts";
 import { buildApp, terminalPackage } from "./build/app.ts";
@@ -64,6 +65,7 @@ export function launcherHeader(): string {
     `#define STEP_NODE_ARGUMENTS ${list(stepNodeArguments)}`,
     `#define KEPT_VARIABLES ${list(keptVariables)}`,
     `#define KEPT_PREFIX ${JSON.stringify(keptPrefix)}`,
+    `#define INCOMPLETE_MARKER ${JSON.stringify(incompleteMarker)}`,
     "",
   ].join("\n");
 }

@@ -42,20 +42,11 @@ export function platformContainer({ imagePullPolicy, agentResources }: ClusterSe
 const probe = (path: string) => ({ httpGet: { path, port: podPorts.agent } });
 
 /**
- * Copies the executor into the Pod. The kubelet does not start `runtime` until this hook has finished. An init container would
+ * Copies the executor into the Pod. The kubelet does not start `runtime` until this hook has returned. An init container would
  * delay every Pod by another second, because the kubelet checks containers once per second.
  */
 const injectHook = {
-  postStart: {
-    exec: {
-      command: [
-        `${imagePrograms}/node`,
-        `${imagePrograms}/app/kruntimes.mjs`,
-        "inject",
-        `--target=${podPaths.executor}`,
-      ],
-    },
-  },
+  postStart: { exec: { command: [`${imagePrograms}/kruntimes`, "inject", `--target=${podPaths.executor}`] } },
 };
 
 /**

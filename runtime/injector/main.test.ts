@@ -2,7 +2,8 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { inject, main } from "#runtime/injector/main.ts";
+import { copyLauncher, copyRest, incompleteMarker } from "./copy.ts";
+import { main } from "./main.ts";
 
 const files = ["app/chunk.mjs", "app/kruntimes.mjs", "kruntimes", "lib/ld.so", "lib/libc.so.6", "node", "tini"];
 
@@ -21,10 +22,20 @@ async function world() {
 async function filesBelow(directory: string): Promise<string[]> {
   const entries = await readdir(directory, { recursive: true, withFileTypes: true });
   return entries
-    .filter((entry) => entry.isFile() && entry.name !== ".complete")
+    .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name).slice(directory.length + 1))
     .sort();
 }
+
+async function inject(source: string, target: string): Promise<void> {
+  if (copyLauncher(source, target)) copyRest(source, target);
+}
+
+test("the launcher is copied first, with a marker that makes it wait", async () => {
+  await using made = await world();
+  copyLauncher(made.source, made.target);
+  expect(await filesBelow(made.target)).toEqual([incompleteMarker, "kruntimes", "tini"]);
+});
 
 test("copies everything as executable and read-only", async () => {
   await using made = await world();
@@ -35,7 +46,8 @@ test("copies everything as executable and read-only", async () => {
 
 test("a repeated injection finishes an interrupted one, and keeps the files that may be in use", async () => {
   await using made = await world();
-  await writeFile(join(made.target, "tini"), "half", { mode: 0o555 });
+  copyLauncher(made.source, made.target);
+  await writeFile(join(made.target, "node"), "half", { mode: 0o555 });
   await inject(made.source, made.target);
   await writeFile(join(made.source, "node"), "second node");
   await inject(made.source, made.target);

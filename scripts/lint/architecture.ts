@@ -108,6 +108,8 @@ export const adapters: readonly string[] = [
   "runtime/executor/server.ts",
   "runtime/executor/stderr-logger.ts",
   "runtime/testing/test-executor.ts",
+  "lib/process/early-port.ts",
+  "runtime/injector/copy.ts",
   "runtime/injector/main.ts",
   "runtime/testing/conformance.ts",
   "runtime/testing/shell-program.ts",

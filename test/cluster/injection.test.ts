@@ -2,10 +2,11 @@
 
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { readdir } from "node:fs/promises";
+import { readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+import { incompleteMarker } from "#runtime/injector/copy.ts";
 import { runConformance } from "#runtime/testing/conformance.ts";
 import { eventsOf, exitOf, outputOf } from "#runtime/testing/conformance-tools.ts";
 import { Roots, runInRoot, startInRoot } from "./roots.ts";
@@ -37,8 +38,18 @@ beforeAll(async () => {
 
 afterAll(() => roots[Symbol.asyncDispose]());
 
+/** Returns the `stat` line of each descendant of a process. */
+function processesBelow(pid: number): string[] {
+  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? [];
+  return children.flatMap((child) => [readFileSync(`/proc/${child}/stat`, "utf8"), ...processesBelow(Number(child))]);
+}
+
 /** Starts the injected executor in a root, as the Pods of a pool do, and waits until it serves. */
-async function startExecutor(root: string, env: Readonly<Record<string, string>> = {}) {
+async function startExecutor(
+  root: string,
+  env: Readonly<Record<string, string>> = {},
+  meanwhile?: (pid: number) => Promise<void>,
+) {
   const work = await roots.writable(`work-${Math.random().toString(36).slice(2)}`);
   const socket = join(work, "s");
   const command = ["/kruntimes/tini", "--", "/kruntimes/kruntimes", "executor", `--socket=${socket}`, "--command=sh"];
@@ -53,6 +64,7 @@ async function startExecutor(root: string, env: Readonly<Record<string, string>>
       if (log.includes('"serving"')) resolve();
     });
     child.once("exit", () => reject(new Error(`the executor ended: ${log}`)));
+    meanwhile?.(child.pid ?? 0).catch(reject);
   });
   return {
     socket,
@@ -72,8 +84,21 @@ async function startExecutor(root: string, env: Readonly<Record<string, string>>
 }
 
 test("the injected files are complete and read-only", async () => {
-  expect((await readdir(programs)).sort()).toEqual([".complete", "app", "kruntimes", "lib", "node", "tini"]);
+  expect((await readdir(programs)).sort()).toEqual(["app", "kruntimes", "lib", "node", "tini"]);
   expect((await readdir(join(programs, "lib"))).sort()).toContain("ld.so");
+});
+
+test("the launcher waits until the copy is complete", async () => {
+  const marker = join(programs, incompleteMarker);
+  const node = join(programs, "node");
+  await writeFile(marker, "");
+  await rename(node, `${node}.later`);
+  await using executor = await startExecutor(await roots.export("debian"), {}, async (pid) => {
+    await expect.poll(() => processesBelow(pid).join(), { timeout: 30_000 }).toContain("(kruntimes) S");
+    await rename(`${node}.later`, node);
+    await rm(marker);
+  });
+  expect(executor.log).toContain('"serving"');
 });
 
 describe.each(["debian", "no-libstdc++", "musl"])("in the root %s", (name) => {

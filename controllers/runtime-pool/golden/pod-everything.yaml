@@ -136,8 +136,7 @@ spec:
         postStart:
           exec:
             command:
-              - /usr/lib/kruntimes/node
-              - /usr/lib/kruntimes/app/kruntimes.mjs
+              - /usr/lib/kruntimes/kruntimes
               - inject
               - --target=/kruntimes
       ports:
