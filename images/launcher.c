@@ -47,14 +47,18 @@ static void set_aside(void) {
 // The agent's container may still be copying Node and the programs.
 static void wait_for_copy(const char *here) {
   const char *marker = joined(here, "/" INCOMPLETE_MARKER);
-  for (int waited_ms = 0; access(marker, F_OK) == 0; waited_ms += 5) {
+  for (int waited_ms = 0; access(marker, F_OK) == 0;) {
     if (waited_ms >= 120 * 1000) {
       fputs("kruntimes: the executor was not copied into this Pod within 2 minutes; check that the node has 120 MB of "
             "free disk space, and that the container runtimed is running\n",
             stderr);
       exit(127);
     }
-    usleep(5000);
+    // Under gVisor, frequent checks would take the CPU away from the copy.
+    int pause_ms = 5 + waited_ms / 10;
+    if (pause_ms > 900) pause_ms = 900;
+    usleep(pause_ms * 1000);
+    waited_ms += pause_ms;
   }
 }
 

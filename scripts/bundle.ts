@@ -5,8 +5,9 @@
 import { constants, copyFile, cp, mkdir, rm, stat, writeFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import type { OutputChunk } from "rolldown";
 import { executorNodeArguments } from "#runtime/executor/node-arguments.ts";
-import { incompleteMarker } from "#runtime/injector/copy.ts";
+import { incompleteMarker, unusedList } from "#runtime/injector/copy.ts";
 import { keptPrefix, keptVariables } from "#runtime/injector/kept-variables.ts";
 import { stepNodeArguments } from "#workflows/github/runner/launch.ts";
 import { buildApp, terminalPackage } from "./build/app.ts";
@@ -17,11 +18,32 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 export async function bundle(directory: string): Promise<void> {
   await rm(directory, { recursive: true, force: true });
   await mkdir(directory, { recursive: true });
-  await buildApp(join(directory, "app"));
+  const chunks = await buildApp(join(directory, "app"));
+  await writeFile(
+    join(directory, "app", unusedList),
+    unusedByExecutor(chunks)
+      .map((name) => `${name}\n`)
+      .join(""),
+  );
   await copyNode(join(directory, "node"));
   await copyTerminals(join(directory, "app/node_modules"), directory);
   await copyKoffi(join(directory, "app/node_modules"));
   await writeFile(join(directory, "launcher.h"), launcherHeader());
+}
+
+/** Returns the chunks that `kruntimes executor` never loads. They are most of the files, and are not copied into Pods. */
+export function unusedByExecutor(chunks: readonly OutputChunk[]): string[] {
+  const has = (source: string) => (chunk: OutputChunk) => chunk.moduleIds.includes(join(root, source));
+  const sources = ["bin/programs/kruntimes.ts", "runtime/executor/command.ts"];
+  const used = new Set(sources.flatMap((source) => chunks.filter(has(source))));
+  for (const chunk of used) {
+    // The dynamic imports in the list of components lead to the other components.
+    const names = has("bin/programs/components.ts")(chunk)
+      ? chunk.imports
+      : [...chunk.imports, ...chunk.dynamicImports];
+    for (const other of chunks) if (names.includes(other.fileName)) used.add(other);
+  }
+  return chunks.filter((chunk) => !used.has(chunk)).map(({ fileName }) => fileName);
 }
 
 /** Copies the Node binary for this machine's architecture from the npm package. */

@@ -296,6 +296,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
 
   /** Waits until the executor responds, and returns its executions and boot ID. */
   async function askExecutor(): Promise<ExecutorState> {
+    const begun = clock.monotonic();
     for (;;) {
       try {
         const before = await executor.health(life.signal);
@@ -305,7 +306,9 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       } catch (error) {
         life.signal.throwIfAborted();
         logger.debug("the executor is not responding yet", { error });
-        await sleep(clock, firstHealthIntervalMs, life.signal);
+        // On a busy node, frequent checks would take the CPU away from the executor's start.
+        const pauseMs = Math.max(firstHealthIntervalMs, Math.round((clock.monotonic() - begun) / 40));
+        await sleep(clock, Math.min(healthIntervalMs, pauseMs), life.signal);
         life.signal.throwIfAborted();
       }
     }

@@ -6,6 +6,7 @@ import {
   existsSync,
   mkdirSync,
   readdirSync,
+  readFileSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -23,6 +24,9 @@ const needed = [...launcher, "node", "lib/ld.so", "app/kruntimes.mjs"];
 
 /** The launcher waits while this file exists. */
 export const incompleteMarker = ".incomplete";
+
+/** The file in `app/` that lists the files there that the executor does not need. */
+export const unusedList = "unused-by-executor.txt";
 
 /**
  * Copies the launcher, and returns whether the rest has to be copied. This runs whenever the agent starts, possibly while the
@@ -47,21 +51,25 @@ export function copyLauncher(source: string, target: string): boolean {
   return true;
 }
 
-/** Copies all other files except the source maps, and lets the launcher continue. @throws UsageError with advice */
+/** Copies the other files that the executor needs, and lets the launcher continue. @throws UsageError with advice */
 export function copyRest(source: string, target: string): void {
+  const unused = readFileSync(join(source, "app", unusedList), "utf8")
+    .split("\n")
+    .filter(Boolean);
+  const skipped = [...launcher, ...[unusedList, ...unused].map((name) => join("app", name))];
   writing(target, () => {
-    for (const name of readdirSync(source)) if (!launcher.includes(name)) copy(join(source, name), join(target, name));
+    copy(source, target, new Set(skipped.map((name) => join(source, name))));
     rmSync(join(target, incompleteMarker), { force: true });
   });
 }
 
-/** Synchronous calls are several times faster for hundreds of small files, and the Pod's first Run is waiting. */
-function copy(from: string, to: string): void {
-  if (from.endsWith(".map")) return;
+/** Synchronous calls are several times faster for small files, and the Pod's first Run is waiting. */
+function copy(from: string, to: string, skipped?: ReadonlySet<string>): void {
+  if (from.endsWith(".map") || skipped?.has(from)) return;
   const stats = statSync(from);
   if (stats.isDirectory()) {
     mkdirSync(to, { recursive: true });
-    for (const name of readdirSync(from)) copy(join(from, name), join(to, name));
+    for (const name of readdirSync(from)) copy(join(from, name), join(to, name), skipped);
   } else {
     rmSync(to, { force: true });
     copyFileSync(from, to, constants.COPYFILE_FICLONE);

@@ -2,7 +2,7 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { copyLauncher, copyRest, incompleteMarker } from "./copy.ts";
+import { copyLauncher, copyRest, incompleteMarker, unusedList } from "./copy.ts";
 import { main } from "./main.ts";
 
 const files = ["app/chunk.mjs", "app/kruntimes.mjs", "kruntimes", "lib/ld.so", "lib/libc.so.6", "node", "tini"];
@@ -16,6 +16,8 @@ async function world() {
     await writeFile(join(source, file), `first ${file}`);
     await chmod(join(source, file), 0o755);
   }
+  await writeFile(join(source, "app/gateway.mjs"), "");
+  await writeFile(join(source, "app", unusedList), "gateway.mjs\n");
   return { source, target, [Symbol.asyncDispose]: () => rm(directory, { recursive: true, force: true }) };
 }
 
@@ -37,7 +39,7 @@ test("the launcher is copied first, with a marker that makes it wait", async () 
   expect(await filesBelow(made.target)).toEqual([incompleteMarker, "kruntimes", "tini"]);
 });
 
-test("copies everything as executable and read-only", async () => {
+test("copies what the executor needs as executable and read-only", async () => {
   await using made = await world();
   await inject(made.source, made.target);
   expect(await filesBelow(made.target)).toEqual(files);
