@@ -425,7 +425,7 @@ export const RunStatus = Type.Object(
       AtomicList(ArtifactRef, { description: "Artifacts that the Run stored.", maxItems: 32 }),
     ),
     endpoint: Type.Optional(RunEndpoint),
-    snapshot: Type.Optional({
+    snapshot: Type.Optional<typeof ArtifactRef>({
       ...ArtifactRef,
       description: "Saved files of a session. It is set from when the session is paused until it is Ready again.",
     }),

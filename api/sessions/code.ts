@@ -38,7 +38,10 @@ const Cell = Type.Union([Type.String(), Type.Number(), Type.Boolean(), Type.Null
 export const CodeTable = Model("CodeTable", "The first rows of a pandas DataFrame or Series.", {
   columns: Type.Array(Type.String(), { description: "The names of the columns." }),
   index: Type.Array(Cell, { description: "The label of each row." }),
-  rows: Type.Array(Type.Array(Cell), { description: "The cells of each row. Dates are in ISO 8601 format." }),
+  rows: Type.Array(Type.Array(Cell), {
+    description:
+      "The cells of each row. Dates are in ISO 8601 format. Decimals, infinities and integers from 2^53 are strings.",
+  }),
   totalRows: Count("The number of rows in the whole DataFrame."),
 });
 export type CodeTable = Infer<typeof CodeTable>;

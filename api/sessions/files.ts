@@ -91,10 +91,16 @@ export const files = {
         path: directory,
         recursive: Type.Optional(Flag("Whether to watch subdirectories too.")),
         exclude: Type.Optional(
-          Type.Array(Type.String({ pattern: "^[^/]{1,255}$", "x-expected": "a file name without a slash" }), {
-            description: "Names of files and directories to ignore at any depth.",
-            maxItems: 100,
-          }),
+          Type.Array(
+            Type.String({
+              pattern: "^[^/*]{1,255}$",
+              "x-expected": "an exact file name, without a slash or a wildcard",
+            }),
+            {
+              description: "Names of files and directories to ignore at any depth.",
+              maxItems: 100,
+            },
+          ),
         ),
       },
       {

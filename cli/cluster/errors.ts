@@ -27,7 +27,10 @@ export async function clusterError(error: unknown, context: ErrorContext): Promi
     return cliError(error.message, error, exitCodes.timeout, advice);
   }
   if (error instanceof SessionEndedError) {
-    return cliError(error.message, error, exitCodes.refused, "Open a new session with `krt session start`.");
+    const advice = /\b(is|was) paused\b/i.test(error.message)
+      ? "Resume the session with `krt session resume NAME`."
+      : "Open a new session with `krt session start`.";
+    return cliError(error.message, error, exitCodes.refused, advice);
   }
   if (error instanceof OperationFailedError) return cliError(error.message, error, exitCodes.failed, undefined);
   if (error instanceof TransportError) return unreachable(error, context.server);

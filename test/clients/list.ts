@@ -43,7 +43,8 @@ export function describeClient(suite: ClientSuite): void {
 
     for (const [feature, { scenarios, sessionScenarios }] of features) {
       for (const [title, scenario] of Object.entries({ ...(!isIsolated && scenarios), ...sessionScenarios })) {
-        test.concurrent(`${feature}: ${title}`, async () => {
+        // Starting several isolated Pods at once overloads a small machine.
+        test(`${feature}: ${title}`, { concurrent: !isIsolated }, async () => {
           relay ??= start(suite.target());
           await using cleanup = new AsyncDisposableStack();
           await scenario(await contextOf(suite, await relay, cleanup));

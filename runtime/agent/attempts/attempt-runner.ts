@@ -335,9 +335,9 @@ export class AttemptRunner {
   #kill(): void {
     const { deps, life } = this.#context;
     this.#noteEnding();
-    this.#service.host?.close(
-      this.#termination ?? (this.#isPaused ? "the session was paused" : "the session has ended"),
-    );
+    const ended =
+      this.#killCause === "timed-out" ? "the session has ended, because it timed out" : "the session has ended";
+    this.#service.host?.close(this.#termination ?? (this.#isPaused ? "the session was paused" : ended));
     this.#work.abort(new Error("the attempt was stopped"));
     this.#work = new AbortController();
     const pending = [...this.#pending];

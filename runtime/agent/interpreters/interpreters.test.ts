@@ -213,6 +213,12 @@ print("no newline", end="")`;
       ],
       totalRows: 2,
     });
+    const numbers =
+      "pd.DataFrame({'id': [1234567890123456789, 7], 'x': [1.23456789e-12, float('inf')], 'b': [True, False]})";
+    expect((await run(numbers)).results[0]?.table?.rows).toEqual([
+      ["1234567890123456789", 1.23456789e-12, true],
+      [7, "inf", false],
+    ]);
     const long = (await run("pd.Series(range(5000), name='n')")).results[0]?.table;
     expect([long?.rows.length, long?.totalRows]).toEqual([1000, 5000]);
     const wide = (await run("pd.DataFrame({'text': ['x' * 100_000] * 8})")).results[0]?.table;

@@ -10,7 +10,8 @@ export function startFailureOf(error: unknown): { reason: SessionFailure; messag
   if (error instanceof AttemptOverError) {
     return {
       reason: "AlreadyDone",
-      message: "the command was skipped, because a command with the same id has already run",
+      message:
+        "the command was skipped, because a command with the same id has already run; use a new id to run it again",
     };
   }
   const message = errorMessage(error);

@@ -85,7 +85,8 @@ def test_a_command_runs_once_and_whole_over_broken_connections(
     def breaking(connection: ClientConnection) -> str | bytes:
         counts[connection] = counts.get(connection, 0) + 1
         if counts[connection] == 12:
-            socket.socket.shutdown(connection.socket, socket.SHUT_RDWR)
+            with socket.socket(fileno=os.dup(connection.socket.fileno())) as raw:
+                raw.shutdown(socket.SHUT_RDWR)
         return receive(connection)
 
     monkeypatch.setattr(ClientConnection, "recv", breaking)

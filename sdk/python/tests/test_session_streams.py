@@ -10,9 +10,10 @@ import tarfile
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import Any
 
 import pytest
-from kruntimes import OperationFailedError, Session, SessionEndedError, connect, connect_async
+from kruntimes import OperationFailedError, Session, SessionEndedError, StatusError, connect, connect_async
 from kruntimes.folders import is_local_name
 
 
@@ -25,6 +26,32 @@ def session() -> Iterator[Session]:
 def test_the_example_lists_and_stops_a_server() -> None:
     command = [sys.executable, str(Path(__file__).parent.parent / "examples/processes.py")]
     assert subprocess.check_output(command, text=True) == "web exec python3 -u -m http.server -b 127.0.0.1 0\n143\n"
+
+
+def test_the_asyncio_example_uses_a_sandbox() -> None:
+    command = [sys.executable, str(Path(__file__).parent.parent / "examples/sandbox.py")]
+    assert subprocess.check_output(command, text=True) == "1\n2\n3\n12\n"
+
+
+@pytest.mark.parametrize("content", [{"name": "Ada"}, {}, {"a", "b"}, [1, 2], 17, Path("file")])
+def test_an_object_is_rejected_instead_of_being_written_in_part(session: Session, content: Any) -> None:
+    with pytest.raises(TypeError, match="pass a string, bytes"):
+        session.write_file("object", content)
+    with pytest.raises(TypeError, match="pass a string, bytes"):
+        session.exec("cat", input=content)
+    assert not session.exists("object")
+
+
+def test_an_object_in_place_of_a_name_is_explained(session: Session) -> None:
+    wrong: Any = session
+    with connect() as cluster:
+        for call in (lambda: cluster.join_session(wrong), lambda: cluster.open_session("bash", snapshot=wrong)):
+            with pytest.raises(TypeError, match="pass the object's `name`"):
+                call()
+        with pytest.raises(TypeError, match=r"labels\['user'\]"):
+            cluster.open_session("bash", labels={"user": wrong})
+        with pytest.raises(StatusError, match="join that session"):
+            cluster.open_session("bash", name=session.name)
 
 
 def test_files_and_generators_are_streamed(session: Session) -> None:

@@ -1,6 +1,7 @@
 import { formatDuration } from "#api/duration.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
+import { StatusError } from "#kube/transport.ts";
 import { type CreateOptions, metadataOf } from "#sdk/cluster/create-options.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { millisecondsOf } from "#sdk/durations.ts";
@@ -64,7 +65,11 @@ export async function openOnRoute<S extends ClientSession>(
   route: SessionRoute<S>,
 ): Promise<S> {
   checkOpeningOptions(options);
-  const name = await route.create(sessionRun(options), options.signal);
+  const name = await route.create(sessionRun(options), options.signal).catch((error: unknown) => {
+    if (!(error instanceof StatusError) || error.reason !== "AlreadyExists" || options.name === undefined) throw error;
+    const advice = `join that session, choose another name, or run \`krt delete ${options.name}\` if the session has ended`;
+    throw new StatusError({ ...error.status, message: `${error.message}; ${advice}` });
+  });
   const created: NewSession<S> = {
     name,
     async connect(signal, onStatus) {

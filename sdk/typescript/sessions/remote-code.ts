@@ -2,12 +2,15 @@
 import type { SessionOperation, SessionResult } from "#api/session-api.ts";
 import type { CodeContext, CodeError, CodeEvent } from "#api/sessions/code.ts";
 import { millisecondsOf } from "#sdk/durations.ts";
+import { rejectUnknownOptions } from "#sdk/options.ts";
 import type { CodeExecution, CodeInterpreter, CodeResult, RunCodeOptions } from "./code.ts";
 import { withOutput } from "./errors.ts";
 import type { RemoteOperation } from "./remote-operation.ts";
 
 /** The maximum size of the output and the results of one call. */
 const maxOutputBytes = 64 * 1024 * 1024;
+
+const runCodeOptions = ["language", "context", "env", "timeoutSeconds", "signal", "onStdout", "onStderr", "onResult"];
 
 const nameOf = (context: CodeContext | string) => (typeof context === "string" ? context : context.name);
 
@@ -23,6 +26,7 @@ export function codeInterpreter(
   return {
     async runCode(source, options = {}) {
       const { context, timeoutSeconds: _, signal, onStdout, onStderr, onResult, ...fields } = options;
+      rejectUnknownOptions(options, runCodeOptions);
       signal?.throwIfAborted();
       const request = { source, ...fields, context: context && nameOf(context) };
       const ms = millisecondsOf(options, "timeout");

@@ -7,6 +7,8 @@ const pieceBytes = 512 * 1024;
 /** Encodes strings as UTF-8. */
 export const bytesOf = (data: string | Uint8Array) => (typeof data === "string" ? Buffer.from(data) : data);
 
+const isData = (value: unknown) => typeof value === "string" || value instanceof Uint8Array;
+
 interface Piece {
   readonly offset: number;
   readonly data: Uint8Array;
@@ -51,7 +53,13 @@ export class RemoteInput {
    * error
    */
   async feed(source: Content): Promise<void> {
-    for await (const piece of typeof source === "string" || source instanceof Uint8Array ? [source] : source) {
+    const isIterable = Symbol.iterator in Object(source) || Symbol.asyncIterator in Object(source);
+    for await (const piece of isData(source) || !isIterable ? [source] : source) {
+      if (!isData(piece)) {
+        throw new TypeError(
+          "the content must be a string, a Uint8Array, or a stream of those; convert other values first, for example with JSON.stringify()",
+        );
+      }
       await this.write(bytesOf(piece));
       if (this.#isClosed) return;
     }

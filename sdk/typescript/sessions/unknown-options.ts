@@ -2,7 +2,7 @@
 
 /** The names that other libraries use for the same options. */
 const alternatives: ReadonlyMap<string, string> = new Map([
-  ["timeout", "timeoutMs"],
+  ["timeout", "timeoutSeconds"],
   ["cwd", "directory"],
   ["envs", "env"],
   ["stdin", "input"],

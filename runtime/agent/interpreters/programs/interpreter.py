@@ -13,6 +13,8 @@ import inspect
 import io
 import json
 import linecache
+import math
+import numbers
 import os
 import select
 import signal
@@ -117,14 +119,15 @@ def table_of(value):
         text = data.to_json(orient="values", date_format="iso", double_precision=15, default_handler=str)
         return json.loads(text)
 
-    def scalar(cell):
-        return json.dumps(cell) if isinstance(cell, (list, dict)) else cell
+    def scalars(cells, originals):
+        return [scalar_of(cell, original) for cell, original in zip(cells, originals)]
 
     count = min(len(frame), MAX_TABLE_ROWS, MAX_TABLE_BYTES // (2 * len(columns) or 1))
     try:
         head = frame.head(count)
-        rows = [[scalar(cell) for cell in row] for row in values(head)]
-        index = [scalar(label) for label in values(pandas.Series(head.index.to_flat_index()))]
+        rows = [scalars(row, originals) for row, originals in zip(values(head), head.astype(object).values)]
+        labels = pandas.Series(head.index.to_flat_index())
+        index = scalars(values(labels), labels)
     except (ValueError, OverflowError, TypeError) as error:
         print(f"could not convert the DataFrame to a table: {error}", file=sys.stderr)
         return {}
@@ -135,6 +138,15 @@ def table_of(value):
         if count == 0:
             return {}
         count //= 2
+
+
+def scalar_of(cell, original):
+    """Replaces the numbers that pandas has rounded. A number that JSON would change becomes a string."""
+    if isinstance(cell, bool) or not isinstance(original, numbers.Number) or original != original:
+        return json.dumps(cell) if isinstance(cell, (list, dict)) else cell
+    if isinstance(original, numbers.Integral):
+        return int(original) if abs(int(original)) < 2**53 else str(original)
+    return float(original) if isinstance(original, numbers.Real) and math.isfinite(original) else str(original)
 
 
 def traceback_of(error):

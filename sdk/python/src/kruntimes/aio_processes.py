@@ -5,6 +5,7 @@ from __future__ import annotations
 from signal import Signals
 
 from .aio_connection import AsyncSessionFeature
+from .arguments import checked_name
 from .models import OperationInfo, ProcessInfo
 
 
@@ -19,6 +20,7 @@ class AsyncProcessMethods(AsyncSessionFeature):
 
         Raises `OperationFailedError` with the reason `NotFound` if the command is not running.
         """
+        checked_name("id", id, "id")
         await self._connection.run({"signal": {"id": id, "name": name.name if isinstance(name, Signals) else name}})
 
     async def operations(self) -> list[OperationInfo]:

@@ -14,7 +14,7 @@ from .aio_runs import abandon_run, create_run, follow_run
 from .aio_session import AsyncSession
 from .aio_snapshots import resume_run
 from .aio_timeout import get_session_run
-from .arguments import duration_of, either, seconds
+from .arguments import checked_name, duration_of, either, seconds
 from .errors import StatusError
 from .lifecycle import UNFINISHED, is_session, require_open, session_info_of
 from .models import SessionInfo, Task
@@ -83,7 +83,7 @@ class AsyncSessionMethods(AsyncFeature):
             "parallelism": parallelism,
             "idleTimeoutSeconds": idle_timeout_seconds,
             "leaseTimeoutSeconds": lease_timeout_seconds,
-            "snapshot": snapshot,
+            "snapshot": None if snapshot is None else checked_name("snapshot", snapshot),
             "pauseOnDrain": pause_on_drain or None,
         }
         if isinstance(idle_timeout_seconds, _Default) and "idleTimeoutSeconds" in (spec or {}).get("mode", {}).get("session", {}):
@@ -100,7 +100,12 @@ class AsyncSessionMethods(AsyncFeature):
             if "leaseTimeoutSeconds" in wanted["mode"]["session"]:
                 await _connect(session)
         except BaseException as error:
-            was_rejected = created is None and isinstance(error, StatusError) and error.code < 500
+            if created is None and isinstance(error, StatusError) and error.reason == "AlreadyExists":
+                advice = f"join that session, choose another name, or run `krt delete {name}` if the session has ended"
+                raise StatusError(error.code, error.reason, f"{error}; {advice}") from None
+            was_rejected = created is None and (
+                isinstance(error, TypeError) or (isinstance(error, StatusError) and error.code < 500)
+            )
             if not was_rejected:
                 # Otherwise the session would take the next free slot, and nobody would use it. Until the server has
                 # responded, a name that the caller chose may belong to somebody else's session.

@@ -10,10 +10,21 @@ T = TypeVar("T")
 
 
 def checked_env(env: Mapping[str, str]) -> dict[str, str]:
-    for name, value in env.items():
+    return checked_strings("env", env)
+
+
+def checked_strings(argument: str, values: Mapping[str, str] | None) -> dict[str, str]:
+    for name, value in (values or {}).items():
         if not isinstance(value, str):
-            raise TypeError(f"env[{name!r}] is {value!r}, but it must be a string; convert it with str()")
-    return dict(env)
+            raise TypeError(f"{argument}[{name!r}] is {value!r}, but it must be a string; convert it with str()")
+    return dict(values or {})
+
+
+def checked_name(argument: str, value: str, attribute: str = "name") -> str:
+    """It is easy to pass an object, or another of its fields, instead of its name."""
+    if not isinstance(value, str):
+        raise TypeError(f"{argument} must be a string, but its type is {type(value).__name__}; pass the object's `{attribute}`")
+    return value
 
 
 def duration(timeout: str) -> str:

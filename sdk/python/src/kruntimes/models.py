@@ -114,7 +114,7 @@ class CodeTable:
     index: tuple[str | float | bool | None, ...] = ()
     """The label of each row."""
     rows: tuple[tuple[str | float | bool | None, ...], ...] = ()
-    """The cells of each row. Dates are in ISO 8601 format."""
+    """The cells of each row. Dates are in ISO 8601 format. Decimals, infinities and integers from 2^53 are strings."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Self:

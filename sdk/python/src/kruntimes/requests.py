@@ -14,6 +14,7 @@ from urllib.parse import quote
 import httpx
 
 from . import framing
+from .arguments import checked_name
 from .errors import NOT_SERVED, StatusError, error_of
 from .models import LogLine
 
@@ -49,6 +50,8 @@ def gateway_path(namespace: str, *parts: str) -> str:
 
 
 def _join(root: str, *parts: str) -> str:
+    for part in parts:
+        checked_name("the name", part)
     # An empty name, or a dot segment, would address another route.
     if any(part in ("", ".", "..") for part in parts):
         raise StatusError(404, "NotFound", f"{'/'.join(parts)} was not found: a name cannot be empty, . or ..")

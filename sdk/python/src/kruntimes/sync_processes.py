@@ -6,6 +6,7 @@ from __future__ import annotations
 from signal import Signals
 
 from .sync_connection import SessionFeature
+from .arguments import checked_name
 from .models import OperationInfo, ProcessInfo
 
 
@@ -20,6 +21,7 @@ class ProcessMethods(SessionFeature):
 
         Raises `OperationFailedError` with the reason `NotFound` if the command is not running.
         """
+        checked_name("id", id, "id")
         self._connection.run({"signal": {"id": id, "name": name.name if isinstance(name, Signals) else name}})
 
     def operations(self) -> list[OperationInfo]:

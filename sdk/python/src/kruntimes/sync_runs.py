@@ -12,6 +12,7 @@ from typing import Any
 from .sync_api import Api
 from .sync_concurrency import sleep
 from .sync_objects import read_unless
+from .arguments import checked_strings
 from .errors import KruntimesError, StatusError
 from .models import Task
 from .requests import Request, gateway_path, json_request, resource_path
@@ -33,8 +34,9 @@ def create_run(
     annotations: Mapping[str, str] | None = None,
 ) -> Task:
     """Creates the Run, or finds the Run that an earlier request with the same key has created."""
+    labels, annotations = checked_strings("labels", labels), checked_strings("annotations", annotations)
     if not api.uses_api_server:
-        given = {"name": name, "labels": dict(labels or {}), "annotations": dict(annotations or {})}
+        given = {"name": name, "labels": labels, "annotations": annotations}
         metadata = {field: value for field, value in given.items() if value}
         body = {**spec, **({"metadata": metadata} if metadata else {})}
         path = gateway_path(api.namespace, f"{mode}s")

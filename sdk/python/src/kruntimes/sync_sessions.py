@@ -15,7 +15,7 @@ from .sync_runs import abandon_run, create_run, follow_run
 from .session import Session
 from .sync_snapshots import resume_run
 from .sync_timeout import get_session_run
-from .arguments import duration_of, either, seconds
+from .arguments import checked_name, duration_of, either, seconds
 from .errors import StatusError
 from .lifecycle import UNFINISHED, is_session, require_open, session_info_of
 from .models import SessionInfo, Task
@@ -84,7 +84,7 @@ class SessionMethods(Feature):
             "parallelism": parallelism,
             "idleTimeoutSeconds": idle_timeout_seconds,
             "leaseTimeoutSeconds": lease_timeout_seconds,
-            "snapshot": snapshot,
+            "snapshot": None if snapshot is None else checked_name("snapshot", snapshot),
             "pauseOnDrain": pause_on_drain or None,
         }
         if isinstance(idle_timeout_seconds, _Default) and "idleTimeoutSeconds" in (spec or {}).get("mode", {}).get("session", {}):
@@ -101,7 +101,12 @@ class SessionMethods(Feature):
             if "leaseTimeoutSeconds" in wanted["mode"]["session"]:
                 _connect(session)
         except BaseException as error:
-            was_rejected = created is None and isinstance(error, StatusError) and error.code < 500
+            if created is None and isinstance(error, StatusError) and error.reason == "AlreadyExists":
+                advice = f"join that session, choose another name, or run `krt delete {name}` if the session has ended"
+                raise StatusError(error.code, error.reason, f"{error}; {advice}") from None
+            was_rejected = created is None and (
+                isinstance(error, TypeError) or (isinstance(error, StatusError) and error.code < 500)
+            )
             if not was_rejected:
                 # Otherwise the session would take the next free slot, and nobody would use it. Until the server has
                 # responded, a name that the caller chose may belong to somebody else's session.
