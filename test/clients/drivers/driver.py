@@ -97,7 +97,8 @@ def bind(method: Callable[..., Any], args: list[Any]) -> tuple[list[Any], dict[s
         if not isinstance(arg, dict) or re.search(r"\b(Any|object|Mapping|dict|\w+(Spec|Size))\b", annotation):
             positional.append(arg)
         else:
-            keywords.update({snake_case(name): one for name, one in arg.items()})
+            # `from` is a reserved word in Python.
+            keywords.update({"source" if name == "from" else snake_case(name): one for name, one in arg.items()})
     # Python has no abort signals. An asynchronous caller cancels its task instead.
     if isinstance(keywords.get("signal"), dict):
         assert not IS_SYNC, "the synchronous client cannot abort a call; skip the scenario unless canAbort is true"
