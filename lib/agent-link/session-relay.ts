@@ -8,6 +8,8 @@ import { portProtocol } from "#api/session-ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
+import { EarlyLinks } from "./early-links.ts";
+import { followOpening, openingWaitMs } from "./opening-session.ts";
 import type { AgentLink } from "./port.ts";
 import { sessionAgent } from "./session-agent.ts";
 
@@ -26,13 +28,13 @@ export interface SessionRequest {
 
 export class SessionRelay {
   readonly #client: Client;
-  readonly #link: AgentLink;
+  readonly #links: EarlyLinks;
   readonly #limiter: ConnectionLimiter;
   readonly #open = new Set<() => void>();
 
   constructor(client: Client, link: AgentLink, { connections, share } = defaultLimits) {
     this.#client = client;
-    this.#link = link;
+    this.#links = new EarlyLinks(link);
     this.#limiter = new ConnectionLimiter("session connections", connections, share);
   }
 
@@ -76,10 +78,12 @@ export class SessionRelay {
 
   async #upgrade({ namespace, name, headers }: SessionRequest): Promise<Upgraded> {
     const offer = offerOf(headers);
-    const run = await this.#client.of(runs).get({ namespace, name });
+    const first = await this.#client.of(runs).get({ namespace, name });
+    using link = this.#links.open();
+    const run = await followOpening(this.#client, first, AbortSignal.timeout(openingWaitMs), link.prepare);
     const pod = sessionAgent(run);
     try {
-      return await handshake(await this.#link(pod), `/runs/${run.metadata.uid}/session`, offer);
+      return await handshake(await link.connect(pod), `/runs/${run.metadata.uid}/session`, offer);
     } catch (error) {
       if (error instanceof StatusError) throw error;
       const message = `could not reach Pod ${pod.name} of session ${name}: ${errorMessage(error)}`;

@@ -9,7 +9,7 @@ import { bursts, coldStart } from "./parts/autoscaling.ts";
 import { actions, demo, logs } from "./parts/others.ts";
 import { backlog, idle, taskRuns, workflows } from "./parts/runs.ts";
 import { scheduler } from "./parts/scheduler.ts";
-import { sessions } from "./parts/sessions.ts";
+import { firstCommand, sessions } from "./parts/sessions.ts";
 import { stepRunner } from "./parts/step-runner.ts";
 import { openSite, type Site } from "./site.ts";
 import { Table } from "./table.ts";
@@ -19,6 +19,7 @@ const onCluster = {
   backlog,
   workflows,
   sessions,
+  "first-command": firstCommand,
   actions,
   logs,
   "cold-start": coldStart,

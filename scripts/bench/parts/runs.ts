@@ -18,7 +18,7 @@ const command = (runtime: string, ...args: string[]): RunSpec => ({ runtime, mod
 const isKruntimesProcess = (name: string) => !/apiserver|etcd|cluster/.test(name);
 
 /** Replays the writes of a real Run, and returns the duration of each status write in milliseconds. */
-const replay =
+export const replay =
   ({ bare, namespace }: Site, real: readonly Sighting<Run>[]) =>
   async () => {
     let stored = await bare.create({ metadata: { name: randomUUID(), namespace }, spec: command("runs", "true") });

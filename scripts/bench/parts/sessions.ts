@@ -17,6 +17,7 @@ import { percentile } from "../percentiles.ts";
 import { follower, poolOf, type Sighting, timesTo } from "../pool.ts";
 import type { Site } from "../site.ts";
 import type { Table } from "../table.ts";
+import { replay } from "./runs.ts";
 
 export async function sessions(site: Site, table: Table, repeats: number): Promise<void> {
   await using _ = await poolOf(site, "sessions", 160);
@@ -47,6 +48,29 @@ export async function sessions(site: Site, table: Table, repeats: number): Promi
     report("5 a second at random that stay 2 s", await Promise.all(staying), { p50: 0.5, p95: 0.95 });
     report("alone", await repeat(30, 1, () => setTimeout(30).then(open).then(close)), { p50: 0.5 }, "60 ms");
     await inSession(site, table);
+  }
+}
+
+/** Measures a client that opens a session and runs `true` in it. The floor is the four writes of a Run without any components. */
+export async function firstCommand(site: Site, table: Table, repeats: number): Promise<void> {
+  await using _ = await poolOf(site, "first-command", 8);
+  using all = await follower(site, runs);
+  const bare = replay(site, await all.create({ runtime: "first-command", mode: { task: { args: ["true"] } } }));
+  all[Symbol.dispose]();
+  const one = async () => {
+    await setTimeout(100);
+    const begun = performance.now();
+    await using session = await openSession({ runtime: "first-command" }, { ...site, clock, random });
+    await session.exec(["true"]);
+    return performance.now() - begun;
+  };
+  await repeat(100, 1, one);
+  for (let n = 0; n < repeats; n++) {
+    const floor = percentile(await repeat(30, 1, () => timed(bare)), 0.5);
+    table.add("open a session and run a command, p50 ms", percentile(await repeat(30, 1, one), 0.5), {
+      floor,
+      budget: "60 ms",
+    });
   }
 }
 

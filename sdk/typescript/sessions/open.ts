@@ -6,7 +6,13 @@ import { type CreateOptions, metadataOf } from "#sdk/cluster/create-options.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { millisecondsOf } from "#sdk/durations.ts";
 import { apiServerSessions } from "./api-server-route.ts";
-import { checkOpeningOptions, finishOpening, type NewSession, type OpeningOptions } from "./opening.ts";
+import {
+  checkOpeningOptions,
+  finishOpening,
+  type NewSession,
+  type OpeningOptions,
+  type SessionStatus,
+} from "./opening.ts";
 import { type ClientSession, connectSession, type Session, type SessionRoute } from "./session.ts";
 
 /** Options for opening a session. */
@@ -72,13 +78,32 @@ export async function openOnRoute<S extends ClientSession>(
   });
   const created: NewSession<S> = {
     name,
-    async connect(signal, onStatus) {
-      await route.whenReady(name, signal, onStatus);
-      return connectSession(name, route, signal);
-    },
+    connect: (signal, onStatus) => connectSession(name, whileOpening(route, signal, onStatus), signal),
     cancel: (message) => route.cancel(name, message),
   };
   return finishOpening(created, options, route.context.clock);
+}
+
+/**
+ * Returns a route whose first connection waits until the session is ready. The server holds a request briefly while the session
+ * opens, so the route watches the session only if that request fails.
+ */
+function whileOpening<S extends ClientSession>(
+  route: SessionRoute<S>,
+  stop: AbortSignal,
+  onStatus: (status: SessionStatus) => void,
+): SessionRoute<S> {
+  let isReady = false;
+  return {
+    ...route,
+    async openSocket(name, protocol, signal) {
+      if (isReady) return route.openSocket(name, protocol, signal);
+      const socket = await route.openSocket(name, protocol, signal).catch(() => undefined);
+      if (socket === undefined) await route.whenReady(name, stop, onStatus);
+      isReady = true;
+      return socket ?? route.openSocket(name, protocol, signal);
+    },
+  };
 }
 
 /** Opens a session through the API server. */

@@ -1,0 +1,45 @@
+import type { Run } from "#api/kinds/run.ts";
+import { runs } from "#api/resources.ts";
+import type { Client } from "#kube/resource.ts";
+
+/** How long a connection waits for a new session. After that, the client waits by itself and can report the reason. */
+export const openingWaitMs = 500;
+
+/** Whether the Run is a session that is about to accept connections, unless something is in its way. */
+const isOpening = ({ spec, status }: Run): boolean =>
+  spec.mode?.session !== undefined &&
+  spec.termination === undefined &&
+  (status?.phase === "Scheduled" ||
+    status?.phase === "Running" ||
+    ((status?.phase ?? "Pending") === "Pending" && status?.reason === undefined));
+
+/**
+ * Follows a session while it is opening, and returns its last known state. This lets a client connect right after it has created
+ * the session, so that the handshakes overlap with the scheduling.
+ *
+ * @param onOpening called with each state in which the session is still opening
+ */
+export async function followOpening(
+  client: Client,
+  first: Run,
+  signal: AbortSignal,
+  onOpening: (run: Run) => void,
+): Promise<Run> {
+  if (!isOpening(first)) return first;
+  onOpening(first);
+  let run = first;
+  const { namespace, name, resourceVersion } = first.metadata;
+  try {
+    const fieldSelector = `metadata.name=${name}`;
+    for await (const event of await client.of(runs).watch({ namespace, fieldSelector, resourceVersion, signal })) {
+      if (event.type === "BOOKMARK") continue;
+      if (event.type !== "MODIFIED") break;
+      run = event.object;
+      if (!isOpening(run)) break;
+      onOpening(run);
+    }
+  } catch {
+    // The caller rejects the connection, and the client then waits by itself.
+  }
+  return run;
+}
