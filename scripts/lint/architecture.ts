@@ -172,7 +172,6 @@ export const adapters: readonly string[] = [
   "local/apiserver/sqlite/private-file.ts",
   "local/apiserver/sqlite/reserve.ts",
   "local/state/files.ts",
-  "lib/agent-link/early-links.ts",
   "lib/agent-link/links.ts",
   "lib/agent-link/session-relay.ts",
   "lib/process/route-upgrades.ts",

@@ -78,7 +78,7 @@ const models: Readonly<Record<string, Model>> = {
     oracle: attemptOracle,
     minimums: {
       states: 12,
-      transitions: 48,
+      transitions: 49,
       refusals: 1,
       coveringPaths: 780,
       simplePaths: 261,
@@ -104,8 +104,8 @@ const models: Readonly<Record<string, Model>> = {
     walk: sessionWalk,
     oracle: sessionOracle,
     minimums: {
-      states: 5,
-      transitions: 4,
+      states: 7,
+      transitions: 7,
       refusals: 0,
       coveringPaths: 5,
       simplePaths: 2,

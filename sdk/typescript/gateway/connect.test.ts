@@ -111,11 +111,17 @@ test("submits a task with its key and polls until it is done", async () => {
 test("a session that never opens reports why and is cleaned up", async () => {
   const { client, asked } = await serve(
     task({}),
+    [409, {}, ""],
     task({ done: true, phase: "Failed", message: "no source" }),
     task({}),
   );
   await expect(client.openSession({ runtime: "bash" })).rejects.toThrow("session a is Failed: no source");
-  expect(summarize(asked)).toEqual(["POST /sessions", "GET /sessions/a?wait=1s", "DELETE /tasks/a"]);
+  expect(summarize(asked)).toEqual([
+    "POST /sessions",
+    "GET /sessions/a/connect",
+    "GET /sessions/a?wait=1s",
+    "DELETE /tasks/a",
+  ]);
 });
 
 test("a value that JSON cannot represent is not sent as an empty body", async () => {
