@@ -395,7 +395,7 @@ describe("contexts", () => {
     await expect(session.createContext({ directory: "absent" })).rejects.toThrow(/could not start.*does not exist/);
     await expect(session.runCode("1", { context: "python", language: "javascript" })).rejects.toThrow("runs python");
     await expect(session.runCode("1", { env: { "A=B": "" } })).rejects.toThrow('runCode.env: "A=B" is not valid');
-    await expect(session.runCode("1", { lang: "r" } as RunCodeOptions)).rejects.toThrow("runCode.lang: unknown field");
+    await expect(session.runCode("1", { lang: "r" } as RunCodeOptions)).rejects.toThrow('unknown option "lang"');
     expect(await session.listContexts()).toHaveLength(2);
   });
 
