@@ -39,7 +39,7 @@ test("sessions are listed by label, and their timeout can be changed", async () 
 
 test("an MCP sandbox has the configured labels, and an existing session stays open when its client leaves", async () => {
   async function connectWith(...flags: string[]): Promise<Client> {
-    const { out } = await krtHere(kubeconfig, ["mcp", "config", ...flags]);
+    const { out } = await krtHere(kubeconfig, ["mcp", "config", "--kubeconfig", kubeconfig, ...flags]);
     const args = [programOf("krt"), ...JSON.parse(out).mcpServers.kruntimes.args.slice(1)];
     const client = new Client({ name: "test", version: "1" });
     await client.connect(new StdioClientTransport({ command: process.execPath, args }));
