@@ -45,9 +45,10 @@ def test_an_object_is_rejected_instead_of_being_written_in_part(session: Session
 def test_an_object_in_place_of_a_name_is_explained(session: Session) -> None:
     wrong: Any = session
     with connect() as cluster:
-        for call in (lambda: cluster.join_session(wrong), lambda: cluster.open_session("bash", snapshot=wrong)):
-            with pytest.raises(TypeError, match="pass the object's `name`"):
-                call()
+        with pytest.raises(TypeError, match="pass the object's `name`"):
+            cluster.join_session(wrong)
+        with pytest.raises(TypeError, match="pass the object's `name`"):
+            cluster.open_session("bash", snapshot=wrong)
         with pytest.raises(TypeError, match=r"labels\['user'\]"):
             cluster.open_session("bash", labels={"user": wrong})
         with pytest.raises(StatusError, match="join that session"):

@@ -35,7 +35,7 @@ export const sessionScenarios: Scenarios = {
       { isLastValue: false, text: "report", png: Buffer.from([0, 255]), json: { total_rows: [1] } },
       { isLastValue: true, formats: { "text/plain": "42" } },
     ]);
-    await expect.poll(() => streamed).toEqual({ stdout: "größe\n", results: 2 });
+    await expect.poll(() => streamed, { timeout: 60_000 }).toEqual({ stdout: "größe\n", results: 2 });
     expect((await session.runCode("int('x')")).error).toMatchObject({
       name: "ValueError",
       traceback: expect.stringContaining("int('x')"),

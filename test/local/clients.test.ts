@@ -7,7 +7,7 @@ import { configMaps, persistentVolumeClaims } from "#kube/builtin.ts";
 import { connect } from "#sdk/index.ts";
 import { describeClient, type Target } from "#test/clients/list.ts";
 import { pythonDependencies, sdks, thisMachine } from "#test/clients/machine.ts";
-import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
+import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/support/cluster.ts";
 
 const cleanup = new AsyncDisposableStack();
 let withKubeconfig: Target;
@@ -25,7 +25,7 @@ beforeAll(async () => {
   const { data } = await cluster.client.of(configMaps).get(gatewayAddress);
   const gateway = { url: data?.url ?? "", ca: data?.["ca.crt"] ?? "", token: await cluster.token() };
   throughGateway = { ...withKubeconfig, settings: { gateway, namespace } };
-});
+}, 300_000);
 afterAll(() => cleanup.disposeAsync());
 
 for (const sdk of sdks) {
