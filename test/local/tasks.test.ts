@@ -97,10 +97,12 @@ test("every task page is tested here or in test/cluster/alone/tasks.test.ts", as
   expect(pages.sort()).toEqual([...here, ...onKubernetes].map((name) => `${name}.md`).sort());
 });
 
-test("the install page builds every Dockerfile and pushes every image that it builds", async () => {
+test("the install page builds the standard images and pushes every image that it builds", async () => {
   const setup = (await readTaskPage("install")).map((step) => (step.kind === "setup" ? step.script : "")).join("");
   const builds = [...setup.matchAll(/^docker build -t (\S+) -f (\S+) \.$/gm)];
-  const extra = (await readdir(join(root, "images"))).filter((file) => file.endsWith(".Dockerfile"));
+  // The large image for the code interpreter is optional, and has its own page.
+  const isStandard = (file: string) => file.endsWith(".Dockerfile") && file !== "python-data.Dockerfile";
+  const extra = (await readdir(join(root, "images"))).filter(isStandard);
   expect(builds.map(([, , file]) => file)).toEqual(["Dockerfile", ...extra.sort().map((file) => `images/${file}`)]);
   for (const [, image] of builds) expect(setup).toContain(`docker push ${image}\n`);
 });

@@ -49,6 +49,8 @@ const components: Record<string, Component> = {
       "update functions.kruntimes.io/status": "the same",
       "list controllerrevisions.apps": "the same",
       "delete controllerrevisions.apps": "the same",
+      "get sessionsnapshots.kruntimes.io": "to delete expired snapshots, which nobody in the simulation takes",
+      "delete sessionsnapshots.kruntimes.io": "the same",
       "get namespaces": "the identity of the cluster (main.ts)",
       "update actions.kruntimes.io/status": "nobody in the simulation makes an Action",
       "update runtimes.kruntimes.io/finalizers": "admission: to be named as an owner that blocks",
@@ -61,6 +63,8 @@ const components: Record<string, Component> = {
     elsewhere: {
       "get workflowruns.kruntimes.io": "who downloads an artifact of a WorkflowRun (artifact-server.ts)",
       "list functions.kruntimes.io": "which uploads are still referenced",
+      "get sessionsnapshots.kruntimes.io": "to start a session from a snapshot",
+      "list sessionsnapshots.kruntimes.io": "which stored snapshots are still referenced",
       "get pods": "whether the Pod is being deleted (drain.ts)",
       "get namespaces": "whether the namespace is (drain.ts)",
       "act-as-agent persistentworkspaces.kruntimes.io": "a mark for the admission policies",
