@@ -101,7 +101,7 @@ function availabilityOf(
 
 /**
  * Whether a new Pod works although the kubelet has not yet reported its `runtime` container, which takes up to a second. The agent
- * is ready only when the executor in that container responds. This is enough unless the template has readiness checks of its own.
+ * is ready only when the executor in that container responds. This is enough unless the template defines other readiness checks.
  */
 export function isReadyEarly(pod: Pod): boolean {
   const { spec, status } = pod;

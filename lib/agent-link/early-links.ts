@@ -12,7 +12,10 @@ export interface EarlyLink extends Disposable {
   connect(pod: AgentPod): Promise<Duplex>;
 }
 
-/** Connects to an agent while the session is still opening. A Run has its endpoint only when it is Ready, so they are remembered. */
+/**
+ * Connects to an agent while the session is still opening. A Run has no endpoint until it is Ready, so this class remembers the
+ * endpoint of each Pod.
+ */
 export class EarlyLinks {
   readonly #link: AgentLink;
   /** The recently used Pods by UID, oldest first. */

@@ -2,10 +2,10 @@ import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
 
-/** How long a connection waits for a new session. After that, the client waits by itself and can report the reason. */
+/** How long a connection waits for a new session. After that, the client watches the Run and reports why it is waiting. */
 export const openingWaitMs = 500;
 
-/** Whether the Run is a session that is about to accept connections, unless something is in its way. */
+/** Whether the Run is a session that is starting and has not reported a reason for waiting. */
 const isOpening = ({ spec, status }: Run): boolean =>
   spec.mode?.session !== undefined &&
   spec.termination === undefined &&
@@ -39,7 +39,7 @@ export async function followOpening(
       onOpening(run);
     }
   } catch {
-    // The caller rejects the connection, and the client then waits by itself.
+    // The caller rejects the connection, and the client watches the Run instead.
   }
   return run;
 }

@@ -25,7 +25,7 @@ const needed = [...launcher, "node", "lib/ld.so", "app/kruntimes.mjs"];
 /** The launcher waits while this file exists. */
 export const incompleteMarker = ".incomplete";
 
-/** The file in `app/` that lists the files there that the executor does not need. */
+/** Lists the files in `app/` that the executor does not need. */
 export const unusedList = "unused-by-executor.txt";
 
 /**
