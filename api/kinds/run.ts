@@ -427,7 +427,7 @@ export const RunStatus = Type.Object(
     ),
     chunk: Type.Optional(ChunkReport),
     endpoint: Type.Optional(RunEndpoint),
-    snapshot: Type.Optional({
+    snapshot: Type.Optional<typeof ArtifactRef>({
       ...ArtifactRef,
       description: "Saved files of a session. It is set from when the session is paused until it is Ready again.",
     }),

@@ -2,7 +2,8 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { inject, main } from "#runtime/injector/main.ts";
+import { copyLauncher, copyRest, incompleteMarker, unusedList } from "./copy.ts";
+import { main } from "./main.ts";
 
 const files = ["app/chunk.mjs", "app/kruntimes.mjs", "kruntimes", "lib/ld.so", "lib/libc.so.6", "node", "tini"];
 
@@ -15,18 +16,30 @@ async function world() {
     await writeFile(join(source, file), `first ${file}`);
     await chmod(join(source, file), 0o755);
   }
+  await writeFile(join(source, "app/gateway.mjs"), "");
+  await writeFile(join(source, "app", unusedList), "gateway.mjs\n");
   return { source, target, [Symbol.asyncDispose]: () => rm(directory, { recursive: true, force: true }) };
 }
 
 async function filesBelow(directory: string): Promise<string[]> {
   const entries = await readdir(directory, { recursive: true, withFileTypes: true });
   return entries
-    .filter((entry) => entry.isFile() && entry.name !== ".complete")
+    .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name).slice(directory.length + 1))
     .sort();
 }
 
-test("copies everything as executable and read-only", async () => {
+async function inject(source: string, target: string): Promise<void> {
+  if (copyLauncher(source, target)) copyRest(source, target);
+}
+
+test("the launcher is copied first, with a marker that makes it wait", async () => {
+  await using made = await world();
+  copyLauncher(made.source, made.target);
+  expect(await filesBelow(made.target)).toEqual([incompleteMarker, "kruntimes", "tini"]);
+});
+
+test("copies what the executor needs as executable and read-only", async () => {
   await using made = await world();
   await inject(made.source, made.target);
   expect(await filesBelow(made.target)).toEqual(files);
@@ -35,7 +48,8 @@ test("copies everything as executable and read-only", async () => {
 
 test("a repeated injection finishes an interrupted one, and keeps the files that may be in use", async () => {
   await using made = await world();
-  await writeFile(join(made.target, "tini"), "half", { mode: 0o555 });
+  copyLauncher(made.source, made.target);
+  await writeFile(join(made.target, "node"), "half", { mode: 0o555 });
   await inject(made.source, made.target);
   await writeFile(join(made.source, "node"), "second node");
   await inject(made.source, made.target);

@@ -10,7 +10,7 @@ import { batches } from "./parts/batches.ts";
 import { actions, demo, logs } from "./parts/others.ts";
 import { backlog, idle, taskRuns, workflows } from "./parts/runs.ts";
 import { scheduler } from "./parts/scheduler.ts";
-import { sessions } from "./parts/sessions.ts";
+import { firstCommand, sessions } from "./parts/sessions.ts";
 import { stepRunner } from "./parts/step-runner.ts";
 import { openSite, type Site } from "./site.ts";
 import { Table } from "./table.ts";
@@ -21,6 +21,7 @@ const onCluster = {
   workflows,
   batches: (site: Site, table: Table, repeats: number) => batches(site, table, repeats, options),
   sessions,
+  "first-command": firstCommand,
   actions,
   logs,
   "cold-start": coldStart,

@@ -18,7 +18,7 @@ const command = (runtime: string, ...args: string[]): RunSpec => ({ runtime, mod
 const isKruntimesProcess = (name: string) => !/apiserver|etcd|cluster/.test(name);
 
 /** Replays the writes of a real Run. The baseline's objects have managedFields only if the real Run has them. */
-function floorOf({ bare, namespace }: Site, real: readonly Sighting<Run>[]) {
+export function floorOf({ bare, namespace }: Site, real: readonly Sighting<Run>[]) {
   const create = () => bare.create({ metadata: { name: randomUUID(), namespace }, spec: command("runs", "true") });
   const hasRecord = (run: Run | undefined) => run !== undefined && "managedFields" in run.metadata;
   // The webhook trims a real Run as part of its creation, so this additional write is never timed.
@@ -40,6 +40,8 @@ function floorOf({ bare, namespace }: Site, real: readonly Sighting<Run>[]) {
     return times;
   }
   return {
+    /** Makes all writes of one Run. */
+    replay: () => create().then(finish),
     /** Returns the median duration of a status write, in milliseconds. */
     writeMs: async () => percentile((await repeat(30, 1, () => create().then(trim).then(finish))).flat(), 0.5),
     /** Returns the objects per second, with 25 in flight. */
