@@ -15,6 +15,7 @@ export class EventLog {
   #retained = 0;
   #total = 0;
   #ended = false;
+  #inputs = 0;
   /** The latest event that a reader received. It no longer changes. */
   #read = 0;
   /** The buffer of the last event, if it was merged from several chunks. */
@@ -51,6 +52,15 @@ export class EventLog {
   /** The total cost of all events so far, for measuring how much has arrived since an earlier point. */
   get totalCost(): number {
     return this.#total;
+  }
+
+  /** How often the program has received input. */
+  get inputs(): number {
+    return this.#inputs;
+  }
+
+  noteInput(): void {
+    this.#inputs++;
   }
 
   get full(): boolean {

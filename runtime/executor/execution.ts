@@ -127,6 +127,7 @@ export class Execution implements ProcessListener {
     const { input } = this.#process ?? {};
     if (input === undefined) throw new ExecutionNotFoundError(this.id);
     if (terminal !== undefined) input.resize(terminal);
+    this.log.noteInput();
     const answer = Promise.withResolvers<number>();
     const giveUp = () => answer.reject(new ExecutorUnavailableError("the program has not read its input yet"));
     const cancel = this.#world.clock.after(inputWaitMs, giveUp);

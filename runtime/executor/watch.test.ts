@@ -132,6 +132,26 @@ test("small chunks in quick succession are batched until a short delay or a size
   expect(time.pending).toBe(0);
 });
 
+test("the response to input is not delayed, but the output that continues after it is batched", async () => {
+  const time = new VirtualClock();
+  const log = new EventLog(1e6, () => {});
+  const { port, messages, stop } = reader();
+  log.started(1);
+  const end = deliver(log, 0, port, () => true, time);
+  for (const expected of [7, 13]) {
+    log.noteInput();
+    for (let n = 0; n < 10; n++) {
+      log.output(1, n % 2 === 0 ? "stdout" : "stderr", new Uint8Array(10));
+      await time.settle();
+    }
+    expect(messages.filter((events) => events === 1)).toHaveLength(expected);
+    await time.elapse(5);
+    expect(messages.at(-1)).toBe(4);
+  }
+  stop.abort();
+  expect(await end).toBe("gone");
+});
+
 test("output that fills the pipe is batched even after a silence, but not until the program pauses", async () => {
   const time = new VirtualClock();
   const log = new EventLog(3 * outputChunkBytes, () => {});

@@ -27,6 +27,8 @@ const messageBytes = retainedBytes;
  * notice when following a log.
  */
 const gatherMs = 5;
+/** Someone waits for the response to input, such as the echo of a key, so this many messages after input are not delayed. */
+const responseMessages = 6;
 
 /** @param known returns whether the execution is still in the table. It is checked after each wait. */
 export async function deliver(
@@ -42,6 +44,7 @@ export async function deliver(
   try {
     let seq = Math.max(fromSeq, log.firstSeq);
     let lastSent = Number.NEGATIVE_INFINITY;
+    let [inputs, messagesSinceInput] = [0, responseMessages];
     while (!reader.gone.aborted && known()) {
       if (seq < log.firstSeq) return "overtaken";
       if (seq > log.lastSeq) {
@@ -49,6 +52,8 @@ export async function deliver(
         const before = log.totalCost;
         await log.changed();
         const isBusy = log.totalCost - before >= outputChunkBytes;
+        if (log.inputs > inputs) [inputs, messagesSinceInput] = [log.inputs, 0];
+        if (!isBusy && messagesSinceInput < responseMessages) continue;
         await gather(log, before, isBusy ? gatherMs : lastSent + gatherMs - clock.monotonic(), reader, clock);
         continue;
       }
@@ -56,6 +61,7 @@ export async function deliver(
       seq += events.length;
       const more = reader.write(events);
       lastSent = clock.monotonic();
+      messagesSinceInput++;
       if (!more) await reader.drained();
     }
     return "gone";
