@@ -3,6 +3,7 @@ import type { Duplex } from "node:stream";
 import { WebSocket } from "ws";
 import { statusError } from "#kube/http-status.ts";
 import { throughProxy } from "#kube/proxy.ts";
+import { secureContextCache } from "#kube/secure-contexts.ts";
 import type { TlsMaterial } from "#kube/transport.ts";
 import { type MessageSocket, SocketClosedError, TransportError } from "#kube/transport.ts";
 
@@ -12,6 +13,8 @@ const maxWaiting = 16;
 const maxUnsentBytes = 1024 * 1024;
 /** The maximum message size. The API server sends at most 32 KiB at a time. */
 const maxMessageBytes = 4 * 1024 * 1024;
+
+const contextOf = secureContextCache(8);
 
 export interface SocketTarget {
   /** `ws:` or `wss:`. */
@@ -43,6 +46,7 @@ export function openWebSocket(target: SocketTarget): Promise<MessageSocket> {
       // The Node.js client repeats a header that has several values, although the types of `ws` do not allow for that.
       headers: headers as Record<string, string>,
       ...tlsOptions(tls),
+      ...(url.startsWith("wss:") && { secureContext: contextOf({ ca: tls.ca, cert: tls.cert, key: tls.key }) }),
       ...(proxy !== undefined && { createConnection: connection(new URL(url), proxy, tls) }),
       perMessageDeflate: false,
       maxPayload: maxMessageBytes,

@@ -6,6 +6,7 @@ import { connect as connectTls } from "node:tls";
 import { podPorts } from "#api/pod-layout.ts";
 import { type Clock, type Logger, type Random, sleep } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
+import { secureContextCache } from "#kube/secure-contexts.ts";
 import { loopbackCertificate } from "#tls/certificate.ts";
 import { publishedEndpoint } from "./agent-lease.ts";
 import { publishKey } from "./caller-keys.ts";
@@ -15,6 +16,7 @@ const connectMs = 5000;
 /** How often a replica checks that its key is still published, and how soon it retries after a failure, in milliseconds. */
 const lookMs = 60_000;
 const retryMs = 2000;
+const maxCachedAgents = 256;
 
 async function opened(socket: Socket, event: "connect" | "secureConnect"): Promise<Socket> {
   try {
@@ -74,6 +76,7 @@ export function tlsLink({ installation, ...deps }: TlsLinkDeps): AgentLink {
     while (!signal.aborted) await sleep(clock, await publish(), signal);
   })();
 
+  const contextOf = secureContextCache(maxCachedAgents);
   return async (pod) => {
     await first;
     const { url, caBundle: ca } = pod.endpoint ?? (await publishedEndpoint(client, pod));
@@ -81,7 +84,8 @@ export function tlsLink({ installation, ...deps }: TlsLinkDeps): AgentLink {
     if (!ca || isIP(host) === 0)
       throw new Error(`cannot connect to the agent at ${url}: an IP address and a certificate are required`);
     // Only this certificate is trusted, so checking its name adds nothing.
-    const socket = connectTls({ ...pair, host, port, ca, servername: "localhost", minVersion: "TLSv1.3" });
+    const secureContext = contextOf({ ...pair, ca, minVersion: "TLSv1.3" });
+    const socket = connectTls({ secureContext, host, port, servername: "localhost" });
     return opened(socket.setNoDelay().setKeepAlive(true, 30_000), "secureConnect");
   };
 }

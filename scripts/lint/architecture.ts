@@ -83,6 +83,7 @@ export const adapters: readonly string[] = [
   "kube/kubeconfig.ts",
   "kube/kubeconfig/",
   "kube/proxy.ts",
+  "kube/secure-contexts.ts",
   "kube/web-socket.ts",
   "lib/process/api-access.ts",
   "lib/process/certificate-files.ts",

@@ -1,0 +1,24 @@
+import { createSecureContext, type SecureContext, type SecureVersion } from "node:tls";
+
+export interface ContextOptions {
+  readonly ca?: string | undefined;
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
+  readonly minVersion?: SecureVersion;
+}
+
+/**
+ * Returns a function that creates TLS contexts, and reuses the most recent ones. Parsing the keys and certificates for each
+ * connection takes about as long as its handshake.
+ */
+export function secureContextCache(limit: number): (options: ContextOptions) => SecureContext {
+  const contexts = new Map<string, SecureContext>();
+  return (options) => {
+    const key = JSON.stringify(options);
+    const context = contexts.get(key) ?? createSecureContext(options);
+    contexts.delete(key);
+    contexts.set(key, context);
+    if (contexts.size > limit) contexts.delete(contexts.keys().next().value ?? "");
+    return context;
+  };
+}
