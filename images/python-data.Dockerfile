@@ -11,7 +11,9 @@ RUN apt-get update \
 # Without a virtual environment, `pip install` in a session writes to the session's own home directory.
 ENV LANG=C.UTF-8 PYTHONUNBUFFERED=1 PIP_BREAK_SYSTEM_PACKAGES=1
 COPY images/data-requirements.txt /usr/local/share/
-RUN pip install --no-cache-dir --only-binary :all: -r /usr/local/share/data-requirements.txt
+# Behind a proxy that inspects TLS, pass its CA certificates with `--secret id=ca,src=FILE`. They do not remain in the image.
+RUN --mount=type=secret,id=ca if [ -s /run/secrets/ca ]; then export PIP_CERT=/run/secrets/ca; fi \
+  && pip install --no-cache-dir --only-binary :all: -r /usr/local/share/data-requirements.txt
 USER 65532:65532
 WORKDIR /workspace
 CMD ["python3"]

@@ -32,7 +32,7 @@ wanted=(kruntimes:Dockerfile kruntimes-bash:images/bash.Dockerfile kruntimes-pyt
 [ "${1:-}" != --data ] || wanted+=(kruntimes-python-data:images/python-data.Dockerfile)
 for each in "${wanted[@]}"; do
   image="localhost/${each%%:*}:test"
-  build_image "$image" "$root/${each#*:}" "$root" --build-arg "DEBIAN=$base"
+  build_image "$image" "$root/${each#*:}" "$root" --build-arg "DEBIAN=$base" ${PIP_CERT:+--secret "id=ca,src=$PIP_CERT"}
   say "$image is built"
   if pid_of containerd >/dev/null; then import_image "$image" && say "$image is in the cluster"; fi
 done
