@@ -54,7 +54,15 @@ export async function createRun(
   { dryRun }: Pick<CreateOptions, "dryRun"> = {},
 ): Promise<Run> {
   await requireRuntime(run.spec.runtime, context);
-  const { client, namespace } = context;
+  return postRun(run, context, dryRun);
+}
+
+/** Creates a Run without checking that its Runtime exists. */
+export function postRun(
+  run: Unnamed<Run>,
+  { client, namespace }: Pick<ClientContext, "client" | "namespace">,
+  dryRun?: CreateOptions["dryRun"],
+): Promise<Run> {
   const metadata = { ...run.metadata, namespace };
   return client.of(runs).create({ ...run, metadata }, { fieldValidation: "Strict", dryRun });
 }

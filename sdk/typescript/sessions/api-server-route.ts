@@ -1,14 +1,16 @@
 /** Reaches sessions through the API server. */
 import type { Run } from "#api/kinds/run.ts";
+import type { Unnamed } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { sessionPath } from "#api/session-api.ts";
+import type { Client } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { watchObject } from "#kube/watch-object.ts";
 import { createHandle } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { executedRun } from "#sdk/runs/handle.ts";
-import { cancelRun, createRun, drainRun } from "#sdk/runs/runs.ts";
+import { cancelRun, drainRun, postRun, requireRuntime } from "#sdk/runs/runs.ts";
 import { SessionEndedError } from "./errors.ts";
 import { describeStatus } from "./info.ts";
 import type { SessionStatus } from "./opening.ts";
@@ -20,7 +22,7 @@ export function apiServerSessions(context: ClientContext, retried = context): Se
   const { transport } = client;
   return {
     context: retried,
-    create: async (run) => (await createRun(run, context)).metadata.name,
+    create: (run) => createSession(run, context),
     whenReady: (name, signal, onStatus) => whenReady(name, context, signal, onStatus),
     status: async (name) => (await client.of(runs).get({ name, namespace })).status ?? {},
     async openSocket(name, protocol, signal) {
@@ -42,6 +44,39 @@ export function apiServerSessions(context: ClientContext, retried = context): Se
       return Object.assign(session, { run: createHandle(executedRun, name, context) });
     },
   };
+}
+
+/** The Runtime of each client's latest session, as NAMESPACE/NAME. */
+const lastRuntimes = new WeakMap<Client, string>();
+
+/**
+ * Creates the Run of a session. The Runtime of the previous session almost always still exists, so it is checked at the same time.
+ *
+ * @throws StatusError 404 if the Runtime does not exist
+ */
+async function createSession(run: Unnamed<Run>, context: ClientContext): Promise<string> {
+  const { client, namespace } = context;
+  const key = `${namespace}/${run.spec.runtime}`;
+  const checked = requireRuntime(run.spec.runtime, context);
+  if (lastRuntimes.get(client) !== key) await checked;
+  const [created, check] = await Promise.allSettled([postRun(run, context), checked]);
+  if (check.status === "rejected") {
+    lastRuntimes.delete(client);
+    if (created.status === "fulfilled") {
+      const { metadata } = created.value;
+      // Deleting the Run frees its name. A user who may not delete Runs can still cancel them.
+      const cancel = () => cancelRun(metadata.name, "its Runtime does not exist", context);
+      await client
+        .of(runs)
+        .delete(metadata)
+        .catch(cancel)
+        .catch(() => {}); // the first error is the useful one
+    }
+    throw check.reason;
+  }
+  if (created.status === "rejected") throw created.reason;
+  lastRuntimes.set(client, key);
+  return created.value.metadata.name;
 }
 
 /** Waits until a session accepts connections. @throws SessionEndedError if it never will */
