@@ -24,7 +24,7 @@ test.each<[string, RunStatus[]]>([
   onTestFinished(() => plane.stop());
   const api = plane.client.of(runs);
   const first = await api.create({ metadata: ref, spec: { runtime: "bash", mode: { session: {} } } });
-  const following = followOpening(plane.client, first, new AbortController().signal, () => {});
+  const following = followOpening(plane.client, first, new AbortController().signal, () => false);
   for (const status of states) await api.update({ ...(await api.get(ref)), status }, "status");
   expect((await following).status).toMatchObject(states.at(-1) ?? {});
 });

@@ -17,16 +17,15 @@ const isOpening = ({ spec, status }: Run): boolean =>
  * Follows a session while it is opening, and returns its last known state. This lets a client connect right after it has created
  * the session, so that the handshakes overlap with the scheduling.
  *
- * @param onOpening called with each state in which the session is still opening
+ * @param isEnough returns true for a state at which to stop, although the session is still opening
  */
 export async function followOpening(
   client: Client,
   first: Run,
   signal: AbortSignal,
-  onOpening: (run: Run) => void,
+  isEnough: (run: Run) => boolean,
 ): Promise<Run> {
-  if (!isOpening(first)) return first;
-  onOpening(first);
+  if (!isOpening(first) || isEnough(first)) return first;
   let run = first;
   const { namespace, name, resourceVersion } = first.metadata;
   try {
@@ -35,8 +34,7 @@ export async function followOpening(
       if (event.type === "BOOKMARK") continue;
       if (event.type !== "MODIFIED") break;
       run = event.object;
-      if (!isOpening(run)) break;
-      onOpening(run);
+      if (!isOpening(run) || isEnough(run)) break;
     }
   } catch {
     // The caller rejects the connection, and the client watches the Run instead.

@@ -2,21 +2,22 @@
 import { type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
 import type { Duplex } from "node:stream";
 import { errorMessage } from "#api/error-message.ts";
+import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { sessionProtocol } from "#api/session-api.ts";
 import { portProtocol } from "#api/session-ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
-import { EarlyLinks } from "./early-links.ts";
 import { followOpening, openingWaitMs } from "./opening-session.ts";
-import type { AgentLink } from "./port.ts";
+import type { AgentLink, AgentPod } from "./port.ts";
 import { sessionAgent } from "./session-agent.ts";
 
 /** The connection limits per process and per user. Each connection has two sockets and their buffers. */
 const defaultLimits = { connections: 1000, share: 500 };
 /** The timeout for an agent's response, in milliseconds. */
 const answerMs = 10_000;
+const maxKnownPods = 1000;
 
 export interface SessionRequest {
   readonly namespace: string;
@@ -28,13 +29,15 @@ export interface SessionRequest {
 
 export class SessionRelay {
   readonly #client: Client;
-  readonly #links: EarlyLinks;
+  readonly #link: AgentLink;
+  /** The recently used Pods by UID, oldest first. A Run has no endpoint until it is Ready, but its Pod keeps the same endpoint. */
+  readonly #knownPods = new Map<string, AgentPod>();
   readonly #limiter: ConnectionLimiter;
   readonly #open = new Set<() => void>();
 
   constructor(client: Client, link: AgentLink, { connections, share } = defaultLimits) {
     this.#client = client;
-    this.#links = new EarlyLinks(link);
+    this.#link = link;
     this.#limiter = new ConnectionLimiter("session connections", connections, share);
   }
 
@@ -78,17 +81,40 @@ export class SessionRelay {
 
   async #upgrade({ namespace, name, headers }: SessionRequest): Promise<Upgraded> {
     const offer = offerOf(headers);
-    const first = await this.#client.of(runs).get({ namespace, name });
-    using link = this.#links.open();
-    const run = await followOpening(this.#client, first, AbortSignal.timeout(openingWaitMs), link.prepare);
+    const connect = async (pod: AgentPod, { metadata }: Run) =>
+      handshake(await this.#link(pod), `/runs/${metadata.uid}/session`, offer);
+    const deadline = AbortSignal.timeout(openingWaitMs);
+    let run = await this.#client.of(runs).get({ namespace, name });
+    run = await followOpening(this.#client, run, deadline, (next) => this.#claimant(next) !== undefined);
+    const claimant = this.#claimant(run);
+    if (claimant !== undefined) {
+      // The agent answers as soon as it has marked the Run Ready. After a restart, it has another endpoint.
+      const early = await connect(claimant, run).catch(() => undefined);
+      if (early !== undefined) return early;
+      run = await followOpening(this.#client, run, deadline, () => false);
+    }
     const pod = sessionAgent(run);
+    this.#remember(pod);
     try {
-      return await handshake(await link.connect(pod), `/runs/${run.metadata.uid}/session`, offer);
+      return await connect(pod, run);
     } catch (error) {
       if (error instanceof StatusError) throw error;
       const message = `could not reach Pod ${pod.name} of session ${name}: ${errorMessage(error)}`;
       throw new StatusError(failure(503, "ServiceUnavailable", message), undefined, { cause: error });
     }
+  }
+
+  /** Returns the Pod that is opening the session, if an earlier session has used it. */
+  #claimant({ metadata, spec, status }: Run): AgentPod | undefined {
+    if (spec.mode?.session === undefined || spec.termination !== undefined || status?.phase !== "Running") return;
+    const pod = this.#knownPods.get(status.assignedPodUID ?? "");
+    return pod?.namespace === metadata.namespace ? pod : undefined;
+  }
+
+  #remember(pod: AgentPod): void {
+    this.#knownPods.delete(pod.uid);
+    this.#knownPods.set(pod.uid, pod);
+    if (this.#knownPods.size > maxKnownPods) this.#knownPods.delete(this.#knownPods.keys().next().value ?? "");
   }
 }
 

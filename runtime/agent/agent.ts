@@ -59,6 +59,8 @@ export interface Agent {
   whenStarted(timeoutMs: number): Promise<void>;
   /** The session or function of a Run, by its UID. */
   service(runUid: string): Service | undefined;
+  /** Resolves when a Run that is still opening has opened or ended. Returns undefined for any other Run. */
+  opening(runUid: string): Promise<void> | undefined;
   /** The number of active Runs in this Pod. */
   readonly activeRuns: number;
 }
@@ -368,6 +370,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       return runners.size;
     },
     service: (runUid) => runners.get(runUid)?.service,
+    opening: (runUid) => runners.get(runUid)?.opening,
     async start() {
       runInformer.start(life.signal);
       workspaceInformer.start(life.signal);

@@ -76,7 +76,13 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
   const files = await openSystemFiles(flags.workspaceRoot, disk);
   // On Kubernetes, the temporary directory is private to the agent, and survives a container restart.
   if (flags.port !== undefined) await removeLeftClones();
-  const serviceEndpoint = openServices(flags, { ...ports, keeper, store, find: (uid) => agent.service(uid) });
+  const serviceEndpoint = openServices(flags, {
+    ...ports,
+    keeper,
+    store,
+    find: (uid) => agent.service(uid),
+    opening: (uid) => agent.opening(uid),
+  });
   const agent: Agent = createAgent(
     {
       ...ports,

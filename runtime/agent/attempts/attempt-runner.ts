@@ -65,6 +65,7 @@ export class AttemptRunner {
   #termination: string | undefined;
   #ending: Promise<void> | undefined;
   readonly #processesExited = new AbortController();
+  readonly #opened = Promise.withResolvers<void>();
 
   constructor(run: Run, context: RunnerContext) {
     this.runUid = run.metadata.uid;
@@ -184,6 +185,7 @@ export class AttemptRunner {
     if (event.type === "CLAIMED") this.#cancel();
     // The statechart must receive STARTED before it can accept the program's exit.
     if (event.type === "STARTED") this.#followProgram();
+    if (event.type === "STARTED" || this.done) this.#opened.resolve();
     if (next.changed && this.done) {
       this.#service.host?.close("the session has ended");
       this.#cancelTimeout?.();
@@ -303,6 +305,12 @@ export class AttemptRunner {
   /** The session or function that serves the Run's requests. Undefined while the Run accepts no requests. */
   get service(): Service | undefined {
     return this.#service.host?.service;
+  }
+
+  /** Resolves when a session or function has opened or ended. Undefined once the Run is Ready. */
+  get opening(): Promise<void> | undefined {
+    const phase = this.run.status?.phase;
+    return phase === "Scheduled" || phase === "Running" ? this.#opened.promise : undefined;
   }
 
   /** Handles the executor's current boot ID. If the executor has restarted, a service has lost its processes. */

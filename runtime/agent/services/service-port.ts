@@ -6,6 +6,7 @@ import { isIPv6 } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { WebSocketServer } from "ws";
 import type { IdentifyCaller } from "#agent-link/caller-keys.ts";
+import { openingWaitMs } from "#agent-link/opening-session.ts";
 import { type CallerName, callerNames } from "#agent-link/port.ts";
 import type { RunEndpoint } from "#api/kinds/run.ts";
 import type { ApiStatus } from "#api/meta.ts";
@@ -44,6 +45,8 @@ export interface ServicePortDeps {
   readonly logger: Logger;
   /** The service of a Run, by its UID. */
   readonly find: (runUid: string) => Service | undefined;
+  /** Resolves when a Run that is still opening has opened or ended. Returns undefined for any other Run. */
+  readonly opening?: (runUid: string) => Promise<void> | undefined;
   readonly keeper?: Pick<LogKeeper, "open"> | undefined;
   /** Where uploads are stored. */
   readonly store?: ArtifactStore | undefined;
@@ -115,7 +118,7 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
     // This response never ends, so the upgraded connection stays protected.
     protect(new ServerResponse(request));
     const [, uid = ""] = form.exec(request.url ?? "") ?? [];
-    const service = find(uid);
+    const service = (await waitUntilOpen(uid, deps)) ? find(uid) : undefined;
     const refusal =
       service === undefined ? failure(409, "Conflict", "the session is not open on this Pod") : service.refusal();
     if (service === undefined || refusal !== undefined) {
@@ -159,6 +162,15 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
       server.close().closeAllConnections();
     },
   };
+}
+
+/** A caller may connect while a session is opening, so that its handshake overlaps with the Run's last status write. */
+async function waitUntilOpen(runUid: string, { opening, clock }: ServicePortDeps): Promise<boolean> {
+  const opened = opening?.(runUid);
+  if (opened === undefined) return true;
+  const { promise, resolve } = Promise.withResolvers<boolean>();
+  void opened.then(() => resolve(true));
+  return promise.finally(clock.after(openingWaitMs, () => resolve(false)));
 }
 
 function answer(status: ApiStatus): string {

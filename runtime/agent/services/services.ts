@@ -53,6 +53,8 @@ export function createService(
     queueSize: session?.queueSize ?? defaultQueueSize,
     timeoutMs: operationMs ?? defaultOperationMs,
     terminalTimeoutMs: operationMs,
+    // No client can connect until the Run is Ready.
+    isNew: run.status?.phase === "Running",
   };
   const seconds = (value: number | undefined) => (value === undefined ? undefined : value * 1000);
   const leaseMs = seconds(session?.leaseTimeoutSeconds);

@@ -20,6 +20,8 @@ export interface SessionDeps extends OperationsDeps {
   readonly logger: Logger;
   /** Hides the values of Secrets in error messages. */
   readonly mask: TextMask;
+  /** Whether the session has had no client yet, so that the executor has no commands to resume. */
+  readonly isNew?: boolean;
 }
 
 /** A command whose output a stalled client does not read is never reported as finished, so a pause waits only this long. */
@@ -92,8 +94,8 @@ export class Session implements Service {
     this.#isSuspended = false;
   }
 
-  open(): Promise<void> {
-    return this.#operations.resume();
+  async open(): Promise<void> {
+    if (!this.#deps.isNew) await this.#operations.resume();
   }
 
   refuse(): void {
