@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { runtimes, workflowRuns } from "#api/resources.ts";
 import { secrets } from "#kube/builtin.ts";
 import { systemClock as clock } from "#kube/system.ts";
+import { connect } from "#sdk/index.ts";
 import { createS3Client } from "#stores/s3/client.ts";
 import { createS3Store } from "#stores/s3/store.ts";
 import { storeContract } from "#stores/testing/contract.ts";
@@ -69,4 +70,22 @@ test("the data-sharing example runs over S3", async () => {
     phase: "Succeeded",
     jobs: { build: { artifacts: { "dist.tgz": { driver: "S3", location: { s3: { bucket } } } } } },
   });
+});
+
+test("a snapshot and a paused session keep their files in S3", async () => {
+  const cluster = await TestCluster.start();
+  onTestFinished(() => cluster.stop());
+  await cluster.create(secrets, bucketSecret(namespace));
+  await cluster.create(runtimes, bashRuntime({ replicas: 2, artifactStore: bucketStore(server.endpoint) }));
+  await using client = await connect({ kubeconfig: `${cluster.directory}/kubeconfig` });
+  const session = await client.openSession({ runtime: "bash" });
+  // The file is large enough for a multipart upload.
+  const { stdout: sum } = await session.exec("head -c 20000000 /dev/urandom > data && cksum data");
+  const snapshot = await session.snapshot();
+  await session.pause();
+
+  await using copy = await client.openSession({ runtime: "bash", snapshot: snapshot.name });
+  await using resumed = await client.resumeSession(session.name);
+  expect(sum).toContain("20000000 data");
+  for (const each of [copy, resumed]) expect((await each.exec("cksum data")).stdout).toBe(sum);
 });
