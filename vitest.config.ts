@@ -14,16 +14,26 @@ const common = {
 
 /** Expensive tests that live next to their code, with hundreds of processes or cases, real repositories, or maximum sizes. */
 const deep = [
-  "controllers/workflow-run/{size,actions/storms,actions/retry-scenarios}",
+  "controllers/workflow-run/{actions/storms,actions/retry-scenarios}",
   "extension-api/{logs/follow,logs/leak,pod-logs/shared-stream}",
   "lib/files/{files,removal}",
   "runtime/{executor/processes,executor/main,source/system-git,source/git-https,agent/functions/programs}",
-  "runtime/{link/direct-channel,agent/sessions/real-files,agent/functions/python-modules}",
-  "scripts/{bundle,generate,statecharts-diff}",
+  "runtime/{agent/sessions/real-files,agent/functions/python-modules}",
+  "scripts/bundle",
   "runtime/agent/interpreters/interpreters",
   "lib/stores/s3/store",
-  "workflows/github/{builtin/checkout/checkout,builtin/setup/python,builtin/setup/installed,runner/system/run-step}",
+  "workflows/github/{builtin/setup/python,builtin/setup/installed,runner/system/run-step}",
   "workflows/script/{shell,shell-differential}",
+].map((name) => `${name}.test.ts`);
+
+/** Tests that do not fit in the time budget of `.ci/run`. `.ci/full slow` runs them. */
+const slow = [
+  "controllers/workflow-run/size",
+  "runtime/link/direct-channel",
+  "scripts/{generate,statecharts-diff}",
+  "test/integration/{clients,function-dependencies,restart}",
+  "test/simulation/regressions",
+  "workflows/github/builtin/checkout/checkout",
 ].map((name) => `${name}.test.ts`);
 
 /** One test through each entry point, with real processes. */
@@ -44,7 +54,7 @@ export default defineConfig({
           include: [
             "{api,machines,kube,lib,workflows,controllers,runtime,webhook,extension-api,gateway,sdk/typescript,console,local,cli,scripts}/**/*.test.ts",
           ],
-          exclude: deep,
+          exclude: [...deep, ...slow],
         },
       },
       { test: { ...common, name: "entry-points", include: entryPoints, globalSetup } },
@@ -56,11 +66,12 @@ export default defineConfig({
           ...common,
           name: "integration",
           include: ["test/integration/**/*.test.ts"],
-          exclude: entryPoints,
+          exclude: [...entryPoints, ...slow],
           globalSetup,
         },
       },
-      { test: { ...common, name: "simulation", include: ["test/simulation/**/*.test.ts"] } },
+      { test: { ...common, name: "simulation", include: ["test/simulation/**/*.test.ts"], exclude: slow } },
+      { test: { ...common, name: "slow", include: slow, globalSetup } },
     ],
   },
 });
