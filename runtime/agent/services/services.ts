@@ -54,6 +54,8 @@ export function createService(
     timeoutMs: operationMs ?? defaultOperationMs,
     terminalTimeoutMs: operationMs,
     home: session?.home,
+    // No client can connect until the Run is Ready.
+    isNew: run.status?.phase === "Running",
   };
   const seconds = (value: number | undefined) => (value === undefined ? undefined : value * 1000);
   const leaseMs = seconds(session?.leaseTimeoutSeconds);
