@@ -67,11 +67,17 @@ class AttemptStage implements Stage {
   /** Advances the attempt from one state to another, and holds it there. */
   goOn(from: string, to: string): void {
     this.hold(to);
-    if (gateOf[from] !== gateOf[to]) this.gates.open(gateOf[from] ?? "");
+    if (this.#gateOf(from) !== this.#gateOf(to)) this.gates.open(this.#gateOf(from));
   }
 
   hold(state: string): void {
-    this.gates.close(gateOf[state] ?? "");
+    this.gates.close(this.#gateOf(state));
+  }
+
+  /** A session starts without a call to the executor, so the write that marks it Ready holds it instead. */
+  #gateOf(state: string): string {
+    const isSession = this.#run?.spec.mode?.session !== undefined;
+    return isSession && state === "Starting" ? "api.request PUT" : (gateOf[state] ?? "");
   }
 
   /** Kills only the agent, at the start of the given state. */
@@ -195,7 +201,6 @@ function afterRestart(execution: "Known" | "NeverStarted" | "Lost"): Scene<Attem
   };
 }
 
-/** A session starts without a call to the executor, so no gate holds it in Starting. */
 const pausedSession: Scene<AttemptStage, AttemptEvent> = {
   name: "a session that is paused",
   start: newAttempt(),
