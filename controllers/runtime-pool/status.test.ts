@@ -101,7 +101,9 @@ test("a Runtime with only isolated Pods is unavailable while they cannot be crea
   expect(conditionsOf(seen([{}]), startup)).toEqual(
     expect.arrayContaining(["Available False no isolated Pod is ready", "Degraded True stuck"]),
   );
-  expect(conditionsOf(seen([{}, { conditions: [ready] }]), startup)?.[0]).toMatch(/^Available True/);
+  expect(conditionsOf(seen([{}, { conditions: [ready] }]), startup)?.[0]).toMatch(
+    /^Available True .* only isolated Pods/,
+  );
   const message = 'pod rejected: RuntimeClass "gvisor" not found';
   expect(conditionsOf(seen([], [{ type: "ReplicaFailure", status: "True", message }]))).toContain(
     `Degraded True ${message}. Create the RuntimeClass, or correct runtimeClassName in the Pod template.`,

@@ -45,6 +45,8 @@ export function statusOf(
   };
   if (wanted === 0 && isolated.length > 0 && degradation !== undefined && !hasWorkingPod)
     set("Available", false, "MinimumReplicasUnavailable", "no isolated Pod is ready");
+  else if (wanted === 0 && ready.length === 0 && isolated.length > 0)
+    set("Available", true, "MinimumReplicasAvailable", "the Runtime has only isolated Pods, which are not replicas");
   else if (ready.length >= wanted) set("Available", true, "MinimumReplicasAvailable", `${ready.length} Pods are ready`);
   else set("Available", false, "MinimumReplicasUnavailable", `${ready.length} of ${wanted} Pods are ready`);
   if (rolling) set("Progressing", true, "RolloutInProgress", `${current.length} of ${wanted} Pods are up to date`);

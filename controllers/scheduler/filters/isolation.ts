@@ -2,7 +2,7 @@ import type { Filter, Verdict } from "../framework.ts";
 
 const reason = "NoReadyPods";
 const shared: Verdict = { reason, message: "shared (the Run needs a Pod from spec.isolatedPods)" };
-const reserved: Verdict = { reason, message: "reserved for a Run with isolation: Pod" };
+const reserved: Verdict = { reason, message: "isolated (to use it, set isolation: Pod or pass --isolated)" };
 const spent: Verdict = { reason, message: "used by another Run" };
 
 /** A Run with `isolation: Pod` gets an unused single-Run Pod. No other Run gets such a Pod. */
