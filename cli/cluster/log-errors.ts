@@ -22,7 +22,7 @@ export class LogGoneError extends CliError {
     super(`the log of Run ${run} was deleted with ${pod} and cannot be recovered`, {
       cause,
       exitCode: exitCodes.refused,
-      advice: `To see how the Run ended, use \`krt describe ${run} -n ${namespace}\`. To keep output after a Pod is deleted, save it as an artifact.`,
+      advice: `To see how the Run ended, use \`krt describe ${run} -n ${namespace}\`. To keep logs after a Pod is deleted, give the Runtime an artifact store.`,
     });
     this.pod = pod;
   }

@@ -168,7 +168,7 @@ class Printer {
     const message = `the output of ${[...labels].join(", ")} was deleted along with ${[...pods].join(", ")} and cannot be recovered`;
     printError(
       this.#cluster.env,
-      new CliError(message, { advice: "To keep output after a Pod is deleted, save it as an artifact." }),
+      new CliError(message, { advice: "To keep logs after a Pod is deleted, give the Runtime an artifact store." }),
     );
   }
 
