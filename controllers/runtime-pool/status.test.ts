@@ -93,8 +93,9 @@ test.each(Object.entries(cases))("%s", (_, { seen: given, problem, degraded }) =
 
 test("a Runtime with only isolated Pods is unavailable while they cannot be created or never become ready", () => {
   const none: Seen = { replicas: 0, drainTimeoutMs: 1, current: undefined, old: [] };
+  const onlyIsolated = { ...runtime, spec: { ...runtime.spec, replicas: 0, isolatedPods: { warm: 1 } } };
   const conditionsOf = ({ current }: Seen, startup?: Problem) =>
-    statusOf(runtime, { ...none, startup }, now, undefined, current ? [current] : []).conditions?.map(
+    statusOf(onlyIsolated, { ...none, startup }, now, undefined, current ? [current] : []).conditions?.map(
       ({ type, status, message }) => `${type} ${status} ${message}`,
     );
   const startup: Problem = { reason: "PodsFailing", message: "stuck" };

@@ -45,7 +45,7 @@ export function statusOf(
   };
   if (wanted === 0 && isolated.length > 0 && degradation !== undefined && !hasWorkingPod)
     set("Available", false, "MinimumReplicasUnavailable", "no isolated Pod is ready");
-  else if (wanted === 0 && ready.length === 0 && isolated.length > 0)
+  else if (ready.length === 0 && wanted === 0 && hasOnlyIsolatedPods(runtime))
     set("Available", true, "MinimumReplicasAvailable", "the Runtime has only isolated Pods, which are not replicas");
   else if (ready.length >= wanted) set("Available", true, "MinimumReplicasAvailable", `${ready.length} Pods are ready`);
   else set("Available", false, "MinimumReplicasUnavailable", `${ready.length} of ${wanted} Pods are ready`);
@@ -104,3 +104,6 @@ const failing = (pod: Pod, message: string): Problem => ({
   reason: "PodsFailing",
   message: `Pod ${pod.metadata.name}, ${message}`,
 });
+
+const hasOnlyIsolatedPods = ({ spec }: Runtime): boolean =>
+  spec.replicas === 0 && spec.autoscaling === undefined && spec.isolatedPods !== undefined;
