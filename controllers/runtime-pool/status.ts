@@ -45,6 +45,8 @@ export function statusOf(
   };
   if (wanted === 0 && isolated.length > 0 && degradation !== undefined && !hasWorkingPod)
     set("Available", false, "MinimumReplicasUnavailable", "no isolated Pod is ready");
+  else if (ready.length === 0 && wanted === 0 && hasOnlyIsolatedPods(runtime))
+    set("Available", true, "MinimumReplicasAvailable", "the Runtime has only isolated Pods, which are not replicas");
   else if (ready.length >= wanted) set("Available", true, "MinimumReplicasAvailable", `${ready.length} Pods are ready`);
   else set("Available", false, "MinimumReplicasUnavailable", `${ready.length} of ${wanted} Pods are ready`);
   if (rolling) set("Progressing", true, "RolloutInProgress", `${current.length} of ${wanted} Pods are up to date`);
@@ -102,3 +104,6 @@ const failing = (pod: Pod, message: string): Problem => ({
   reason: "PodsFailing",
   message: `Pod ${pod.metadata.name}, ${message}`,
 });
+
+const hasOnlyIsolatedPods = ({ spec }: Runtime): boolean =>
+  spec.replicas === 0 && spec.autoscaling === undefined && spec.isolatedPods !== undefined;
