@@ -31,7 +31,7 @@ const slow = [
   "controllers/workflow-run/size",
   "runtime/link/direct-channel",
   "scripts/{generate,statecharts-diff}",
-  "test/integration/{clients,function-dependencies,restart}",
+  "test/integration/{function-dependencies,restart}",
   "test/simulation/regressions",
   "workflows/github/builtin/checkout/checkout",
 ].map((name) => `${name}.test.ts`);

@@ -8,8 +8,8 @@ export interface ContextOptions {
 }
 
 /**
- * Returns a function that creates TLS contexts, and reuses the most recent ones. Parsing the keys and certificates for each
- * connection takes about as long as its handshake.
+ * Returns a function that creates TLS contexts, and reuses the most recent ones, so that a new connection does not have to
+ * parse the same keys and certificates again.
  */
 export function secureContextCache(limit: number): (options: ContextOptions) => SecureContext {
   const contexts = new Map<string, SecureContext>();

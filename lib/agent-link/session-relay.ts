@@ -30,7 +30,7 @@ export interface SessionRequest {
 export class SessionRelay {
   readonly #client: Client;
   readonly #link: AgentLink;
-  /** The recently used Pods by UID, oldest first. A Run has no endpoint until it is Ready, but its Pod keeps the same endpoint. */
+  /** The recently used Pods by UID, oldest first. A Run has no endpoint until it is Ready, so the Pod's last one is tried. */
   readonly #knownPods = new Map<string, AgentPod>();
   readonly #limiter: ConnectionLimiter;
   readonly #open = new Set<() => void>();
@@ -88,7 +88,7 @@ export class SessionRelay {
     run = await followOpening(this.#client, run, deadline, (next) => this.#claimant(next) !== undefined);
     const claimant = this.#claimant(run);
     if (claimant !== undefined) {
-      // The agent answers as soon as it has marked the Run Ready. After a restart, it has another endpoint.
+      // The agent answers as soon as it has marked the Run Ready. This fails if the agent has a new endpoint.
       const early = await connect(claimant, run).catch(() => undefined);
       if (early !== undefined) return early;
       run = await followOpening(this.#client, run, deadline, () => false);
