@@ -511,7 +511,7 @@ spec:
                                   description: If true, the session is paused when `spec.timeout` expires, instead of ending. The Runtime must have an artifact store. If the session cannot be paused within 15 minutes, it ends.
                                   type: boolean
                                 home:
-                                  description: "A second path for the working directory, such as `/home/user`, for programs that expect a fixed path. File operations accept this path, and `$HOME` leads to the working directory. With `isolation: Pod` on Kubernetes, commands can use the path too, if it does not exist in the image and `/home` is writable."
+                                  description: "A second path for the working directory, such as `/home/user`, for programs that expect a fixed path. File operations accept this path, and `$HOME` leads to the working directory. With `isolation: Pod` on Kubernetes, commands can use the path too. The path is a real directory if the Runtime sets `isolatedPods.mountHome`. Otherwise it is a symbolic link, which requires that `/home` is writable and does not contain the path."
                                   type: string
                                   pattern: ^/home/[a-z_][a-z0-9_-]*$
                                   maxLength: 38

@@ -74,6 +74,8 @@ export interface ExecuteRequest extends ExecutionId {
   readonly backgroundOwner?: string;
   /** Colon-separated directories to prepend to PATH. */
   readonly pathPrefix?: string;
+  /** How long the server may wait between reads of the program's output, to receive many small writes at once. */
+  readonly readIntervalMs?: number;
   /** A short description for people, which {@link ExecutorClient.list} returns. */
   readonly description?: string;
 }

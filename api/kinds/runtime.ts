@@ -283,6 +283,12 @@ export const RuntimeSpec = Type.Object(
               maximum: 1000,
             }),
           ),
+          mountHome: Type.Optional(
+            Type.Boolean({
+              description:
+                "If true, `/home` in the runtime container is part of the workspace volume, so that the `home` of a session is a real directory in any image. This hides the files that the image has in `/home`.",
+            }),
+          ),
         },
         {
           description: "Single-use Pods for Runs that set `isolation: Pod`. These Pods do not count toward `replicas`.",

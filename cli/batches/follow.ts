@@ -22,7 +22,7 @@ export interface PrintOptions extends ResultOptions {
  * Prints one page in few writes, and keeps the output of each item together.
  * @returns the results that have an error
  */
-export function printPage(page: readonly string[], { json }: PrintOptions, { out, err }: Environment): ItemResult[] {
+export function printPage(page: Iterable<string>, { json }: PrintOptions, { out, err }: Environment): ItemResult[] {
   let [target, text]: [Output, string] = [out, ""];
   function print(output: Output, more: string): void {
     if (more === "") return;

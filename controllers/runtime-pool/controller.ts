@@ -132,14 +132,16 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     const { replicas, plans: shared } = planShared(runtime, seen, backlog);
     const [sizing, ...others] = shared;
     const plans = split && sizing ? [withCordoned(sizing, split, clock.now()), ...others] : shared;
-    const isolated = gatherIsolated(runtime, hash);
+    const { mountHome } = runtime.spec.isolatedPods ?? {};
+    const isolatedHash = mountHome ? hash8([hash, "mountHome"]) : hash;
+    const isolated = gatherIsolated(runtime, isolatedHash);
     const apart = observeIsolated(isolated, clock.now());
     const reader = observeReader(runtime, setsOf(runtime).find(isReader), clock.now());
     const eviction = planEviction(runtime);
     const problem =
       (await identities?.ensure(runtime, signal)) ??
       (await change(runtime, template, hash, { changes: plans.flatMap(({ changes }) => changes) }, signal)) ??
-      (await change(runtime, isolatedTemplate(template), hash, apart, signal)) ??
+      (await change(runtime, isolatedTemplate(template, mountHome), isolatedHash, apart, signal)) ??
       (await change(runtime, readerTemplate(template), readerHash, reader, signal));
     // Busy Pods need protection even while the pool has a problem.
     const evictionProblem = await change(runtime, template, hash, eviction, signal);

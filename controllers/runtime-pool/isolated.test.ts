@@ -67,3 +67,12 @@ test("an isolated Pod keeps the other volumes of its template", () => {
   const volume = { name: "models", persistentVolumeClaim: { claimName: "models" } };
   expect(isolatedTemplate({ spec: { containers: [], volumes: [volume] } }).spec.volumes).toContainEqual(volume);
 });
+
+test("mountHome gives only the runtime container a /home on the workspace volume", () => {
+  const pool = { spec: { containers: [{ name: "runtime" }, { name: "proxy" }] } };
+  expect(isolatedTemplate(pool, true).spec.containers).toEqual([
+    { name: "runtime", volumeMounts: [{ name: "workspace", mountPath: "/home", subPath: "home" }] },
+    { name: "proxy" },
+  ]);
+  expect(isolatedTemplate(pool).spec.containers).toEqual(pool.spec.containers);
+});

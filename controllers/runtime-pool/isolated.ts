@@ -80,7 +80,7 @@ const stateDirectory = "/agent-state";
  * Returns the pool's template without the parts that Pods or their programs would share: a workspace volume that outlives them,
  * and the artifact port.
  */
-export function isolatedTemplate({ metadata, spec }: PodTemplateSpec): PodTemplateSpec {
+export function isolatedTemplate({ metadata, spec }: PodTemplateSpec, mountHome = false): PodTemplateSpec {
   const initContainers = (spec.initContainers ?? []).map((one) =>
     one.name !== podContainers.agent
       ? one
@@ -98,8 +98,14 @@ export function isolatedTemplate({ metadata, spec }: PodTemplateSpec): PodTempla
       ? { name: one.name, emptyDir: {} }
       : one,
   );
+  const home = { name: podVolumes.workspace, mountPath: "/home", subPath: "home" };
+  const containers = spec.containers.map((one) =>
+    mountHome && one.name === podContainers.runtime
+      ? { ...one, volumeMounts: [...(one.volumeMounts ?? []), home] }
+      : one,
+  );
   return {
     metadata: { ...metadata, labels: { ...metadata?.labels, [labels.isolation]: "Pod" } },
-    spec: { ...spec, initContainers, volumes: [...volumes, { name: podVolumes.agentState, emptyDir: {} }] },
+    spec: { ...spec, initContainers, containers, volumes: [...volumes, { name: podVolumes.agentState, emptyDir: {} }] },
   };
 }

@@ -83,8 +83,8 @@ async function* eventsOf(
 function typesOf({ type, kind }: FileEvent, path: string): readonly string[] {
   switch (type) {
     case "Created":
-      // The session does not separate creating a file from writing its first content.
-      return kind === "File" ? ["CREATE", "WRITE"] : ["CREATE"];
+      // The session does not separate creating a file from setting its mode and content. envd reports all three for an upload.
+      return kind === "File" ? ["CREATE", "CHMOD", "WRITE"] : ["CREATE"];
     case "Modified":
       return [kind === "Directory" ? "CHMOD" : "WRITE"];
     case "Removed":

@@ -59,6 +59,8 @@ export interface RunIdentity {
   readonly attempt: number;
   /** Name of the PersistentWorkspace. */
   readonly workspace?: string;
+  /** The home of a session that has a dedicated Pod, such as `/home/user`. The working directory has this path on the volume. */
+  readonly home?: string;
 }
 
 /** Returns the layout of the workspace directory `persistent/<name>`. With the root `/workspace`, the path equals status.path. */
@@ -88,7 +90,7 @@ export function runLayout(root: string, run: RunIdentity): RunLayout {
   return {
     root,
     ...(workspace && { workspace }),
-    workingDirectory: workspace?.directory ?? `${root}/runs/${component(run.runUid)}`,
+    workingDirectory: workspace?.directory ?? `${root}${run.home ?? `/runs/${component(run.runUid)}`}`,
     runDirectory,
     attemptDirectory,
     source: `${attemptDirectory}/source`,

@@ -64,6 +64,7 @@ export async function removePausedRun(
   { runUid, attempt }: RunIdentity,
 ): Promise<void> {
   const aside = runLayout(files.root, { runUid: `${runUid}-paused-${attempt}`, attempt });
+  await files.makeDirectory(runParents(files.root)[0]);
   for (const directory of ["workingDirectory", "runDirectory"] as const) {
     if ((await files.stat(layout[directory])) !== undefined) await files.rename(layout[directory], aside[directory]);
   }

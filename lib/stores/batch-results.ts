@@ -2,7 +2,7 @@
  * Keeps the results of a Batch in an artifact store, as the artifacts of a Run whose UID is derived from the Batch's UID. Each
  * artifact is a segment: a line with its indexes, followed by one line for each result, in the order of the indexes.
  */
-import type { IndexSet } from "#api/index-set.ts";
+import { type IndexSet, indexesOf, intersect, rangesOf, unite } from "#api/index-set.ts";
 import { packIndexes, unpackIndexes } from "#api/packed-indexes.ts";
 import type { ArtifactStore, ArtifactTarget } from "#stores/port.ts";
 import { only } from "#stores/streams.ts";
@@ -15,7 +15,8 @@ export interface SegmentHeader {
 }
 
 export interface Segment extends SegmentHeader {
-  readonly lines: readonly string[];
+  /** One line for each index, in ascending order. Each line ends with a newline. */
+  readonly lines: Buffer;
 }
 
 export const batchEntry = (batchUid: string): string => `batch-${batchUid}`;
@@ -33,7 +34,7 @@ export async function putSegment(
   signal?: AbortSignal,
 ): Promise<void> {
   const header = JSON.stringify({ attempt, succeeded: packIndexes(succeeded), failed: packIndexes(failed) });
-  const bytes = Buffer.from(`${header}\n${lines.join("\n")}`);
+  const bytes = Buffer.concat([Buffer.from(`${header}\n`), lines.subarray(0, -1)]);
   await store.put(targetOf(batchUid, number), only(bytes), { maxBytes: bytes.length, ...(signal && { signal }) });
 }
 
@@ -46,19 +47,44 @@ export async function readSegment(
 ): Promise<Segment> {
   const opened = await store.open(store.locate(targetOf(batchUid, number)));
   const parts: Uint8Array[] = [];
-  const linesRead = () => Buffer.concat(parts).toString().split("\n");
   let header: SegmentHeader | undefined;
   try {
     for await (const bytes of opened.read()) {
       parts.push(bytes);
       if (header !== undefined || !bytes.includes(0x0a)) continue;
-      const { attempt, succeeded, failed } = JSON.parse(linesRead()[0] ?? "");
+      const { attempt, succeeded, failed } = JSON.parse(Buffer.concat(parts).toString().split("\n", 1)[0] ?? "");
       header = { attempt, succeeded: unpackIndexes(succeeded), failed: unpackIndexes(failed) };
-      if (!needsLines(header)) return { ...header, lines: [] };
+      if (!needsLines(header)) return { ...header, lines: Buffer.alloc(0) };
     }
   } finally {
     await opened.close();
   }
   if (header === undefined) throw new Error(`segment ${number} of the results is damaged`);
-  return { ...header, lines: linesRead().slice(1) };
+  const bytes = Buffer.concat([...parts, Buffer.from("\n")]);
+  return { ...header, lines: bytes.subarray(bytes.indexOf(0x0a) + 1) };
+}
+
+/** The lines of consecutive indexes, each with its newline. */
+export interface ResultRange {
+  readonly start: number;
+  /** The index after the last. */
+  readonly end: number;
+  readonly lines: Buffer;
+}
+
+/** Yields the results of a segment that are in `wanted`, in ascending order. */
+export function* resultRanges({ succeeded, failed, lines }: Segment, wanted: IndexSet): Generator<ResultRange> {
+  const all = unite(succeeded, failed);
+  const indexes = indexesOf(all);
+  let [next, offset] = [indexes.next().value, 0];
+  const skipTo = (index: number) => {
+    for (; next !== undefined && next < index; next = indexes.next().value) {
+      offset = lines.indexOf(0x0a, offset) + 1;
+      if (offset === 0) throw new Error("a segment of the results is damaged");
+    }
+    return offset;
+  };
+  for (const [start, end] of rangesOf(intersect(all, wanted))) {
+    yield { start, end, lines: lines.subarray(skipTo(start), skipTo(end)) };
+  }
 }

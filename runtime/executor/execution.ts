@@ -10,6 +10,7 @@ import type { Memory, MemoryAccount } from "#runtime/executor/memory/port.ts";
 import type { PipeSource } from "#runtime/executor/pipes.ts";
 import { isProcessSignal } from "#runtime/executor/proc-scan.ts";
 import { type ProcessListener, type RunningProcess, startProcess } from "#runtime/executor/process.ts";
+import { ReadPacer } from "#runtime/executor/read-pacer.ts";
 import type { ProcessTags } from "#runtime/executor/tags.ts";
 import { startOnTerminal } from "#runtime/executor/terminal.ts";
 import {
@@ -70,6 +71,7 @@ export class Execution implements ProcessListener {
   readonly #world: ExecutionWorld;
   readonly #startTime: number;
   readonly #memory: MemoryAccount;
+  readonly #pacer: ReadPacer | undefined;
   readonly #closed = Promise.withResolvers<void>();
   readonly #ended = Promise.withResolvers<void>();
   readonly #leaderExited = new AbortController();
@@ -92,6 +94,8 @@ export class Execution implements ProcessListener {
     this.#startTime = world.clock.now();
     this.#memory = world.memory.open(this.id);
     this.log = new EventLog(world.retainedBytes, () => this.#continue());
+    const { readIntervalMs } = request;
+    this.#pacer = readIntervalMs ? new ReadPacer(world.clock, readIntervalMs, () => this.#applyPauses()) : undefined;
   }
 
   get over(): boolean {
@@ -164,6 +168,7 @@ export class Execution implements ProcessListener {
 
   output(stream: OutputStream, bytes: Uint8Array): void {
     this.log.output(this.#world.clock.now(), stream, bytes);
+    this.#pacer?.noteOutput(bytes.byteLength);
     if (this.#residueLeft !== undefined) this.#residueLeft -= bytes.byteLength;
     if (this.log.full && (this.#residueLeft ?? 0) <= 0) this.#pause();
   }
@@ -177,6 +182,8 @@ export class Execution implements ProcessListener {
     // Decide the cause now, because killing processes after the first process has exited does not change its result.
     const cause = this.#killing?.cause ?? "exited";
     this.#leaderExited.abort("exited"); // without an explicit reason it would build an exception each time
+    this.#pacer?.stop();
+    if (this.#pacer !== undefined) this.#applyPauses();
     void this.#settle(cause, signal === null ? { exitCode: code ?? 0 } : { signal });
   }
 
@@ -283,13 +290,18 @@ export class Execution implements ProcessListener {
 
   #pause(): void {
     this.#paused = true;
-    this.#process?.pause();
+    this.#applyPauses();
   }
 
   #continue(): void {
     if (!this.#paused) return;
     this.#paused = false;
-    this.#process?.resume();
+    this.#applyPauses();
+  }
+
+  #applyPauses(): void {
+    if (this.#paused || this.#pacer?.isResting) this.#process?.pause();
+    else this.#process?.resume();
   }
 
   #target(): KillTarget {

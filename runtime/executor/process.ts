@@ -86,7 +86,9 @@ export async function startProcess(
 }
 
 function streamOf(socket: Readable | null | undefined, pipe: Pipe | undefined): Readable {
-  if (pipe !== undefined) return new Socket({ fd: pipe.readEnd, readable: true, writable: false });
+  // With a larger buffer, a paused stream would continue to read.
+  const unbuffered = { readable: true, writable: false, readableHighWaterMark: 1 };
+  if (pipe !== undefined) return new Socket({ fd: pipe.readEnd, ...unbuffered });
   if (!socket) throw new Error("the child process has no output stream");
   return socket;
 }

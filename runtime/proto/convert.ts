@@ -47,18 +47,20 @@ export function requestToWire(request: ExecuteRequest): Wire.ExecuteRequest {
     input: request.input ?? false,
     terminal: request.terminal,
     pathPrefix: request.pathPrefix ?? "",
+    readIntervalMs: request.readIntervalMs ?? 0,
     backgroundOwner: request.backgroundOwner ?? "",
     description: request.description ?? "",
   };
 }
 
 export function requestFromWire(request: Wire.ExecuteRequest): ExecuteRequest {
-  const { script, operation: _operation, terminal, backgroundOwner, description, ...rest } = request;
+  const { script, operation: _operation, terminal, backgroundOwner, description, readIntervalMs, ...rest } = request;
   return {
     ...rest,
     ...idFromWire(request),
     ...(script !== "" && { script }),
     ...(backgroundOwner !== "" && { backgroundOwner }),
+    ...(readIntervalMs > 0 && { readIntervalMs }),
     ...(description !== "" && { description }),
     ...(terminal !== undefined && { terminal }),
   };

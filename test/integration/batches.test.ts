@@ -45,6 +45,11 @@ test("an item is always one argument, and never shell code", async () => {
   ]);
 });
 
+test("a command is always a program, and never a built-in command of the shell that starts it", async () => {
+  const results = await map(["cd", "true", "exit", "./true", "", "false", "ls"], { args: ["{}"], parallelism: 1 });
+  expect(results.map(({ exitCode }) => exitCode)).toEqual([127, 0, 127, 127, expect.toBeOneOf([126, 127]), 1, 0]);
+});
+
 test("a script's result has its exit code, outputs and bounded output", async () => {
   const script = `echo "n=$KRUNTIME_INDEX" >> "$KRUNTIME_OUTPUTS"; echo "$WORD" >&2; head -c "$1" /dev/zero | tr '\\0' x; exit $(($1 == 1))`;
   expect(await map([2, 1, 300_000], { script, env: { WORD: "oops" }, parallelism: 1 })).toEqual([

@@ -31,7 +31,8 @@ import { isTransientApiError } from "./run-status-writer.ts";
 export function layoutOf(deps: AgentDeps, run: Run, attempt: number): RunLayout {
   const workspace = run.spec.workspace?.name;
   const runUid = run.metadata.uid;
-  return runLayout(deps.files.root, { runUid, attempt, ...(workspace === undefined ? {} : { workspace }) });
+  const home = run.spec.isolation === "Pod" ? run.spec.mode?.session?.home : undefined;
+  return runLayout(deps.files.root, { runUid, attempt, ...(workspace && { workspace }), ...(home && { home }) });
 }
 
 /** A function's source is in its working directory, except that a clone or folder is kept separate from the files of a workspace. */

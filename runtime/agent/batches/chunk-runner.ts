@@ -3,9 +3,10 @@ import type { ChunkReport, ChunkSpec } from "#api/kinds/chunk.ts";
 import { packIndexes } from "#api/packed-indexes.ts";
 import { sleep } from "#kube/ports.ts";
 import type { Segment } from "#stores/batch-results.ts";
-import type { Item } from "./item-list.ts";
+import type { Item, ItemList } from "./item-list.ts";
 import { failure, type ItemEnd, resultLine } from "./item-result.ts";
 import { ItemWorker, type WorkerContext } from "./item-worker.ts";
+import { ResultBuffer } from "./result-buffer.ts";
 
 export interface ChunkContext extends Omit<WorkerContext, "onReady" | "onItem"> {
   readonly spec: ChunkSpec;
@@ -21,12 +22,6 @@ const fullBytes = 4 * 1024 * 1024;
 const slowMs = 1000;
 const [firstRetryMs, maxRetryMs] = [100, 10_000];
 
-interface Finished {
-  readonly index: number;
-  readonly hasFailed: boolean;
-  readonly line: string;
-}
-
 /**
  * Runs the items of a chunk until its time slice ends, and then retries the items that failed. Items that it has not started return
  * to the Batch. A report includes an item only after its result is stored.
@@ -36,12 +31,11 @@ export class ChunkRunner {
   readonly #stopped = new AbortController();
   #worker: ItemWorker | undefined;
   #round = 0;
-  /** The items that still need a result from this chunk, although no worker is running them now. */
-  readonly #retrying = new Set<Item>();
+  /** The indexes that still need a result from this chunk, although no worker is running them now. */
+  readonly #retrying = new Set<number>();
   /** Set by a checkpoint. All other items may already be in another chunk. */
-  #held: ReadonlySet<Item> | undefined;
-  #unsaved: Finished[] = [];
-  #unsavedBytes = 0;
+  #held: ReadonlySet<number> | undefined;
+  #unsaved = new ResultBuffer();
   #failures = 0;
   #saved: { succeeded: IndexSet; failed: IndexSet; segments: number } = { succeeded: [], failed: [], segments: 0 };
   readonly #begunAt: number;
@@ -53,7 +47,7 @@ export class ChunkRunner {
     this.#begunAt = context.deps.clock.monotonic();
   }
 
-  async run(all: readonly Item[]): Promise<ChunkReport> {
+  async run(all: ItemList): Promise<ChunkReport> {
     const { deps, program, signal } = this.#context;
     const items = all.filter((item) => {
       const problem = program.reject(item);
@@ -65,7 +59,7 @@ export class ChunkRunner {
       await this.#runRound(items);
       while (this.#retrying.size > 0) {
         await sleep(deps.clock, Math.min(maxRetryMs, firstRetryMs * 2 ** this.#round++), signal);
-        await this.#runRound([...this.#retrying]);
+        await this.#runRound(items.filter(({ index }) => this.#retrying.has(index)));
       }
     };
     await Promise.all([work().finally(() => over.abort()), this.#supervise(over.signal)]);
@@ -73,7 +67,7 @@ export class ChunkRunner {
   }
 
   /** Only the first round can be stopped, because the attempts of an item are counted only in this chunk. */
-  async #runRound(items: readonly Item[]): Promise<void> {
+  async #runRound(items: ItemList): Promise<void> {
     for (let left = items; left.length > 0 && (this.#round > 0 || !this.#stopped.signal.aborted); ) {
       this.#context.signal.throwIfAborted();
       const onReady = () => {
@@ -85,14 +79,14 @@ export class ChunkRunner {
   }
 
   #note(item: Item, end: ItemEnd): void {
-    if (this.#held?.has(item) === false) return;
+    if (this.#held?.has(item.index) === false) return;
     if (end.error !== undefined && this.#round < (this.#context.spec.backoffLimitPerIndex ?? 0)) {
-      this.#retrying.add(item);
-    } else if (this.#unsavedBytes > 4 * fullBytes) {
+      this.#retrying.add(item.index);
+    } else if (this.#unsaved.size > 4 * fullBytes) {
       // The worker was far ahead, or these are retries. The item has no result, so it runs again in another chunk.
-      this.#retrying.delete(item);
+      this.#retrying.delete(item.index);
     } else {
-      this.#retrying.delete(item);
+      this.#retrying.delete(item.index);
       this.#finish(item, end);
     }
   }
@@ -100,11 +94,10 @@ export class ChunkRunner {
   #finish(item: Item, end: ItemEnd): void {
     const { deps, spec, store, hidden } = this.#context;
     const line = store === undefined ? "" : resultLine(item, end, this.#round + 1, hidden);
-    this.#unsaved.push({ index: item.index, hasFailed: end.error !== undefined, line });
-    this.#unsavedBytes += line.length;
+    this.#unsaved.add(item.index, end.error !== undefined, line);
     this.#finishedAt = deps.clock.monotonic();
     if (end.error !== undefined) this.#failures++;
-    if (this.#unsavedBytes > fullBytes || this.#failures > (spec.maxFailed ?? this.#failures)) this.#stopped.abort();
+    if (this.#unsaved.size > fullBytes || this.#failures > (spec.maxFailed ?? this.#failures)) this.#stopped.abort();
   }
 
   /** Ends the time slice. If a slow item then holds up the chunk, it reports the other items, so that they do not wait. */
@@ -120,29 +113,26 @@ export class ChunkRunner {
     if (over.aborted) return;
     this.#stopped.abort();
     if (this.#round === 0) await this.#worker?.stop();
-    for (let before = this.#worker?.current; ; before = this.#worker?.current) {
+    for (let before = this.#worker?.current?.index; ; before = this.#worker?.current?.index) {
       await sleep(clock, slowMs, over);
       if (over.aborted) return;
       // While the first round still makes progress, it is not known which item will be its last.
-      if (this.#round > 0 || this.#worker?.current === before) break;
+      if (this.#round > 0 || this.#worker?.current?.index === before) break;
     }
     const current = this.#worker?.current;
-    this.#held = new Set([...this.#retrying, ...(current ? [current] : [])]);
-    await this.#context.checkpoint(await this.#save([...this.#held].map(({ index }) => index)));
+    this.#held = new Set([...this.#retrying, ...(current ? [current.index] : [])]);
+    await this.#context.checkpoint(await this.#save([...this.#held]));
   }
 
   async #save(held: number[]): Promise<ChunkReport> {
     const { spec, store } = this.#context;
-    const results = this.#unsaved.sort((a, b) => a.index - b.index);
+    const { succeeded, failed, lines } = this.#unsaved.contents();
+    this.#unsaved = new ResultBuffer();
     const readyAt = this.#readyAt ?? this.#begunAt;
     const workMs = Math.max(0, Math.round(this.#finishedAt - readyAt));
-    [this.#unsaved, this.#unsavedBytes] = [[], 0];
-    const indexes = (hasFailed: boolean) =>
-      setOf(results.filter((result) => result.hasFailed === hasFailed).map(({ index }) => index));
-    const [succeeded, failed] = [indexes(false), indexes(true)];
     let { segments } = this.#saved;
-    if (store !== undefined && results.length > 0) {
-      await store(segments++, { attempt: spec.attempt, succeeded, failed, lines: results.map(({ line }) => line) });
+    if (store !== undefined && lines.length > 0) {
+      await store(segments++, { attempt: spec.attempt, succeeded, failed, lines });
     }
     this.#saved = {
       succeeded: unite(this.#saved.succeeded, succeeded),

@@ -1,7 +1,7 @@
 /** Finds the items of a chunk. */
 import { maxItemBytes } from "#api/batch-limits.ts";
 import { linesOf } from "#api/batches.ts";
-import { has, type IndexSet, indexesOf, rangesOf, setOf } from "#api/index-set.ts";
+import { has, type IndexSet, indexesOf, rangesOf, setOf, sizeOf } from "#api/index-set.ts";
 import type { Items } from "#api/kinds/chunk.ts";
 import type { UploadRef } from "#api/upload-api.ts";
 import { ArtifactInvalidError, type ArtifactStore, type OpenedArtifact } from "#stores/port.ts";
@@ -14,16 +14,55 @@ export interface Item {
   readonly isJson: boolean;
 }
 
+/** A list of items. It creates an object for an item only on request, because a chunk can have tens of thousands. */
+export class ItemList implements Iterable<Item> {
+  readonly #indexes: Uint32Array;
+  readonly #lines: readonly string[] | undefined;
+  readonly #isJson: boolean;
+
+  /** @param lines one line for each index. Without lines, the items are the indexes. */
+  constructor(indexes: Uint32Array, lines: readonly string[] | undefined, isJson: boolean) {
+    this.#indexes = indexes;
+    this.#lines = lines;
+    this.#isJson = isJson;
+  }
+
+  get length(): number {
+    return this.#indexes.length;
+  }
+
+  at(position: number): Item | undefined {
+    const index = this.#indexes[position];
+    return index === undefined
+      ? index
+      : { index, line: this.#lines?.[position] ?? String(index), isJson: this.#isJson };
+  }
+
+  slice(start: number): ItemList {
+    return new ItemList(this.#indexes.subarray(start), this.#lines?.slice(start), this.#isJson);
+  }
+
+  filter(keeps: (item: Item) => boolean): ItemList {
+    const isKept = Uint8Array.from(this.#indexes, (_, position) => Number(keeps(this.at(position) as Item)));
+    const atKept = (_: unknown, position: number) => isKept[position] === 1;
+    return new ItemList(this.#indexes.filter(atKept), this.#lines?.filter(atKept), this.#isJson);
+  }
+
+  *[Symbol.iterator](): Iterator<Item> {
+    for (let position = 0; position < this.length; position++) yield this.at(position) as Item;
+  }
+}
+
 /** The position of every 256th line of an upload is remembered, so that a chunk reads only its part of the list. */
 const blockLines = 256;
 const maxRememberedLists = 32;
 const blockOffsets = new Map<string, readonly number[]>();
 
 /** Returns the items of a chunk whose list is inline, or that has no list. */
-export function inlineItems(indexes: IndexSet, list: Items | undefined): Item[] {
+export function inlineItems(indexes: IndexSet, list: Items | undefined): ItemList {
   const lines = list && linesOf(list.inline ?? "");
   const isJson = list === undefined || list.format === "JSON";
-  return Array.from(indexesOf(indexes), (index, at) => ({ index, line: lines?.[at] ?? String(index), isJson }));
+  return new ItemList(Uint32Array.from(indexesOf(indexes)), lines, isJson);
 }
 
 /** @throws ArtifactInvalidError if the list is too short or a line is too long; the errors of the store */
@@ -32,22 +71,22 @@ export async function uploadedItems(
   upload: UploadRef,
   indexes: IndexSet,
   isJson: boolean,
-): Promise<Item[]> {
+): Promise<ItemList> {
   const opened = await store.open(store.locate(uploadTarget(store, upload.digest)));
   try {
     const offsets = blockOffsets.get(upload.digest) ?? (await findBlocks(opened));
     blockOffsets.set(upload.digest, offsets);
     const [oldest = ""] = blockOffsets.keys();
     if (blockOffsets.size > maxRememberedLists) blockOffsets.delete(oldest);
-    const items: Item[] = [];
+    const items: string[] = [];
     const blocks = setOf(new Set(indexesOf(indexes).map((index) => Math.floor(index / blockLines))));
     for (const [first, end] of rangesOf(blocks)) {
       let index = first * blockLines;
       for await (const lines of readLines(opened.read(offsets[first] ?? opened.sizeBytes, offsets[end]))) {
-        for (const line of lines) if (has(indexes, index++)) items.push({ index: index - 1, line, isJson });
+        for (const line of lines) if (has(indexes, index++)) items.push(line);
       }
     }
-    if (items.at(-1)?.index === (indexes.at(-1) ?? 0) - 1) return items;
+    if (items.length === sizeOf(indexes)) return new ItemList(Uint32Array.from(indexesOf(indexes)), items, isJson);
     throw new ArtifactInvalidError("the list has fewer lines than completions specifies");
   } finally {
     await opened.close();

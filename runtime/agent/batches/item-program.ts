@@ -4,14 +4,14 @@ import { itemPlaceholder } from "#api/batches.ts";
 import { workerPrograms } from "../functions/gen/programs.gen.ts";
 import type { Handler } from "../functions/handler.ts";
 import { itemPrograms } from "./gen/programs.gen.ts";
-import type { Item } from "./item-list.ts";
+import type { Item, ItemList } from "./item-list.ts";
 
 export interface ItemProgram {
   readonly pathPrefix?: string | undefined;
   /** Returns why the program cannot receive the item, if it cannot. */
   reject(item: Item): string | undefined;
   /** Returns the files to write, by path, and the command. `prefix` is an unused path in `directory`. */
-  launch(items: readonly Item[], worker: WorkerNames): { files: Record<string, string>; args: string[] };
+  launch(items: ItemList, worker: WorkerNames): { files: Record<string, string>; args: string[] };
 }
 
 export interface WorkerNames {
@@ -49,7 +49,7 @@ export function commandProgram(fixed: readonly string[], args: readonly string[]
       jsonProblem(item) ??
       (argumentOf(item).includes("\0") ? "the item contains a NUL byte, so it cannot be an argument" : undefined),
     launch(items, { mark, prefix }) {
-      const calls = items.map((item) => `__krt_run ${item.index} ${quoted(argumentOf(item))}\n`);
+      const calls = Array.from(items, (item) => `__krt_run ${item.index} ${quoted(argumentOf(item))}\n`);
       const script = `${itemPrograms["items.sh"]}__krt_run() { __krt_item "$1" ${command}; }\n${calls.join("")}`;
       return { files: { [`${prefix}.sh`]: script }, args: ["/bin/sh", `${prefix}.sh`, mark, prefix] };
     },
@@ -64,7 +64,10 @@ export function handlerProgram({ program, interpreter, args, pathPrefix }: Handl
     pathPrefix,
     reject: jsonProblem,
     launch(items, { mark, directory, prefix }) {
-      const lines = items.map(({ index, line, isJson }) => `${index} ${isJson ? line : JSON.stringify(line)}\n`);
+      const lines = Array.from(
+        items,
+        ({ index, line, isJson }) => `${index} ${isJson ? line : JSON.stringify(line)}\n`,
+      );
       return {
         files: {
           [`${directory}/${name}`]: itemPrograms[name],

@@ -11,7 +11,7 @@ import {
 import { outputReadBytes, parseOutputs } from "#runtime/outputs/parse.ts";
 import { type AgentDeps, killGraceMs } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
-import type { Item } from "./item-list.ts";
+import type { Item, ItemList } from "./item-list.ts";
 import type { ItemProgram } from "./item-program.ts";
 import { endOf, failure, type ItemEnd, type Secrets, textOf } from "./item-result.ts";
 import { ItemStream, type Marked } from "./item-stream.ts";
@@ -41,13 +41,15 @@ export class WorkerLostError extends Error {
 }
 
 const loadTimeoutMs = 600_000;
+/** The agent learns this much later that an item has finished. */
+const maxReadIntervalMs = 40;
 /** A worker marks both streams after each item, so one stream is never far ahead of the other. */
 const maxUnpairedBytes = 8 * 1024 * 1024;
 
 /** One process that runs items in order. It ends early if it is asked to stop, or if an item kills it or times out. */
 export class ItemWorker {
   readonly #context: WorkerContext;
-  readonly #items: readonly Item[];
+  readonly #items: ItemList;
   readonly #operation: string;
   readonly #mark: string;
   readonly #streams: Record<"stdout" | "stderr", ItemStream>;
@@ -61,7 +63,7 @@ export class ItemWorker {
   #cancelTimer: Cancel | undefined;
   #progressAt: number;
 
-  constructor(items: readonly Item[], context: WorkerContext) {
+  constructor(items: ItemList, context: WorkerContext) {
     const id = context.deps.random.uuid();
     this.#context = context;
     this.#items = items;
@@ -74,7 +76,7 @@ export class ItemWorker {
 
   /** The item that is running, unless the worker is loading. */
   get current(): Item | undefined {
-    return this.#isReady ? this.#items[this.#finished] : undefined;
+    return this.#isReady ? this.#items.at(this.#finished) : undefined;
   }
 
   get #prefix(): string {
@@ -91,12 +93,14 @@ export class ItemWorker {
    * @returns the items that have no result
    * @throws WorkerStartError, WorkerLostError, and the errors of the executor
    */
-  async run(): Promise<readonly Item[]> {
-    const { deps, base, program, directory, signal } = this.#context;
+  async run(): Promise<ItemList> {
+    const { deps, base, program, directory, itemTimeoutMs = Number.POSITIVE_INFINITY, signal } = this.#context;
     const { files, args } = program.launch(this.#items, { mark: this.#mark, directory, prefix: this.#prefix });
     await Promise.all(Object.entries(files).map(([path, text]) => deps.files.writeFile(path, Buffer.from(text))));
     const { pathPrefix } = program;
-    await this.#call(() => deps.executor.execute({ ...base, ...this.#id, args, ...(pathPrefix && { pathPrefix }) }));
+    const readIntervalMs = Math.min(maxReadIntervalMs, Math.floor(itemTimeoutMs / 20));
+    const request = { ...base, ...this.#id, args, readIntervalMs, ...(pathPrefix && { pathPrefix }) };
+    await this.#call(() => deps.executor.execute(request));
     let [seq, exit]: [number, ExecutionExit | undefined] = [0, undefined];
     const onEvent = (event: ExecutionEvent) => {
       if (event.seq <= seq) return undefined;

@@ -2,10 +2,26 @@
 import { type Ledger, readLedger, unfinishedOf } from "#api/batch-ledger.ts";
 import { firstSegmentOf, segmentsPerChunk } from "#api/batches.ts";
 import type { ResultsPage } from "#api/gateway/batches.ts";
-import { has, type IndexSet, indexesOf, intersect, parseIndexes, span, subtract, unite } from "#api/index-set.ts";
+import {
+  has,
+  type IndexSet,
+  indexesOf,
+  intersect,
+  parseIndexes,
+  rangesOf,
+  span,
+  subtract,
+  unite,
+} from "#api/index-set.ts";
 import { packIndexes, unpackIndexes } from "#api/packed-indexes.ts";
 import type { ResultsRequest } from "#api/results-api.ts";
-import { readSegment, type Segment, type SegmentHeader } from "#stores/batch-results.ts";
+import {
+  type ResultRange,
+  readSegment,
+  resultRanges,
+  type Segment,
+  type SegmentHeader,
+} from "#stores/batch-results.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
 
 /** A page ends after the result or the segment that exceeds this size. */
@@ -49,11 +65,6 @@ export async function readResults(store: ArtifactStore, request: ResultsRequest)
 
 const badCursor = () => new ArtifactInvalidError("cursor is not valid; use the cursor of a page with the same order");
 
-function* resultsIn({ succeeded, failed, lines }: Segment): Generator<[index: number, line: string]> {
-  let at = 0;
-  for (const index of indexesOf(unite(succeeded, failed))) yield [index, lines[at++] ?? ""];
-}
-
 /** Returns the numbers of the segments that may still be recorded. */
 function expectedSegments({ chunks, nextChunk }: Ledger): IndexSet {
   const active = chunks.map(({ number }) => span(firstSegmentOf(number), firstSegmentOf(number) + segmentsPerChunk));
@@ -77,7 +88,7 @@ async function asFinished(source: Source, cursor: string | undefined): Promise<P
       wanted = intersect(source.currentIn(header), selected);
       return wanted.length > 0;
     });
-    for (const [index, line] of resultsIn(segment)) if (has(wanted, index)) results += `${line}\n`;
+    for (const { lines } of resultRanges(segment, wanted)) results += lines.toString();
     unread = subtract(unread, span(number, number + 1));
   }
   const left = intersect(unread, ledger.segments);
@@ -97,38 +108,34 @@ async function inOrder(source: Source, cursor = "0.0"): Promise<Page> {
   const ready = intersect(subtract(rest, unfinished), span(0, blocked));
   const numbers = indexesOf(intersect(ledger.segments, span(first, unlimited)));
   const scanned: { readonly number: number; readonly indexes: IndexSet }[] = [];
-  const lines = new Map<number, string>();
-  let [results, loadedBytes, after] = ["", 0, next];
+  const loaded = new Map<number, ResultRange>();
+  let [results, loadedBytes, after, loads] = ["", 0, next, 0];
 
-  async function load(index: number): Promise<void> {
-    for (
-      let number = scanned.find(({ indexes }) => has(indexes, index))?.number;
-      !lines.has(index);
-      number = undefined
-    ) {
-      const isNew = number === undefined;
+  /** Loads the segment that has this index, and returns the range that starts with it. */
+  async function load(index: number): Promise<ResultRange> {
+    for (let number = scanned.find(({ indexes }) => has(indexes, index))?.number; ; number = undefined) {
       const found = number ?? numbers.next().value;
       if (found === undefined) throw new Error(`the result of item ${index} is not in the artifact store`);
       const segment = await source.read(found, (header) => has(source.currentIn(header), index));
       const indexes = source.currentIn(segment);
-      if (isNew) scanned.push({ number: found, indexes });
-      if (segment.lines.length === 0) continue;
-      for (const [each, line] of resultsIn(segment)) {
-        if (each < index || !has(indexes, each) || !has(ready, each)) continue;
-        lines.set(each, line);
-        loadedBytes += line.length;
-      }
+      if (number === undefined) scanned.push({ number: found, indexes });
+      if (!has(indexes, index)) continue;
+      loadedBytes += segment.lines.length;
+      const wanted = intersect(intersect(indexes, ready), span(index, unlimited));
+      for (const range of resultRanges(segment, wanted)) loaded.set(range.start, range);
+      return loaded.get(index) as ResultRange;
     }
   }
 
-  let loads = 0;
-  for (const index of indexesOf(ready)) {
-    if (!lines.has(index)) {
-      if (results.length > pageBytes || loadedBytes > maxLoadedBytes || ++loads > maxSegments) break;
-      await load(index);
+  pages: for (const [start, end] of rangesOf(ready)) {
+    for (let index = start; index < end; index = after) {
+      const isFull = results.length > pageBytes || loadedBytes > maxLoadedBytes || loads >= maxSegments;
+      if (!loaded.has(index) && isFull) break pages;
+      if (!loaded.has(index)) loads++;
+      const range = loaded.get(index) ?? (await load(index));
+      results += range.lines.toString();
+      after = range.end;
     }
-    results += `${lines.get(index)}\n`;
-    after = index + 1;
   }
   const stillNeeded = scanned.find(({ indexes }) => (indexes.at(-1) ?? 0) > after)?.number;
   const afterScanned = scanned.length === 0 ? first : (scanned.at(-1)?.number ?? 0) + 1;

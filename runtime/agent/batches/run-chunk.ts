@@ -22,7 +22,7 @@ import { defaultInstallMs, loadFailure, maxAnswerBytes } from "../functions/crea
 import { findHandler } from "../functions/handler.ts";
 import { WorkerStarter } from "../functions/worker-starter.ts";
 import { ChunkRunner } from "./chunk-runner.ts";
-import { type Item, inlineItems, uploadedItems } from "./item-list.ts";
+import { type ItemList, inlineItems, uploadedItems } from "./item-list.ts";
 import { commandProgram, handlerProgram, type ItemProgram } from "./item-program.ts";
 import { WorkerLostError, WorkerStartError } from "./item-worker.ts";
 
@@ -85,7 +85,7 @@ function reasonOf(error: unknown): RunFailureReason {
   return "StartFailed";
 }
 
-async function itemsOf(context: AttemptContext, run: Run, spec: ChunkSpec, signal: AbortSignal): Promise<Item[]> {
+async function itemsOf(context: AttemptContext, run: Run, spec: ChunkSpec, signal: AbortSignal): Promise<ItemList> {
   const indexes = unpackIndexes(spec.indexes);
   const { upload, format } = spec.items ?? {};
   if (upload === undefined) return inlineItems(indexes, spec.items);

@@ -42,7 +42,7 @@ export class Interpreters {
     this.#deps = deps;
     this.#paths = paths;
     this.#closed = closed;
-    for (const language of builtIn) this.#add(language, language, deps.base.workingDir, {});
+    for (const language of builtIn) this.#add(language, language, paths.commandDirectory(), {});
   }
 
   /** Kills the interpreters from before a restart of the agent, because the state of their calls is unknown. */
@@ -130,9 +130,7 @@ export class Interpreters {
   async #create(request: Request<"createContext">, stop: AbortSignal): Promise<Context> {
     const { language = "python", name = `${language}-${this.#nextSerial()}`, env = {} } = request;
     checkVariables("createContext", env);
-    const { workingDir } = this.#deps.base;
-    const directory =
-      request.directory === undefined ? workingDir : await this.#paths.contextDirectory(request.directory);
+    const directory = await this.#paths.contextDirectory(request.directory ?? ".");
     if (this.#contexts.has(name)) {
       throw new CodeFailure("AlreadyExists", `context "${name}" already exists; use it, or choose another name`);
     }

@@ -5,7 +5,7 @@ import type { AgentDeps } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
 
 /**
- * Creates the link, and succeeds if the path leads to the working directory. The kubelet sets the variable in every container.
+ * Creates a link unless the path is mounted, and succeeds if the path leads to the working directory. The kubelet sets the variable in every container.
  * Without it, the executor belongs to a local cluster, and must not change the machine's directories.
  */
 const linkScript = '[ -n "$KUBERNETES_SERVICE_HOST" ] && [ ! -e "$1" ] && ln -s "$PWD" "$1"; [ "$1" -ef . ]';

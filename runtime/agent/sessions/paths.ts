@@ -52,6 +52,8 @@ export class SessionPaths {
   readonly #workingDirectory: string;
   readonly #home: string | undefined;
   readonly #alias: string | undefined;
+  /** Whether programs can use the alias too, and not only file operations. */
+  readonly #isAliasReachable: boolean;
   readonly #roots: readonly string[];
 
   /** @param alias a second path for the working directory, which is then also the home directory */
@@ -63,6 +65,7 @@ export class SessionPaths {
     const { TMPDIR, KRUNTIME_ARTIFACTS_DIR } = platformEnv;
     const HOME = alias === undefined ? platformEnv.HOME : workingDir;
     this.#alias = alias;
+    this.#isAliasReachable = alias !== undefined && platformEnv.HOME === alias;
     this.#files = files;
     this.#workingDirectory = workingDir;
     this.#home = HOME;
@@ -77,7 +80,9 @@ export class SessionPaths {
    */
   commandDirectory(path = "."): string {
     const absolute = this.#absolute(path);
-    if (this.#alias !== undefined || this.contains(absolute)) return `/${segmentsOf(absolute).join("/")}`;
+    const directory = `/${segmentsOf(absolute).join("/")}`;
+    if (this.#isAliasReachable) return this.withAlias(directory);
+    if (this.#alias !== undefined || this.contains(absolute)) return directory;
     throw new InvalidExecuteRequestError(
       `operation.command.directory: ${quote(path)} is outside the session; ${this.#rule}, or use cd in the command`,
     );

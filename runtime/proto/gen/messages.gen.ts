@@ -36,6 +36,7 @@ export interface ExecuteRequest {
   readonly backgroundOwner: string;
   readonly pathPrefix: string;
   readonly description: string;
+  readonly readIntervalMs: number;
 }
 
 export interface Terminal {

@@ -19,6 +19,7 @@ export const schema: Schema = {
       {"number":13,"name":"backgroundOwner","type":"string"},
       {"number":14,"name":"pathPrefix","type":"string"},
       {"number":15,"name":"description","type":"string"},
+      {"number":16,"name":"readIntervalMs","type":"uint32"},
     ],
     Terminal: [
       {"number":1,"name":"columns","type":"int32"},

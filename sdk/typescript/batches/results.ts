@@ -45,7 +45,7 @@ export async function* resultPages(
   { ordered = true, indexes, failed, follow = true, signal }: ResultOptions,
   context: ClientContext,
   onChange?: (batch: Batch) => void,
-): AsyncGenerator<string[]> {
+): AsyncGenerator<Iterable<string>> {
   let query: ResultsQuery = {
     order: ordered ? "index" : "finished",
     ...(indexes !== undefined && { indexes: String(indexes) }),
@@ -57,11 +57,18 @@ export async function* resultPages(
     segments = segmentsOf(current ?? batch);
     for (let hasMore = true; hasMore; ) {
       const { results, cursor, more, done } = await readPage(batch, query, context, signal);
-      if (results !== "") yield results.slice(0, -1).split("\n");
+      if (results !== "") yield linesIn(results);
       if (done) return void (await watch?.until(isBatchDone));
       [query, hasMore] = [{ ...query, cursor }, more];
     }
     if (watch === undefined) return;
+  }
+}
+
+/** An array of all lines would outlive the young generation, and make the client's heap grow with the size of the Batch. */
+function* linesIn(page: string): Generator<string> {
+  for (let start = 0, end = page.indexOf("\n"); end >= 0; start = end + 1, end = page.indexOf("\n", start)) {
+    yield page.slice(start, end);
   }
 }
 

@@ -28,6 +28,7 @@ test("a sandbox has /home/user, and only a key with the permission to work in se
   await using home = await mkdtempDisposable(join(tmpdir(), "krt-e2b-"));
   const namespace = own.name;
   await readyRuntime(adminClient(), bashRuntime(namespace));
+  await readyRuntime(adminClient(), bashRuntime(namespace, { isolatedPods: { mountHome: true } }, "mounted"));
   const manage = onRuns("create", "get", "list", "watch", "patch");
   await tokenWith(namespace, "worker", [manage, inSessions]);
   await tokenWith(namespace, "manager", [manage]);
@@ -51,6 +52,10 @@ test("a sandbox has /home/user, and only a key with the permission to work in se
     await sandbox.files.write([{ path: "a", data: "1" }, { path: "/tmp/b", data: "2" }]);
     console.log((await sandbox.commands.run("pwd; echo $HOME; cat /home/user/a /tmp/b")).stdout);`;
   expect(await runAs("worker", use)).toBe("/home/user\n/home/user\n12");
+  const mounted = `const sandbox = await Sandbox.create("mounted");
+    await sandbox.files.write("a", "1");
+    console.log((await sandbox.commands.run("pwd -P; cat /home/user/a")).stdout);`;
+  expect(await runAs("worker", mounted)).toBe("/home/user\n1");
   await expect(runAs("manager", use)).rejects.toThrow("may not work in");
   await expect(runAs("manager", 'await Sandbox.create("bash")')).rejects.toThrow("may not work in");
   expect(await runAs("manager", `console.log(await Sandbox.kill("${id}"))`)).toBe("true");

@@ -220,6 +220,9 @@ spec:
                       type: integer
                       minimum: 0
                       maximum: 1000
+                    mountHome:
+                      description: If true, `/home` in the runtime container is part of the workspace volume, so that the `home` of a session is a real directory in any image. This hides the files that the image has in `/home`.
+                      type: boolean
                 capacity:
                   description: How much work each Pod can accept at the same time.
                   type: object

@@ -3,7 +3,25 @@
 # Usage: items.sh MARK PREFIX. The variables have a prefix, so that they cannot change the environment of the commands.
 __krt_mark=$1
 __krt_prefix=$2
+__krt_name=
+__krt_program=
 unset KRUNTIME_ARTIFACTS_DIR
+
+# Decides how to start a program. The shell starts a program fastest by its name or path, which needs no copy of the shell. The name
+# must not reach a built-in command, so __krt_program is empty if there is no such program.
+__krt_find() {
+  __krt_name=$1
+  __krt_program=$1
+  case $1$(command -v -- "$1") in */*) return ;; esac
+  __krt_rest=$PATH:
+  while [ -n "$__krt_rest" ]; do
+    __krt_program=${__krt_rest%%:*}
+    __krt_program=${__krt_program:-.}/$1
+    __krt_rest=${__krt_rest#*:}
+    if [ -f "$__krt_program" ] && [ -x "$__krt_program" ]; then return; fi
+  done
+  __krt_program=
+}
 
 __krt_item() {
   if [ -e "$__krt_prefix.stop" ]; then
@@ -11,9 +29,9 @@ __krt_item() {
     exit 0
   fi
   export KRUNTIME_INDEX="$1" KRUNTIME_OUTPUTS="$__krt_prefix.outputs-$1"
-  shift
-  # exec always starts a program, even if the shell has a built-in command with the same name.
-  (exec "$@")
+  [ "$2" = "$__krt_name" ] || __krt_find "$2"
+  shift 2
+  if [ -n "$__krt_program" ]; then "$__krt_program" "$@"; else (exec "$__krt_name" "$@"); fi
   __krt_result=x$?
   if [ -s "$KRUNTIME_OUTPUTS" ]; then __krt_result=${__krt_result}o; fi
   echo "$__krt_mark$KRUNTIME_INDEX $__krt_result"
