@@ -8,7 +8,8 @@ RUN apt-get update \
   && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* /usr/share/doc/* /usr/share/man/* /usr/share/locale/* \
   && useradd --uid 65532 --user-group --home-dir /workspace --no-create-home --shell /bin/bash kruntimes \
   && install -d -o 65532 -g 65532 /workspace /home
-ENV LANG=C.UTF-8 PYTHONUNBUFFERED=1
+# Without a virtual environment, `pip install` in a session writes to the session's own home directory.
+ENV LANG=C.UTF-8 PYTHONUNBUFFERED=1 PIP_BREAK_SYSTEM_PACKAGES=1
 USER 65532:65532
 WORKDIR /workspace
 CMD ["python3"]
