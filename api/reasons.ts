@@ -27,7 +27,10 @@ const failures = {
     "The function's dependencies could not be installed.",
     "The message ends with the installer's output, and the Run's log has all of it. Check the names and versions of the packages, that the Runtime's image has pip or npm, and that the Pod can reach the package index.",
   ],
-  ExitNonZero: ["The program exited with a non-zero exit code.", "Read the Run's logs."],
+  ExitNonZero: [
+    "The program exited with a non-zero exit code.",
+    "Read the Run's logs, or the item's result if it is part of a Batch.",
+  ],
   OutOfMemory: [
     "The Runtime's container ran out of memory, and this Run was using the most memory.",
     "Reduce the program's memory use, increase the memory limit in the Runtime's template, or lower the Runtime's capacity.",
@@ -327,6 +330,18 @@ const batch = {
   ChunkFailed: [
     "The Batch stopped, because its program could not be started, or its Pods were lost more often than backoffLimit allows.",
     "Read the cause in the status message. To continue, use krt batch retry NAME.",
+  ],
+  HandlerFailed: [
+    "The handler threw an error for this item of a Batch.",
+    "Read the error with krt batch results NAME --failed.",
+  ],
+  WorkerFailed: [
+    "The process that ran this item of a Batch crashed or exited.",
+    "Read the item's output with krt batch results NAME --failed.",
+  ],
+  InvalidItem: [
+    "This item of a Batch is not valid JSON, or contains a NUL byte and therefore cannot be an argument.",
+    "Correct the item, and run it in a new Batch.",
   ],
   BatchSuspended: ["The Batch starts no more items, because spec.suspend is true.", "Use krt batch resume NAME."],
   ResultsStored: ["The results of the Batch are kept in the Runtime's artifact store.", "No action is needed."],

@@ -14,6 +14,8 @@ COPY images/data-requirements.txt /usr/local/share/
 # Behind a proxy that inspects TLS, pass its CA certificates with `--secret id=ca,src=FILE`. They do not remain in the image.
 RUN --mount=type=secret,id=ca if [ -s /run/secrets/ca ]; then export PIP_CERT=/run/secrets/ca; fi \
   && pip install --no-cache-dir --only-binary :all: -r /usr/local/share/data-requirements.txt
+# E2B's SDKs run commands in a login shell, which should find the programs that pip installs.
+RUN echo 'PATH="$HOME/.local/bin:$PATH"' > /etc/profile.d/local-bin.sh
 USER 65532:65532
 WORKDIR /workspace
 CMD ["python3"]

@@ -10,6 +10,8 @@ RUN apt-get update \
   && install -d -o 65532 -g 65532 /workspace /home
 # Without a virtual environment, `pip install` in a session writes to the session's own home directory.
 ENV LANG=C.UTF-8 PYTHONUNBUFFERED=1 PIP_BREAK_SYSTEM_PACKAGES=1
+# E2B's SDKs run commands in a login shell, which should find the programs that pip installs.
+RUN echo 'PATH="$HOME/.local/bin:$PATH"' > /etc/profile.d/local-bin.sh
 USER 65532:65532
 WORKDIR /workspace
 CMD ["python3"]

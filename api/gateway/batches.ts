@@ -52,6 +52,12 @@ export const ItemResult = Model("ItemResult", "The result of one item of a Batch
   stdout: Type.Optional(Type.String({ description: "The item's standard output, as UTF-8 text.", default: "" })),
   stderr: Type.Optional(Type.String({ description: "The item's standard error, as UTF-8 text.", default: "" })),
   truncated: Type.Optional(Type.Boolean({ description: "Whether the output exceeded its limit.", default: false })),
+  invalidUtf8: Type.Optional(
+    Type.Boolean({
+      description: "Whether standard output had bytes that are not UTF-8, which were replaced with U+FFFD.",
+      default: false,
+    }),
+  ),
   attempts: Type.Optional(Type.Integer({ description: "How often the item was tried.", default: 1 })),
 });
 export type ItemResult = Infer<typeof ItemResult>;

@@ -1,4 +1,5 @@
 /** Prints the results of a Batch. */
+import { maxItemOutputBytes } from "#api/batch-limits.ts";
 import type { BatchInfo, ItemResult } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batchInfoOf, changeBatch } from "#sdk/batches/batches.ts";
@@ -18,11 +19,15 @@ export interface PrintOptions extends ResultOptions {
   readonly json?: boolean | undefined;
 }
 
-/**
- * Prints one page in few writes, and keeps the output of each item together.
- * @returns the results that have an error
- */
-export function printPage(page: Iterable<string>, { json }: PrintOptions, { out, err }: Environment): ItemResult[] {
+interface PrintedPage {
+  /** The results that have an error. */
+  readonly failures: readonly ItemResult[];
+  /** Whether the output of an item was printed incompletely, which a pipeline can detect only by the exit code. */
+  readonly isDamaged: boolean;
+}
+
+/** Prints one page in few writes, and keeps the output of each item together. */
+export function printPage(page: Iterable<string>, { json }: PrintOptions, { out, err }: Environment): PrintedPage {
   let [target, text]: [Output, string] = [out, ""];
   function print(output: Output, more: string): void {
     if (more === "") return;
@@ -32,9 +37,10 @@ export function printPage(page: Iterable<string>, { json }: PrintOptions, { out,
     target = output;
   }
   const failures: ItemResult[] = [];
+  let isDamaged = false;
   for (const line of page) {
     const result = JSON.parse(line) as ItemResult;
-    const { index, stdout = "", stderr = "", truncated, value } = result;
+    const { index, stdout = "", stderr = "", value } = result;
     if (result.error !== undefined) failures.push(result);
     if (json) {
       print(out, `${line}\n`);
@@ -42,13 +48,21 @@ export function printPage(page: Iterable<string>, { json }: PrintOptions, { out,
     }
     print(out, stdout);
     print(err, stderr);
-    if (truncated) print(err, `krt: the output of item ${index} is truncated\n`);
+    const damage = damageOf(result);
+    isDamaged ||= damage !== undefined;
+    if (damage !== undefined) print(err, `krt: the output of item ${index} ${damage}\n`);
     if (value === undefined || value === null) continue;
     // The value is the last field. It is printed as it was stored, because parsing rounds large integers.
     print(out, `${typeof value === "string" ? value : valueIn(line, result)}\n`);
   }
   if (text !== "") target.write(Buffer.from(text));
-  return failures;
+  return { failures, isDamaged };
+}
+
+function damageOf({ truncated, invalidUtf8 }: ItemResult): string | undefined {
+  if (truncated)
+    return `was cut off at ${maxItemOutputBytes / 1024} KiB; use smaller items, or upload the output from the item`;
+  return invalidUtf8 ? "is not UTF-8, so some bytes were replaced; encode binary output with base64" : undefined;
 }
 
 function valueIn(line: string, { value: _, ...others }: ItemResult): string {
@@ -70,7 +84,7 @@ export async function followBatch(
   const leaving = new AbortController();
   const { signal } = leaving;
   const failures: ItemResult[] = [];
-  let latest = created;
+  let [latest, isDamaged] = [created, false];
   const onChange = (batch: Batch) => {
     latest = batch;
     progress.update(batchInfoOf(batch));
@@ -84,7 +98,9 @@ export async function followBatch(
       ? resultPages(created, { ...options, signal }, cluster, onChange)
       : []) {
       progress.hide();
-      failures.push(...printPage(page, options, env).slice(0, maxListedFailures - failures.length));
+      const printed = printPage(page, options, env);
+      failures.push(...printed.failures.slice(0, maxListedFailures - failures.length));
+      isDamaged ||= printed.isDamaged;
       progress.show();
     }
   } catch (error) {
@@ -96,7 +112,7 @@ export async function followBatch(
   const batch = batchInfoOf(latest);
   if (!batch.done) env.err.write(`To follow Batch ${name}, run \`${env.invokedAs} batch results ${name} --follow\`.\n`);
   else if (batch.phase !== "Succeeded" || env.err.isTerminal) env.err.write(summary(batch, failures, options, env));
-  if (batch.phase === "Succeeded") return exitCodes.succeeded;
+  if (batch.phase === "Succeeded") return isDamaged ? exitCodes.failed : exitCodes.succeeded;
   const wasInterrupted = !batch.done || wasAbortedBy(env.interrupted, "SIGINT", "SIGTERM", "SIGHUP");
   return wasInterrupted ? exitCodes.interrupted : exitCodes.failed;
 }

@@ -42,11 +42,15 @@ export class Progress {
     const rate = (1000 * (finished - this.#first.finished)) / (time - this.#first.time);
     this.#line = progressLine(batch, rate || undefined);
     this.show();
-    const { reason, message, phase } = batch;
+    if (!err.isTerminal) this.reportWaiting(batch);
+  }
+
+  /** Prints each reason for waiting once. */
+  reportWaiting({ name, reason, message, phase }: BatchInfo): void {
     const isOpen = phase === "Running" || phase === "Suspended";
-    if (err.isTerminal || !isOpen || reason === undefined || this.#reported.has(reason)) return;
+    if (!isOpen || reason === undefined || this.#reported.has(reason)) return;
     this.#reported.add(reason);
-    err.write(`Batch ${batch.name} is waiting (${reason}): ${message}\n`);
+    this.#env.err.write(`Batch ${name} is waiting (${reason}): ${printable(message ?? "")}\n`);
   }
 
   show(): void {

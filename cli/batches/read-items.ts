@@ -1,5 +1,5 @@
-import { isUtf8 } from "node:buffer";
 import { maxUploadBytes } from "#api/upload-api.ts";
+import { decodeText } from "#kube/text-file.ts";
 import { countItems, type ItemList } from "#sdk/batches/items.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
@@ -39,25 +39,35 @@ export async function readItems(flags: ItemFlags, { input, interrupted }: Enviro
 }
 
 function listOf(input: Buffer, flags: ItemFlags): ItemList {
-  if (!isUtf8(input)) throw new CliError("the items are not valid UTF-8", { advice: "Convert them with iconv." });
+  const text = decodeText(input);
+  if (text === undefined) {
+    const line = input
+      .toString()
+      .split("\uFFFD", 1)[0]
+      ?.split(flags.null ? "\0" : "\n").length;
+    throw new CliError(`${flags.null ? "item" : "line"} ${line} of the input is not valid UTF-8`, {
+      advice: "Convert the input with iconv.",
+    });
+  }
   if (flags.null) {
-    const items = input.length === 0 ? [] : input.toString().replace(/\0$/, "").split("\0");
+    const items = text === "" ? [] : text.replace(/\0$/, "").split("\0");
     return { bytes: Buffer.from(items.map((item) => `${JSON.stringify(item)}\n`).join("")), format: "JSON" };
   }
-  if (input.includes(0)) {
+  if (text.includes("\0")) {
     throw new CliError("the items contain a NUL byte", { advice: "If NUL bytes separate the items, use --null." });
   }
-  const lines = input.includes("\r\n") ? Buffer.from(input.toString().replaceAll("\r\n", "\n")) : input;
-  const bytes = lines.length === 0 || lines.at(-1) === 0x0a ? lines : Buffer.concat([lines, Buffer.from("\n")]);
-  if (flags.json) checkJson(bytes);
+  const lines = `${text}\n`.replaceAll("\r\n", "\n");
+  if (flags.json) checkJson(lines);
+  // As in xargs, an empty line is not an item. A command such as `rm -r dir/{}` must not run for it.
+  const bytes = Buffer.from(lines.replace(/\n\n+/g, "\n").replace(/^\n/, ""));
   return { bytes, format: flags.json ? "JSON" : "Lines" };
 }
 
-function checkJson(bytes: Buffer): void {
-  for (let [start, line] = [0, 1]; start < bytes.length; line++) {
-    const end = bytes.indexOf(0x0a, start);
+function checkJson(lines: string): void {
+  for (let [start, line] = [0, 1]; start < lines.length; line++) {
+    const end = lines.indexOf("\n", start);
     try {
-      JSON.parse(bytes.toString("utf8", start, end));
+      if (end > start) JSON.parse(lines.slice(start, end));
     } catch {
       throw new CliError(`line ${line} is not valid JSON`, {
         advice: "Write one JSON value on each line, as jq -c does.",

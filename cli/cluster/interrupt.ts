@@ -30,7 +30,8 @@ export function onInterrupt(ending: Ending, cluster: ClusterContext, leaving: Ab
     if (ended) return;
     ended = true;
     answered.abort();
-    env.err.write(`${verb[1]} ${what}. Press Ctrl-C again to exit without waiting.\n`);
+    const hint = wasAbortedBy(env.interrupted, "SIGINT") ? " Press Ctrl-C again to exit without waiting." : "";
+    env.err.write(`${verb[1]} ${what}.${hint}\n`);
     try {
       await ending.end();
     } catch (thrown) {

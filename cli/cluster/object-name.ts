@@ -1,5 +1,6 @@
 import type { KubeObject } from "#api/meta.ts";
 import {
+  batches,
   functions,
   persistentWorkspaces,
   runs,
@@ -15,6 +16,7 @@ const called: readonly (readonly [resource: ResourceType<KubeObject>, short: str
   [runs, "rn"],
   [runtimes, "rt"],
   [functions, "fn"],
+  [batches, "batch"],
   [workflows, "wf"],
   [workflowRuns, "wfr"],
   [persistentWorkspaces, "pw"],

@@ -52,7 +52,19 @@ export async function showWorkflowLogs(
   const isWanted = (step: StepRun) =>
     (job === undefined || `${step.job}.`.startsWith(`${job}.`)) &&
     (!failed || (!step.earlier && begun.failed.has(step.runName)));
-  if (failed && !begun.steps.some(isWanted)) cluster.env.err.write("krt: no failed steps found\n");
+  const batchJobs = Object.entries(run.status?.jobs ?? {}).filter(
+    ([id, { batchName, phase }]) =>
+      batchName !== undefined &&
+      `${id}.`.startsWith(job === undefined ? "" : `${job}.`) &&
+      (!failed || phase === "Failed"),
+  );
+  for (const [id, { batchName }] of batchJobs) {
+    const command = `${cluster.env.invokedAs} batch results ${batchName} -n ${namespace}${failed ? " --failed" : ""}`;
+    cluster.env.err.write(`krt: job ${id} is a Batch; to see its output, run \`${command}\`\n`);
+  }
+  if (failed && batchJobs.length === 0 && !begun.steps.some(isWanted)) {
+    cluster.env.err.write("krt: no failed steps found\n");
+  }
   const printer = new Printer({ ...options, follow }, { timestamps, isWanted }, cluster);
   if (attempt === undefined) reportMissing(begun, cluster);
   const steps = ofAttempt(begun.steps, attempt);

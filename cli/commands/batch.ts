@@ -2,14 +2,15 @@ import { type Command, InvalidArgumentError } from "commander";
 import { isBatchDone } from "#api/batches.ts";
 import { parseIndexes } from "#api/index-set.ts";
 import { batches } from "#api/resources.ts";
-import { changeBatch, retryBatch } from "#sdk/batches/batches.ts";
+import { batchInfoOf, changeBatch, retryBatch } from "#sdk/batches/batches.ts";
 import { resultPages } from "#sdk/batches/results.ts";
 import { failureLine, printPage } from "../batches/follow.ts";
+import { Progress } from "../batches/progress.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { forEachName } from "../cluster/for-each-name.ts";
 import { bareName } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { exitCodes } from "../exit-codes.ts";
+import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { formatHelp, parseFormat } from "../output/format.ts";
 import { type AddCommand, rejectUnknownCommands, withExamples } from "./command.ts";
 import { getNamed } from "./get.ts";
@@ -111,8 +112,7 @@ export const addBatch: AddCommand = (parent, env, end) => {
     .option("--unordered", "print the results as they finished, without waiting for earlier items")
     .addOption(outputOption())
     .action(async (name: string, flags: Flags) => {
-      await inCluster(flags, env, (cluster) => printResults(bareName(batches, name), flags, cluster));
-      end(exitCodes.succeeded);
+      end(await inCluster(flags, env, (cluster) => printResults(bareName(batches, name), flags, cluster)));
     });
   finish(results, "Show the failed items as JSON", "resize --failed -o json");
 
@@ -134,15 +134,19 @@ export const addBatch: AddCommand = (parent, env, end) => {
   rejectUnknownCommands(batch, env, "batch", { run: "Use `krt map`.", create: "Use `krt map`." });
 };
 
-async function printResults(name: string, flags: Flags, cluster: ClusterContext): Promise<void> {
+async function printResults(name: string, flags: Flags, cluster: ClusterContext): Promise<ExitCode> {
   const { client, namespace, env } = cluster;
   const { indexes, failed, follow = false } = flags;
   const batch = await client.of(batches).get({ name, namespace });
   const json = flags.output === "json";
   const options = { indexes, failed, follow, json, ordered: !flags.unordered, signal: env.interrupted };
-  for await (const page of resultPages(batch, options, cluster)) {
-    const failures = printPage(page, options, env);
+  const progress = new Progress(env);
+  let code: ExitCode = exitCodes.succeeded;
+  for await (const page of resultPages(batch, options, cluster, (next) => progress.reportWaiting(batchInfoOf(next)))) {
+    const { failures, isDamaged } = printPage(page, options, env);
+    if (isDamaged) code = exitCodes.failed;
     if (!json) env.err.write(failures.map((result) => `${failureLine(result)}\n`).join(""));
   }
   if (!follow && !isBatchDone(batch)) env.err.write(`Batch ${name} has not ended. To wait for it, use --follow.\n`);
+  return code;
 }

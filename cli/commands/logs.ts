@@ -135,6 +135,9 @@ function parseTarget(
       advice: "Specify the workflow as workflowrun/NAME.",
     });
   if ((kind === "Run" || kind === "Function" || kind === "WorkflowRun") && name !== "") return { kind, name };
+  if (kind === "Batch") {
+    throw new CliError("a Batch has results instead of logs", { advice: `Use \`krt batch results ${name}\`.` });
+  }
   throw new CliError(`"${text}" does not refer to a Run, a Function or a WorkflowRun`, {
     advice: "Use NAME, function/NAME or workflowrun/NAME.",
   });

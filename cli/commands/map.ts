@@ -24,6 +24,7 @@ interface Flags extends ClusterFlags, ItemFlags {
   readonly handler?: string;
   readonly count?: number;
   readonly parallelism?: number;
+  readonly jobs?: number;
   readonly env?: Readonly<Record<string, string>>;
   readonly timeout?: number;
   readonly retries?: number;
@@ -45,7 +46,7 @@ export const addMap: AddCommand = (parent, env, end) => {
     .description(
       "Reads one item from each line of standard input, and runs a program for each item in a Batch. {} in an argument is " +
         "replaced with the item. Without {}, the item is the last argument. An item is never split or interpreted by a shell. " +
-        "The output of each item is printed in one piece. The exit code is 1 if any item failed.",
+        "The output of each item is printed in one piece. Empty lines are skipped. The exit code is 1 if any item failed, or if its output is incomplete.",
     )
     .argument("[COMMAND...]", "command and its arguments, after --; with --file, the arguments for the script")
     .option("-r, --runtime <name>", "Runtime to use (default: bash, or the Runtime for the language of the handler)")
@@ -62,6 +63,10 @@ export const addMap: AddCommand = (parent, env, end) => {
       "-P, --parallelism <number>",
       "maximum number of items that run at the same time (default: all slots of the Runtime)",
       wholeNumber(1, maxParallelism),
+    )
+    // GNU parallel's name for --parallelism.
+    .addOption(
+      new Option("-j, --jobs <number>").argParser(wholeNumber(1, maxParallelism)).conflicts("parallelism").hideHelp(),
     )
     .option("--env <name=value>", "set an environment variable for the program (repeatable)", pairs)
     .option("--timeout <duration>", "time limit for each attempt of an item, e.g. 90s", duration)
@@ -90,6 +95,11 @@ function checkProgram(args: readonly string[], { file, handler }: Flags): void {
   if (file === "-") throw new CliError("--file cannot be -", { advice: "Standard input has the items. Use a file." });
   if (handler !== undefined && (file === undefined || args.length > 0)) {
     throw new CliError("--handler requires --file, and cannot be combined with a command");
+  }
+  if (file === undefined && args.length === 1 && /\s.*\{\}/.test(args[0] ?? "")) {
+    throw new CliError("the command is a single argument, but no shell interprets it", {
+      advice: `Remove the quotes. If you need a shell, pass the item as an argument: sh -c 'COMMAND "$1"' sh {}`,
+    });
   }
   if (file === undefined && args.length === 0) {
     throw new CliError("no command or script specified", {
@@ -133,7 +143,7 @@ async function map(args: readonly string[], flags: Flags, cluster: ClusterContex
 }
 
 async function programOf(args: readonly string[], flags: Flags, cluster: ClusterContext): Promise<BatchSpec> {
-  const { runtime, file, handler, env, parallelism, timeout, retries, maxFailed } = flags;
+  const { runtime, file, handler, env, parallelism = flags.jobs, timeout, retries, maxFailed } = flags;
   const readScript = async (path: string) =>
     (await import("../manifests/read-text.ts")).readScript(path, cluster.env.files);
   const work = {

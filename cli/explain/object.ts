@@ -2,7 +2,15 @@ import { replicaSelector } from "#api/functions.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
-import { functions, persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
+import {
+  batches,
+  functions,
+  persistentWorkspaces,
+  runs,
+  runtimes,
+  workflowActions,
+  workflowRuns,
+} from "#api/resources.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
@@ -20,12 +28,13 @@ const kinds = [
   runs,
   workflowRuns,
   functions,
+  batches,
   runtimes,
   persistentWorkspaces,
   workflowActions,
 ] as readonly ResourceType<Explained>[];
 
-/** The maximum number of pending Runs to explain for a workflow or a Function. More would repeat the same information. */
+/** The maximum number of pending Runs to explain for a workflow, a Function or a Batch. More would repeat the same information. */
 const maxRuns = 3;
 
 /** @throws CliError if the word is not a kind that can be explained */
@@ -88,14 +97,14 @@ async function causes(kind: string, object: Explained, context: ClientContext): 
       )
     ).flat();
   };
-  if (kind === workflowRuns.kind || kind === functions.kind) {
-    const { name, uid } = object.metadata;
-    const selection = {
-      namespace,
-      labelSelector: kind === functions.kind ? replicaSelector(name) : `${labels.workflowRunUID}=${uid}`,
-      fieldSelector: "status.phase=Pending",
-      limit: maxRuns,
-    };
+  const { name: own, uid } = object.metadata;
+  const labelSelector = {
+    [workflowRuns.kind]: `${labels.workflowRunUID}=${uid}`,
+    [functions.kind]: replicaSelector(own),
+    [batches.kind]: `${labels.batch}=${own}`,
+  }[kind];
+  if (labelSelector !== undefined) {
+    const selection = { namespace, labelSelector, fieldSelector: "status.phase=Pending", limit: maxRuns };
     return explainAll(
       runs.kind,
       client

@@ -73,7 +73,7 @@ function observe(
     };
   if (fatal !== undefined) return { type: "STOP", reason: "ChunkFailed", message: fatal };
   if (failed > maxFailedIndexes) {
-    const message = `more items failed than the ${maxFailedIndexes} that maxFailedIndexes allows`;
+    const message = `the number of failed items exceeded the limit of ${maxFailedIndexes}`;
     return { type: "STOP", reason: "MaxFailedIndexesExceeded", message };
   }
   if (phase === "Running") return suspend ? { type: "SUSPEND" } : undefined;

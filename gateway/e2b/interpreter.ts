@@ -1,8 +1,9 @@
 /** The HTTP API of E2B's code interpreter, on the interpreters of a session. */
 import { Type } from "@sinclair/typebox";
+import { errorMessage } from "#api/error-message.ts";
 import type { CodeContext, CodeEvent, CodeLanguage } from "#api/sessions/code.ts";
 import { OperationFailedError } from "#sdk/sessions/errors.ts";
-import { unsupported } from "./errors.ts";
+import { hasFailed, httpError, unsupported } from "./errors.ts";
 import { ResultBuilder } from "./results.ts";
 import { Variables } from "./sandbox.ts";
 import { absolutePath, type SandboxRoutes } from "./sandbox-call.ts";
@@ -65,9 +66,12 @@ export const interpreterRoutes: SandboxRoutes = {
   },
   async "POST /contexts"({ exchange, session }) {
     const { language, cwd } = await exchange.readJson(ContextRequest);
-    const { context } = await session.begin({
-      createContext: { ...languageOf(language), directory: absolutePath(cwd) },
-    }).result;
+    const createContext = { ...languageOf(language), directory: absolutePath(cwd) };
+    const { context } = await session.begin({ createContext }).result.catch((error: unknown) => {
+      // The interpreter did not start, which the directory or the image explains.
+      if (!hasFailed(error, "Lost")) throw error;
+      throw httpError(400, `could not create a context in ${createContext.directory}: ${errorMessage(error)}`);
+    });
     exchange.send(200, contextOf(context as CodeContext));
   },
   async "DELETE /contexts/ID"({ exchange, session }) {

@@ -122,7 +122,10 @@ export class E2bRouter {
     const { clock, random, settings, key, base } = this.#deps;
     if (exchange.route === "GET /health") return exchange.send(204);
     if (exchange.path === "/files") {
-      throw httpError(400, "the URL does not name a sandbox; signed URLs need E2B_DOMAIN instead of E2B_SANDBOX_URL");
+      throw httpError(
+        400,
+        "the URL does not name a sandbox; signed URLs need a Kubernetes cluster with gateway.e2b.domain, and E2B_SANDBOX_URL must not be set",
+      );
     }
     const { namespace, token } = decodeE2bKey(exchange.header("x-api-key") ?? "") ?? {};
     if (namespace === undefined)

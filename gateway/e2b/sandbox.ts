@@ -134,7 +134,7 @@ export function sandboxRun(
     labels: { [sandboxLabel]: "true" },
     annotations: { [detailsAnnotation]: JSON.stringify(details) },
     runtime,
-    env: request.envVars,
+    env: { E2B_SANDBOX: "true", E2B_SANDBOX_ID: id, E2B_TEMPLATE_ID: template, ...request.envVars },
     timeoutSeconds: positive(timeout),
     isolation: settings.isolation === "Pod" ? "Pod" : undefined,
     spec: { ttlSecondsAfterFinished, mode: { session } },

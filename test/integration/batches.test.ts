@@ -26,7 +26,7 @@ afterAll(async () => {
 
 const map = (items: unknown[] | number, work: BatchWork) =>
   Array.fromAsync(sdk.map(items, { runtime: "bash", ...work }));
-const krt = (args: string[], input = "") =>
+const krt = (args: string[], input: string | Buffer = "") =>
   krtHere(cluster.cluster.kubeconfig, args, {
     input: { isTerminal: false, open: () => ({ bytes: Readable.from([Buffer.from(input)]), close() {} }) },
   });
@@ -143,6 +143,31 @@ test("krt map prints return values exactly, and rejects bad input", async () => 
   });
 });
 
+test.each([
+  ["a byte order mark and CRLF", Buffer.from("\uFEFF1\r\n2\r\n")],
+  ["UTF-16", Buffer.from("\uFEFF1\n2\n", "utf16le")],
+  ["empty lines", Buffer.from("\n1\n\r\n\n2\n\n")],
+])("krt map reads a list with %s as it reads a clean list", async (_, input) => {
+  for (const flags of [[], ["--json"]]) {
+    expect(await krt(["map", "-k", ...flags, "echo", "<{}>"], input)).toEqual({ code: 0, out: "<1>\n<2>\n", err: "" });
+  }
+});
+
+test.each([
+  [["seq", "100000{}"], "was cut off at 256 KiB"],
+  [["printf", "\\377{}"], "is not UTF-8"],
+])("krt map fails if it cannot print the whole output of %j", async (command, message) => {
+  expect(await krt(["map", ...command], "0")).toMatchObject({ code: 1, err: expect.stringContaining(message) });
+});
+
+test("krt explains a Batch that cannot start", async () => {
+  const spec = { runtime: "bsh", args: ["true"], completions: 1 };
+  await cluster.create(batches, { metadata: { name: "lost", namespace }, spec });
+  await cluster.until(batches, "lost", ({ status }) => status?.reason !== undefined);
+  expect((await krt(["explain", "batch/lost"])).out).toContain("RuntimeNotFound: Runtime bsh does not exist");
+  expect((await krt(["logs", "batch/lost"])).err).toContain("krt batch results lost");
+});
+
 test("a Batch stops when too many items fail, and leaving the loop cancels it", async () => {
   await expect(map(100_000, { args: ["false"], maxFailedIndexes: 2 })).rejects.toMatchObject({
     batch: { phase: "Failed", reason: "MaxFailedIndexesExceeded" },
@@ -173,6 +198,9 @@ test("a Batch is a job of a workflow, and is cancelled when the workflow stops",
   );
   const results = await Array.fromAsync(sdk.batchResults(status?.jobs?.each?.outputs?.batch ?? ""));
   expect(results.map(({ stdout }) => stdout)).toEqual(["item a\n", "item b\n"]);
+  expect((await krt(["logs", "wfr/flow", "--job", "each"])).err).toContain(
+    `batch results ${status?.jobs?.each?.batchName}`,
+  );
   await sdk.stopWorkflowRun("flow");
   expect((await cluster.workflowFinished("flow")).status?.jobs?.last?.phase).toBe("Cancelled");
   expect(await sdk.getBatch(status?.jobs?.last?.batchName ?? "")).toMatchObject({ phase: "Cancelled" });

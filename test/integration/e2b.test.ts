@@ -143,6 +143,7 @@ test("the code interpreter keeps variables in contexts, and is interrupted at th
   const context = await sandbox.createCodeContext({ language: "javascript" });
   expect(context.cwd).toBe("/home/user");
   expect((await sandbox.runCode("word", { context })).error).toMatchObject({ name: "ReferenceError" });
+  await expect(sandbox.createCodeContext({ cwd: "missing" })).rejects.toThrow(/400.*\/home\/user\/missing/);
   await sandbox.removeCodeContext(context);
   await expect(sandbox.runCode("1", { context })).rejects.toMatchObject({ name: "NotFoundError" });
 });

@@ -1,4 +1,5 @@
 /** Turns what a worker printed for an item into the line that is stored for it. */
+import { isUtf8 } from "node:buffer";
 import { maxItemOutputBytes } from "#api/batch-limits.ts";
 import type { ItemResult } from "#api/gateway/batches.ts";
 import { clip } from "#api/text.ts";
@@ -21,8 +22,12 @@ export interface Secrets {
 
 const maxQuotedItem = 256;
 
-const decoded = (bytes: string): string =>
-  /[\x80-\xff]/.test(bytes) ? Buffer.from(bytes, "latin1").toString() : bytes;
+const isAscii = (bytes: string): boolean => !/[\x80-\xff]/.test(bytes);
+const decoded = (bytes: string): string => (isAscii(bytes) ? bytes : Buffer.from(bytes, "latin1").toString());
+
+/** Truncated output is not checked, because the cut can be in the middle of a character. */
+const hasInvalidUtf8 = (printed: Printed | undefined): boolean =>
+  printed?.isTruncated === false && !isAscii(printed.bytes) && !isUtf8(Buffer.from(printed.bytes, "latin1"));
 
 export const failure = (reason: NonNullable<ItemEnd["error"]>["reason"], message: string): ItemEnd => ({
   error: { reason, message },
@@ -64,6 +69,7 @@ export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number
     stdout: textOf(end.stdout, hidden) || undefined,
     stderr: textOf(end.stderr, hidden) || undefined,
     truncated: end.stdout?.isTruncated || end.stderr?.isTruncated || undefined,
+    invalidUtf8: hasInvalidUtf8(end.stdout) || undefined,
     attempts: attempts > 1 ? attempts : undefined,
     error: error && { reason: error.reason, message: clip(mask(error.message)), item: clip(line, maxQuotedItem) },
   });

@@ -234,6 +234,15 @@ print("no newline", end="")`;
     expect((await run("1")).results).toHaveLength(1);
   });
 
+  test("returns saved images, and dictionaries as JSON, only in an E2B sandbox", async () => {
+    const source = "from PIL import Image\nImage.new('RGB', (1, 1)).save('dot.png')\n{'a': [1]}";
+    const { name: context } = await stage.session.createContext({ env: { E2B_SANDBOX: "true" } });
+    const [image, value] = (await run(source, { context })).results;
+    expect([image?.png?.toString("hex", 0, 8), value?.json]).toEqual([pngSignature, { a: [1] }]);
+    expect((await run(source)).results.map(({ json }) => json)).toEqual([undefined]);
+    await stage.session.removeContext(context);
+  });
+
   test("returns the representations that an object defines, however large", async () => {
     const source = `class Page:
     def _repr_html_(self): return "é😀" * 500_000

@@ -8,6 +8,7 @@ import ast
 import base64
 import builtins
 import contextlib
+import functools
 import importlib.util
 import inspect
 import io
@@ -28,6 +29,8 @@ import types
 FRAME_BYTES = 4000
 PART_CHARACTERS = 16 * 1024
 MAX_ERROR_CHARACTERS = 8 * 1024
+# Programs that were written for E2B expect two more kinds of results: JSON for a dictionary or list, and each saved image.
+IS_E2B = os.environ.get("E2B_SANDBOX") == "true"
 MAX_TABLE_ROWS = 1000
 MAX_TABLE_BYTES = 256 * 1024
 TABLE = "application/vnd.kruntimes.table"
@@ -197,15 +200,16 @@ class EventLoop:
             raise
 
 
-class DefaultBackend:
-    """Selects Matplotlib's backend when it is imported. MPLBACKEND would also affect subprocesses, which may lack the backend."""
+class AfterImport:
+    """Calls a function with a module when the code imports it. Importing the module in advance would slow down every start."""
 
-    def __init__(self, backend):
-        self.backend = backend
+    def __init__(self, name, adjust):
+        self.name = name
+        self.adjust = adjust
         self.is_searching = False
 
     def find_spec(self, name, *_):
-        if name != "matplotlib" or self.is_searching or os.environ.get("MPLBACKEND"):
+        if name != self.name or self.is_searching:
             return None
         self.is_searching = True
         try:
@@ -215,13 +219,45 @@ class DefaultBackend:
         if spec is not None and spec.loader is not None:
             execute = spec.loader.exec_module
 
-            def execute_and_select(module):
+            def execute_and_adjust(module):
                 execute(module)
                 if module.__name__ == name:
-                    module.rcParams["backend"] = self.backend
+                    self.adjust(module)
 
-            spec.loader.exec_module = execute_and_select
+            spec.loader.exec_module = execute_and_adjust
         return spec
+
+
+def show_images(backend):
+    """Selects Matplotlib's backend. MPLBACKEND would also affect subprocesses, which may lack the backend."""
+
+    def select_backend(matplotlib):
+        if not os.environ.get("MPLBACKEND"):
+            matplotlib.rcParams["backend"] = backend
+
+    sys.meta_path.insert(0, AfterImport("matplotlib", select_backend))
+    if IS_E2B:
+        sys.meta_path.insert(0, AfterImport("PIL.Image", show_saved_images))
+
+
+def show_saved_images(pillow):
+    save = pillow.Image.save
+
+    @functools.wraps(save)
+    def save_and_show(image, fp, *args, **kwargs):
+        save(image, fp, *args, **kwargs)
+        if isinstance(fp, str):
+            display(image)
+
+    pillow.Image.save = save_and_show
+
+
+def json_of(value):
+    """Returns a dictionary or list as JSON for E2B's SDKs, and `{}` for any other value."""
+    if IS_E2B and isinstance(value, (dict, list)):
+        with contextlib.suppress(TypeError, ValueError, RecursionError):
+            return {"application/json": json.dumps(value, allow_nan=False)}
+    return {}
 
 
 def ipython_runner():
@@ -237,7 +273,7 @@ def ipython_runner():
     class Formatter(DisplayFormatter):
         def format(self, value, *args, **kwargs):
             formats, metadata = super().format(value, *args, **kwargs)
-            return {**formats, **table_of(value)}, metadata
+            return {**json_of(value), **formats, **table_of(value)}, metadata
 
     class LastValue(DisplayHook):
         def write_output_prompt(self):
@@ -279,7 +315,7 @@ def ipython_runner():
     options = {"displayhook_class": LastValue, "display_pub_class": Publisher, "display_page": True}
     shell = Shell.instance(config=config, colors="nocolor", **options)
     shell.loop_runner = EventLoop()
-    sys.meta_path.insert(0, DefaultBackend("module://matplotlib_inline.backend_inline"))
+    show_images("module://matplotlib_inline.backend_inline")
 
     def run(source, _count):
         reported.clear()
@@ -308,7 +344,7 @@ REPRESENTATIONS = {
 
 
 def formats_of(value):
-    formats = {"text/plain": repr(value), **table_of(value)}
+    formats = {"text/plain": repr(value), **json_of(value), **table_of(value)}
     for method, name in REPRESENTATIONS.items():
         data = getattr(value, method)() if hasattr(type(value), method) else None
         if data is not None:
@@ -351,7 +387,7 @@ def plain_runner():
     main = sys.modules["__main__"] = types.ModuleType("__main__")
     builtins.display = display
     backend = sys.modules["kruntimes_backend"] = PlainBackend("kruntimes_backend")
-    sys.meta_path.insert(0, DefaultBackend(f"module://{backend.__name__}"))
+    show_images(f"module://{backend.__name__}")
     event_loop = EventLoop()
 
     def evaluate(tree, name, mode):

@@ -378,6 +378,8 @@ class ItemResult:
     """The item's standard error, as UTF-8 text."""
     truncated: bool = False
     """Whether the output exceeded its limit."""
+    invalid_utf8: bool = False
+    """Whether standard output had bytes that are not UTF-8, which were replaced with U+FFFD."""
     attempts: int = 1
     """How often the item was tried."""
 
@@ -393,6 +395,7 @@ class ItemResult:
             stdout=value.get("stdout", ""),
             stderr=value.get("stderr", ""),
             truncated=value.get("truncated", False),
+            invalid_utf8=value.get("invalidUtf8", False),
             attempts=value.get("attempts", 1),
         )
 
