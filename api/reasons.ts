@@ -27,10 +27,7 @@ const failures = {
     "The function's dependencies could not be installed.",
     "The message ends with the installer's output, and the Run's log has all of it. Check the names and versions of the packages, that the Runtime's image has pip or npm, and that the Pod can reach the package index.",
   ],
-  ExitNonZero: [
-    "The program exited with a non-zero exit code.",
-    "Read the Run's logs, or the item's result if it is part of a Batch.",
-  ],
+  ExitNonZero: ["The program exited with a non-zero exit code.", "Read the Run's logs."],
   OutOfMemory: [
     "The Runtime's container ran out of memory, and this Run was using the most memory.",
     "Reduce the program's memory use, increase the memory limit in the Runtime's template, or lower the Runtime's capacity.",

@@ -707,7 +707,7 @@ spec:
                       format: int32
                       minimum: 0
                     retryTime:
-                      description: Earliest time at which the next chunk is created after a failure.
+                      description: Earliest time at which the next chunk is created, after a failure or the first chunk.
                       type: string
                       format: date-time
                     problem:

@@ -26,6 +26,7 @@ export interface StoreAgentDeps {
 
 interface AgentRequest {
   readonly path: string;
+  /** If this is a promise, the connection is opened while it is pending. */
   readonly body: unknown;
   /** Completes the sentence "no Pod could ...". */
   readonly purpose: string;
@@ -38,7 +39,8 @@ export async function askStoreAgent<T>(
   request: AgentRequest,
 ): Promise<T> {
   const labelSelector = `${labels.runtime}=${name},!${labels.isolation}`;
-  const { items } = await deps.client.of(pods).list({ namespace, labelSelector });
+  // The API server's cache is recent enough, because several agents are tried and clients retry.
+  const { items } = await deps.client.of(pods).list({ namespace, labelSelector, resourceVersion: "0" });
   // While the Runtime's store is being changed, the newest Pods have the new store.
   const createdAt = ({ metadata }: Pod) => metadata.creationTimestamp ?? "";
   const agents = agentsAmong(items.toSorted((a, b) => createdAt(b).localeCompare(createdAt(a))));
@@ -69,7 +71,7 @@ async function ask<T>(
   const connection = await link({ namespace, name: metadata.name, uid: metadata.uid, ip: status?.podIP });
   const cancel = clock.after(answerMs, () => connection.destroy(new Error("the artifact store did not respond")));
   try {
-    const answer = await postOver(connection, path, JSON.stringify(body));
+    const answer = await postOver(connection, path, JSON.stringify(await body));
     const text = (await readAll(answer.body)).toString();
     if (answer.code === 200) return JSON.parse(text) as T;
     throw statusError(`request to Pod ${metadata.name}`, answer.code, text, undefined, clock.now());

@@ -11,6 +11,9 @@ export const ResultsQuery = Closed({
   ),
   failed: Type.Optional(Enum(["true", "false"], { description: "Whether to select only the items that failed." })),
   cursor: Type.Optional(Type.String({ description: "The cursor of the previous page.", maxLength: 8192 })),
+  wait: Type.Optional(
+    Enum(["true", "false"], { description: "Whether to wait up to a second if the Batch has no results yet." }),
+  ),
 });
 export type ResultsQuery = Infer<typeof ResultsQuery>;
 

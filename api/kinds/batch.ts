@@ -145,7 +145,9 @@ const Ledger = Type.Object(
     itemMicroseconds: Type.Optional(Type.Integer({ description: "Recent duration of one item.", minimum: 0 })),
     startupMs: Type.Optional(Amount("Recent time that the program took to load.")),
     failures: Type.Optional(Amount("Number of consecutive times that chunks were lost while no item finished.")),
-    retryTime: Type.Optional(Time("Earliest time at which the next chunk is created after a failure.")),
+    retryTime: Type.Optional(
+      Time("Earliest time at which the next chunk is created, after a failure or the first chunk."),
+    ),
     problem: Type.Optional(Type.String({ description: "Why the last chunk was lost.", maxLength: 4096 })),
   },
   { description: "The controller's exact record of the items. Its format is internal to kruntimes." },

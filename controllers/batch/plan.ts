@@ -8,7 +8,7 @@ import { lowest, sizeOf, subtract } from "#api/index-set.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { capacityOf, replicasOf } from "#api/runtimes.ts";
-import { parseTime } from "#api/time.ts";
+import { parseTime, timestamp } from "#api/time.ts";
 
 /** Slices start short, so that the first results arrive early. The longest slice is how long another user can wait for a slot. */
 const [minSliceMs, maxSliceMs] = [500, 8000];
@@ -18,6 +18,11 @@ const maxLoadingSliceMs = 300_000;
 const minWorkMs = 250;
 /** The size of a chunk before any item has been measured. */
 const firstChunkItems = 256;
+/**
+ * A small Batch starts with one chunk, and waits this long for its report. If the items are fast, more chunks would cost more time
+ * than they save.
+ */
+const probeMs = 200;
 
 const clamp = (value: number, least: number, most: number) => Math.max(least, Math.min(most, value));
 
@@ -37,12 +42,14 @@ export function handOut(ledger: Ledger, parallelism: number, sliceMs: number, no
   let { pending, nextChunk } = ledger;
   const size = chunkSize(ledger, parallelism, sliceMs);
   const added: Chunk[] = [];
-  while (chunks.length + added.length < parallelism && pending.length > 0) {
+  const isProbe = nextChunk === 0 && parallelism > 1 && sizeOf(pending) <= firstChunkItems;
+  while (chunks.length + added.length < (isProbe ? 1 : parallelism) && pending.length > 0) {
     const indexes = lowest(pending, size);
     pending = subtract(pending, indexes);
     added.push({ number: nextChunk++, indexes, ...(failures !== undefined && { failures }) });
   }
-  return { ...ledger, pending, nextChunk, chunks: [...chunks, ...added] };
+  const wait = isProbe && { retryTime: timestamp(now + probeMs) };
+  return { ...ledger, ...wait, pending, nextChunk, chunks: [...chunks, ...added] };
 }
 
 function chunkSize({ pending, itemMicroseconds, failures = 0 }: Ledger, parallelism: number, sliceMs: number): number {

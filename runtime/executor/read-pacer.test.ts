@@ -19,7 +19,7 @@ test("a rest follows a little output, and ends without more output", () => {
 test("a program that could fill its pipe is read continuously", () => {
   const { clock, pacer } = setUp();
   for (let ms = 0; ms < 100; ms++) {
-    pacer.noteOutput(20_000);
+    pacer.noteOutput(40_000);
     clock.advance(1);
     expect(pacer.isResting).toBe(false);
   }

@@ -3,7 +3,7 @@ import type { Cancel, Clock } from "#kube/ports.ts";
 /** How long reading continues after the first output, so that both pipes are emptied. */
 const readMs = 1;
 /** A program that prints this much between two rests could soon fill its pipe, so it is read continuously. */
-const busyBytes = 16 * 1024;
+const busyBytes = 32 * 1024;
 
 /**
  * Rests between reads of a program that prints many small pieces. Each read wakes up the executor, which takes more time than a

@@ -110,7 +110,7 @@ const table: Record<string, Permissions> = {
       `runs.kruntimes.io ${read}`,
       `functions.kruntimes.io ${read}`,
       "runtimes.kruntimes.io [get]",
-      "batches.kruntimes.io [get]",
+      "batches.kruntimes.io [get watch]",
       "pods [get list]",
       "pods/log [get]",
       "leases.coordination.k8s.io [get]",

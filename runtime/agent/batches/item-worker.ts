@@ -23,6 +23,8 @@ export interface WorkerContext {
   /** The directory for the worker's files. */
   readonly directory: string;
   readonly itemTimeoutMs: number | undefined;
+  /** The agent learns up to this much later that an item has finished. */
+  readonly readIntervalMs: number;
   readonly hidden: Secrets;
   readonly signal: AbortSignal;
   onReady(): void;
@@ -41,8 +43,6 @@ export class WorkerLostError extends Error {
 }
 
 const loadTimeoutMs = 600_000;
-/** The agent learns this much later that an item has finished. */
-const maxReadIntervalMs = 40;
 /** A worker marks both streams after each item, so one stream is never far ahead of the other. */
 const maxUnpairedBytes = 8 * 1024 * 1024;
 
@@ -94,11 +94,10 @@ export class ItemWorker {
    * @throws WorkerStartError, WorkerLostError, and the errors of the executor
    */
   async run(): Promise<ItemList> {
-    const { deps, base, program, directory, itemTimeoutMs = Number.POSITIVE_INFINITY, signal } = this.#context;
+    const { deps, base, program, directory, readIntervalMs, signal } = this.#context;
     const { files, args } = program.launch(this.#items, { mark: this.#mark, directory, prefix: this.#prefix });
     await Promise.all(Object.entries(files).map(([path, text]) => deps.files.writeFile(path, Buffer.from(text))));
     const { pathPrefix } = program;
-    const readIntervalMs = Math.min(maxReadIntervalMs, Math.floor(itemTimeoutMs / 20));
     const request = { ...base, ...this.#id, args, readIntervalMs, ...(pathPrefix && { pathPrefix }) };
     await this.#call(() => deps.executor.execute(request));
     let [seq, exit]: [number, ExecutionExit | undefined] = [0, undefined];

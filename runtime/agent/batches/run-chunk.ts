@@ -61,6 +61,7 @@ export async function runChunk(
       program: await programOf(context, attempt, spec, { base, script }, signal),
       directory: attempt.layout.attemptDirectory,
       itemTimeoutMs: parseDuration(spec.itemTimeout),
+      readIntervalMs: readIntervalOf(spec),
       hidden: attempt.log,
       store: deps.store && store,
       checkpoint,
@@ -74,6 +75,14 @@ export async function runChunk(
   } finally {
     await attempt.log.end(attempt.run, attempt.layout);
   }
+}
+
+/** Reading a worker less often saves CPU time. A handler prints results faster, and must not fill its pipe in one interval. */
+function readIntervalOf({ handler, itemTimeout, maxFailed }: ChunkSpec): number {
+  // More items would start after the limit was reached.
+  if (maxFailed !== undefined) return 0;
+  const timeoutMs = parseDuration(itemTimeout) ?? Number.POSITIVE_INFINITY;
+  return Math.min(handler === undefined ? 100 : 40, Math.floor(timeoutMs / 20));
 }
 
 function reasonOf(error: unknown): RunFailureReason {

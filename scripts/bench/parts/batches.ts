@@ -2,15 +2,17 @@
 import { chmod, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { runs } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { type BatchWork, connect } from "#sdk/index.ts";
 import { countCpu, largestMemory } from "../cpu.ts";
 import { repeat, timed } from "../load.ts";
 import { percentile } from "../percentiles.ts";
-import { poolOf } from "../pool.ts";
+import { follower, poolOf } from "../pool.ts";
 import type { Site } from "../site.ts";
 import type { Table } from "../table.ts";
 import { dask, gnuParallel, hyperQueue, xargs } from "./batch-peers.ts";
+import { floorOf } from "./runs.ts";
 
 const slots = 4;
 /** The slower tools get fewer items. Their rate does not improve with more. */
@@ -71,11 +73,18 @@ export async function batches(
     if (floor !== undefined) table.add(name, rate, { floor, budget });
   }
 
+  async function baseline() {
+    using all = await follower(site, runs);
+    return floorOf(site, await all.create({ runtime: "batches", mode: { task: { args: ["true"] } } }));
+  }
+
+  const bare = await baseline();
   await repeat(20, 1, firstResult);
   await run(items, handler);
   const few = Math.min(items, maxPeerItems);
   for (let n = 0; n < repeats; n++) {
     table.add("first result of 10 items, p50 ms", percentile(await repeat(15, 1, firstResult), 0.5), {
+      floor: await bare.writeMs(),
       budget: "150 ms",
     });
 

@@ -35,6 +35,24 @@ export function readPage(
 }
 
 /**
+ * Asks for the first page before it exists, so that the server can connect to an agent while the first items run. If this fails,
+ * reading the page again reports any lasting error.
+ */
+function readEarlyPage(
+  { metadata }: Batch,
+  query: ResultsQuery,
+  { client, namespace }: ClientContext,
+  signal: AbortSignal | undefined,
+): Promise<ResultsPage | undefined> {
+  const request = {
+    method: "GET",
+    path: resultsPath(namespace, metadata.name),
+    query: { ...query, wait: "true" },
+  } as const;
+  return client.transport.request<ResultsPage>({ ...request, ...(signal && { signal }) }).catch(() => undefined);
+}
+
+/**
  * Yields the results of a Batch as JSON, in pages.
  *
  * @param context a context without retries
@@ -52,6 +70,12 @@ export async function* resultPages(
     ...(failed && { failed: "true" }),
   };
   await using watch = follow ? new BatchWatch(batch, context, signal, onChange) : undefined;
+  const early = follow && segmentsOf(batch) === "" ? await readEarlyPage(batch, query, context, signal) : undefined;
+  if (early?.results) {
+    yield linesIn(early.results);
+    query = { ...query, cursor: early.cursor };
+  }
+  if (early?.done) return void (await watch?.until(isBatchDone));
   for (let segments = ""; ; ) {
     const current = await watch?.until((next) => isBatchDone(next) || segmentsOf(next) !== segments);
     segments = segmentsOf(current ?? batch);

@@ -13,10 +13,14 @@
 - apiGroups: [kruntimes.io]
   resources: [runs]
   verbs: [get, list, watch]
-# To check that a Runtime has a store, and to find the stored results of a Batch.
+# To check that a Runtime has a store.
 - apiGroups: [kruntimes.io]
-  resources: [runtimes, batches]
+  resources: [runtimes]
   verbs: [get]
+# To find the stored results of a Batch, and to wait for the first results.
+- apiGroups: [kruntimes.io]
+  resources: [batches]
+  verbs: [get, watch]
 # To find the replicas of a Function.
 - apiGroups: [kruntimes.io]
   resources: [functions]
