@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { tlsLink } from "#agent-link/links.ts";
+import { batches } from "#api/resources.ts";
 import { keptLogs } from "#extension-api/kept-logs/kept-logs.ts";
 import { clusterRuns } from "#extension-api/pod-logs/cluster-runs.ts";
 import { podLogs } from "#extension-api/pod-logs/pod-logs.ts";
@@ -124,7 +125,10 @@ test("the run-extension-api has exactly the permissions that its code needs", as
   });
   const wanted = { namespace, runtime: "r", runUid: "u", pod: "gone", from: 1, to: 1, endedMs: 0 };
   await expect(keptLogs({ ...deps, link }).open(wanted, signal)).rejects.toThrow("has not published its address");
-  await expect(relayResults({ ...deps, link }, { namespace, name: "a" }, {})).rejects.toThrow("not found");
+  const batch = { metadata: { name: "a", namespace }, spec: { runtime: "r", args: ["true"], completions: 1 } };
+  await api.handle({ method: "POST", path: pathOf(batches, { namespace }), body: batch });
+  asked.delete("create batches.kruntimes.io");
+  await expect(relayResults({ ...deps, link }, batch.metadata, { wait: "true" })).rejects.toThrow("not found");
   await route(deps, asked);
   const upload = { digest: `sha256:${"0".repeat(64)}`, sizeBytes: 1 };
   await expect(relayUpload({ ...deps, link }, { namespace, name: "r" }, upload)).rejects.toThrow("not found");

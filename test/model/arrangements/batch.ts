@@ -12,8 +12,10 @@ import { namespace, Pool } from "./pool.ts";
 const ref = { name: "squares", namespace };
 const now = 1_751_803_200_000;
 const message = "text for people";
+/** Enough items that the Batch starts both chunks together. */
+const completions = 400;
 
-/** The real controller with two chunks of one item each. The test has the role of the scheduler and the agents. */
+/** The real controller with two chunks. The test has the role of the scheduler and the agents. */
 class BatchStage implements Stage {
   readonly #plane = new ControlPlane();
   readonly #batches = this.#plane.client.of(batches);
@@ -23,7 +25,7 @@ class BatchStage implements Stage {
     await new Pool(this.#plane.client).ensureRuntime();
     await this.#batches.create({
       metadata: ref,
-      spec: { runtime: "bash", args: ["true"], completions: 2, parallelism: 2 },
+      spec: { runtime: "bash", args: ["true"], completions, parallelism: 2 },
     });
     await this.#plane.start((deps, informers) => [createBatchController(deps, informers)]);
     await this.claim();
@@ -91,7 +93,7 @@ const retry: BatchEvent = { type: "RETRY", now };
 
 const events: Readonly<Record<string, readonly BatchEvent[]>> = {
   Pending: [{ type: "START", now }],
-  Running: [{ type: "SUSPEND" }, ...stops, finish(0), finish(2)],
+  Running: [{ type: "SUSPEND" }, ...stops, finish(0), finish(completions)],
   Suspended: [{ type: "RESUME" }, ...stops],
   Stopping: [finish(0)],
   Failed: [retry],
@@ -101,7 +103,7 @@ const events: Readonly<Record<string, readonly BatchEvent[]>> = {
 export const batchArrangements = arranged<BatchStage, BatchEvent>({
   scenes: [
     {
-      name: "a Batch with two items",
+      name: "a Batch with two chunks",
       start: restoreBatch(undefined),
       events(snapshot: AnyMachineSnapshot) {
         const { value, context } = snapshot as BatchSnapshot;
