@@ -130,6 +130,11 @@ export class SandboxConnections {
         maxPayload: maxSessionMessageBytes,
         perMessageDeflate: false,
       });
+      // A message from the agent causes a write to the client and an acknowledgment. The client is waiting, so it goes first.
+      socket.on("message", () => {
+        stream.cork();
+        setImmediate(() => stream.uncork());
+      });
       const messages = messageSocket(socket, `sandbox ${id}`);
       await once(socket, "open");
       if (signal.aborted) messages.close();

@@ -1,4 +1,5 @@
 /** E2B's control plane, which creates and manages sandboxes. It reads and writes Runs with the caller's Kubernetes token. */
+import type { KeyObject } from "node:crypto";
 import { Type } from "@sinclair/typebox";
 import { Closed } from "#api/contract.ts";
 import { formatDuration } from "#api/duration.ts";
@@ -44,7 +45,7 @@ export interface ControlCall {
   /** Acts as the user, in the namespace of the API key. */
   readonly context: ClientContext;
   readonly settings: SandboxSettings;
-  readonly key: Uint8Array;
+  readonly key: KeyObject;
   readonly domain: string;
   /** @throws StatusError 403 unless the user may work in the sandbox */
   authorize(id: string): Promise<void>;

@@ -1,4 +1,5 @@
 /** Decides whether a request is for the control plane, a sandbox or a port, and authorizes it. */
+import { createSecretKey, type KeyObject } from "node:crypto";
 import type { AgentLink } from "#agent-link/port.ts";
 import { decodeE2bKey, noE2bDomain } from "#api/e2b.ts";
 import { runs } from "#api/resources.ts";
@@ -69,6 +70,8 @@ type Admit = (user: string) => void;
 
 export class E2bRouter {
   readonly #deps: E2bRouterDeps;
+  /** Node.js signs several times faster with a KeyObject than with bytes. */
+  readonly #key: KeyObject;
   readonly #access: AccessControl;
   readonly #callers: Callers;
   readonly #sessions: SandboxConnections;
@@ -79,6 +82,7 @@ export class E2bRouter {
 
   constructor(deps: E2bRouterDeps) {
     this.#deps = deps;
+    this.#key = createSecretKey(deps.key);
     this.#access = new AccessControl({ ...deps, transport: deps.client.transport });
     this.#callers = new Callers(deps.connectAs, deps.clock);
     this.#sessions = new SandboxConnections({ ...deps, find: (id) => this.#find(id) });
@@ -119,7 +123,7 @@ export class E2bRouter {
   }
 
   async #serveControlPlane(exchange: Exchange, admit: Admit): Promise<void> {
-    const { clock, random, settings, key, base } = this.#deps;
+    const { clock, random, settings, base } = this.#deps;
     if (exchange.route === "GET /health") return exchange.send(204);
     if (exchange.path === "/files") {
       throw httpError(
@@ -134,7 +138,7 @@ export class E2bRouter {
     admit(user.username);
     await this.#callers.as(token ?? "", (client) =>
       serveControlPlane({
-        ...{ exchange, user, settings, key, domain: base?.host ?? noE2bDomain },
+        ...{ exchange, user, settings, key: this.#key, domain: base?.host ?? noE2bDomain },
         context: { client, namespace, clock, random },
         authorize: (id) => this.#authorize(user, id),
       }),
@@ -199,19 +203,18 @@ export class E2bRouter {
   }
 
   #userOf(exchange: Exchange, id: string, kind: TokenKind): Requester | undefined {
-    return userOf(this.#deps.key, kind, id, exchange.header(tokenHeaders[kind]));
+    return userOf(this.#key, kind, id, exchange.header(tokenHeaders[kind]));
   }
 
   /** Returns the creator of the sandbox, if the request has a URL that was signed with the creator's token. */
   async #signerOf({ route, query }: Exchange, id: string): Promise<Requester | undefined> {
-    const { key, clock } = this.#deps;
     const operation = route === "GET /files" ? "read" : route === "POST /files" ? "write" : undefined;
     if (operation === undefined || !query.has("signature")) return undefined;
     const sandbox = await this.#findRecent(id, undefined);
     if (sandbox === undefined) throw notRunning();
-    const token = issueToken(key, "access", id, sandbox.creator);
-    checkSignedUrl(token, operation, query, clock.now());
-    return userOf(key, "access", id, token);
+    const token = issueToken(this.#key, "access", id, sandbox.creator);
+    checkSignedUrl(token, operation, query, this.#deps.clock.now());
+    return userOf(this.#key, "access", id, token);
   }
 
   /** Requires the same permissions as connecting to a session. @throws StatusError 403 */

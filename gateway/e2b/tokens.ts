@@ -2,7 +2,7 @@
  * The credentials for one sandbox. They are signed with a key that all replicas share, so no replica stores them. A token only
  * identifies its user: each request is still checked against that user's RBAC permissions.
  */
-import { createHmac, hash, timingSafeEqual } from "node:crypto";
+import { createHmac, hash, type KeyObject, timingSafeEqual } from "node:crypto";
 import { type Requester, readRequester } from "#kube/requester.ts";
 import { httpError } from "./errors.ts";
 
@@ -13,19 +13,19 @@ export type TokenKind = "access" | "traffic";
 export const subjectOf = ({ username, groups = [] }: Requester): string =>
   Buffer.from(JSON.stringify({ username, groups })).toString("base64url");
 
-export const sign = (key: Uint8Array, ...parts: readonly string[]): string =>
+export const sign = (key: KeyObject, ...parts: readonly string[]): string =>
   createHmac("sha256", key)
     .update(JSON.stringify(["kruntimes e2b v1", ...parts]))
     .digest("hex");
 
-export const issueToken = (key: Uint8Array, kind: TokenKind, sandboxId: string, subject: string): string =>
+export const issueToken = (key: KeyObject, kind: TokenKind, sandboxId: string, subject: string): string =>
   `${subject}.${sign(key, kind, sandboxId, subject)}`;
 
 const isSame = (one: string, other: string): boolean =>
   timingSafeEqual(hash("sha256", one, "buffer"), hash("sha256", other, "buffer"));
 
 /** Returns the user of a valid token. */
-export function userOf(key: Uint8Array, kind: TokenKind, sandboxId: string, token = ""): Requester | undefined {
+export function userOf(key: KeyObject, kind: TokenKind, sandboxId: string, token = ""): Requester | undefined {
   const [subject = ""] = token.split(".");
   if (!isSame(token, issueToken(key, kind, sandboxId, subject))) return undefined;
   return readRequester(JSON.parse(Buffer.from(subject, "base64url").toString()));
