@@ -50,6 +50,6 @@ import time, dask.bag, distributed
 cluster = distributed.LocalCluster(host="127.0.0.1", n_workers=${slots}, threads_per_worker=1, dashboard_address="127.0.0.1:0")
 with cluster, distributed.Client(cluster) as client:
     double, items, begun = lambda item: item * 2, range(${count}), time.monotonic()
-    ${api === "map" ? "client.gather(client.map(double, items))" : `dask.bag.from_sequence(items, npartitions=${16 * slots}).map(double).compute()`}
+    ${api === "map" ? "client.gather(client.map(double, items))" : `dask.bag.range(len(items), npartitions=${16 * slots}).map(double).compute()`}
     print(time.monotonic() - begun)'`,
   );

@@ -99,7 +99,7 @@ export async function batches(
     const [small, large] = [await run(items, handler), await run(10 * items, handler)];
     table.add("items/s through a Python handler", large.rate, { budget: "at least 20,000" });
     compare("items/s, against Dask's client.map", large.rate, await dask("map", few, slots), "over 1");
-    compare("items/s, against a Dask bag", large.rate, await dask("bag", 10 * items, slots));
+    compare("items/s, against a Dask bag", large.rate, await dask("bag", 5 * few, slots));
     for (const [name, mb] of [...large.peaks].filter(([name]) => /agent|controller|client|local/.test(name))) {
       compare(`peak MB, ${name}, against a tenth of the items`, mb, small.peaks.get(name), "at most 1.2");
     }

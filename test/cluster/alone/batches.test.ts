@@ -1,5 +1,5 @@
 /** Tests Batches on a real cluster, with the admission policies, the Results API and crashes. */
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { batches } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
 import { type Cluster, connect } from "#sdk/index.ts";
@@ -19,7 +19,7 @@ beforeAll(async () => {
   await apply([claimOf(namespace, "artifacts", ending.use(await volumeFor(namespace, "artifacts")))]);
   const artifactStore = { driver: "Filesystem" as const, filesystem: { volumeClaimName: "artifacts" } };
   await readyRuntime(adminClient(), bashRuntime(namespace, { artifactStore, replicas: 2 }));
-  sdk = ending.use(await connect({ namespace }));
+  sdk = ending.use(await connect({ kubeconfig: inject("kubeconfig"), namespace }));
 });
 afterAll(() => ending.disposeAsync());
 
