@@ -23,6 +23,9 @@ export function Enum<const T extends readonly string[]>(values: T, options: Sche
   return Type.Unsafe<T[number]>({ ...options, type: "string", enum: [...values] });
 }
 
+/** Copies a schema with another description. The type of a plain spread cannot be written to a declaration file. */
+export const Described = <T extends TSchema>(schema: T, description: string): T => ({ ...schema, description });
+
 /** A map with arbitrary keys. `maxProperties` limits its size. */
 export function MapOf<T extends TSchema>(value: T, options: SchemaOptions = {}): TUnsafe<Record<string, Static<T>>> {
   return Type.Unsafe<Record<string, Static<T>>>({ ...options, type: "object", additionalProperties: value });

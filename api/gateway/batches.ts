@@ -2,7 +2,7 @@
 import { Type } from "@sinclair/typebox";
 import { Closed, Count, Flag, type Infer, Model, Text } from "../contract.ts";
 import { batchPhases } from "../kinds/batch.ts";
-import { Enum, MapOf, Time } from "../schema.ts";
+import { Described, Enum, MapOf, Time } from "../schema.ts";
 
 export const ResultsQuery = Closed({
   order: Type.Optional(Enum(["index", "finished"], { description: "The order of the results. Defaults to `index`." })),
@@ -46,7 +46,7 @@ export type ItemError = Infer<typeof ItemError>;
 
 export const ItemResult = Model("ItemResult", "The result of one item of a Batch.", {
   index: Count("The position of the item, starting at 0."),
-  error: Type.Optional({ ...ItemError, description: "Why the item failed. It is absent if the item succeeded." }),
+  error: Type.Optional(Described(ItemError, "Why the item failed. It is absent if the item succeeded.")),
   value: Type.Optional(Type.Unknown({ description: "The value that the handler returned." })),
   exitCode: Type.Optional(Type.Integer({ description: "The exit code of the command or script." })),
   outputs: Type.Optional(

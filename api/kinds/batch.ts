@@ -1,7 +1,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { maxItems, maxParallelism } from "../batch-limits.ts";
 import type { Resource } from "../meta.ts";
-import { AtomicList, Conditions, Enum, immutable, ObservedGeneration, Time } from "../schema.ts";
+import { AtomicList, Conditions, Described, Enum, immutable, ObservedGeneration, Time } from "../schema.ts";
 import { Amount, Items, itemSettings, PackedIndexes } from "./chunk.ts";
 import { RunSpec } from "./run.ts";
 import { Mode } from "./run-program.ts";
@@ -19,13 +19,12 @@ const task = Mode.properties.task.properties;
 
 /** The fields that determine what the items are, and what runs for each of them. */
 export const batchWork = {
-  source: { ...run.source, description: "Source of the script or the handler. If not set, `args` is the command." },
+  source: Described(run.source, "Source of the script or the handler. If not set, `args` is the command."),
   entrypoint: task.entrypoint,
-  args: {
-    ...task.args,
-    description:
-      "Arguments of the script or, without a source, the command. `{}` in an argument is replaced with the item. If no argument has `{}`, the item is appended.",
-  },
+  args: Described(
+    task.args,
+    "Arguments of the script or, without a source, the command. `{}` in an argument is replaced with the item. If no argument has `{}`, the item is appended.",
+  ),
   ...itemSettings,
   items: Type.Optional(Items),
   completions: Type.Optional(
@@ -52,7 +51,7 @@ const hasTree = "has(self.source) && (has(self.source.repoURL) || has(self.sourc
 
 export const BatchSpec = Type.Object(
   {
-    runtime: { ...run.runtime, description: "Name of the Runtime that executes the items." },
+    runtime: Described(run.runtime, "Name of the Runtime that executes the items."),
     ...batchWork,
     parallelism: Type.Optional(
       Type.Integer({
@@ -81,12 +80,12 @@ export const BatchSpec = Type.Object(
         maximum: 1000,
       }),
     ),
-    ttlSecondsAfterFinished: {
-      ...run.ttlSecondsAfterFinished,
-      description: "Number of seconds after the Batch ends before it is deleted. If not set, the Batch is kept.",
-    },
+    ttlSecondsAfterFinished: Described(
+      run.ttlSecondsAfterFinished,
+      "Number of seconds after the Batch ends before it is deleted. If not set, the Batch is kept.",
+    ),
     // The schema keeps this field so that it is rejected instead of dropped.
-    workspace: { ...run.workspace, description: "Not allowed, because the items of a Batch run on many Pods." },
+    workspace: Described(run.workspace, "Not allowed, because the items of a Batch run on many Pods."),
   },
   {
     description: "Specification of the items, and of the program to run for each item.",

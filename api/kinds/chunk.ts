@@ -1,7 +1,7 @@
 /** The schemas that a Batch shares with its chunks. A chunk is a Run that executes some items of a Batch, one after another. */
 import { type Static, Type } from "@sinclair/typebox";
 import { maxInlineItemsBytes } from "../batch-limits.ts";
-import { AtomicList, Duration, Enum } from "../schema.ts";
+import { AtomicList, Described, Duration, Enum } from "../schema.ts";
 import { UploadRef } from "../upload-api.ts";
 
 /** A set in the format of packed-indexes.ts. The default limit fits any set of one chunk. */
@@ -57,7 +57,7 @@ export const ChunkSpec = Type.Object(
     number: Amount("Number of the chunk in its Batch."),
     attempt: Amount("Attempt of the Batch to which the chunk belongs."),
     indexes: PackedIndexes("Indexes of the items."),
-    items: Type.Optional({ ...Items, description: "List of items. An inline list has only the items of this chunk." }),
+    items: Type.Optional(Described(Items, "List of items. An inline list has only the items of this chunk.")),
     ...itemSettings,
     interpreter: Type.Optional(
       AtomicList(Type.String({ maxLength: 4096 }), {
