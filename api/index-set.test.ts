@@ -16,7 +16,7 @@ import { packIndexes, unpackIndexes } from "./packed-indexes.ts";
 
 const numbers = fc.uniqueArray(fc.nat(300), { maxLength: 80, size: "max" }).map((list) => list.sort((a, b) => a - b));
 
-test("the operations agree with those of a Set, and return canonical ranges", () => {
+test("the operations match the results of a Set, and return canonical ranges", () => {
   fc.assert(
     fc.property(numbers, numbers, fc.nat(300), (left, right, number) => {
       const canonical = (set: Set<number>) => setOf([...set].sort((a, b) => a - b));

@@ -70,8 +70,12 @@ async function ask<T>(
 ) {
   const connection = await link({ namespace, name: metadata.name, uid: metadata.uid, ip: status?.podIP });
   const cancel = clock.after(answerMs, () => connection.destroy(new Error("the artifact store did not respond")));
+  // Until the request begins, nothing else handles an error of the connection, so it would end the process.
+  const broken = new Promise<never>((_, reject) => {
+    connection.on("error", reject).once("close", () => reject(new Error("the agent closed the connection")));
+  });
   try {
-    const answer = await postOver(connection, path, JSON.stringify(await body));
+    const answer = await postOver(connection, path, JSON.stringify(await Promise.race([broken, body])));
     const text = (await readAll(answer.body)).toString();
     if (answer.code === 200) return JSON.parse(text) as T;
     throw statusError(`request to Pod ${metadata.name}`, answer.code, text, undefined, clock.now());

@@ -111,7 +111,7 @@ export class SandboxConnections {
   }
 
   #connect(id: string): SessionConnection {
-    // Opening reads the Run, and so finds out by itself whether the session has ended.
+    // Opening a connection reads the Run, so it already detects a session that has ended.
     return new SessionConnection({
       ...this.#deps,
       open: (signal) => this.#open(id, signal),

@@ -1,4 +1,4 @@
-/** Reads the results of a Batch page by page, so that the client's memory does not depend on their number. */
+/** Reads the results of a Batch page by page, so that the client holds only one page at a time. */
 import { isBatchDone } from "#api/batches.ts";
 import type { ResultsPage, ResultsQuery } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
@@ -89,7 +89,7 @@ export async function* resultPages(
   }
 }
 
-/** An array of all lines would outlive the young generation, and make the client's heap grow with the size of the Batch. */
+/** An array of all lines would outlive the young generation, and stay in memory until a full garbage collection. */
 function* linesIn(page: string): Generator<string> {
   for (let start = 0, end = page.indexOf("\n"); end >= 0; start = end + 1, end = page.indexOf("\n", start)) {
     yield page.slice(start, end);
