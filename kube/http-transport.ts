@@ -309,16 +309,15 @@ async function failureText({ body }: Answer): Promise<string> {
 
 /** Parses the body as JSON. Returns text if the caller asked for another type and got text, as for logs. */
 function parseAnswer(request: ApiRequest, response: WholeAnswer): unknown {
-  const text = response.body.toString("utf8");
-  if (text === "") return undefined;
+  const { body } = response;
+  if (body.length === 0 && request.parse === undefined) return undefined;
   const type = String(response.headers["content-type"] ?? "");
-  if (request.accept !== undefined && type.startsWith("text/")) return text;
+  if (request.accept !== undefined && type.startsWith("text/")) return body.toString();
   try {
-    return JSON.parse(text);
+    return request.parse ? request.parse(body) : JSON.parse(body.toString());
   } catch (cause) {
-    throw new TransportError(`${request.method} ${request.path}: the response is not JSON: ${text.slice(0, 80)}`, {
-      cause,
-    });
+    const start = body.toString().slice(0, 80);
+    throw new TransportError(`${request.method} ${request.path}: the response is not JSON: ${start}`, { cause });
   }
 }
 

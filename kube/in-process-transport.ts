@@ -28,7 +28,8 @@ export function memoryTransport(server: ApiHandler, clock: Clock): Transport {
     async request<T>(request: ApiRequest): Promise<T> {
       const limit = callLimit(request, clock, closing.signal);
       try {
-        return copyJson((await within(limit, () => server.handle(received(request, limit)))) as T);
+        const result = await within(limit, () => server.handle(received(request, limit)));
+        return (request.parse ? request.parse(Buffer.from(JSON.stringify(result))) : copyJson(result)) as T;
       } catch (error) {
         throw asApiError(limit.what, error);
       } finally {

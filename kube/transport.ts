@@ -23,6 +23,8 @@ export interface ApiRequest {
   readonly gatherMs?: number;
   /** Called with the size of the response body in bytes. In-process transports do not call it. */
   readonly onBytes?: (bytes: number) => void;
+  /** Parses the JSON of a successful response, instead of `JSON.parse`. It does not apply to streams. */
+  readonly parse?: (body: Buffer) => unknown;
 }
 
 /**

@@ -1,12 +1,13 @@
 /** Reads the results of a Batch page by page, so that the client holds only one page at a time. */
 import { isBatchDone } from "#api/batches.ts";
-import type { ResultsPage, ResultsQuery } from "#api/gateway/batches.ts";
+import type { ResultsQuery } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches } from "#api/resources.ts";
 import { resultsPath } from "#api/results-api.ts";
 import { watchObject } from "#kube/watch-object.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { requestFromStore, withRetries } from "#sdk/source/upload.ts";
+import { type ParsedPage, pageParser } from "./page-parser.ts";
 
 /** Options for reading the results of a Batch. */
 export interface ResultOptions {
@@ -22,38 +23,8 @@ export interface ResultOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Reads one page. It retries while the cluster is unavailable. */
-export function readPage(
-  { metadata, spec }: Batch,
-  query: ResultsQuery,
-  context: Omit<ClientContext, "random">,
-  signal?: AbortSignal,
-): Promise<ResultsPage> {
-  const request = { method: "GET", path: resultsPath(context.namespace, metadata.name), query } as const;
-  const read = () => requestFromStore<ResultsPage>(context, spec.runtime, request, signal);
-  return withRetries<undefined, ResultsPage>(context.clock, read, true)(undefined, signal);
-}
-
 /**
- * Asks for the first page before it exists, so that the server can connect to an agent while the first items run. If this fails,
- * reading the page again reports any lasting error.
- */
-function readEarlyPage(
-  { metadata }: Batch,
-  query: ResultsQuery,
-  { client, namespace }: ClientContext,
-  signal: AbortSignal | undefined,
-): Promise<ResultsPage | undefined> {
-  const request = {
-    method: "GET",
-    path: resultsPath(namespace, metadata.name),
-    query: { ...query, wait: "true" },
-  } as const;
-  return client.transport.request<ResultsPage>({ ...request, ...(signal && { signal }) }).catch(() => undefined);
-}
-
-/**
- * Yields the results of a Batch as JSON, in pages.
+ * Yields the results of a Batch as JSON, in pages. A page is valid only until you ask for the next one.
  *
  * @param context a context without retries
  * @param onChange called whenever the Batch changes, and with its final state before the iteration ends
@@ -69,10 +40,23 @@ export async function* resultPages(
     ...(indexes !== undefined && { indexes: String(indexes) }),
     ...(failed && { failed: "true" }),
   };
+  const { client, clock, namespace } = context;
+  const path = resultsPath(namespace, batch.metadata.name);
+  const request = { method: "GET", path, parse: pageParser(), ...(signal && { signal }) } as const;
+  const read = withRetries<ResultsQuery, ParsedPage>(
+    clock,
+    (query) => requestFromStore(context, batch.spec.runtime, { ...request, query }),
+    true,
+  );
+  // Asking for the first page before it exists lets the server connect to an agent while the first items run. If this fails,
+  // reading the page again reports any lasting error.
+  const readEarly = () =>
+    client.transport.request<ParsedPage>({ ...request, query: { ...query, wait: "true" } }).catch(() => undefined);
+
   await using watch = follow ? new BatchWatch(batch, context, signal, onChange) : undefined;
-  const early = follow && segmentsOf(batch) === "" ? await readEarlyPage(batch, query, context, signal) : undefined;
-  if (early?.results) {
-    yield linesIn(early.results);
+  const early = follow && segmentsOf(batch) === "" ? await readEarly() : undefined;
+  if (early?.lines) {
+    yield early.lines;
     query = { ...query, cursor: early.cursor };
   }
   if (early?.done) return void (await watch?.until(isBatchDone));
@@ -80,19 +64,12 @@ export async function* resultPages(
     const current = await watch?.until((next) => isBatchDone(next) || segmentsOf(next) !== segments);
     segments = segmentsOf(current ?? batch);
     for (let hasMore = true; hasMore; ) {
-      const { results, cursor, more, done } = await readPage(batch, query, context, signal);
-      if (results !== "") yield linesIn(results);
+      const { lines, cursor, more, done } = await read(query, signal);
+      if (lines) yield lines;
       if (done) return void (await watch?.until(isBatchDone));
       [query, hasMore] = [{ ...query, cursor }, more];
     }
     if (watch === undefined) return;
-  }
-}
-
-/** An array of all lines would outlive the young generation, and stay in memory until a full garbage collection. */
-function* linesIn(page: string): Generator<string> {
-  for (let start = 0, end = page.indexOf("\n"); end >= 0; start = end + 1, end = page.indexOf("\n", start)) {
-    yield page.slice(start, end);
   }
 }
 
