@@ -74,7 +74,8 @@ export function readReview(body: string): Question {
   const request = requestIn(body);
   const { uid, kind, operation = "", subResource, namespace = "", object, oldObject } = request;
   const name = kind?.kind ?? "";
-  const isKruntimesKind = kind?.group === group && isOwnKind(name);
+  // A copy of a CRD in a subgroup gets the same rules, so that a benchmark can compare with it.
+  const isKruntimesKind = `.${kind?.group}`.endsWith(`.${group}`) && isOwnKind(name);
   const about = {
     operation: operations.includes(operation) ? operation : otherSubject.operation,
     kind: isKruntimesKind ? name : otherSubject.kind,

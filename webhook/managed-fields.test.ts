@@ -6,9 +6,9 @@ const trim = mutatingRoutes("controller")["POST /trim"];
 const written = { manager: "kubectl-create", operation: "Update" };
 const applied = { manager: "kubectl", operation: "Apply" };
 
-function ask(metadata: unknown, { kind = "Run", operation = "CREATE" } = {}) {
+function ask(metadata: unknown, { group = "kruntimes.io", kind = "Run", operation = "CREATE" } = {}) {
   const object = { metadata };
-  const request = { uid: "u", kind: { group: "kruntimes.io", kind }, operation, object, oldObject: object };
+  const request = { uid: "u", kind: { group, kind }, operation, object, oldObject: object };
   const { status, body } = trim({
     body: JSON.stringify({ apiVersion: "admission.k8s.io/v1", kind: "AdmissionReview", request }),
   });
@@ -16,11 +16,14 @@ function ask(metadata: unknown, { kind = "Run", operation = "CREATE" } = {}) {
   return JSON.parse(body).response;
 }
 
-test("a new Run loses its managedFields and nothing else", () => {
-  const { patch, ...rest } = ask({ managedFields: [written] });
-  expect(rest).toEqual({ uid: "u", allowed: true, patchType: "JSONPatch" });
-  expect(JSON.parse(atob(patch))).toEqual([{ op: "remove", path: "/metadata/managedFields" }]);
-});
+test.each(["kruntimes.io", "bench.kruntimes.io"])(
+  "a new Run in %s loses its managedFields and nothing else",
+  (group) => {
+    const { patch, ...rest } = ask({ managedFields: [written] }, { group });
+    expect(rest).toEqual({ uid: "u", allowed: true, patchType: "JSONPatch" });
+    expect(JSON.parse(atob(patch))).toEqual([{ op: "remove", path: "/metadata/managedFields" }]);
+  },
+);
 
 test.each([
   ["a Run of a server-side apply", { managedFields: [written, applied] }, {}],
@@ -29,6 +32,7 @@ test.each([
   ["a Run with something else in its place", { managedFields: [null] }, {}],
   ["a change of a Run", { managedFields: [written] }, { operation: "UPDATE" }],
   ["another kind", { managedFields: [written] }, { kind: "Runtime" }],
+  ["a Run of another project", { managedFields: [written] }, { group: "notkruntimes.io" }],
 ])("%s is admitted unchanged", (_, metadata, asked) => {
   expect(ask(metadata, asked)).toEqual({ uid: "u", allowed: true });
 });

@@ -5,7 +5,6 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
@@ -13,6 +12,7 @@ import { namespaces } from "#kube/builtin.ts";
 import type { Client, ResourceClient } from "#kube/resource.ts";
 import { currentSearchContext, openConnection } from "#sdk/cluster/connection.ts";
 import type { NameOf } from "./cpu.ts";
+import { copyOfRuns } from "./run-copy.ts";
 
 export interface Site {
   readonly client: Client;
@@ -69,56 +69,6 @@ export async function openSite(isLocal: boolean, image: string, ending: AsyncDis
     writes: async () => Number((await client.of(runs).list({ namespace, limit: 1 })).metadata.resourceVersion),
     nameOf: (command) => (command.includes(state) ? (componentOf(command) ?? "local cluster") : undefined),
   };
-}
-
-/** Installs the Run CustomResourceDefinition in another group, with the status policy and the webhooks that a Run passes. */
-async function copyOfRuns(client: Client, ending: AsyncDisposableStack): Promise<ResourceClient<Run>> {
-  const { transport } = client;
-  const path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
-  const { spec } = await transport.request<{ spec: object }>({ method: "GET", path: `${path}/runs.kruntimes.io` });
-  const copy = { ...runs, group: `b${process.pid}.bench.kruntimes.io`, plural: "floors", kind: "Floor" };
-  const { group, plural, kind } = copy;
-  const name = `${plural}.${group}`;
-  await transport.request({
-    method: "POST",
-    path,
-    body: { metadata: { name }, spec: { ...spec, group, names: { plural, kind } } },
-  });
-  ending.defer(() => transport.request({ method: "DELETE", path: `${path}/${name}` }));
-  for (const kinds of ["validatingadmissionpolicies", "validatingadmissionpolicybindings"]) {
-    const path = `/apis/admissionregistration.k8s.io/v1/${kinds}`;
-    const { items } = await transport.request<{ items: { metadata: { name: string }; spec: object }[] }>({
-      method: "GET",
-      path,
-    });
-    const kruntimes = items.find(({ metadata }) => metadata.name.endsWith("-runs-status"));
-    if (kruntimes === undefined) continue;
-    const spec = JSON.stringify(kruntimes.spec)
-      .replace('["kruntimes.io"]', `["${group}"]`)
-      .replace('"runs/status"', `"${plural}/status"`)
-      .replace(kruntimes.metadata.name, name);
-    await transport.request({ method: "POST", path, body: { metadata: { name }, spec: JSON.parse(spec) } });
-    ending.defer(() => transport.request({ method: "DELETE", path: `${path}/${name}` }));
-  }
-  for (const kinds of ["mutatingwebhookconfigurations", "validatingwebhookconfigurations"]) {
-    const path = `/apis/admissionregistration.k8s.io/v1/${kinds}`;
-    const { items } = await transport.request<{ items: { webhooks?: { name: string; rules: object[] }[] }[] }>({
-      method: "GET",
-      path,
-    });
-    const webhooks = items
-      .flatMap((item) => item.webhooks ?? [])
-      .filter((webhook) => ["trim-runs.kruntimes.io", "objects.kruntimes.io"].includes(webhook.name))
-      .map((webhook) => ({
-        ...webhook,
-        rules: webhook.rules.map((rule) => ({ ...rule, apiGroups: [group], resources: [plural] })),
-      }));
-    await transport.request({ method: "POST", path, body: { metadata: { name }, webhooks } });
-    ending.defer(() => transport.request({ method: "DELETE", path: `${path}/${name}` }));
-  }
-  // The API server delays every creation for the first five seconds.
-  await setTimeout(6000);
-  return client.of(copy);
 }
 
 async function countedWrites({ transport }: Client): Promise<number> {

@@ -17,15 +17,17 @@ import type { Table } from "../table.ts";
 const command = (runtime: string, ...args: string[]): RunSpec => ({ runtime, mode: { task: { args } } });
 const isKruntimesProcess = (name: string) => !/apiserver|etcd|cluster/.test(name);
 
-/** Replays the writes of a real Run. The baseline's objects have managedFields only if the real Run has them. */
-export function floorOf({ bare, namespace }: Site, real: readonly Sighting<Run>[]) {
-  const create = () => bare.create({ metadata: { name: randomUUID(), namespace }, spec: command("runs", "true") });
-  const hasRecord = (run: Run | undefined) => run !== undefined && "managedFields" in run.metadata;
-  // The webhook trims a real Run as part of its creation, so this additional write is never timed.
-  const trim = async (run: Run) =>
-    hasRecord(run) && !hasRecord(real[0]?.object)
-      ? bare.patch(run.metadata, { metadata: { managedFields: [{}] } })
-      : run;
+/** Replays the writes of a real Run. */
+export function floorOf({ bare, namespace, kubeconfig }: Site, real: readonly Sighting<Run>[]) {
+  const original = real[0]?.object as Run;
+  const fieldsOf = ({ metadata }: Run) => ["managedFields", "annotations"].filter((field) => field in metadata).join();
+  async function create(): Promise<Run> {
+    const run = await bare.create({ metadata: { name: randomUUID(), namespace }, spec: original.spec });
+    if (kubeconfig === undefined && fieldsOf(run) !== fieldsOf(original)) {
+      throw new Error("the webhook treats the baseline differently from Runs; install this version of kruntimes");
+    }
+    return run;
+  }
   async function finish(run: Run): Promise<number[]> {
     const times: number[] = [];
     let stored = run;
@@ -39,19 +41,14 @@ export function floorOf({ bare, namespace }: Site, real: readonly Sighting<Run>[
     }
     return times;
   }
+  const replay = () => create().then(finish);
   return {
     /** Makes all writes of one Run. */
-    replay: () => create().then(finish),
+    replay,
     /** Returns the median duration of a status write, in milliseconds. */
-    writeMs: async () => percentile((await repeat(30, 1, () => create().then(trim).then(finish))).flat(), 0.5),
+    writeMs: async () => percentile((await repeat(30, 1, replay)).flat(), 0.5),
     /** Returns the objects per second, with 25 in flight. */
-    async rate(count: number): Promise<number> {
-      const created: Run[] = [];
-      const creationMs = await timed(() => repeat(count, 25, async () => created.push(await create())));
-      const trimmed = await repeat(count, 25, () => trim(created.pop() as Run));
-      const statusMs = await timed(() => repeat(count, 25, () => finish(trimmed.pop() as Run)));
-      return (1000 * count) / (creationMs + statusMs);
-    },
+    rate: (count: number) => rate(count, 25, replay),
   };
 }
 
