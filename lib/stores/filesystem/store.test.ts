@@ -8,6 +8,7 @@ import type { Files } from "#files/port.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 import { systemRandom } from "#kube/system.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
+import { ownerMarkerName } from "#stores/owner.ts";
 import {
   ArtifactInvalidError,
   type ArtifactLocator,
@@ -315,7 +316,7 @@ describe.each([
     ["write", "NoSpace"],
     ["createFile", "NoSpace"],
     ["makeDirectory", "NoSpace"],
-    ["writeFile", "Denied"],
+    ["createFile", "Denied"],
     ["sync", "Failed"],
     ["rename", "Failed"],
     ["syncDirectory", "Failed"],
@@ -347,6 +348,16 @@ describe.each([
       `syncDirectory ${run}/artifacts`,
     ];
     expect(calls.filter((call) => wanted.includes(call))).toEqual(wanted);
+  });
+
+  test("the content of the owner marker is durable before the marker appears", async () => {
+    const { open } = await make();
+    const calls: string[] = [];
+    const record = (call: string, path: string) =>
+      void calls.push(path.endsWith(ownerMarkerName) ? `${call} marker` : call);
+    await open({ faults: { fail: record } }).put(target, stream("x"), { maxBytes });
+    const writes = calls.filter((call) => /^(write|sync$|rename)/.test(call));
+    expect(writes.slice(0, 3)).toEqual(["write", "sync", "rename marker"]);
   });
 
   test("a volume failure during a read is a store error", async () => {

@@ -17,6 +17,7 @@ import {
   type StoredRun,
   type StoreOwner,
 } from "#stores/port.ts";
+import { only } from "#stores/streams.ts";
 import { writeDurably } from "./write-durably.ts";
 
 export interface FilesystemStoreOptions {
@@ -75,10 +76,6 @@ class FilesystemStore implements Store {
     return this.#put(target.runUid, artifactPath(target), bytes, options);
   }
 
-  /**
-   * Writes and syncs a temporary file, renames it, and syncs the directory. After a crash, the artifact is either complete or
-   * absent.
-   */
   async #put(
     runUid: string,
     path: string,
@@ -86,28 +83,36 @@ class FilesystemStore implements Store {
     options: PutOptions,
   ): Promise<StoredArtifact> {
     const run = this.#path(runPath(runUid));
-    const directory = dirname(this.#path(path));
     options.signal?.throwIfAborted();
     await blameStore(() => this.#own(runUid));
+    const { bytes, result } = measure(path, source, options);
+    await this.#replace(run, this.#path(path), bytes, 0o640);
+    await this.#syncDirectories(dirname(this.#path(path)), run);
+    return { location: this.#locationOf(path), ...result() };
+  }
+
+  /** Writes and syncs a temporary file, and renames it. After a crash, the file is either complete or absent. */
+  async #replace(run: string, path: string, bytes: AsyncIterable<Uint8Array>, mode: number): Promise<void> {
     const temporary = `${run}/incoming-${this.#options.random.uuid()}`;
     try {
-      const { bytes, result } = measure(path, source, options);
-      await this.#write(temporary, bytes);
+      await this.#write(temporary, bytes, mode);
       await blameStore(async () => {
-        await this.#files.makeDirectory(directory);
-        await this.#files.rename(temporary, this.#path(path));
-        await this.#files.syncDirectory(directory);
-        await this.#files.syncDirectory(run);
+        await this.#files.makeDirectory(dirname(path));
+        await this.#files.rename(temporary, path);
       });
-      return { location: this.#locationOf(path), ...result() };
     } catch (error) {
       await this.#files.remove(temporary).catch(() => {}); // the first error is the one to report
       throw error;
     }
   }
 
-  async #write(temporary: string, bytes: AsyncIterable<Uint8Array>): Promise<void> {
-    const writer = await blameStore(() => this.#files.createFile(temporary, 0o640));
+  /** Concurrent syncs can share one commit of the file system's journal. */
+  async #syncDirectories(...paths: readonly string[]): Promise<void> {
+    await blameStore(() => Promise.all(paths.map((path) => this.#files.syncDirectory(path))));
+  }
+
+  async #write(temporary: string, bytes: AsyncIterable<Uint8Array>, mode: number): Promise<void> {
+    const writer = await blameStore(() => this.#files.createFile(temporary, mode));
     try {
       await writeDurably(writer, bytes);
     } finally {
@@ -209,9 +214,9 @@ class FilesystemStore implements Store {
     const marker = await this.#marker(runUid);
     if (marker === undefined) {
       await this.#files.makeDirectory(run);
-      await this.#files.writeFile(`${run}/${ownerMarkerName}`, Buffer.from(encodeOwner(this.#options.owner)));
-      await this.#files.syncDirectory(run);
-      await this.#files.syncDirectory(this.#path("runs"));
+      // A marker that a crash left empty would make the Run's files belong to no one.
+      await this.#replace(run, `${run}/${ownerMarkerName}`, only(Buffer.from(encodeOwner(this.owner))), 0o644);
+      await this.#syncDirectories(run, this.#path("runs"));
     } else if (!isOwner(marker, this.#options.owner)) {
       throw foreignError(runUid);
     }
