@@ -14,6 +14,8 @@ export interface ChunkContext extends Omit<WorkerContext, "onReady" | "onItem"> 
   readonly store: ((position: number, segment: Segment) => Promise<void>) | undefined;
   /** Publishes a report while the chunk is still running. */
   checkpoint(report: ChunkReport): Promise<void>;
+  /** Ends the background processes of the items, which must exit before the slot is reused. */
+  killLeftovers(): Promise<unknown>;
 }
 
 /** A chunk starts no more items when its results have this size, so that the agent's memory does not depend on the output. */
@@ -63,7 +65,8 @@ export class ChunkRunner {
       }
     };
     await Promise.all([work().finally(() => over.abort()), this.#supervise(over.signal)]);
-    return this.#save([]);
+    const [report] = await Promise.all([this.#save([]), this.#context.killLeftovers()]);
+    return report;
   }
 
   /** Only the first round can be stopped, because the attempts of an item are counted only in this chunk. */

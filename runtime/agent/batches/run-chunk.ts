@@ -65,9 +65,8 @@ export async function runChunk(
       hidden: attempt.log,
       store: deps.store && store,
       checkpoint,
+      killLeftovers: () => killAttempt(deps, attempt.id, "cancelled", signal),
     }).run(items);
-    // Background processes must exit before the slot is reused.
-    await killAttempt(deps, attempt.id, "cancelled", signal);
     return { type: "EXIT", exitCode: 0 };
   } catch (error) {
     signal.throwIfAborted();
