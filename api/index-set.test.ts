@@ -7,6 +7,7 @@ import {
   intersect,
   lowest,
   parseIndexes,
+  parseSelection,
   setOf,
   sizeOf,
   subtract,
@@ -38,6 +39,14 @@ test("ranges have the format of an Indexed Job, and a long list is cut between r
 
 test.each(["3-1", "2,1", "1-3,3", "a", "1,", "-1", "1e3"])("%s is not a list of ranges", (text) => {
   expect(parseIndexes(text)).toBeUndefined();
+});
+
+test("a user can select indexes in any order, and more than once", () => {
+  expect(parseSelection("7, 2-4,0-3,7")).toEqual(parseIndexes("0-4,7"));
+});
+
+test.each(["", "3-1", "1,", "a"])("%j is not a selection", (text) => {
+  expect(parseSelection(text)).toBeUndefined();
 });
 
 test("any set of a million indexes fits into the status", () => {

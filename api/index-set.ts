@@ -79,6 +79,12 @@ export function formatIndexes(set: IndexSet, maxLength = Number.POSITIVE_INFINIT
   return text;
 }
 
+/** Parses the indexes and ranges that a user selects, which can be in any order. Returns undefined if one is invalid. */
+export function parseSelection(text: string): IndexSet | undefined {
+  const ranges = text.split(",").map((range) => parseIndexes(range.trim()) ?? []);
+  return ranges.some((range) => range.length === 0) ? undefined : ranges.reduce(unite);
+}
+
 /** The inverse of {@link formatIndexes}. Returns undefined unless the ranges are ascending and do not overlap. */
 export function parseIndexes(text: string): IndexSet | undefined {
   const set: number[] = [];

@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { isBatchDone } from "#api/batches.ts";
-import { parseIndexes } from "#api/index-set.ts";
+import { parseSelection } from "#api/index-set.ts";
 import { batches } from "#api/resources.ts";
 import { batchInfoOf, changeBatch, retryBatch } from "#sdk/batches/batches.ts";
 import { resultPages } from "#sdk/batches/results.ts";
@@ -63,8 +63,8 @@ const changes: Readonly<Record<string, Change>> = {
 };
 
 function indexes(text: string): string {
-  if (parseIndexes(text)?.length) return text;
-  throw new InvalidArgumentError("Use ascending indexes and ranges, such as 0-4,7.");
+  if (parseSelection(text)) return text;
+  throw new InvalidArgumentError("Use indexes and ranges, such as 0-4,7.");
 }
 
 /** `krt batch` */

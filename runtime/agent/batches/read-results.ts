@@ -7,7 +7,7 @@ import {
   type IndexSet,
   indexesOf,
   intersect,
-  parseIndexes,
+  parseSelection,
   rangesOf,
   span,
   subtract,
@@ -48,9 +48,9 @@ export async function readResults(store: ArtifactStore, request: ResultsRequest)
   const { uid, attempt, completions, hasEnded, query } = request;
   const ledger = readLedger(request.ledger, completions);
   const all = span(0, completions);
-  const chosen = query.indexes === undefined ? all : parseIndexes(query.indexes);
+  const chosen = query.indexes === undefined ? all : parseSelection(query.indexes);
   if (chosen === undefined || subtract(chosen, all).length > 0) {
-    throw new ArtifactInvalidError(`indexes must be ascending ranges from 0 to ${completions - 1}, such as 0-4,7`);
+    throw new ArtifactInvalidError(`indexes must be numbers or ranges from 0 to ${completions - 1}, such as 0-4,7`);
   }
   const source: Source = {
     ledger,
