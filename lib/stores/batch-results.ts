@@ -5,7 +5,6 @@
 import { type IndexSet, indexesOf, intersect, rangesOf, unite } from "#api/index-set.ts";
 import { packIndexes, unpackIndexes } from "#api/packed-indexes.ts";
 import type { ArtifactStore, ArtifactTarget } from "#stores/port.ts";
-import { only } from "#stores/streams.ts";
 
 export interface SegmentHeader {
   /** The attempt of the Batch. A later attempt replaces the failed results. */
@@ -34,8 +33,11 @@ export async function putSegment(
   signal?: AbortSignal,
 ): Promise<void> {
   const header = JSON.stringify({ attempt, succeeded: packIndexes(succeeded), failed: packIndexes(failed) });
-  const bytes = Buffer.concat([Buffer.from(`${header}\n`), lines.subarray(0, -1)]);
-  await store.put(targetOf(batchUid, number), only(bytes), { maxBytes: bytes.length, ...(signal && { signal }) });
+  async function* bytes() {
+    yield* [Buffer.from(`${header}\n`), lines.subarray(0, -1)];
+  }
+  const maxBytes = header.length + lines.length;
+  await store.put(targetOf(batchUid, number), bytes(), { maxBytes, ...(signal && { signal }) });
 }
 
 /** Reads a segment. Its lines are empty unless `needsLines` returns true for its header. */

@@ -11,7 +11,7 @@ export interface ItemProgram {
   /** Returns why the program cannot receive the item, if it cannot. */
   reject(item: Item): string | undefined;
   /** Returns the files to write, by path, and the command. `prefix` is an unused path in `directory`. */
-  launch(items: ItemList, worker: WorkerNames): { files: Record<string, string>; args: string[] };
+  launch(items: ItemList, worker: WorkerNames): { files: Record<string, Buffer>; args: string[] };
 }
 
 export interface WorkerNames {
@@ -35,6 +35,19 @@ function jsonProblem({ line, isJson }: Item): string | undefined {
   }
 }
 
+/** Encodes one line for each item, in slices. A string for each of many items would survive until a full garbage collection. */
+function bytesOf(items: ItemList, lineOf: (item: Item) => string): Buffer {
+  const parts: Buffer[] = [];
+  let text = "";
+  for (const item of items) {
+    text += lineOf(item);
+    if (text.length < 16_384) continue;
+    parts.push(Buffer.from(text));
+    text = "";
+  }
+  return Buffer.concat([...parts, Buffer.from(text)]);
+}
+
 /**
  * Runs a command for each item.
  * @param fixed the start of the command, in which `{}` is not replaced
@@ -51,7 +64,7 @@ export function commandProgram(fixed: readonly string[], args: readonly string[]
     launch(items, { mark, prefix }) {
       const calls = Array.from(items, (item) => `__krt_run ${item.index} ${quoted(argumentOf(item))}\n`);
       const script = `${itemPrograms["items.sh"]}__krt_run() { __krt_item "$1" ${command}; }\n${calls.join("")}`;
-      return { files: { [`${prefix}.sh`]: script }, args: ["/bin/sh", `${prefix}.sh`, mark, prefix] };
+      return { files: { [`${prefix}.sh`]: Buffer.from(script) }, args: ["/bin/sh", `${prefix}.sh`, mark, prefix] };
     },
   };
 }
@@ -64,15 +77,12 @@ export function handlerProgram({ program, interpreter, args, pathPrefix }: Handl
     pathPrefix,
     reject: jsonProblem,
     launch(items, { mark, directory, prefix }) {
-      const lines = Array.from(
-        items,
-        ({ index, line, isJson }) => `${index} ${isJson ? line : JSON.stringify(line)}\n`,
-      );
+      const lines = bytesOf(items, ({ index, line, isJson }) => `${index} ${isJson ? line : JSON.stringify(line)}\n`);
       return {
         files: {
-          [`${directory}/${name}`]: itemPrograms[name],
-          ...(program === "worker.py" && { [`${directory}/${program}`]: workerPrograms[program] }),
-          [`${prefix}.items`]: lines.join(""),
+          [`${directory}/${name}`]: Buffer.from(itemPrograms[name]),
+          ...(program === "worker.py" && { [`${directory}/${program}`]: Buffer.from(workerPrograms[program]) }),
+          [`${prefix}.items`]: lines,
         },
         args: [...interpreter, `${directory}/${name}`, mark, prefix, String(maxItemOutputBytes), ...args],
       };

@@ -96,7 +96,7 @@ export class ItemWorker {
   async run(): Promise<ItemList> {
     const { deps, base, program, directory, readIntervalMs, signal } = this.#context;
     const { files, args } = program.launch(this.#items, { mark: this.#mark, directory, prefix: this.#prefix });
-    await Promise.all(Object.entries(files).map(([path, text]) => deps.files.writeFile(path, Buffer.from(text))));
+    await Promise.all(Object.entries(files).map(([path, bytes]) => deps.files.writeFile(path, bytes)));
     const { pathPrefix } = program;
     const request = { ...base, ...this.#id, args, readIntervalMs, ...(pathPrefix && { pathPrefix }) };
     await this.#call(() => deps.executor.execute(request));

@@ -44,7 +44,8 @@ export class ResultBuffer {
       else all.push(start, end);
     }
     const failed = setOf(this.#failed.toSorted((a, b) => a - b));
-    const lines = Buffer.concat(pieces.map(({ from, to }) => this.#bytes.subarray(from, to)));
+    const ranges = pieces.map(({ from, to }) => this.#bytes.subarray(from, to));
+    const lines = ranges.length === 1 ? (ranges[0] as Buffer) : Buffer.concat(ranges);
     return { succeeded: subtract(all, failed), failed, lines };
   }
 }
