@@ -1,10 +1,13 @@
 /** Measures Batches with four slots, next to other tools on the benchmark's machine. All results are read by the client. */
+import { execFile } from "node:child_process";
 import { chmod, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { runs } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { type BatchWork, connect } from "#sdk/index.ts";
+import type { ClientReport, ClientRequest } from "../batch-client.ts";
 import { countCpu, largestMemory } from "../cpu.ts";
 import { repeat, timed } from "../load.ts";
 import { percentile } from "../percentiles.ts";
@@ -14,6 +17,7 @@ import type { Table } from "../table.ts";
 import { dask, gnuParallel, hyperQueue, xargs } from "./batch-peers.ts";
 import { floorOf } from "./runs.ts";
 
+const clientProgram = join(import.meta.dirname, "../batch-client.ts");
 const slots = 4;
 /** The slower tools get fewer items. Their rate does not improve with more. */
 const maxPeerItems = 10_000;
@@ -42,24 +46,21 @@ export async function batches(
   const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "batches" } } as const;
   ending.use(await poolOf({ ...site, image: pythonImage }, "batches", slots / 2, 2, { artifactStore }));
   const { kubeconfig, namespace } = site;
-  const cluster = ending.use(await connect({ ...(kubeconfig && { kubeconfig }), namespace }));
+  const options = { ...(kubeconfig && { kubeconfig }), namespace };
+  const cluster = ending.use(await connect(options));
 
   /** Returns the items per second, and the peak memory of each component in MB. */
   async function run(count: number, work: BatchWork) {
     const peaks = new Map<string, number>();
     function sample() {
-      const memory = [...largestMemory(site.nameOf), ["client", process.memoryUsage.rss() / 1e6] as const];
-      for (const [name, mb] of memory) peaks.set(name, Math.max(mb, peaks.get(name) ?? 0));
+      for (const [name, mb] of largestMemory(site.nameOf)) peaks.set(name, Math.max(mb, peaks.get(name) ?? 0));
     }
-    using _ = setInterval(sample, 2000);
-    let next = 0;
-    const ms = await timed(async () => {
-      for await (const { index, error } of cluster.map(count, work)) {
-        if (index !== next++ || error !== undefined) throw new Error(`item ${index} is wrong: ${error?.message}`);
-      }
-    });
+    using _ = setInterval(sample, 500);
+    const request = JSON.stringify({ cluster: options, count, work } satisfies ClientRequest);
+    const { stdout } = await promisify(execFile)(process.execPath, [clientProgram, request]);
+    const { ms, peakMB }: ClientReport = JSON.parse(stdout);
     sample();
-    return { rate: (1000 * count) / ms, peaks };
+    return { rate: (1000 * count) / ms, peaks: peaks.set("client", peakMB) };
   }
 
   async function firstResult(): Promise<number> {
