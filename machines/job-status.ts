@@ -41,8 +41,16 @@ export type JobSkipReason = (typeof jobSkipReasons)[number];
 export const outputsFailedReasons = ["ExpressionFailed", "OutputsTooLarge"] as const satisfies readonly Reason[];
 export type OutputsFailedReason = (typeof outputsFailedReasons)[number];
 
+interface ChildStart {
+  /** When the job's child started. A child can end before the controller has recorded its start. */
+  readonly startTime?: string;
+}
+
+const withStart = (fields: JobFields, { startTime }: ChildStart): JobFields =>
+  startTime === undefined ? fields : { startTime, ...fields };
+
 /** The end time, the outputs written until then, and whether `continue-on-error` tolerates a failure. */
-interface End {
+interface End extends ChildStart {
   readonly now: number;
   readonly outputs?: Readonly<Record<string, string>>;
   readonly continued?: boolean;
@@ -78,7 +86,7 @@ export function expand(
 }
 
 /** The status that a job reports while it waits for its next attempt. */
-export interface Repeat {
+export interface Repeat extends ChildStart {
   /** The reason why the attempt ended. */
   readonly reason: Reason;
   readonly message: string;
@@ -88,9 +96,10 @@ export interface Repeat {
 }
 
 /** Restarts the job from its first step in a new workspace. The previous attempt is kept only in the history. */
-export function repeat(fields: JobFields, { reason, message, notBefore, now }: Repeat): JobFields {
+export function repeat(fields: JobFields, event: Repeat): JobFields {
+  const { reason, message, notBefore, now } = event;
   const { collision: _collision, artifacts: _artifacts, workflowRunName: _child, batchName: _batch, ...kept } = fields;
-  const { startTime, stopTime: _time, attempt = 1, attempts = [], steps, ...rest } = kept;
+  const { startTime, stopTime: _time, attempt = 1, attempts = [], steps, ...rest } = withStart(kept, event);
   const before = {
     number: attempt,
     phase: "Failed" as const,
@@ -182,9 +191,9 @@ export function followSteps(fields: JobFields, event: Steps): JobFields {
   };
 }
 
-export function succeed(fields: JobFields, { outputs, now }: End): JobFields {
-  const { reason: _reason, message: _message, ...rest } = fields;
-  return { ...rest, completionTime: timestamp(now), ...written(outputs) };
+export function succeed(fields: JobFields, event: End): JobFields {
+  const { reason: _reason, message: _message, ...rest } = withStart(fields, event);
+  return { ...rest, completionTime: timestamp(event.now), ...written(event.outputs) };
 }
 
 function written(outputs: End["outputs"] = {}): { outputs?: Record<string, string> } {
@@ -233,7 +242,7 @@ function reasonOf(step: string | undefined): SkipReason {
 export function close(fields: JobFields, why: Why<Reason>): JobFields {
   const { reason, message, now, outputs, continued = false } = why;
   return {
-    ...fields,
+    ...withStart(fields, why),
     reason,
     message: clip(message),
     completionTime: timestamp(now),

@@ -27,7 +27,7 @@ export type JobWorkflowEvent =
   | ({ type: "START"; now: number } & ChildName)
   /** The child exists. */
   | { type: "CHILD_SEEN"; startTime: string }
-  | { type: "CHILD_SUCCEEDED"; outputs?: Record<string, string>; now: number }
+  | { type: "CHILD_SUCCEEDED"; outputs?: Record<string, string>; startTime?: string; now: number }
   /** `continued` is true if `continue-on-error` prevents the failure from failing the run. */
   | {
       type: "CHILD_FAILED";
@@ -35,10 +35,11 @@ export type JobWorkflowEvent =
       message: string;
       outputs?: Record<string, string>;
       continued?: boolean;
+      startTime?: string;
       now: number;
     }
   /** The child finished after it was no longer needed. */
-  | { type: "CHILD_ENDED"; outputs?: Record<string, string>; now: number }
+  | { type: "CHILD_ENDED"; outputs?: Record<string, string>; startTime?: string; now: number }
   | AbsenceEvent<ChildName>
   /** The attempt failed for the given reason, and `retry` allows another attempt. */
   | ({ type: "RETRY" } & moves.Repeat)

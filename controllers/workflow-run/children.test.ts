@@ -183,6 +183,25 @@ async function callsWorkflow(): Promise<{
   return { innerSteps, child: calledRun };
 }
 
+test.each([
+  { stopped: "the child", phase: "Failed" },
+  { stopped: "the parent", phase: "Cancelled" },
+])("a job that calls a Workflow records its start even if $stopped ends at once", async ({ stopped, phase }) => {
+  const { child: called } = await callsWorkflow();
+  const call = async () => (await plane.find(workflowRuns, "outer"))?.status?.jobs?.call;
+  const { status } = await called();
+  const runName = status?.jobs?.inner?.steps?.[0]?.runName ?? "";
+  await plane.until(async () => (await plane.find(runs, runName)) !== undefined);
+  expect((await call())?.startTime).toBeUndefined();
+  if (stopped === "the parent")
+    await plane.client.of(workflowRuns).patch({ name: "outer", namespace }, { spec: { shutdown: "Terminate" } });
+  const run = await plane.client.of(runs).get({ name: runName, namespace });
+  const completionTime = new Date(plane.clock.now()).toISOString();
+  await plane.client.of(runs).update({ ...run, status: { phase: "Failed", attempt: 1, completionTime } }, "status");
+  await plane.until(async () => (await call())?.phase === phase);
+  expect((await call())?.startTime).toBe(status?.startTime ?? "a time");
+});
+
 test("nothing starts in a called Workflow while the parent run is suspended", async () => {
   const { innerSteps, child: called } = await callsWorkflow();
   const hold = (suspend: boolean) =>

@@ -146,12 +146,15 @@ function observeEnd(
     : endOfBatch(child as Batch)) ?? { phase: "Pending" };
   if (!hasEnded(phase)) return undefined;
   const fits = budget.take(jobBytes + bytesOf(outputs ?? {}));
-  const left = fits && outputs !== undefined ? { outputs } : {};
+  const startTime = child.status?.startTime;
+  const started = startTime === undefined ? {} : { startTime };
+  const left = { ...started, ...(fits && outputs !== undefined && { outputs }) };
   if (job.phase === "Stopping") return { type: "CHILD_ENDED", ...left, now };
   const failed = (why: string): JobWorkflowEvent => {
     const known = instanceFailedReasons.find((each) => each === reason) ?? "JobFailed";
     const again = ending !== undefined ? undefined : nextAttempt(context, job, { reason: known, message: why });
-    return again ?? { type: "CHILD_FAILED", reason: known, message: why, ...left, ...passedOver(context), now };
+    if (again !== undefined) return { ...again, ...started };
+    return { type: "CHILD_FAILED", reason: known, message: why, ...left, ...passedOver(context), now };
   };
   const what = `${job.batchName === undefined ? "WorkflowRun" : "Batch"} ${child.metadata.name}`;
   if (phase === "Succeeded") {
