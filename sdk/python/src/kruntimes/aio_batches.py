@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import json
 import os
 import uuid
-from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import aclosing, suppress
 from typing import Any
 
@@ -15,7 +14,7 @@ from .aio_functions import perform
 from .aio_objects import list_all, read_unless
 from .aio_workflow_actions import create_once
 from .arguments import checked_env, duration_of, seconds
-from .batches import MAP_TTL_SECONDS, MAX_INLINE_BYTES, BatchStoppedError, info_of, json_lines, merged, new_batch, segments_of
+from .batches import MAP_TTL_SECONDS, MAX_INLINE_BYTES, BatchStoppedError, info_of, json_lines, merged, new_batch, results_in, segments_of
 from .code import read_code
 from .errors import KruntimesError, StatusError, WaitTimeoutError
 from .functions import ApiServerFunctions, GatewayFunctions
@@ -68,7 +67,7 @@ class AsyncBatchMethods(AsyncFeature):
             async with aclosing(self._batch_pages(batch, {"order": "index" if ordered else "finished"}, True)) as pages:
                 async for page in pages:
                     for result in page:
-                        yield ItemResult.from_json(result)
+                        yield result
             is_complete = True
         finally:
             if not is_complete:
@@ -143,7 +142,7 @@ class AsyncBatchMethods(AsyncFeature):
         async with aclosing(self._batch_pages(await self._read_batch(name), query, follow)) as pages:
             async for page in pages:
                 for result in page:
-                    yield ItemResult.from_json(result)
+                    yield result
 
     async def suspend_batch(self, name: str) -> BatchInfo:
         """Stops handing out items. The chunks of items that are running finish first."""
@@ -222,7 +221,7 @@ class AsyncBatchMethods(AsyncFeature):
         }
         return merged(given, spec)
 
-    async def _batch_pages(self, batch: Object, query: dict[str, str], follow: bool) -> AsyncGenerator[list[Object], None]:
+    async def _batch_pages(self, batch: Object, query: dict[str, str], follow: bool) -> AsyncGenerator[Iterator[ItemResult], None]:
         segments = ""
         async with aclosing(self._api.watch("batches", batch["metadata"]["name"], None, batch)) as versions:
             async for current in versions:
@@ -231,7 +230,7 @@ class AsyncBatchMethods(AsyncFeature):
                 segments = segments_of(current)
                 while True:
                     page = await self._batch_page(batch, query)
-                    yield json.loads("[" + page["results"][:-1].replace("\n", ",") + "]")
+                    yield results_in(page.pop("results"))
                     query = {**query, "cursor": page["cursor"]}
                     if not page["more"]:
                         break

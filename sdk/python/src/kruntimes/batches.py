@@ -5,11 +5,11 @@ from __future__ import annotations
 import hashlib
 import json
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from .errors import KruntimesError, StatusError
-from .models import BatchInfo
+from .models import BatchInfo, ItemResult
 from .runs import DIGEST, digest_of
 
 MAX_ITEMS = 1_000_000
@@ -17,6 +17,7 @@ MAX_ITEM_BYTES = 100 * 1024
 MAX_INLINE_BYTES = 256 * 1024
 MAX_LIST_BYTES = 64 * 1024 * 1024
 MAP_TTL_SECONDS = 3600
+_SLICE_LENGTH = 64 * 1024
 
 
 class BatchStoppedError(KruntimesError):
@@ -86,6 +87,17 @@ def info_of(batch: Mapping[str, Any]) -> BatchInfo:
             "completions": spec.get("completions") or spec["items"]["inline"].removesuffix("\n").count("\n") + 1,
         }
     )
+
+
+def results_in(lines: str) -> Iterator[ItemResult]:
+    """Parses a page of results in slices. The whole page would need much memory, and single lines are slow to parse."""
+    start = 0
+    while start < len(lines):
+        end = lines.find("\n", min(start + _SLICE_LENGTH, len(lines) - 1))
+        if end < 0:
+            end = len(lines)
+        yield from map(ItemResult.from_json, json.loads("[" + lines[start:end].replace("\n", ",") + "]"))
+        start = end + 1
 
 
 def segments_of(batch: Mapping[str, Any]) -> str:

@@ -3,10 +3,9 @@
 
 from __future__ import annotations
 
-import json
 import os
 import uuid
-from collections.abc import Generator, Callable, Iterable, Mapping, Sequence
+from collections.abc import Generator, Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import closing, suppress
 from typing import Any
 
@@ -16,7 +15,7 @@ from .sync_functions import perform
 from .sync_objects import list_all, read_unless
 from .sync_workflow_actions import create_once
 from .arguments import checked_env, duration_of, seconds
-from .batches import MAP_TTL_SECONDS, MAX_INLINE_BYTES, BatchStoppedError, info_of, json_lines, merged, new_batch, segments_of
+from .batches import MAP_TTL_SECONDS, MAX_INLINE_BYTES, BatchStoppedError, info_of, json_lines, merged, new_batch, results_in, segments_of
 from .code import read_code
 from .errors import KruntimesError, StatusError, WaitTimeoutError
 from .functions import ApiServerFunctions, GatewayFunctions
@@ -69,7 +68,7 @@ class BatchMethods(Feature):
             with closing(self._batch_pages(batch, {"order": "index" if ordered else "finished"}, True)) as pages:
                 for page in pages:
                     for result in page:
-                        yield ItemResult.from_json(result)
+                        yield result
             is_complete = True
         finally:
             if not is_complete:
@@ -144,7 +143,7 @@ class BatchMethods(Feature):
         with closing(self._batch_pages(self._read_batch(name), query, follow)) as pages:
             for page in pages:
                 for result in page:
-                    yield ItemResult.from_json(result)
+                    yield result
 
     def suspend_batch(self, name: str) -> BatchInfo:
         """Stops handing out items. The chunks of items that are running finish first."""
@@ -223,7 +222,7 @@ class BatchMethods(Feature):
         }
         return merged(given, spec)
 
-    def _batch_pages(self, batch: Object, query: dict[str, str], follow: bool) -> Generator[list[Object], None]:
+    def _batch_pages(self, batch: Object, query: dict[str, str], follow: bool) -> Generator[Iterator[ItemResult], None]:
         segments = ""
         with closing(self._api.watch("batches", batch["metadata"]["name"], None, batch)) as versions:
             for current in versions:
@@ -232,7 +231,7 @@ class BatchMethods(Feature):
                 segments = segments_of(current)
                 while True:
                     page = self._batch_page(batch, query)
-                    yield json.loads("[" + page["results"][:-1].replace("\n", ",") + "]")
+                    yield results_in(page.pop("results"))
                     query = {**query, "cursor": page["cursor"]}
                     if not page["more"]:
                         break
