@@ -89,7 +89,9 @@ export async function taskRuns(site: Site, table: Table, repeats: number): Promi
     table.add("startTime to completionTime of `true`, p50 ms", percentile(lasted, 0.5), { budget: "15 ms" });
 
     const count = 400;
+    const usedByBare = countCpu(site.nameOf);
     const bareRate = await bare.rate(count);
+    const bareCpu = usedByBare();
     const before = await site.writes();
     const used = countCpu(site.nameOf);
     table.add("Runs/s, 25 in flight", await rate(count, 25, one), { floor: bareRate, budget: "at least 0.7" });
@@ -101,8 +103,11 @@ export async function taskRuns(site: Site, table: Table, repeats: number): Promi
         cpu.reduce((sum, [name, ms]) => sum + (isKruntimesProcess(name) ? ms : 0), 0) / count,
         { budget: "15 ms" },
       );
-    for (const [name, ms] of cpu)
-      table.add(`CPU ms for a Run, ${name}`, ms / count, { budget: name === "agent" ? "6 ms" : undefined });
+    for (const [name, ms] of cpu) {
+      // A baseline object that costs these processes more than a Run does would flatter the throughput.
+      const floor = /apiserver|etcd|webhook/.test(name) ? (bareCpu.get(name) ?? 0) / count : undefined;
+      table.add(`CPU ms for a Run, ${name}`, ms / count, { floor, budget: name === "agent" ? "6 ms" : undefined });
+    }
     table.add("Runs/s, backlog of 1,000", await rate(1000, 1000, one), {
       floor: await bare.rate(count),
       budget: "at least 0.7",
