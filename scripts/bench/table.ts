@@ -18,7 +18,7 @@ export class Table {
   add(
     name: string,
     value: number,
-    { floor, budget }: { readonly floor?: number; readonly budget?: string | undefined } = {},
+    { floor, budget }: { readonly floor?: number | undefined; readonly budget?: string | undefined } = {},
   ): void {
     const row = this.rows.find((one) => one.name === name) ?? { name, values: [], floors: [], budget };
     if (row.values.length === 0) this.rows.push(row);
