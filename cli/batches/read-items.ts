@@ -54,7 +54,10 @@ function listOf(input: Buffer, flags: ItemFlags): ItemList {
     return { bytes: Buffer.from(items.map((item) => `${JSON.stringify(item)}\n`).join("")), format: "JSON" };
   }
   if (text.includes("\0")) {
-    throw new CliError("the items contain a NUL byte", { advice: "If NUL bytes separate the items, use --null." });
+    throw new CliError("the items contain a NUL byte", {
+      advice:
+        "If NUL bytes separate the items, use --null. If the input is UTF-16 without a byte order mark, convert it to UTF-8 with iconv.",
+    });
   }
   const lines = `${text}\n`.replaceAll("\r\n", "\n");
   if (flags.json) checkJson(lines);

@@ -39,6 +39,7 @@ export async function clusterError(error: unknown, context: ErrorContext): Promi
   if (error.code === 403) return forbidden(error);
   if (error.code === 404) return notFound(error, context);
   if (error.code === 409 && error.reason === "AlreadyExists") return alreadyExists(error, context);
+  if (error.code === 409) return cliError(error.message, error, exitCodes.refused, undefined);
   if (error.code === 422 || error.code === 400) return invalid(error);
   const exitCode = error.code >= 500 || error.code === 429 ? exitCodes.platform : exitCodes.refused;
   const advice = error.code === 429 ? "The cluster is busy. Try again later." : undefined;

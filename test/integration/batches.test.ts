@@ -196,6 +196,7 @@ test("a Batch is a job of a workflow, and is cancelled when the workflow stops",
     "flow",
     (run) => run.status?.jobs?.last?.startTime !== undefined,
   );
+  expect(status?.jobs?.each).toMatchObject({ phase: "Succeeded", startTime: expect.any(String) });
   const results = await Array.fromAsync(sdk.batchResults(status?.jobs?.each?.outputs?.batch ?? ""));
   expect(results.map(({ stdout }) => stdout)).toEqual(["item a\n", "item b\n"]);
   expect((await krt(["logs", "wfr/flow", "--job", "each"])).err).toContain(
@@ -216,6 +217,18 @@ test.each<[Partial<BatchSpec>, RegExp]>([
 ])("a Batch with %j is rejected", async (change, message) => {
   const spec = { runtime: "bash", args: ["true"], completions: 1, ...change };
   await expect(cluster.create(batches, { metadata: { name: "bad", namespace }, spec })).rejects.toThrow(message);
+});
+
+test.each(["maxFailedIndex", "name"])("the SDK rejects the unknown field %s instead of dropping it", async (field) => {
+  const work = { args: ["true"], [field]: 1 };
+  await expect(sdk.submitBatch(1, work)).rejects.toThrow(`unknown field "spec.${field}"`);
+  await expect(map(1, work)).rejects.toThrow(`unknown field "spec.${field}"`);
+});
+
+test("krt map explains that UTF-16 needs a byte order mark", async () => {
+  const { code, err } = await krt(["map", "--", "echo"], Buffer.from("a\r\nb\r\n", "utf16le"));
+  expect(code).not.toBe(0);
+  expect(err).toContain("UTF-16 without a byte order mark");
 });
 
 test("only the controller can create a chunk", async () => {

@@ -193,6 +193,12 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
     code: 5,
     want: "krt: the cluster at URL does not have the kruntimes resource types\n     Check that kruntimes is installed on the cluster, or select another cluster with --context.\n",
   },
+  "a conflict": {
+    args: ["get", "hello"],
+    answer: { code: 409, status: { reason: "Conflict", message: "the object has changed" } },
+    code: 5,
+    want: "krt: the object has changed\n",
+  },
   "a cluster that fails": {
     args: ["get", "hello"],
     answer: { code: 500, status: { reason: "InternalError", message: "etcd is away" } },

@@ -2,6 +2,7 @@
 import { isBatchDone } from "#api/batches.ts";
 import type { BatchInfo, ItemResult } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
+import type { Unnamed } from "#api/meta.ts";
 import { batches, runtimes } from "#api/resources.ts";
 import { listAll } from "#kube/client.ts";
 import { failure, isForbidden, StatusError } from "#kube/transport.ts";
@@ -80,7 +81,8 @@ export function batchClient({ context, once, route }: ClientDeps): BatchClient {
     const spec = { ...program, ...(await itemFields(list, route.functions.upload(program.runtime), signal)) };
     signal?.throwIfAborted();
     const submission = { ...options, key, spec, defaultName: keyedName("batch", key) };
-    return (await createOnce(batches, submission, (batch) => client.of(batches).create(batch), context)).object;
+    const create = (batch: Unnamed<Batch>) => client.of(batches).create(batch, { fieldValidation: "Strict" });
+    return (await createOnce(batches, submission, create, context)).object;
   }
 
   async function checkRuntime(name: string, needsResults: boolean): Promise<void> {
