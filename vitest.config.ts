@@ -12,8 +12,12 @@ const common = {
   expect: { poll: { timeout: 60_000, interval: 20 } },
 };
 
+const sources =
+  "{api,machines,kube,lib,workflows,controllers,runtime,webhook,extension-api,gateway,sdk/typescript,console,local,cli,scripts}";
+
 /** Expensive tests that live next to their code, with hundreds of processes or cases, real repositories, or maximum sizes. */
 const deep = [
+  `${sources}/**/*.deep`,
   "controllers/workflow-run/{actions/storms,actions/retry-scenarios}",
   "extension-api/{logs/follow,logs/leak,pod-logs/shared-stream}",
   "lib/files/{files,removal}",
@@ -51,9 +55,7 @@ export default defineConfig({
         test: {
           ...common,
           name: "unit",
-          include: [
-            "{api,machines,kube,lib,workflows,controllers,runtime,webhook,extension-api,gateway,sdk/typescript,console,local,cli,scripts}/**/*.test.ts",
-          ],
+          include: [`${sources}/**/*.test.ts`],
           exclude: [...deep, ...slow],
         },
       },
