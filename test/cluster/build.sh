@@ -1,22 +1,53 @@
 #!/usr/bin/env bash
-# Builds the test cluster's programs (or only the named ones) from Go modules into the user's cache, and prints their directory.
-# A cold build takes about 20 minutes on two cores. Programs are cached per machine and version.
+# Installs the test cluster's programs (or only the named ones) in the user's cache, and prints their directory. With micromamba,
+# most of them come from conda-forge. The others are built from Go modules.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/settings.sh"
 
-kubernetes_programs="kube-apiserver kube-controller-manager kube-scheduler kubelet kube-proxy"
-mkdir -p "$bin"
-exec 9>"$programs/lock"
-flock 9 # one build for all who ask at the same time
+kubernetes_programs="kubectl kube-apiserver kube-controller-manager kube-scheduler kubelet kube-proxy"
+wanted=${*:-$kubernetes_programs etcd coredns helm pause versitygw}
 
-missing=
-wanted=${*:-$kubernetes_programs etcd coredns helm pause kubectl versitygw}
-for name in $wanted; do [ -x "$bin/$name" ] || missing="$missing $name"; done
-if [ -z "$missing" ]; then
+# Sets $missing, and exits if it is empty.
+exit_if_complete() {
+  missing=
+  for name in $wanted; do [ -x "$bin/$name" ] || missing="$missing $name"; done
+  [ -z "$missing" ] || return 0
   echo "$bin"
   exit
-fi
+}
+
+# Prints the conda-forge package of a program, if it has a suitable one. Its etcd 3.4.16 is too old: the API server needs watch
+# progress requests (3.4.31) to serve lists from its cache, as it does in real clusters.
+package_of() {
+  case $1 in
+    kubectl) echo "kubernetes-client=$kubernetes_version" ;;
+    kube*) echo "kubernetes-server=$kubernetes_version" ;;
+    helm) echo "kubernetes-helm=$helm_version" ;;
+    coredns) echo "coredns=$prebuilt_coredns_version" ;;
+  esac
+}
+
+install_prebuilt() {
+  local prefix="$programs/conda" packages name
+  packages=$(for name in $missing; do package_of "$name"; done | sort -u)
+  [ -n "$packages" ] || return 0
+  rm -rf "$prefix"
+  if micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge $packages >&2; then
+    for name in $missing; do [ ! -x "$prefix/bin/$name" ] || mv "$prefix/bin/$name" "$bin/$name"; done
+  else
+    echo "could not install the programs from conda-forge; building them instead" >&2
+  fi
+  rm -rf "$prefix"
+}
+
+exit_if_complete
+mkdir -p "$bin"
+exec 9>"$programs/lock"
+flock 9 # concurrent callers share one build
+exit_if_complete
+if command -v micromamba >/dev/null; then install_prebuilt; fi
+exit_if_complete
 
 go=$(command -v go || ls /usr/local/go/bin/go 2>/dev/null) || die \
   "The programs of the test cluster have to be built ($missing ) and there is no go in PATH." \
@@ -24,7 +55,7 @@ go=$(command -v go || ls /usr/local/go/bin/go 2>/dev/null) || die \
 export CGO_ENABLED=0 GOFLAGS="-buildvcs=false -mod=mod" GOTOOLCHAIN="${GOTOOLCHAIN:-auto}"
 log="$programs/build.log"
 : >"$log"
-echo "building$missing into $bin (about 20 minutes when nothing is cached, once for this machine)" >&2
+echo "building$missing into $bin (once for this machine)" >&2
 
 quiet() { nice -n 19 "$@" >>"$log" 2>&1 || { tail -n 30 "$log" >&2; die "$* failed, see $log"; }; }
 
@@ -52,9 +83,7 @@ needs() {
   return 1
 }
 
-# Build kubectl first, because other tests wait for it.
-if needs kubectl; then ln -sf "$("$here/../../scripts/kubectl/build.sh")" "$bin/kubectl"; fi
-if needs $kubernetes_programs etcd; then
+if needs $kubernetes_programs; then
   module kubernetesbuild
   download=$(nice -n 19 "$go" mod download -json "k8s.io/kubernetes@v$kubernetes_version") || die "$download"
   directory=$(sed -nE 's/^\s*"Dir": "(.*)",?$/\1/p' <<<"$download")
@@ -64,12 +93,16 @@ if needs $kubernetes_programs etcd; then
   "$go" mod edit -go "$(sed -nE 's/^go ([0-9.]+)$/\1/p' "$directory/go.mod")"
   tools=
   for name in $kubernetes_programs; do tools="$tools k8s.io/kubernetes/cmd/$name@v$kubernetes_version"; done
-  quiet "$go" get -tool $tools "go.etcd.io/etcd/server/v3@v$etcd_version"
+  quiet "$go" get -tool $tools
   stamp="k8s.io/component-base/version"
   stamps="-X $stamp.gitVersion=v$kubernetes_version -X $stamp.gitMajor=1 -X $stamp.gitMinor=34 -X $stamp.gitTreeState=clean"
   stamps="$stamps -X k8s.io/client-go/pkg/version.gitVersion=v$kubernetes_version"
   for name in $kubernetes_programs; do ! needs "$name" || program "$name" "k8s.io/kubernetes/cmd/$name" "$stamps"; done
-  ! needs etcd || program etcd go.etcd.io/etcd/server/v3
+fi
+if needs etcd; then
+  module etcdbuild
+  quiet "$go" get -tool "go.etcd.io/etcd/server/v3@v$etcd_version"
+  program etcd go.etcd.io/etcd/server/v3
 fi
 if needs coredns; then
   module corednsbuild
@@ -98,7 +131,7 @@ if needs cert-manager-controller cert-manager-cainjector; then
   for crd in deploy/crds/*.yaml; do grep -v '{{' "$crd" && echo ---; done >"$programs/cert-manager-crds.yaml"
   for name in controller cainjector; do program "cert-manager-$name" "./cmd/$name"; done
 fi
-# Built only on request, for nodes.sh. With the client-go version of Kubernetes, most packages are already compiled.
+# Built only on request, for nodes.sh.
 if needs network-policies; then
   module networkpoliciesbuild
   cp "$here/programs/network-policies.go.txt" main.go

@@ -2,12 +2,13 @@
 
 platform="$(uname -s | tr '[:upper:]' '[:lower:]')-$(uname -m)"
 
-# Versions of the cluster's components. etcd is the version that Kubernetes 1.34 pins, so that both share compiled packages.
-kubernetes_version=1.34.4
-staging_version=0.34.4 # of the k8s.io/* modules that Kubernetes is made of
+# Versions of the cluster's components. etcd is the version that Kubernetes 1.34 pins.
+kubernetes_version=1.34.3
+staging_version=0.34.3 # of the k8s.io/* modules that Kubernetes is made of
 etcd_version=3.6.4
 coredns_version=1.12.4 # older ones do not compile with client-go 0.34
-helm_version=3.22.0
+prebuilt_coredns_version=1.8.4
+helm_version=3.19.0
 cert_manager_version=1.11.5 # the last one whose Go module holds its programs
 kube_router_version=2.1.0 # enforces NetworkPolicies
 versitygw_version=1.8.0 # the S3 server of tests
