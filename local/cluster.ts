@@ -179,6 +179,7 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
     agentEnv: {
       KRUNTIMES_API_SERVER: endpoint.url,
       KRUNTIMES_TOKEN_FILE: layout.tokenFile,
+      KRUNTIMES_SESSION_LINKS: layout.sessionLinks,
       KRUNTIMES_RESERVED_PORTS: [new URL(endpoint.url).port, ...gateway.ports, portServer.port].join(","),
     },
   });

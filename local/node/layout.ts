@@ -5,6 +5,8 @@ export interface NodeLayout {
   readonly stateDirectory: string;
   /** The directories of all Pods, by UID. */
   readonly pods: string;
+  /** The links through which sessions reach the volumes of their Pods, by Run UID. */
+  readonly sessionLinks: string;
   /** The directory for all files of one Pod. */
   podDirectory(podUid: string): string;
   /** The directory that represents a volume with the lifetime of its Pod. */
@@ -32,6 +34,7 @@ export function nodeLayout(stateDirectory: string): NodeLayout {
   return {
     stateDirectory,
     pods,
+    sessionLinks: `${stateDirectory}/session-links`,
     podDirectory,
     podVolume: (uid, volume) => `${podDirectory(uid)}/${volume}`,
     podReference: (uid, kind, name) => `${podDirectory(uid)}/references/${referencePaths[kind]}/${name}`,

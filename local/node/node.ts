@@ -235,6 +235,8 @@ export function createNode(deps: NodeDeps): LocalNode {
       keyOfUid.set(uid, keyOf(pod));
     }
     for (const uid of await deps.directories.list(deps.layout.pods)) if (!known.has(uid)) await endLeftover(uid);
+    // Agents create the links that are still needed.
+    await deps.directories.remove(deps.layout.sessionLinks);
   }
 
   /** Cleans up a Pod that was deleted while the cluster was stopped. */

@@ -1,4 +1,4 @@
-import type { RunEndpoint } from "#api/kinds/run.ts";
+import type { Run, RunEndpoint } from "#api/kinds/run.ts";
 import type { Amounts } from "#api/quantity.ts";
 import type { Files } from "#files/port.ts";
 import type { Trees } from "#files/trees.ts";
@@ -50,6 +50,8 @@ export interface AgentDeps {
   readonly executor: ExecutorClient;
   readonly files: Files;
   readonly trees: Trees;
+  /** Returns another view of the volume, for a Run that reaches it by a different path. */
+  readonly volumeOf?: (run: Run) => Pick<AgentDeps, "files" | "trees" | "git"> | undefined;
   /** Absent when the Runtime has no artifactStore. */
   readonly store: ArtifactStore | undefined;
   /** Absent when the Runtime keeps no logs. */

@@ -36,6 +36,8 @@ export interface AgentFlags {
   readonly podIp: string | undefined;
   /** The ports of a local cluster's own servers, which share the machine's network with its sessions. */
   readonly reservedPorts?: readonly number[];
+  /** The directory in which a local cluster links each session to the volume of its Pod. */
+  readonly sessionLinks?: string;
   /** Absent when no logs are kept. */
   readonly keptLogs: { readonly spool: string; readonly budgetBytes: number } | undefined;
   /** The Pod has no executor, and its agent only reads the store. */
@@ -88,6 +90,7 @@ export function parseFlags(args: readonly string[], env: Environment): AgentFlag
     oneRunFile: values["one-run"],
     podIp: env.POD_IP,
     ...(env.KRUNTIMES_RESERVED_PORTS && { reservedPorts: env.KRUNTIMES_RESERVED_PORTS.split(",").map(Number) }),
+    ...(env.KRUNTIMES_SESSION_LINKS && { sessionLinks: env.KRUNTIMES_SESSION_LINKS }),
     keptLogs:
       values["log-spool"] === undefined
         ? undefined

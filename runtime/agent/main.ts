@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
 import { diskOf } from "#files/direct-disk.ts";
-import { openSystemFiles } from "#files/system-files.ts";
+import { openSystemFiles, SystemFiles } from "#files/system-files.ts";
 import { systemTrees } from "#files/system-trees.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
@@ -32,6 +32,7 @@ import { listenForWorkers } from "./functions/worker-port.ts";
 import { LogKeeper } from "./logs/log-keeper.ts";
 import { agentRoutes } from "./probes.ts";
 import { openServices } from "./services/open-services.ts";
+import { linkSessionRoot } from "./sessions/stable-root.ts";
 
 /** Part of the 30 seconds between the end of a drain and SIGKILL. The executor uses a few of those seconds first. */
 const writeDownMs = 20_000;
@@ -74,6 +75,11 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
   const executor = new RemoteExecutor(directChannel(flags.socket, grpcChannel(flags.socket), systemClock));
   const disk = await diskOf(flags.workspaceRoot);
   const files = await openSystemFiles(flags.workspaceRoot, disk);
+  const volume = (view: SystemFiles) => ({
+    files: view,
+    trees: systemTrees(view, disk),
+    git: createSystemGit({ clock: systemClock, files: view, environment: process.env }),
+  });
   // On Kubernetes, the temporary directory is private to the agent, and survives a container restart.
   if (flags.port !== undefined) await removeLeftClones();
   const serviceEndpoint = openServices(flags, {
@@ -88,10 +94,12 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
       ...ports,
       keeper,
       executor,
-      files,
-      trees: systemTrees(files, disk),
+      ...volume(files),
+      volumeOf(run) {
+        const root = flags.sessionLinks && linkSessionRoot(flags.sessionLinks, files.realRoot, run, logger);
+        return root ? volume(new SystemFiles(root, files.realRoot, disk)) : undefined;
+      },
       store,
-      git: createSystemGit({ clock: systemClock, files, environment: process.env }),
       references: flags.references === undefined ? noReferences : systemReferences(flags.references),
       sink: createStreamSink(process.stdout, keeper?.copy),
       self: flags.self,

@@ -33,7 +33,8 @@ const meta: ReadonlySet<string> = new Set([
 ]);
 const files: ReadonlySet<string> = new Set(["File", "OldFile", "ContiguousFile"]);
 
-type Visit = (entry: TarEntry, content: AsyncIterable<Uint8Array>) => Promise<void>;
+export type Visit = (entry: TarEntry, content: AsyncIterable<Uint8Array>) => Promise<void>;
+type OnComment = (comment: string) => void;
 
 /** Like {@link readTar}, for an archive that is compressed with gzip. */
 export function readTarGz(bytes: AsyncIterable<Uint8Array>, visit: Visit): Promise<void> {
@@ -48,10 +49,10 @@ export function readTarGz(bytes: AsyncIterable<Uint8Array>, visit: Visit): Promi
  *
  * @throws ArtifactInvalidError for damage, truncation, or data after the end.
  */
-export async function readTar(bytes: AsyncIterable<Uint8Array>, visit: Visit): Promise<void> {
+export async function readTar(bytes: AsyncIterable<Uint8Array>, visit: Visit, onComment?: OnComment): Promise<void> {
   const reader = new BlockReader(bytes);
   try {
-    await readEntries(reader, visit);
+    await readEntries(reader, visit, onComment);
     await readPadding(reader);
   } catch (error) {
     throw isZlibError(error)
@@ -62,7 +63,7 @@ export async function readTar(bytes: AsyncIterable<Uint8Array>, visit: Visit): P
   }
 }
 
-async function readEntries(reader: BlockReader, visit: Visit): Promise<void> {
+async function readEntries(reader: BlockReader, visit: Visit, onComment?: OnComment): Promise<void> {
   let extended: Pax | undefined;
   let metaBytes = 0;
   for (;;) {
@@ -78,9 +79,12 @@ async function readEntries(reader: BlockReader, visit: Visit): Promise<void> {
       case "ExtendedHeader":
         extended = await readExtended(reader, sizeBytes, extended);
         continue;
-      case "GlobalExtendedHeader":
-        await readMeta(reader, sizeBytes); // comments from tools such as `git archive`, which cannot name files
+      case "GlobalExtendedHeader": {
+        // A global header cannot name files.
+        const { comment } = await readExtended(reader, sizeBytes, undefined);
+        if (comment !== undefined) onComment?.(String(comment));
         continue;
+      }
       case "NextFileHasLongPath":
         extended = new Pax({ ...extended, path: await readLongName(reader, sizeBytes) });
         continue;

@@ -24,6 +24,8 @@ export function environmentOf(
       PATH: `${request.pathPrefix}:${request.env.PATH ?? containerEnv.PATH ?? "/usr/bin:/bin"}`,
     }),
     ...request.platformEnv,
+    // The commands of a session share their platform variables, but not their directory.
+    ...(request.platformEnv?.PWD !== undefined && { PWD: request.workingDir }),
     [runUidName]: request.runUid,
     [attemptName]: String(request.attempt),
     [executorName]: executor,

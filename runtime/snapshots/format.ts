@@ -1,6 +1,7 @@
 /**
  * The stored format of a snapshot: an uncompressed tar archive with the directories `work`, `home` and `artifacts`, and the file
- * `outputs`. Compression would take several times as long as the transfer.
+ * `outputs`. Compression would take several times as long as the transfer. An optional comment in a global header
+ * lists the original paths of the directories (see `relocate.ts`).
  */
 import type { RunLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";

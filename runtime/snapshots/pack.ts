@@ -1,3 +1,4 @@
+import { Pax } from "tar";
 import { readOutputsFile } from "#files/runs.ts";
 import type { FoundEntry } from "#files/trees.ts";
 import { outputReadBytes } from "#runtime/outputs/parse.ts";
@@ -11,6 +12,7 @@ import {
   savedDirectories,
   snapshotLimits,
 } from "./format.ts";
+import { originOf } from "./relocate.ts";
 import { blockBytes, tarHeader } from "./tar-header.ts";
 
 /** Files are read straight into chunks of this size, so that the store handles few chunks. */
@@ -20,7 +22,7 @@ const chunkBytes = 1024 * 1024;
 export async function* packSnapshot(session: SessionFiles, limits = snapshotLimits): AsyncGenerator<Uint8Array> {
   const count = limitCounter(limits);
   let chunk = Buffer.allocUnsafe(chunkBytes);
-  let used = 0;
+  let used = new Pax({ comment: originOf(session) }, true).encode().copy(chunk);
   const take = () => {
     const full = chunk.subarray(0, used);
     [chunk, used] = [Buffer.allocUnsafe(chunkBytes), 0];

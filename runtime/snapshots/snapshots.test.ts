@@ -36,7 +36,7 @@ async function arrange(disk: Disk = directDisk) {
       execFileSync("bash", ["-ec", script], { cwd: layout.workingDirectory, env, encoding: "latin1" });
     return { files, trees: systemTrees(files, disk), layout, sh };
   };
-  return { outside, first: await session("first"), second: await session("second") };
+  return { outside, first: await session("first"), second: await session("second"), third: await session("third") };
 }
 
 describe.each([
@@ -73,6 +73,31 @@ test("an absolute link into the session leads into the new session", async () =>
   first.sh("echo first > ~/file; ln -s ~/file link");
   await unpackSnapshot(second, packSnapshot(first));
   expect(second.sh("readlink link")).toBe(`${second.layout.home}/file\n`);
+});
+
+// The paths of "first" and "third" have the same length.
+test.each(["second", "third"] as const)(
+  "the %s session uses its copy of an environment, not the original",
+  async (name) => {
+    const { first, [name]: copy } = await arrange();
+    first.sh(`
+    python3 -m venv --without-pip .venv
+    printf '#!%s\\nimport sys; print(sys.prefix)' "$PWD/.venv/bin/python" > ~/tool; chmod +x ~/tool
+    echo "SOURCE = '$PWD/src'" > editable.py; python3 -c 'import editable'
+    git init -q repo; git -C repo -c user.name=a -c user.email=a commit -q --allow-empty -m a; git -C repo worktree add -q ~/tree`);
+    await unpackSnapshot(copy, packSnapshot(first));
+    const used = copy.sh(`. .venv/bin/activate; command -v python3; ~/tool
+    python3 -c 'import editable; print(editable.SOURCE)'; git -C ~/tree rev-parse --git-common-dir`);
+    const paths = [".venv/bin/python3", ".venv", "src", "repo/.git"];
+    expect(used.trim().split("\n")).toEqual(paths.map((path) => `${copy.layout.workingDirectory}/${path}`));
+  },
+);
+
+test("binary data and similar paths are not rewritten", async () => {
+  const { first, third } = await arrange();
+  first.sh(`printf '\\0%s' "$PWD" > data; printf '\\xe9 %s-2 %s.bak' "$PWD" "$PWD" > similar`);
+  await unpackSnapshot(third, packSnapshot(first));
+  expect(third.sh("cat data similar")).toBe(first.sh("cat data similar"));
 });
 
 test("a saved directory that was replaced by a link is not followed", async () => {

@@ -1,9 +1,10 @@
 import { readAll } from "#files/bytes.ts";
 import type { RunLayout } from "#files/layout.ts";
 import type { TreeEntry, TreeWriter } from "#files/trees.ts";
-import { readTar } from "#runtime/artifacts/read-tar.ts";
+import { readTar, type Visit } from "#runtime/artifacts/read-tar.ts";
 import { outputReadBytes } from "#runtime/outputs/parse.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
+import { only } from "#stores/streams.ts";
 import {
   limitCounter,
   linkPrefix,
@@ -13,6 +14,7 @@ import {
   savedDirectories,
   snapshotLimits,
 } from "./format.ts";
+import { maxRelocatedBytes, type Relocate, relocator } from "./relocate.ts";
 
 const kinds = new Map<string, TreeEntry["kind"]>([
   ["File", "File"],
@@ -34,26 +36,32 @@ export async function unpackSnapshot(
   const count = limitCounter(limits);
   const directories = savedDirectories(layout);
   let current: { readonly prefix: string; readonly writer: TreeWriter } | undefined;
+  let relocate: Relocate | undefined;
+  const restore: Visit = async ({ path, type, linkPath, mode, sizeBytes, modifiedAt = 0 }, content) => {
+    const isRelocated = sizeBytes <= maxRelocatedBytes && path !== outputsName;
+    const relocated = isRelocated ? relocate?.(path, await readAll(content)) : undefined;
+    count(path, relocated?.length ?? sizeBytes);
+    const kind = kinds.get(type);
+    const directory = directories.get(path);
+    if (kind === "Directory" && directory !== undefined) {
+      await current?.writer.close();
+      // An earlier try may have left files behind.
+      await files.remove(directory);
+      await files.makeDirectory(directory);
+      current = { prefix: `${path}/`, writer: await trees.write(directory) };
+    } else if (kind === "File" && path === outputsName && sizeBytes <= outputReadBytes) {
+      await files.writeFile(layout.outputs, await readAll(content));
+    } else if (kind !== undefined && current !== undefined && path.startsWith(current.prefix)) {
+      const target = linkPath && local(linkPath, layout);
+      const entry = { path: path.slice(current.prefix.length), kind, mode, modifiedAt, sizeBytes, target };
+      await current.writer.add(entry, relocated === undefined ? content : only(relocated));
+    } else {
+      throw new ArtifactInvalidError(`the archive is not a snapshot: it contains the ${type} "${path}"`);
+    }
+  };
   try {
-    await readTar(bytes, async ({ path, type, linkPath, mode, sizeBytes, modifiedAt = 0 }, content) => {
-      count(path, sizeBytes);
-      const kind = kinds.get(type);
-      const directory = directories.get(path);
-      if (kind === "Directory" && directory !== undefined) {
-        await current?.writer.close();
-        // An earlier try may have left files behind.
-        await files.remove(directory);
-        await files.makeDirectory(directory);
-        current = { prefix: `${path}/`, writer: await trees.write(directory) };
-      } else if (kind === "File" && path === outputsName && sizeBytes <= outputReadBytes) {
-        await files.writeFile(layout.outputs, await readAll(content));
-      } else if (kind !== undefined && current !== undefined && path.startsWith(current.prefix)) {
-        const target = linkPath && local(linkPath, layout);
-        const entry = { path: path.slice(current.prefix.length), kind, mode, modifiedAt, sizeBytes, target };
-        await current.writer.add(entry, content);
-      } else {
-        throw new ArtifactInvalidError(`the archive is not a snapshot: it contains the ${type} "${path}"`);
-      }
+    await readTar(bytes, restore, (origin) => {
+      relocate = relocator(origin, { files, trees, layout });
     });
   } finally {
     await current?.writer.close();

@@ -129,6 +129,7 @@ export const adapters: readonly string[] = [
   "runtime/agent/functions/worker-port.ts",
   "runtime/agent/interpreters/program-files.ts",
   "runtime/agent/listen.ts",
+  "runtime/agent/sessions/stable-root.ts",
   "runtime/agent/services/service-port.ts",
   "workflows/testing/",
   "workflows/github/builtin/",

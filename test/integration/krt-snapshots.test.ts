@@ -38,3 +38,17 @@ test("krt saves a snapshot, and a paused session frees the only slot for a copy"
   await krt("snapshot", "delete", "base");
   expect((await krt("snapshot", "list")).out).not.toContain("base");
 });
+
+test("a session that resumes on another Pod keeps its paths and its virtual environment", async () => {
+  await cluster.create(runtimes, bashRuntime({ isolatedPods: { warm: 0, max: 2 } }, "dedicated"));
+  await krt("start", "--name", "moved", "--runtime", "dedicated", "--isolated");
+  const sh = async (script: string) => (await krt("exec", "moved", script)).out;
+  const paths = await sh("python3 -m venv --without-pip .venv; pwd; echo ~");
+  const volume = await sh("pwd -P");
+  await krt("pause", "moved");
+  await krt("resume", "moved");
+  expect(await sh("pwd -P")).not.toBe(volume);
+  expect(await sh("pwd; echo ~")).toBe(paths);
+  const install = `. .venv/bin/activate; [ "$VIRTUAL_ENV" -ef .venv ] && python3 -c 'import sys; open(sys.prefix + "/new", "w")'`;
+  expect(await sh(`${install}; ls .venv/new`)).toBe(".venv/new\n");
+});

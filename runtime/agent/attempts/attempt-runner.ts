@@ -75,9 +75,10 @@ export class AttemptRunner {
     this.#timeout = run.spec.timeout;
     this.epoch = run.status?.assignmentEpoch ?? 0;
     this.requests = requestsOf(run.spec) ?? {};
-    this.#attempt = new Attempt(run, context.deps);
-    const logger = maskedLogger(context.deps.logger, this.#attempt.log.mask);
-    this.#context = { ...context, deps: { ...context.deps, logger } };
+    const deps = { ...context.deps, ...context.deps.volumeOf?.(run) };
+    this.#attempt = new Attempt(run, deps);
+    const logger = maskedLogger(deps.logger, this.#attempt.log.mask);
+    this.#context = { ...context, deps: { ...deps, logger } };
     this.#service = new AttemptService(this.#context, this.#attempt);
   }
 

@@ -52,6 +52,8 @@ export function executeRequest(
       KRUNTIME_NAMESPACE: deps.self.namespace,
       HOME: layout.home,
       TMPDIR: layout.tmp,
+      // Without PWD, a shell resolves the links in its directory.
+      ...(deps.files.root !== deps.files.realRoot && { PWD: layout.workingDirectory }),
       ...shared?.platformEnv,
     },
   };
