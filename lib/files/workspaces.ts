@@ -26,6 +26,7 @@ export interface WorkspaceOwner {
 export type PreparedWorkspace = "Created" | "Reused" | "Emptied";
 
 const maxUidBytes = 256;
+const maxAttempts = 3;
 
 /**
  * Ensures that the workspace directory exists and contains only this workspace's content.
@@ -63,10 +64,17 @@ export async function prepareWorkspace(
     return "Reused";
   }
 
-  await removeWorkspace(files, layout);
-  await files.makeDirectory(layout.directory);
-  await writeMarker(files, layout, owner.uid);
-  return found === undefined ? "Created" : "Emptied";
+  for (let attempt = 1; ; attempt++) {
+    try {
+      await removeWorkspace(files, layout);
+      await files.makeDirectory(layout.directory);
+      await writeMarker(files, layout, owner.uid);
+      return found === undefined ? "Created" : "Emptied";
+    } catch (error) {
+      // Another Pod may be removing the same leftovers.
+      if (attempt === maxAttempts || !isFilesError(error, "Missing", "NotEmpty")) throw error;
+    }
+  }
 }
 
 /** Removes this workspace's directory and the agent's files next to it. It is not an error if they are already removed. */

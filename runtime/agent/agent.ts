@@ -21,6 +21,7 @@ import type { Service } from "./services/service.ts";
 import { isService } from "./services/services.ts";
 import { removeStrayFiles } from "./storage/stray-files.ts";
 import { runSweeper } from "./storage/sweeper.ts";
+import { runWorkspaceSweeper } from "./storage/workspace-sweep.ts";
 import { Workspaces } from "./storage/workspaces.ts";
 
 /** Concurrent clones and transfers per Pod: enough to saturate the network, but few enough to leave resources for the programs. */
@@ -259,6 +260,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       endingStrays = undefined;
       if (life.signal.aborted) return;
       cleaner.start(life.signal);
+      void runWorkspaceSweeper(deps, life.signal);
       void removeStrayFiles(deps, (uid) => runners.has(uid), life.signal);
     });
   }

@@ -110,7 +110,7 @@ async function keepUploads(deps: SweepDeps, unclaimed: Set<string>, minAgeMs: nu
 }
 
 /** Yields all objects from one consistent snapshot. */
-async function* pages<T extends KubeObject>(
+export async function* pages<T extends KubeObject>(
   client: Client,
   resource: ResourceType<T>,
   options: ListOptions,

@@ -6,6 +6,7 @@ import { persistentWorkspaces, runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
 import { workspaceLayout } from "#files/layout.ts";
+import { writeBinding } from "#files/orphaned-workspaces.ts";
 import { removeWorkspace, type WorkspaceOwner } from "#files/workspaces.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { isNotFound } from "#kube/transport.ts";
@@ -78,6 +79,7 @@ export class Workspaces {
     const turn = before
       .catch(() => {}) // its own Run has been told
       .then(() => prepare((isThere) => this.#wasUsed(workspace, isThere)))
+      .then(() => (this.#used.has(uid) ? undefined : this.#recordBinding(workspace)))
       .then(() => this.#used.add(uid));
     this.#preparing.set(uid, turn);
     try {
@@ -85,6 +87,15 @@ export class Workspaces {
     } finally {
       if (this.#preparing.get(uid) === turn) this.#preparing.delete(uid);
     }
+  }
+
+  /** Lets another Pod remove the files if this Pod is lost. Without the record they only remain, so a failure does not fail the Run. */
+  async #recordBinding(workspace: PersistentWorkspace): Promise<void> {
+    const { files, logger, self } = this.#deps;
+    const { name, uid: workspaceUid } = workspace.metadata;
+    await writeBinding(files, workspaceLayout(files.root, name), { ...self, workspaceUid }).catch((error: unknown) =>
+      logger.warn("could not record the Pod of a workspace on its volume", { workspace: keyOf(workspace), error }),
+    );
   }
 
   /**
