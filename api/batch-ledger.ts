@@ -2,7 +2,7 @@
  * The state of every item of a Batch. Each index is pending, in one active chunk, failed or succeeded. One status write moves an
  * index and records the segment with its result, so an index has exactly one result even if its item ran twice.
  */
-import { type IndexSet, span, subtract, unite } from "./index-set.ts";
+import { type IndexSet, sizeOf, span, subtract, unite } from "./index-set.ts";
 import type { ActiveChunk, StoredLedger } from "./kinds/batch.ts";
 import { packIndexes, unpackIndexes } from "./packed-indexes.ts";
 
@@ -16,6 +16,13 @@ export interface Ledger extends Omit<StoredLedger, "pending" | "failed" | "segme
   readonly segments: IndexSet;
   readonly chunks: readonly Chunk[];
 }
+
+/** The value of `store` for a Batch that does not keep its results. */
+export const noStore = "none";
+
+/** Returns the location of the results, or undefined if they are not kept or the location is not recorded. */
+export const resultStoreOf = ({ store }: Pick<Ledger, "store">): string | undefined =>
+  store === noStore ? undefined : store;
 
 /** Reads a stored ledger. Without one, all items are pending. */
 export function readLedger(stored: StoredLedger | undefined, completions: number): Ledger {
@@ -44,3 +51,6 @@ export const unfinishedOf = ({ pending, chunks }: Ledger): IndexSet =>
 
 export const succeededOf = (ledger: Ledger, completions: number): IndexSet =>
   subtract(subtract(span(0, completions), unfinishedOf(ledger)), ledger.failed);
+
+export const hasFinishedItems = (ledger: Ledger, completions: number): boolean =>
+  sizeOf(unfinishedOf(ledger)) < completions;

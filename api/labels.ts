@@ -52,6 +52,8 @@ export const annotations = {
   shareGroup: "kruntimes.io/share-group",
   /** On a Runtime Pod, its logical capacity as JSON, e.g. `{"runs":2}`. */
   capacity: "kruntimes.io/capacity",
+  /** On a Runtime Pod, a number that increases whenever the agent supports new fields of a Run. */
+  agentVersion: "kruntimes.io/agent-version",
   /** On a Runtime Pod, the time at which it stopped accepting new work (RFC 3339). */
   draining: "kruntimes.io/draining",
   /** Set to `true` on a Runtime Pod that is draining only because its node is cordoned. */

@@ -342,6 +342,10 @@ const batch = {
   ],
   BatchSuspended: ["The Batch starts no more items, because spec.suspend is true.", "Use krt batch resume NAME."],
   ResultsStored: ["The results of the Batch are kept in the Runtime's artifact store.", "No action is needed."],
+  ResultStoreChanged: [
+    "The Runtime's artifact store was changed or removed after the Batch had started, so the results are in the previous store.",
+    "Restore spec.artifactStore in the Runtime and use krt batch retry NAME, or create a new Batch.",
+  ],
   NoResultStore: [
     "The Batch reports which items succeeded and failed, but does not keep their output.",
     "To keep the results, set spec.artifactStore in the Runtime.",

@@ -662,6 +662,10 @@ spec:
                       description: Numbers of the stored files that have the recorded results. A set with many ranges is compressed.
                       type: string
                       maxLength: 500000
+                    store:
+                      description: Location of the artifact store that has the results, or `none` if results are not kept.
+                      type: string
+                      maxLength: 4096
                     chunks:
                       description: Chunks that have not ended.
                       type: array

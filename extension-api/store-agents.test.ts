@@ -1,8 +1,11 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
+import { labels } from "#api/labels.ts";
+import { pods } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { askStoreAgent } from "./store-agents.ts";
 
 test("a connection that breaks before the request is ready fails only that request", async () => {
@@ -17,10 +20,39 @@ test("a connection that breaks before the request is ready fails only that reque
     return socket;
   };
   const status = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
-  const pod = { metadata: { name: "a", uid: "1" }, spec: {}, status };
+  const spec = { containers: [{ name: "runtimed", args: ["--artifact-claim=a"] }] };
+  const pod = { metadata: { name: "a", uid: "1" }, spec, status };
   const client = { of: () => ({ list: async () => ({ items: [pod] }) }) } as unknown as Client;
-  const request = { path: "/", body: body.promise, purpose: "read" };
+  const request = { path: "/", store: "claim a", body: body.promise, purpose: "read" };
   await expect(
     askStoreAgent({ client, clock: new VirtualClock(), link }, { namespace: "n", name: "r" }, request),
   ).rejects.toMatchObject({ code: 503, message: expect.stringContaining("could read: read ECONNRESET") });
+});
+
+test("only Pods with the right store and a recent agent are asked", async () => {
+  const plane = new ControlPlane();
+  onTestFinished(() => plane.stop());
+  const runtime = { namespace: "default", name: "r" };
+  const add = (name: string, arg: string, first = "setup") =>
+    plane.create(
+      pods,
+      {
+        metadata: { ...runtime, name, labels: { [labels.runtime]: runtime.name } },
+        spec: {
+          initContainers: [{ name: first, image: "x" }],
+          containers: [{ name: "runtimed", image: "x", args: [arg] }],
+        },
+      },
+      { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
+    );
+  const link = ({ name }: { readonly name: string }) => Promise.reject(new Error(`asked ${name}`));
+  const request = { path: "/", store: "bucket b", body: {}, purpose: "read" };
+  const ask = () => askStoreAgent({ client: plane.client, clock: new VirtualClock(), link }, runtime, request);
+  await add("no-store", "agent");
+  await add("other-store", '--artifact-bucket={"bucket":"b","prefix":"old"}');
+  await add("invalid", '--artifact-bucket={"bucket":"b","prefix":1}');
+  await add("old-release", '--artifact-bucket={"bucket":"b"}', "kruntimes-injector");
+  await expect(ask()).rejects.toMatchObject({ reason: "NoAgent" });
+  await add("right", '--artifact-bucket={"bucket":"b"}');
+  await expect(ask()).rejects.toThrow("asked right");
 });

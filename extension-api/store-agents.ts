@@ -1,5 +1,6 @@
 /** Reaches a Runtime's artifact store through its agents, because this service has neither the volumes nor the Secrets of any store. */
 import type { AgentLink } from "#agent-link/port.ts";
+import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
 import { errorMessage } from "#api/error-message.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { noAgentReason } from "#api/upload-api.ts";
@@ -11,6 +12,7 @@ import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { agentsAmong } from "#sdk/artifacts/artifact-pods.ts";
 import { postOver } from "#sdk/artifacts/http-over.ts";
+import { describeStore, storeOfPod } from "#stores/descriptors.ts";
 
 /** The number of agents to try for one request. */
 const maxAgents = 3;
@@ -26,6 +28,8 @@ export interface StoreAgentDeps {
 
 interface AgentRequest {
   readonly path: string;
+  /** The location of the store that the agent must have. If undefined, any store is accepted. */
+  readonly store: string | undefined;
   /** If this is a promise, the connection is opened while it is pending. */
   readonly body: unknown;
   /** Completes the sentence "no Pod could ...". */
@@ -41,25 +45,33 @@ export async function askStoreAgent<T>(
   const labelSelector = `${labels.runtime}=${name},!${labels.isolation}`;
   // The API server's cache is recent enough, because several agents are tried and clients retry.
   const { items } = await deps.client.of(pods).list({ namespace, labelSelector, resourceVersion: "0" });
-  // While the Runtime's store is being changed, the newest Pods have the new store.
+  const suitable = items.filter((pod) => canServe(pod, request));
+  // While the store's credentials are being changed, the newest Pods have the new ones.
   const createdAt = ({ metadata }: Pod) => metadata.creationTimestamp ?? "";
-  const agents = agentsAmong(items.toSorted((a, b) => createdAt(b).localeCompare(createdAt(a))));
-  if (agents.length === 0) {
+  const agents = agentsAmong(suitable.toSorted((a, b) => createdAt(b).localeCompare(createdAt(a))));
+  // A rollout needs no temporary Pod, which the client may not be allowed to request.
+  const isRollingOut = agentsAmong(items).length > 0 && suitable.some(({ status }) => status?.phase === "Pending");
+  if (agents.length === 0 && !isRollingOut) {
     const message = `Runtime "${name}" has no running Pod; to start a temporary Pod, set its annotation ${annotations.readUntil} to a time in the future`;
     throw new StatusError(failure(503, noAgentReason, message), retryMs);
   }
-  let why = "";
+  let why = `the Pods with the artifact store have not started; see kubectl describe pods -n ${namespace} -l ${labels.runtime}=${name}`;
   for (const pod of agents.slice(0, maxAgents)) {
     try {
       return await ask<T>(deps, namespace, pod, request);
     } catch (error) {
-      // An agent responds with 403 if its Pod is older than the Runtime's store.
+      // An agent responds with 403 to a request that it does not know.
       if (error instanceof StatusError && error.code !== 403 && error.code !== 503) throw error;
       why = errorMessage(error);
     }
   }
   const message = `no Pod of Runtime "${name}" could ${request.purpose}: ${why}`;
   throw new StatusError(failure(503, "ServiceUnavailable", message), retryMs);
+}
+
+function canServe(pod: Pod, { store }: AgentRequest): boolean {
+  const own = describeStore(storeOfPod(pod));
+  return own !== undefined && own === (store ?? own) && agentVersionOf(pod) >= agentVersions.batches;
 }
 
 async function ask<T>(

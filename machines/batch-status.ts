@@ -6,7 +6,7 @@ import { clip } from "./lib/text.ts";
 /** A Batch's status without its phase. */
 export type BatchFields = Omit<BatchStatus, "phase">;
 
-export type StopReason = "Cancelled" | "MaxFailedIndexesExceeded" | "ChunkFailed";
+export type StopReason = "Cancelled" | "MaxFailedIndexesExceeded" | "ChunkFailed" | "ResultStoreChanged";
 
 /** Begins an attempt. */
 export function begin(fields: BatchFields, { now }: { now: number }): BatchFields {

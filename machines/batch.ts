@@ -39,7 +39,10 @@ const stop = {
   target: "Stopping",
   actions: write(moves.stop),
   description: "The Batch was cancelled, too many items failed, or its chunks cannot run.",
-  meta: { writer: "controller", reason: ["Cancelled", "MaxFailedIndexesExceeded", "ChunkFailed"] },
+  meta: {
+    writer: "controller",
+    reason: ["Cancelled", "MaxFailedIndexesExceeded", "ChunkFailed", "ResultStoreChanged"],
+  },
 } as const;
 
 const retry = {
@@ -115,7 +118,7 @@ export const batchMachine = base.createMachine({
             target: "Failed",
             actions: write(moves.end),
             description: "The last chunk has ended after a failure.",
-            meta: { writer: "controller", reason: ["MaxFailedIndexesExceeded", "ChunkFailed"] },
+            meta: { writer: "controller", reason: ["MaxFailedIndexesExceeded", "ChunkFailed", "ResultStoreChanged"] },
           },
         ],
       },

@@ -305,7 +305,7 @@ const batch: KindEntry = {
   conditions: {
     Finished: "The Batch has ended, with any outcome. The condition is absent before that.",
     Succeeded: "True if all items succeeded, and False otherwise. Absent until the Batch has ended.",
-    ResultsKept: "The Runtime has an artifact store, in which the results of the items are kept.",
+    ResultsKept: "The results of all finished items are in the Runtime's artifact store.",
   },
   name: { maxLength: maxLabelLength, pattern: patterns.label, why: "the name is used as a label value on its Runs" },
 };

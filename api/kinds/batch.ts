@@ -139,6 +139,12 @@ const Ledger = Type.Object(
     pending: PackedIndexes("Indexes of the items that wait for a chunk.", maxPackedLength),
     failed: PackedIndexes("Indexes of all failed items.", maxPackedLength),
     segments: PackedIndexes("Numbers of the stored files that have the recorded results.", maxPackedLength),
+    store: Type.Optional(
+      Type.String({
+        description: "Location of the artifact store that has the results, or `none` if results are not kept.",
+        maxLength: 4096,
+      }),
+    ),
     chunks: AtomicList(ActiveChunk, { description: "Chunks that have not ended.", maxItems: maxParallelism }),
     nextChunk: Amount("Number of the next chunk."),
     itemMicroseconds: Type.Optional(Type.Integer({ description: "Recent duration of one item.", minimum: 0 })),

@@ -65,6 +65,13 @@ export const ChunkSpec = Type.Object(
         maxItems: 32,
       }),
     ),
+    store: Type.Optional(
+      Type.String({
+        description:
+          "Location of the artifact store for the results. The chunk runs only on a Pod that has this store.",
+        maxLength: 4096,
+      }),
+    ),
     timeSliceMs: Amount("Number of milliseconds after which the chunk starts no more items."),
     maxFailed: Type.Optional(Amount("The chunk starts no more items when more than this number have failed.")),
   },

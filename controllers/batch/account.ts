@@ -1,5 +1,5 @@
 /** Records in the ledger what the chunks have reported. Recording the same report again changes nothing. */
-import type { Chunk, Ledger } from "#api/batch-ledger.ts";
+import { type Chunk, type Ledger, resultStoreOf } from "#api/batch-ledger.ts";
 import { firstSegmentOf } from "#api/batches.ts";
 import { intersect, sizeOf, span, subtract, unite } from "#api/index-set.ts";
 import type { ChunkReport } from "#api/kinds/chunk.ts";
@@ -30,14 +30,17 @@ export function account({ batch, runs, absent }: Seen, before: Ledger, now: numb
     const { phase, reason = "", message, chunk: report } = run?.status ?? {};
     const absence = absent.get(old.number);
     let chunk = old;
-    if (report !== undefined) [ledger, chunk] = record(ledger, chunk, report);
+    const isRecorded = report !== undefined && !lacksResults(ledger, report);
+    if (isRecorded) [ledger, chunk] = record(ledger, chunk, report);
     if (absence === undefined && !isTerminal(phase)) {
       ledger = { ...ledger, chunks: [...ledger.chunks, chunk] };
       continue;
     }
     ledger = { ...ledger, pending: unite(ledger.pending, chunk.indexes) };
-    if (phase === "Succeeded" || phase === "Cancelled") continue;
-    const problem = clip(absence?.message ?? `Run ${run?.metadata.name} failed (${reason}): ${message}`);
+    if ((phase === "Succeeded" && isRecorded) || phase === "Cancelled") continue;
+    const end =
+      phase === "Succeeded" ? "stored no results, because its Pod is outdated" : `failed (${reason}): ${message}`;
+    const problem = clip(absence?.message ?? `Run ${run?.metadata.name} ${end}`);
     ledger = backOff(ledger, chunk, problem, now);
     // As in a Job, a Run that cannot be created, for example because of a quota, does not count against the limit.
     const isOverLimit = run !== undefined && (ledger.failures ?? 0) > (batch.spec.backoffLimit ?? defaultBackoffLimit);
@@ -45,6 +48,10 @@ export function account({ batch, runs, absent }: Seen, before: Ledger, now: numb
   }
   return { ledger, ...(fatal !== undefined && { fatal }) };
 }
+
+/** During an upgrade, the scheduler of the previous release can still assign a chunk to a Pod without a store. */
+const lacksResults = (ledger: Ledger, { segments, succeeded, failed }: ChunkReport): boolean =>
+  resultStoreOf(ledger) !== undefined && segments === 0 && (succeeded !== "" || failed !== "");
 
 /** Moves the finished items out of a chunk, and makes the items that it will not start pending again. */
 function record(ledger: Ledger, chunk: Chunk, report: ChunkReport): [Ledger, Chunk] {
@@ -77,6 +84,13 @@ function backOff(ledger: Ledger, chunk: Chunk, problem: string, now: number): Le
 }
 
 /** Makes the failed items pending again, for the next attempt of the Batch. */
-export function reopen({ pending, failed, segments, chunks, nextChunk }: Ledger): Ledger {
-  return { pending: unite(pending, failed), failed: [], segments, chunks, nextChunk };
+export function reopen({ pending, failed, segments, chunks, nextChunk, store }: Ledger): Ledger {
+  return {
+    pending: unite(pending, failed),
+    failed: [],
+    segments,
+    chunks,
+    nextChunk,
+    ...(store !== undefined && { store }),
+  };
 }

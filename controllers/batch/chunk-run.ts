@@ -13,6 +13,13 @@ import { batches } from "#api/resources.ts";
 
 export type NewChunk = New<Run>;
 
+interface ChunkSettings {
+  readonly attempt: number;
+  readonly sliceMs: number;
+  readonly failed: number;
+  readonly store?: string | undefined;
+}
+
 const interpreters = { bash: ["bash"], python: ["python3", "-u"], node: ["node"] };
 
 /** Copies the fields that are set. */
@@ -26,7 +33,7 @@ const only = <T extends object, K extends keyof T>(object: T, ...keys: readonly 
 export function buildChunk(
   { metadata, spec }: Batch,
   { spec: { server } }: Runtime,
-  { attempt, sliceMs, failed }: { readonly attempt: number; readonly sliceMs: number; readonly failed: number },
+  { attempt, sliceMs, failed, store }: ChunkSettings,
 ): (chunk: Chunk) => NewChunk {
   const { name, uid, namespace = "" } = metadata;
   const { items, source, handler, maxFailedIndexes } = spec;
@@ -39,6 +46,7 @@ export function buildChunk(
       attempt,
       indexes: packIndexes(indexes),
       timeSliceMs: sliceMs,
+      ...(store !== undefined && { store }),
       ...only(spec, "handler", "itemTimeout", "backoffLimitPerIndex"),
       ...(items && { items: items.inline === undefined ? items : { ...items, inline: trimmed(inline().join("")) } }),
       ...(isScript && { interpreter: server?.command ?? interpreters[server?.interpreter ?? "bash"] }),

@@ -1,10 +1,11 @@
-import { controllingBatch, hasBatchEnded } from "#api/batches.ts";
+import { controllingBatch, hasBatchEnded, isBatchDone } from "#api/batches.ts";
 import { errorMessage } from "#api/error-message.ts";
 import type { Batch, BatchStatus } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
 import { keyOf } from "#api/meta.ts";
 import { chunkName, replicaIndex } from "#api/names.ts";
-import { batches, runs } from "#api/resources.ts";
+import { batches, runs, runtimes } from "#api/resources.ts";
 import { parseTime } from "#api/time.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
@@ -14,6 +15,7 @@ import { drive } from "#kube/drive.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import { StatusError } from "#kube/transport.ts";
+import { storeOf } from "./result-store.ts";
 import type { Absence, Seen } from "./seen.ts";
 import { type Effect, step } from "./step.ts";
 
@@ -78,13 +80,22 @@ export function createBatchController(deps: ControllerDeps, informers: Informers
     // A chunk that is newer than the cached Batch must not be deleted as a leftover.
     const { nextChunk = 0 } = batch.status?.ledger ?? {};
     for (const number of found.keys()) if (number >= nextChunk) found.delete(number);
-    const runtime = informers.runtimes.get(`${namespace}/${batch.spec.runtime}`);
+    const runtime = await runtimeOf(batch);
     const parent = family.parentOf(batch);
     const workflow = parent && {
       cancel: !isNeededBy(parent, batch),
       suspend: parent.status?.phase === "Suspended" || family.holderOf(parent) !== undefined,
     };
     return { batch, runtime, runs: found, absent, ...(workflow && { workflow }) };
+  }
+
+  /** Choosing a store and stopping because it has changed are final, so these decisions do not rely on the cache. */
+  async function runtimeOf(batch: Batch): Promise<Runtime | undefined> {
+    const cached = informers.runtimes.get(`${batch.metadata.namespace}/${batch.spec.runtime}`);
+    if (cached === undefined || isBatchDone(batch) || storeOf(cached) === batch.status?.ledger?.store) return cached;
+    const live = await orNothing(client.of(runtimes).get(cached.metadata));
+    if (live !== undefined && storeOf(live) !== storeOf(cached)) informers.runtimes.noteWrite(live);
+    return live;
   }
 
   async function persist({ batch }: Seen, status: BatchStatus): Promise<void> {

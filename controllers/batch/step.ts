@@ -1,6 +1,6 @@
 /** One pass over a Batch, as a pure function: record the reports, advance the statechart, and hand out chunks. */
-import { type Chunk, type Ledger, readLedger, succeededOf, writeLedger } from "#api/batch-ledger.ts";
-import { completionsOf, hasBatchEnded } from "#api/batches.ts";
+import { type Chunk, type Ledger, readLedger, resultStoreOf, succeededOf, writeLedger } from "#api/batch-ledger.ts";
+import { completionsOf, hasBatchEnded, isBatchDone } from "#api/batches.ts";
 import { removeCondition, setCondition } from "#api/conditions.ts";
 import { formatIndexes, sizeOf } from "#api/index-set.ts";
 import { jsonEqual } from "#api/json.ts";
@@ -16,6 +16,7 @@ import { settle } from "#machines/lib/settle.ts";
 import { type Accounted, account, reopen } from "./account.ts";
 import { buildChunk, type NewChunk } from "./chunk-run.ts";
 import { handOut, parallelismOf, timeSliceMs } from "./plan.ts";
+import { chooseStore, resultsKept } from "./result-store.ts";
 import type { Seen } from "./seen.ts";
 
 export type Effect =
@@ -25,7 +26,8 @@ export type Effect =
 export function step(seen: Seen, now: number): Step<BatchStatus, Effect> {
   const { batch, runtime } = seen;
   const old = batch.status ?? { phase: "Pending" };
-  const accounted = account(seen, readLedger(old.ledger, completionsOf(batch.spec)), now);
+  const recorded = account(seen, readLedger(old.ledger, completionsOf(batch.spec)), now);
+  const accounted = isBatchDone(batch) ? recorded : { ...recorded, ledger: chooseStore(seen, recorded.ledger) };
   const { snapshot } = settle({
     machine: batchMachine,
     snapshot: restoreBatch(withoutWaiting(old)),
@@ -38,7 +40,12 @@ export function step(seen: Seen, now: number): Step<BatchStatus, Effect> {
   if (moved.phase === "Running" && runtime !== undefined) {
     const sliceMs = timeSliceMs(before, now - (parseTime(moved.startTime) ?? now));
     ledger = handOut(before, parallelismOf(batch.spec, runtime), sliceMs, now);
-    const build = buildChunk(batch, runtime, { attempt: moved.attempt ?? 1, sliceMs, failed: sizeOf(ledger.failed) });
+    const build = buildChunk(batch, runtime, {
+      attempt: moved.attempt ?? 1,
+      sliceMs,
+      failed: sizeOf(ledger.failed),
+      store: resultStoreOf(ledger),
+    });
     const create = (chunk: Chunk): Effect => ({ type: "create", number: chunk.number, run: build(chunk) });
     effects.push(...ledger.chunks.slice(before.chunks.length).map(create));
   }
@@ -46,12 +53,8 @@ export function step(seen: Seen, now: number): Step<BatchStatus, Effect> {
   return { changed: !jsonEqual(old, status), status, effects: [...effects, ...cleanUp(seen, moved, ledger)] };
 }
 
-function observe(
-  { batch, workflow }: Seen,
-  status: BatchStatus,
-  { ledger, fatal }: Accounted,
-  now: number,
-): BatchEvent | undefined {
+function observe(seen: Seen, status: BatchStatus, { ledger, fatal }: Accounted, now: number): BatchEvent | undefined {
+  const { batch, workflow } = seen;
   const [cancel, suspend] = [batch.spec.cancel || workflow?.cancel, batch.spec.suspend || workflow?.suspend];
   const { attempts = 1, maxFailedIndexes = Number.POSITIVE_INFINITY } = batch.spec;
   const { phase, attempt = 0 } = status;
@@ -71,6 +74,8 @@ function observe(
       reason: "Cancelled",
       message: batch.spec.cancel ? "cancelled by user" : "its WorkflowRun is stopping",
     };
+  const kept = resultsKept(seen, ledger);
+  if (kept?.reason === "ResultStoreChanged") return { type: "STOP", reason: kept.reason, message: kept.message };
   if (fatal !== undefined) return { type: "STOP", reason: "ChunkFailed", message: fatal };
   if (failed > maxFailedIndexes) {
     const message = `the number of failed items exceeded the limit of ${maxFailedIndexes}`;
@@ -129,31 +134,18 @@ function report(seen: Seen, status: BatchStatus, ledger: Ledger, now: number): B
     completedIndexes: formatIndexes(succeeded, maxRangesLength),
     failedIndexes: formatIndexes(ledger.failed, maxRangesLength),
     ledger: writeLedger(ledger),
-    conditions: [...conditionsOf(seen, status, now)],
+    conditions: [...conditionsOf(seen, status, ledger, now)],
   };
 }
 
-function conditionsOf({ runtime }: Seen, status: BatchStatus, now: number): readonly Condition[] {
-  const { phase, message = "" } = status;
+function conditionsOf(seen: Seen, status: BatchStatus, ledger: Ledger, now: number): readonly Condition[] {
+  const { phase, message = "", conditions: before = [] } = status;
+  const kept = resultsKept(seen, ledger);
+  const conditions = kept === undefined ? before : setCondition(before, { type: "ResultsKept", ...kept }, now);
   if (hasBatchEnded(phase)) {
     const end = { reason: status.reason as Reason, message };
-    const finished = setCondition(status.conditions, { type: "Finished", status: "True", ...end }, now);
+    const finished = setCondition(conditions, { type: "Finished", status: "True", ...end }, now);
     return setCondition(finished, { type: "Succeeded", status: phase === "Succeeded" ? "True" : "False", ...end }, now);
   }
-  const conditions = ["Finished", "Succeeded"].reduce<readonly Condition[]>(removeCondition, status.conditions ?? []);
-  if (runtime === undefined) return conditions;
-  const { name } = runtime.metadata;
-  const kept =
-    runtime.spec.artifactStore === undefined
-      ? ({
-          status: "False",
-          reason: "NoResultStore",
-          message: `Runtime ${name} has no artifact store, so results are not kept`,
-        } as const)
-      : ({
-          status: "True",
-          reason: "ResultsStored",
-          message: `results are kept in the artifact store of Runtime ${name}`,
-        } as const);
-  return setCondition(conditions, { type: "ResultsKept", ...kept }, now);
+  return ["Finished", "Succeeded"].reduce<readonly Condition[]>(removeCondition, conditions);
 }

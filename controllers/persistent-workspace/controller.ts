@@ -25,6 +25,7 @@ import {
 import { isOfRunningJob, isPending, jobsPerPod, podsForJobs } from "./jobs.ts";
 import { endOfUse, LastUse } from "./last-use.ts";
 import { nextDeadline, observe, type Seen } from "./observe.ts";
+import { isUpToDate } from "./up-to-date.ts";
 import { UsagePace } from "./usage-pace.ts";
 
 /** The observed state, and whether it includes more than the caches contain. */
@@ -118,14 +119,17 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
     const runtime = `${namespace}/${workspace.spec.runtime}`;
     const activeRuns = informers.runs.byIndex("workspace", key).length;
     const status: PersistentWorkspaceStatus = workspace.status ?? { phase: "Pending" };
-    const candidates = isPending(workspace)
+    const ready = isPending(workspace)
       ? informers.pods.byIndex("runtime", runtime).filter(isCandidate).filter(isOfPool)
       : [];
+    const upToDate = ready.filter(isPodUpToDate);
+    const candidates = upToDate.length > 0 ? upToDate : ready;
     const seen: Gathered = {
       cacheIsStale: false,
       workspace,
       runtimeExists: informers.runtimes.get(runtime) !== undefined,
       candidates,
+      areOutdated: upToDate.length === 0,
       awaitsMorePods: (pod) => isOfRunningJob(workspace) && isCrowded(pod, runtime, candidates.length),
       podNamed: (name) => informers.pods.get(`${namespace}/${name}`),
       activeRuns,
@@ -149,16 +153,22 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
     return readyPods < podsForJobs(runtime, informers.workspaces.byIndex("runtime", key));
   }
 
+  /** Reads the ReplicaSet's template, because the cached Pods have no containers or volumes. */
+  function isPodUpToDate(pod: Pod): boolean {
+    const [set, runtime] = [setOf(pod), informers.runtimes.get(runtimeOf(pod) ?? "")];
+    return set !== undefined && runtime !== undefined && isUpToDate(set.spec.template, runtime.spec);
+  }
+
   /** A label alone does not make a Pod part of a pool. The Pod must belong to one of the Runtime's ReplicaSets. */
   function isOfPool(pod: Pod): boolean {
+    const runtime = informers.runtimes.get(runtimeOf(pod) ?? "");
+    return setOf(pod)?.metadata.ownerReferences?.some(({ uid }) => uid === runtime?.metadata.uid) === true;
+  }
+
+  function setOf(pod: Pod): ReplicaSet | undefined {
     const owner = pod.metadata.ownerReferences?.find(({ controller, kind }) => controller && kind === "ReplicaSet");
     const set = informers.replicaSets.get(`${pod.metadata.namespace}/${owner?.name}`);
-    const runtime = informers.runtimes.get(runtimeOf(pod) ?? "");
-    return (
-      set !== undefined &&
-      set.metadata.uid === owner?.uid &&
-      set.metadata.ownerReferences?.some(({ uid }) => uid === runtime?.metadata.uid) === true
-    );
+    return set?.metadata.uid === owner?.uid ? set : undefined;
   }
 
   function step(seen: Seen, now: number) {

@@ -41,6 +41,7 @@ function seen({ spec = {}, meta = {}, ...given }: Given = {}): Seen {
     workspace: { metadata: { name: "w", uid: "w-uid", ...meta }, spec: { runtime: "bash", ...spec } },
     runtimeExists: true,
     candidates: [],
+    areOutdated: false,
     awaitsMorePods: () => false,
     podNamed: (name) => [boundPod, pod("b")].find((one) => one?.metadata.name === name),
     activeRuns: 0,

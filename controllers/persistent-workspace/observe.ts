@@ -13,6 +13,8 @@ export interface Seen {
   readonly runtimeExists: boolean;
   /** The Runtime's ready Pods that accept new work. */
   readonly candidates: readonly Pod[];
+  /** Whether all candidates lack something that the Runtime's newer Pods will have. */
+  readonly areOutdated: boolean;
   /** Whether the workspace belongs to a job, other jobs fill this Pod, and autoscaling is adding Pods for them. */
   awaitsMorePods(pod: Pod): boolean;
   /** Returns the Pod that currently has the given name. */
@@ -33,6 +35,7 @@ export const unusedDelayMs = 1000;
  * S2   Pending, no ready Pod                     -> WAIT
  * S3   Pending, ready Pods                       -> BIND, the same pick for the same candidates
  * S3a  Pending, jobs fill the pick, pool growing -> WAIT for a limited time, then pick among more Pods
+ * S3b  Pending, only outdated Pods are ready     -> WAIT for a limited time, then pick among them
  * S4   Bound, Pod gone, replaced, going or ended -> LOSE, never bound again
  * S5   Bound, Pod merely not ready               -> POD_NOT_READY, the binding stays
  * S6   Bound, deleted                            -> RELEASE, active Runs may finish
@@ -72,7 +75,7 @@ const endOfGrowthWait = ({ metadata }: PersistentWorkspace) =>
   (parseTime(metadata.creationTimestamp) ?? 0) + maxGrowthWaitMs;
 
 function observePending(
-  { workspace, runtimeExists, candidates, awaitsMorePods }: Seen,
+  { workspace, runtimeExists, candidates, areOutdated, awaitsMorePods }: Seen,
   status: PersistentWorkspaceStatus,
   now: number,
 ): PersistentWorkspaceEvent | undefined {
@@ -88,8 +91,10 @@ function observePending(
       : ({ reason: "RuntimeNotFound", message: `there is no Runtime ${runtime}` } as const);
     return status.reason === wait.reason ? undefined : { type: "WAIT", ...wait, now };
   }
-  if (now < endOfGrowthWait(workspace) && awaitsMorePods(pick)) {
-    const message = `other jobs fill the Pod for this workspace; waiting for Runtime ${runtime} to add Pods`;
+  if (now < endOfGrowthWait(workspace) && (areOutdated || awaitsMorePods(pick))) {
+    const message = areOutdated
+      ? `waiting for Runtime ${runtime} to replace its outdated Pods`
+      : `other jobs fill the Pod for this workspace; waiting for Runtime ${runtime} to add Pods`;
     return status.message === message ? undefined : { type: "WAIT", reason: "NoReadyRuntimePods", message, now };
   }
   return {

@@ -1,3 +1,4 @@
+import { agentVersions } from "#api/agent-version.ts";
 import { stableJson } from "#api/json.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
@@ -62,6 +63,7 @@ export function podTemplate(runtime: Runtime, settings: PoolSettings): PodTempla
         ...podAnnotations(runtime, allButAgent),
         ...metadata.annotations,
         ...storeAccess(runtime.spec.artifactStore)?.annotations?.(allButAgent),
+        [annotations.agentVersion]: String(agentVersions.current),
         [annotations.capacity]: stableJson(capacityOf(runtime.spec) ?? {}),
       },
     },

@@ -1,23 +1,31 @@
 /**
  * A temporary Pod that reads a Runtime's store when no Pod of the pool can. It runs only the agent, with the agent's identity.
  */
+
+import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
+import { jsonEqual } from "#api/json.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import { podContainers, podVolumes } from "#api/pod-layout.ts";
 import { parseTime } from "#api/time.ts";
 import type { PodTemplateSpec, ReplicaSet } from "#kube/builtin.ts";
+import { storeAccess, storeOfPod } from "#stores/descriptors.ts";
 import type { Plan } from "./observe.ts";
 
 /** Used instead of a template hash for the reader's ReplicaSet, which is not part of the pool. */
 export const readerHash = "reader";
 
-/** The reader exists for as long as an annotation on the Runtime requests it. */
+/** The reader exists for as long as an annotation on the Runtime requests it. An outdated reader is replaced. */
 export function observeReader({ metadata, spec }: Runtime, set: ReplicaSet | undefined, now: number): Plan {
   const left = (parseTime(metadata.annotations?.[annotations.readUntil]) ?? now) - now;
-  if (spec.artifactStore !== undefined && left > 0)
+  if (spec.artifactStore !== undefined && left > 0 && (set === undefined || isCurrent(set.spec.template, spec)))
     return { changes: set === undefined ? [{ kind: "create", replicas: 1 }] : [], nextDeadlineMs: left };
   return { changes: set === undefined ? [] : [{ kind: "remove", set }], nextDeadlineMs: undefined };
 }
+
+const isCurrent = (reader: PodTemplateSpec, { artifactStore }: Runtime["spec"]): boolean =>
+  agentVersionOf(reader) === agentVersions.current &&
+  jsonEqual(storeAccess(storeOfPod(reader))?.args, storeAccess(artifactStore)?.args);
 
 /**
  * The reader has no RuntimeClass, because it runs no user code and port forwarding cannot reach a Pod in a sandbox such as gVisor.

@@ -5,6 +5,8 @@ import { workloadOf } from "./workload.ts";
 
 const modes: readonly NonNullable<RunSpec["mode"]>[] = [
   { task: { args: ["true"] } },
+  { task: { workingDir: "app" } },
+  { task: { chunk: { number: 0, attempt: 1, indexes: "0", timeSliceMs: 1, store: "claim a" } } },
   { session: { parallelism: 2 } },
   { function: { handler: "main.handle" } },
 ];

@@ -2,6 +2,7 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
+import { podContainers } from "#api/pod-layout.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { unfinishedRuns } from "#api/runs.ts";
 import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
@@ -60,20 +61,31 @@ export function objectsOf(caches: Caches): Objects {
 // Fields that scheduling does not read are dropped, because a Run can have a 256 KiB script and there can be 100,000 Runs.
 
 export function trimRun(run: Run): Run {
-  const { source, env = [], artifactInputs: _inputs, mode, ...spec } = run.spec;
+  const { source, env = [], artifactInputs, mode, ...spec } = run.spec;
   const { annotations: all = {}, ...metadata } = run.metadata;
   const share = Object.entries(all).filter(([key]) => key === annotations.submitter || key === annotations.shareGroup);
-  const credentialsSecretName = source?.credentialsSecretName;
+  const { inline: _inline, ...origin } = source ?? {};
   const references = env.filter(({ valueFrom }) => valueFrom !== undefined);
   return {
     ...run,
     metadata: share.length > 0 ? { ...metadata, annotations: Object.fromEntries(share) } : metadata,
     spec: {
       ...spec,
-      // The mode of a task holds its arguments, and a Run without a mode counts as a task.
-      ...(mode !== undefined && mode.task === undefined && { mode }),
-      ...(credentialsSecretName !== undefined && { source: { credentialsSecretName } }),
+      ...(mode !== undefined && { mode: trimMode(mode) }),
+      ...(Object.keys(origin).length > 0 && { source: { ...origin, ...(origin.archive && { archive: "" }) } }),
+      ...(artifactInputs !== undefined && { artifactInputs: artifactInputs.slice(0, 1) }),
       ...(references.length > 0 && { env: references }),
+    },
+  };
+}
+
+function trimMode(mode: NonNullable<Run["spec"]["mode"]>): typeof mode {
+  if (mode.task === undefined) return mode;
+  const { workingDir, chunk } = mode.task;
+  return {
+    task: {
+      ...(workingDir !== undefined && { workingDir }),
+      ...(chunk && { chunk: { ...chunk, indexes: "", items: {} } }),
     },
   };
 }
@@ -88,9 +100,18 @@ export function trimPod(pod: Pod): Pod {
   const { nodeName } = pod.spec;
   const { phase, conditions } = pod.status ?? {};
   const volumes = pod.spec.volumes?.filter(({ secret, configMap }) => secret !== undefined || configMap !== undefined);
+  const initContainers = pod.spec.initContainers?.map(({ name, args = [] }) => ({
+    name,
+    args: name === podContainers.agent ? args : [],
+  }));
   return {
     ...pod,
-    spec: { containers: [], ...(nodeName !== undefined && { nodeName }), ...(volumes !== undefined && { volumes }) },
+    spec: {
+      containers: [],
+      ...(initContainers && { initContainers }),
+      ...(nodeName !== undefined && { nodeName }),
+      ...(volumes !== undefined && { volumes }),
+    },
     status: { ...(phase !== undefined && { phase }), ...(conditions !== undefined && { conditions }) },
   };
 }

@@ -5,6 +5,7 @@ import { group, labels } from "#api/labels.ts";
 import { listedKeys } from "#api/references.ts";
 import { capacityOf } from "#api/runtimes.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
+import { describeStore } from "#stores/descriptors.ts";
 import type { Ledger } from "./ledger.ts";
 import type { Objects } from "./objects.ts";
 import { type PodView, podKey, viewPod } from "./pod-view.ts";
@@ -124,6 +125,7 @@ function viewRuntime(runtime: Runtime): RuntimeView {
     deleting: runtime.metadata.deletionTimestamp !== undefined,
     capacity: capacityOf(runtime.spec) ?? {},
     references: listedKeys(runtime.spec),
+    store: describeStore(runtime.spec.artifactStore),
     ...(runtime.spec.autoscaling !== undefined && { packs: true }),
   };
 }

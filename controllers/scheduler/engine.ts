@@ -1,3 +1,4 @@
+import { requiredAgentVersion } from "#api/agent-version.ts";
 import { jsonEqual } from "#api/json.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { isTerminal } from "#api/runs.ts";
@@ -405,7 +406,9 @@ export class Engine implements Waker {
   #workloadOf(object: Run): Workload {
     const uid = object.metadata.uid;
     const known = this.#workloads.get(uid);
-    if (known !== undefined && jsonEqual(known.labels, object.metadata.labels ?? {})) return known;
+    // A session that has been paused needs an agent that can restore its files.
+    if (known?.agentVersion === requiredAgentVersion(object) && jsonEqual(known.labels, object.metadata.labels ?? {}))
+      return known;
     const run = workloadOf(object, known?.arrival ?? this.#arrivals++);
     this.#workloads.set(uid, run);
     return run;

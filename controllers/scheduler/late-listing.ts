@@ -20,29 +20,34 @@ export interface ListingDeps {
 }
 
 /**
- * Prevents assigning a Run to a Pod that lacks a referenced Secret or ConfigMap only because the cached Runtime is
+ * Prevents assigning a Run to a Pod that lacks a Secret, a ConfigMap or an artifact store only because the cached Runtime is
  * stale. The Run may have been admitted against a newer Runtime, so this reads the Runtime from the API server and
  * records it for the next decision. If the Runtime still does not list the object, no Pod will ever have it, and the
  * agent reports that on the Run. A Run in a workspace has no other Pod to wait for. Returns undefined if the assignment
  * can proceed.
  */
 export async function lateListing({ run, intent }: Task, deps: ListingDeps): Promise<WriteResult | undefined> {
-  if (intent.kind !== "assign" || run.references.length === 0 || run.workspace !== undefined) return undefined;
-  const has = deps.world.slot(podKey(run.namespace, intent.podUID))?.view?.references ?? [];
-  const lacking = run.references.filter((one) => !has.includes(one));
-  if (lacking.length === 0) return undefined;
+  if (intent.kind !== "assign" || run.workspace !== undefined) return undefined;
+  const pod = deps.world.slot(podKey(run.namespace, intent.podUID))?.view;
+  const lacking = run.references.filter((one) => !pod?.references.includes(one));
+  const lacksStore = run.usesStore && pod?.store === undefined;
+  if (lacking.length === 0 && !lacksStore) return undefined;
   try {
     const live = await deps.client.of(runtimes).get({ namespace: run.namespace, name: run.runtime });
     deps.informer.noteWrite(live);
+    if (lacksStore && live.spec.artifactStore !== undefined) return { kind: "superseded" };
     return listedKeys(live.spec).some((one) => lacking.includes(one)) ? { kind: "superseded" } : undefined;
   } catch (error) {
     if (isNotFound(error)) return undefined; // its Pods are deleted too, and the component that ends its Runs reports why
     if (!(error instanceof StatusError || error instanceof TransportError)) throw error;
-    deps.logger.warn("could not read a Runtime to check whether it lists the Secret or ConfigMap that a Run needs", {
-      run: run.key,
-      runUid: run.uid,
-      error,
-    });
+    deps.logger.warn(
+      "could not read a Runtime to check whether it has the Secret, ConfigMap or store that a Run needs",
+      {
+        run: run.key,
+        runUid: run.uid,
+        error,
+      },
+    );
     if (isApiFailure(error)) deps.onApiError(error);
     return { kind: "failed" };
   }

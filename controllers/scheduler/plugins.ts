@@ -1,3 +1,5 @@
+import { agentVersion } from "./filters/agent-version.ts";
+import { artifactStore } from "./filters/artifact-store.ts";
 import { capacity } from "./filters/capacity.ts";
 import { isolation } from "./filters/isolation.ts";
 import { podAvailable } from "./filters/pod-available.ts";
@@ -15,6 +17,6 @@ import { responsive } from "./scores/responsive.ts";
  * help.
  */
 export const defaultPlugins: Plugins = {
-  filters: [podAvailable, isolation, workspacePod, references, runAffinity, capacity],
+  filters: [podAvailable, isolation, workspacePod, agentVersion, artifactStore, references, runAffinity, capacity],
   scores: [responsive, preferredAffinity, leastLoaded, mostLoaded],
 };

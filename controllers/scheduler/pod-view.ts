@@ -1,3 +1,4 @@
+import { agentVersionOf } from "#api/agent-version.ts";
 import { annotations, group, labels } from "#api/labels.ts";
 import { isReservedVolume, podContainers, podVolumes } from "#api/pod-layout.ts";
 import { type Amounts, wholeNumbers } from "#api/quantity.ts";
@@ -5,6 +6,7 @@ import { referenceKey } from "#api/references.ts";
 import { capacityOf } from "#api/runtimes.ts";
 import { hasEnded, isDeleting, isDraining, isIsolated, isReady } from "#controllers/pods.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
+import { describeStore, storeOfPod } from "#stores/descriptors.ts";
 import { poolKey } from "./workload.ts";
 
 /**
@@ -34,6 +36,9 @@ export interface PodView {
   readonly isolated?: true;
   /** Keys of the Secrets and ConfigMaps that its agent can read. */
   readonly references: readonly string[];
+  /** The location of the artifact store that its agent uses. */
+  readonly store?: string | undefined;
+  readonly agentVersion: number;
 }
 
 export const podKey = (namespace: string | undefined, uid: string): string => `${namespace ?? ""}/${uid}`;
@@ -76,10 +81,12 @@ export function viewPod(
     capacity: capacityOfPod(pod),
     ...(isIsolated(pod) && { isolated: true }),
     references: referencesOfPod(pod),
+    store: describeStore(storeOfPod(pod)),
+    agentVersion: agentVersionOf(pod),
   };
 }
 
-function referencesOfPod({ spec }: Pod): string[] {
+export function referencesOfPod({ spec }: Pick<Pod, "spec">): string[] {
   return (spec.volumes ?? []).flatMap(({ name, secret, configMap }) => {
     if (!isReservedVolume(name) || name === podVolumes.storeCredentials) return [];
     if (secret?.secretName !== undefined) return [referenceKey({ kind: "Secret", name: secret.secretName })];

@@ -19,8 +19,8 @@ export interface Entry {
 }
 
 /**
- * Pending Runs of one pool that every Pod treats alike, because they have the same requests, workspace, references and required
- * affinity. If the first Run cannot be scheduled, none can, so one decision covers thousands of Runs.
+ * Pending Runs of one pool that every Pod treats alike, because they have the same requests, workspace, references, store, agent
+ * version and required affinity. If the first Run cannot be scheduled, none can, so one decision covers thousands of Runs.
  */
 export class RunClass {
   readonly key: string;
@@ -115,6 +115,8 @@ export function classKey(run: Workload, withLabels = false): string {
     run.exclusive,
     run.workspace ?? null,
     run.references,
+    run.store ?? run.usesStore,
+    run.agentVersion,
     selective ? [required.map((term) => term.key), requiredAnti.map((term) => term.key)] : null,
     selective || withLabels ? run.labels : null,
   ]);

@@ -14,6 +14,8 @@ export interface RuntimeView {
   readonly capacity: Amounts;
   /** Keys of the Secrets and ConfigMaps that its Runs may refer to. */
   readonly references: readonly string[];
+  /** The location of the artifact store in the Runtime's spec. */
+  readonly store?: string | undefined;
   /** Set if the Runtime has autoscaling. Its Runs go to the fullest Pods, so that other Pods can become idle. */
   readonly packs?: true;
 }

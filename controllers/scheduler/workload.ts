@@ -1,3 +1,4 @@
+import { requiredAgentVersion } from "#api/agent-version.ts";
 import type { Run, RunAffinityTerm } from "#api/kinds/run.ts";
 import { annotations, nodeTopology } from "#api/labels.ts";
 import type { Amounts } from "#api/quantity.ts";
@@ -50,6 +51,12 @@ export interface Workload {
   readonly affinity: Affinity;
   /** The sorted, unique keys of the Secrets and ConfigMaps that the Run refers to. */
   readonly references: readonly string[];
+  /** Whether the Run reads from its Runtime's artifact store, or is a session, which can be saved there at any time. */
+  readonly usesStore: boolean;
+  /** The location of the artifact store that its Pod must have, regardless of the Runtime's spec. */
+  readonly store: string | undefined;
+  /** The oldest version of the agent that can execute it. */
+  readonly agentVersion: number;
 }
 
 const nowhere: Affinity = { required: [], requiredAnti: [], preferred: [], preferredAnti: [] };
@@ -67,6 +74,7 @@ export const poolKey = (namespace: string | undefined, runtime: string): string 
  */
 export function workloadOf(run: Run, arrival: number): Workload {
   const { uid, namespace = "", name, labels, creationTimestamp } = run.metadata;
+  const { source, mode, artifactInputs = [] } = run.spec;
   return {
     uid,
     key: `${namespace}/${name}`,
@@ -86,6 +94,9 @@ export function workloadOf(run: Run, arrival: number): Workload {
     arrival,
     affinity: affinityOf(run),
     references: [...new Set(referencesOf(run).map(referenceKey))].sort(),
+    usesStore: artifactInputs.length > 0 || source?.upload !== undefined || mode?.session !== undefined,
+    store: mode?.task?.chunk?.store,
+    agentVersion: requiredAgentVersion(run),
   };
 }
 

@@ -21,14 +21,17 @@ const forwards = async (log: AgentLog, position?: string) =>
   (await Array.fromAsync(log.forwards("u", position, 0))).flatMap(({ lines }) => lines);
 
 /** Starts four Pods whose agents respond with the given handler. */
-async function agents(answer: (response: ServerResponse, attempt?: string) => void) {
+async function agents(answer: (response: ServerResponse, attempt?: string) => void, claimOf = (_pod: string) => "a") {
   const plane = new ControlPlane();
   onTestFinished(() => plane.stop());
   for (const name of ["p1", "p2", "p3", "p4"]) {
     const metadata = { name, namespace, labels: { [labels.runtime]: "bash", [labels.keepsLogs]: "true" } };
     await plane.create(
       pods,
-      { metadata, spec: { containers: [{ name: "runtime", image: "x" }] } },
+      {
+        metadata,
+        spec: { containers: [{ name: "runtimed", image: "x", args: [`--artifact-claim=${claimOf(name)}`] }] },
+      },
       { conditions: [{ type: "Ready", status: "True" }] },
     );
   }
@@ -71,6 +74,15 @@ test("an attempt that was not stored is reported, and without any attempt there 
   ]);
   expect(await some.open("without-pods")).toBeUndefined();
   expect(await (await agents((response) => response.writeHead(404).end())).open()).toBeUndefined();
+});
+
+test("while the store is being changed, a log is looked for in both stores", async () => {
+  const { open, links } = await agents(
+    (response, attempt): void =>
+      void (links.at(-1)?.name === "p3" ? response.end(kept(attempt)) : response.writeHead(404).end()),
+    (pod) => (pod === "p3" ? "old" : "new"),
+  );
+  expect(await forwards((await open()) ?? expect.unreachable())).toHaveLength(4);
 });
 
 test("checking whether a log exists leaves no download open", async () => {

@@ -6,6 +6,7 @@ import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { agentsAmong } from "#sdk/artifacts/artifact-pods.ts";
 import { getOver } from "#sdk/artifacts/http-over.ts";
+import { describeStore, storeOfPod } from "#stores/descriptors.ts";
 import { type KeptAttempts, type KeptLogs, LogUnavailableError } from "../logs/ports.ts";
 import { type FetchAttempt, keptLog } from "./kept-log.ts";
 
@@ -32,19 +33,34 @@ export function keptLogs(deps: Deps): KeptLogs {
       if (items.every(({ metadata }) => metadata.deletionTimestamp !== undefined)) return undefined;
       // The Pod that printed the log has it before the store does.
       const isOwn = ({ metadata }: Pod) => Number(metadata.name === wanted.pod);
-      let why = `no agent of Runtime ${runtime} is running yet`;
-      for (const pod of agentsAmong(items)
-        .sort((a, b) => isOwn(b) - isOwn(a))
-        .slice(0, maxAgents)) {
+      const agents = agentsAmong(items).sort((a, b) => isOwn(b) - isOwn(a));
+      let why = agents.length === 0 ? `no agent of Runtime ${runtime} is running yet` : undefined;
+      // While the Runtime's store is being changed, the log can be in either store.
+      for (const sameStore of Map.groupBy(agents, (pod) => describeStore(storeOfPod(pod))).values()) {
         try {
-          return await keptLog(wanted, fetcher(deps, pod, wanted), signal);
+          const log = await openThrough(deps, sameStore.slice(0, maxAgents), wanted, signal);
+          if (log !== undefined) return log;
         } catch (error) {
           why = asError(error).message;
         }
       }
+      if (why === undefined) return undefined;
       throw new LogUnavailableError(`the stored log of Pod ${wanted.pod} is temporarily unavailable: ${why}`);
     },
   };
+}
+
+/** Returns the response of the first agent that can read its store. */
+async function openThrough(deps: Deps, agents: readonly Pod[], wanted: KeptAttempts, signal: AbortSignal) {
+  let failure: unknown;
+  for (const pod of agents) {
+    try {
+      return await keptLog(wanted, fetcher(deps, pod, wanted), signal);
+    } catch (error) {
+      failure = error;
+    }
+  }
+  throw failure;
 }
 
 function fetcher({ link, clock }: Deps, { metadata, status }: Pod, { namespace, runUid }: KeptAttempts): FetchAttempt {

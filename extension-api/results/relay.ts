@@ -1,15 +1,26 @@
+import { hasFinishedItems, noStore, readLedger } from "#api/batch-ledger.ts";
 import { completionsOf, isBatchDone } from "#api/batches.ts";
 import { checkSchema } from "#api/check-schema.ts";
 import { type ResultsPage, ResultsQuery } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches, runtimes } from "#api/resources.ts";
 import { agentResultsPath, type ResultsRequest } from "#api/results-api.ts";
+import { noAgentReason } from "#api/upload-api.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { describeStore } from "#stores/descriptors.ts";
 import { askStoreAgent, type StoreAgentDeps } from "../store-agents.ts";
 
 const maxWaitMs = 1000;
 
 const awaitsResults = (batch: Batch): boolean => !batch.status?.ledger?.segments && !isBatchDone(batch);
+
+/** Earlier releases did not record the store, but finished items without a segment also prove that results were discarded. */
+function discardsResults({ spec, status }: Batch): boolean {
+  const [ledger, completions] = [status?.ledger, completionsOf(spec)];
+  return (
+    ledger?.store === noStore || (!ledger?.segments && hasFinishedItems(readLedger(ledger, completions), completions))
+  );
+}
 
 /**
  * Passes an authorized request of the Results API to an agent of the Batch's Runtime.
@@ -26,15 +37,38 @@ export async function relayResults(
   const query = input as ResultsQuery;
   const batch = await deps.client.of(batches).get({ namespace, name });
   const runtime = { namespace, name: batch.spec.runtime };
+  const conflict = (problem: string) =>
+    new StatusError(failure(409, "Conflict", `the results of Batch "${name}" ${problem}`));
+  if (discardsResults(batch)) {
+    throw conflict(
+      `are not kept, because Runtime "${runtime.name}" has no artifact store, or had none when the Batch started; set spec.artifactStore in the Runtime, and create a new Batch`,
+    );
+  }
+  // Until the first results are stored, the Batch can still choose another store, and any agent can return an empty page.
+  const store = batch.status?.ledger?.segments ? batch.status.ledger.store : undefined;
   const isEarly = query.wait === "true" && awaitsResults(batch);
   const body = Promise.resolve(isEarly ? withFirstResults(deps, batch) : batch).then((last) => requestOf(last, query));
+  const readFrom = (store: string | undefined) =>
+    askStoreAgent<ResultsPage>(deps, runtime, { path: agentResultsPath, store, body, purpose: "read the results" });
   try {
-    return await askStoreAgent(deps, runtime, { path: agentResultsPath, body, purpose: "read the results" });
+    return await readFrom(store);
   } catch (error) {
+    if (error instanceof StatusError && error.code === 400) throw error;
     // The Runtime is read only to explain a failure, which keeps a request to the API server out of every page.
-    if ((await deps.client.of(runtimes).get(runtime)).spec.artifactStore === undefined) {
-      const message = `the results of Batch "${name}" are not kept, because Runtime "${runtime.name}" has no artifact store; set spec.artifactStore in the Runtime`;
-      throw new StatusError(failure(409, "Conflict", message));
+    const current = describeStore((await deps.client.of(runtimes).get(runtime)).spec.artifactStore);
+    if (store !== undefined && store !== current) {
+      // The data may have been copied to the new store.
+      return readFrom(current).catch((cause: unknown) => {
+        if (current !== undefined && cause instanceof StatusError && cause.reason === noAgentReason) throw cause;
+        throw conflict(
+          `are in ${store}, which is no longer the artifact store of Runtime "${runtime.name}"; restore its spec.artifactStore to read them`,
+        );
+      });
+    }
+    if (current === undefined) {
+      throw conflict(
+        `are not kept, because Runtime "${runtime.name}" has no artifact store; set spec.artifactStore in the Runtime`,
+      );
     }
     // The Batch is about to start the Runtime's Pods, so the client must not request a temporary Pod.
     if (isEarly && error instanceof StatusError && error.code === 503) {

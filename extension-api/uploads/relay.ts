@@ -3,6 +3,7 @@ import { runtimes } from "#api/resources.ts";
 import { maxInlineArchiveBytes } from "#api/source.ts";
 import { agentUploadPath, UploadRequest, type UploadResponse } from "#api/upload-api.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { describeStore } from "#stores/descriptors.ts";
 import { askStoreAgent, type StoreAgentDeps } from "../store-agents.ts";
 
 /**
@@ -26,5 +27,6 @@ export async function relayUpload(
       `use a Git repository, or reduce the folder to ${maxInlineArchiveBytes / 1024} KiB compressed by listing files in .gitignore`;
     throw new StatusError(failure(409, "Conflict", message));
   }
-  return askStoreAgent(deps, { namespace, name }, { path: agentUploadPath, body, purpose: "accept the upload" });
+  const store = describeStore(spec.artifactStore);
+  return askStoreAgent(deps, { namespace, name }, { path: agentUploadPath, store, body, purpose: "accept the upload" });
 }

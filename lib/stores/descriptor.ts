@@ -24,4 +24,6 @@ export interface StoreDescriptor {
   /** Whether a reference of this driver points into the store. */
   holds(store: ArtifactStoreSpec, location: ArtifactRef["location"]): boolean;
   access(store: ArtifactStoreSpec): StoreAccess | undefined;
+  /** The inverse of {@link access}. It must also recognize the flags of earlier releases. */
+  fromFlags(flag: (name: string) => string | undefined): ArtifactStoreSpec | undefined;
 }

@@ -1,3 +1,4 @@
+import { type AgentPod, agentFlag } from "#api/agent-version.ts";
 import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
 import type { StoreAccess, StoreDescriptor } from "./descriptor.ts";
 import { filesystemDescriptor } from "./filesystem/descriptor.ts";
@@ -12,4 +13,15 @@ export const storeDescriptors: Readonly<Record<ArtifactStoreSpec["driver"], Stor
 /** Returns the configuration that a Runtime's agent needs to reach its store, or undefined if the Runtime has no store. */
 export function storeAccess(store: ArtifactStoreSpec | undefined): StoreAccess | undefined {
   return store && storeDescriptors[store.driver].access(store);
+}
+
+/** Returns the location of a store, such as `claim results`. Equal strings mean the same location. */
+export function describeStore(store: ArtifactStoreSpec | undefined): string | undefined {
+  return store && storeDescriptors[store.driver].describe(store);
+}
+
+/** Returns the store that a Pod's agent uses. During a rollout, it can differ from the store in the Runtime's spec. */
+export function storeOfPod(pod: AgentPod): ArtifactStoreSpec | undefined {
+  const flag = (name: string) => agentFlag(pod, name);
+  return Object.values(storeDescriptors).flatMap((descriptor) => descriptor.fromFlags(flag) ?? [])[0];
 }

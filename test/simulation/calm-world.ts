@@ -13,7 +13,8 @@ export async function calmWorld(spec: Partial<RuntimeSpec>, podStartMs: number) 
   const world = new World(1, new Set(faultKinds));
   world.addRules(autoscalingRules(world, world.report));
   await world.user.of(namespaces).create({ metadata: { name: namespace } });
-  new Components(world, new SimNode(world, {}, podStartMs), "cluster", {}).startAll();
+  const node = new SimNode(world, {}, podStartMs);
+  new Components(world, node, "cluster", {}).startAll();
   await world.user.of(runtimes).create({
     metadata: { name: "bash", namespace },
     spec: { template: { spec: { containers: [{ name: "runtime", image: "bash:5" }] } }, ...spec },
@@ -21,6 +22,7 @@ export async function calmWorld(spec: Partial<RuntimeSpec>, podStartMs: number) 
   let count = 0;
   return {
     world,
+    node,
     /** @throws Error if a rule is violated */
     async elapse(ms: number): Promise<void> {
       await runUntil(world, world.clock.monotonic() + ms);

@@ -77,9 +77,9 @@ export class SimNode {
     }
   }
 
-  /** Returns the store in the first claim that an agent has mounted. */
-  storeOf(clusterUid: string): ArtifactStore {
-    const [root = "/artifacts"] = this.#claims.keys();
+  /** Returns the store in a claim. */
+  storeOf(clusterUid: string, claim: string): ArtifactStore {
+    const root = layout.claim(namespace, claim);
     const { random } = this.#world.faults.dice("reader of the store");
     return createFilesystemStore({ files: this.#claim(root), owner: { clusterUid, namespace }, random });
   }

@@ -9,6 +9,7 @@ metadata:
     kruntimes.io/keeps-logs: "true"
   annotations:
     cluster-autoscaler.kubernetes.io/safe-to-evict: "true"
+    kruntimes.io/agent-version: "4"
     kruntimes.io/capacity: '{"gpu":1,"runs":4}'
 spec:
   containers:

@@ -1,3 +1,4 @@
+import { agentVersions } from "#api/agent-version.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run, RunSpec, RunStatus } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
@@ -100,6 +101,7 @@ export function makeView(
     availability,
     capacity,
     references: [],
+    agentVersion: agentVersions.current,
   };
 }
 

@@ -7,6 +7,10 @@ export const filesystemDescriptor: StoreDescriptor = {
   containerOf: ({ filesystem }) => filesystem?.volumeClaimName,
   describe: ({ filesystem }) => `claim ${filesystem?.volumeClaimName}`,
   holds: (store, { filesystem }) => store.filesystem?.volumeClaimName === filesystem?.volumeClaimName,
+  fromFlags(flag) {
+    const volumeClaimName = flag("artifact-claim");
+    return volumeClaimName === undefined ? undefined : { driver: "Filesystem", filesystem: { volumeClaimName } };
+  },
   access({ filesystem }) {
     if (filesystem === undefined) return undefined;
     const { volumeClaimName } = filesystem;

@@ -21,6 +21,19 @@ export const s3Descriptor: StoreDescriptor = {
   },
   holds: (store, { s3 }) =>
     s3?.bucket === store.s3?.bucket && s3?.key.replace(/\/?runs\/[^/]+\/artifacts\/[^/]+$/, "") === prefixOf(store.s3),
+  fromFlags(flag) {
+    const text = flag("artifact-bucket");
+    if (text === undefined) return undefined;
+    // Anyone who can create a Pod can write this flag.
+    try {
+      const s3 = JSON.parse(text) as BucketSpec;
+      const { bucket, prefix = "", endpoint = "" } = s3;
+      const isValid = [bucket, prefix, endpoint].every((field) => typeof field === "string" && field.length <= 2048);
+      return isValid ? { driver: "S3", s3 } : undefined;
+    } catch {
+      return undefined;
+    }
+  },
   access({ s3 }) {
     if (s3 === undefined) return undefined;
     const bucket = `--artifact-bucket=${stableJson(s3)}`;

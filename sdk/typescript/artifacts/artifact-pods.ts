@@ -1,5 +1,5 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import type { Runtime } from "#api/kinds/runtime.ts";
+import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { podContainers } from "#api/pod-layout.ts";
 import { runtimes } from "#api/resources.ts";
@@ -9,7 +9,7 @@ import { listAll } from "#kube/client.ts";
 import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { isForbidden } from "#kube/transport.ts";
-import { storeDescriptors } from "#stores/descriptors.ts";
+import { storeDescriptors, storeOfPod } from "#stores/descriptors.ts";
 
 /** The Pods that can read an artifact, or the reason why none can. */
 export type Readers =
@@ -40,7 +40,9 @@ export async function readersOf(
   { signal, skipSandboxed = false }: { readonly signal?: AbortSignal | undefined; readonly skipSandboxed?: boolean },
 ): Promise<Readers> {
   const all = await listAll(client.of(runtimes), { namespace, signal });
-  const candidates = all.items.filter((runtime) => hasStoreOf(runtime, ref)).map(({ metadata }) => metadata.name);
+  const candidates = all.items
+    .filter(({ spec }) => holds(spec.artifactStore, ref))
+    .map(({ metadata }) => metadata.name);
   const [name] = candidates;
   if (name === undefined) {
     return {
@@ -48,7 +50,9 @@ export async function readersOf(
     };
   }
   const selection = { namespace, labelSelector: `${labels.runtime} in (${candidates.join(",")}),!${labels.isolation}` };
-  const living = agentsAmong((await listAll(client.of(pods), { ...selection, signal })).items);
+  // During a rollout, some Pods still have the Runtime's previous store.
+  const readersAmong = (some: readonly Pod[]) => agentsAmong(some).filter((pod) => holds(storeOfPod(pod), ref));
+  const living = readersAmong((await listAll(client.of(pods), { ...selection, signal })).items);
   const namesOf = (some: readonly Pod[]) => some.map(({ metadata }) => metadata.name);
   if (living.some(isOrdinary)) return { pods: namesOf(living.filter(isOrdinary)) };
   if (living.length > 0 && !skipSandboxed) return { pods: namesOf(living), mayBeSandboxed: true };
@@ -62,7 +66,7 @@ export async function readersOf(
     const until = signal === undefined ? late.signal : AbortSignal.any([signal, late.signal]);
     for await (const event of await client.of(pods).watch({ ...selection, signal: until })) {
       if (event.type !== "ADDED" && event.type !== "MODIFIED") continue;
-      if (agentsAmong([event.object]).some(isOrdinary)) return { pods: [event.object.metadata.name] };
+      if (readersAmong([event.object]).some(isOrdinary)) return { pods: [event.object.metadata.name] };
     }
   } catch (error) {
     if (isForbidden(error))
@@ -92,7 +96,7 @@ export function agentsAmong(all: readonly Pod[]): Pod[] {
   return [...staying.filter(isReady), ...staying.filter((pod) => !isReady(pod) && hasAgent(pod))];
 }
 
-function hasStoreOf({ spec: { artifactStore } }: Runtime, { driver, location }: ArtifactRef): boolean {
+function holds(artifactStore: ArtifactStoreSpec | undefined, { driver, location }: ArtifactRef): boolean {
   return artifactStore?.driver === driver && storeDescriptors[driver].holds(artifactStore, location);
 }
 

@@ -109,9 +109,13 @@ afterEach(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
+const withClaim = (claim: string) => ({
+  containers: [{ name: "runtimed", image: "x", args: [`--artifact-claim=${claim}`] }],
+});
+
 const readyPod = (name: string): Pod => ({
   metadata: { uid: "uid", name, namespace, labels: { "kruntimes.io/runtime": "bash" } },
-  spec: { containers: [{ name: "runtime", image: "x" }] },
+  spec: withClaim("artifacts"),
   status: { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
 });
 
@@ -163,6 +167,13 @@ test("writes the complete artifact and leaves no other files", async () => {
   expect(asked).toHaveLength(1);
   expect(asked[0]?.path).toMatch(/^\/runs\/[0-9a-f-]{36}\/artifacts\/dist\.bin\?run=build$/);
   expect(asked[0]?.headers.toLowerCase()).toContain(`if-match: "${digest}"`);
+});
+
+test("skips a Pod that still has the Runtime's previous store", async () => {
+  await addPod("runtime-0", withClaim("previous"));
+  respond = (socket, start) => socket.end(answer(start, content.subarray(start, start + 45_000)));
+  await artifacts.download(entry, target());
+  expect(new Set(asked.map(({ pod }) => pod))).toEqual(new Set(["runtime-1"]));
 });
 
 test("resumes at the right offset after repeated connection failures", async () => {

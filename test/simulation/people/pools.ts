@@ -12,7 +12,10 @@ export const pools = {
 export type PoolName = keyof typeof pools;
 export const poolNames = Object.keys(pools) as PoolName[];
 
-const claimName = "artifacts";
+export const claimName = "artifacts";
+
+export const storeIn = (volumeClaimName: string) =>
+  ({ driver: "Filesystem", filesystem: { volumeClaimName } }) as const;
 
 function specOf(name: PoolName, drainSeconds: number): RuntimeSpec {
   const { replicas, capacity, store } = pools[name];
@@ -21,13 +24,13 @@ function specOf(name: PoolName, drainSeconds: number): RuntimeSpec {
     capacity: { resources: { ...capacity } },
     drain: { timeout: `${drainSeconds}s` },
     template: { spec: { containers: [{ name: "runtime", image: "bash:5" }] } },
-    ...(store ? { artifactStore: { driver: "Filesystem" as const, filesystem: { volumeClaimName: claimName } } } : {}),
+    ...(store ? { artifactStore: storeIn(claimName) } : {}),
   };
 }
 
-export async function createClaim(person: Person): Promise<void> {
+export async function createClaim(person: Person, name = claimName): Promise<void> {
   const spec = { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } };
-  await person.create(persistentVolumeClaims, { metadata: { name: claimName }, spec });
+  await person.create(persistentVolumeClaims, { metadata: { name }, spec });
 }
 
 export async function createPool(person: Person, name: PoolName, autoscaling = false): Promise<void> {

@@ -366,6 +366,10 @@ spec:
                               items:
                                 type: string
                                 maxLength: 4096
+                            store:
+                              description: Location of the artifact store for the results. The chunk runs only on a Pod that has this store.
+                              type: string
+                              maxLength: 4096
                             timeSliceMs:
                               description: Number of milliseconds after which the chunk starts no more items.
                               type: integer

@@ -109,7 +109,8 @@ async def _rejection(code: int, body: bytes, length: int, socket: Connection, be
 
 async def _readers(api: AsyncApi, ref: Object, skip_sandboxed: bool) -> list[Object]:
     """Returns the Pods of all Runtimes with the artifact's store, and requests a temporary Pod if there is none."""
-    runtimes = [one["metadata"]["name"] for one in await list_at(api, resource_path(api.namespace, "runtimes")) if _has_store(one, ref)]
+    listed = await list_at(api, resource_path(api.namespace, "runtimes"))
+    runtimes = [one["metadata"]["name"] for one in listed if _holds(one["spec"].get("artifactStore", {}), ref)]
     if not runtimes:
         raise ArtifactNotReadableError(
             f"no Runtime in namespace {api.namespace} uses the store of artifact {ref['name']}; "
@@ -118,7 +119,8 @@ async def _readers(api: AsyncApi, ref: Object, skip_sandboxed: bool) -> list[Obj
     selector = f"kruntimes.io/runtime in ({','.join(runtimes)}),!kruntimes.io/isolation"
     none, deadline = f"no Pod of Runtime {' or '.join(runtimes)} can serve the download", None
     while True:
-        agents = _agents_among(await list_at(api, resource_path(api.namespace, "pods", group="v1"), selector))
+        pods = await list_at(api, resource_path(api.namespace, "pods", group="v1"), selector)
+        agents = [pod for pod in _agents_among(pods) if _holds(_store_of(pod), ref)]
         usable = list(filter(_is_ordinary, agents)) or ([] if skip_sandboxed or deadline else agents)
         if usable:
             return usable
@@ -136,9 +138,19 @@ async def _readers(api: AsyncApi, ref: Object, skip_sandboxed: bool) -> list[Obj
         await sleep(0.5)
 
 
-def _has_store(runtime: Object, ref: Object) -> bool:
-    store, driver = runtime["spec"].get("artifactStore", {}), ref["driver"]
-    if store.get("driver") != driver:
+def _store_of(pod: Object) -> Object:
+    """Returns the store that the Pod's agent uses. During a rollout, it can differ from the store in the Runtime's spec."""
+    containers = [*pod["spec"].get("initContainers", []), *pod["spec"]["containers"]]
+    for flag, _, value in (arg.partition("=") for one in containers if one["name"] == "runtimed" for arg in one.get("args", [])):
+        if flag == "--artifact-claim":
+            return {"driver": "Filesystem", "filesystem": {"volumeClaimName": value}}
+        if flag == "--artifact-bucket":
+            return {"driver": "S3", "s3": json.loads(value)}
+    return {}
+
+
+def _holds(store: Object, ref: Object) -> bool:
+    if store.get("driver") != ref["driver"]:
         return False
     if "s3" not in ref["location"]:
         return bool(store.get("filesystem", {}).get("volumeClaimName") == ref["location"]["filesystem"].get("volumeClaimName"))

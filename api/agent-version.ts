@@ -1,0 +1,58 @@
+/**
+ * After an upgrade, the Pods of the previous release keep running until they are replaced. Their agents ignore the fields of a Run
+ * that they do not know, so each new field needs a minimum version here.
+ */
+import type { Run } from "./kinds/run.ts";
+import { annotations } from "./labels.ts";
+import { podContainers } from "./pod-layout.ts";
+
+export const agentVersions = {
+  tasks: 1,
+  /** Adds sessions, functions, `workingDir` and stored logs. */
+  services: 2,
+  /** Adds Batches, archives, uploads, dependencies and snapshots. */
+  batches: 3,
+  current: 4,
+} as const;
+
+interface Container {
+  readonly name: string;
+  readonly args?: readonly string[];
+}
+
+/** A Pod or a Pod template. */
+export interface AgentPod {
+  readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> };
+  readonly spec: { readonly initContainers?: readonly Container[]; readonly containers: readonly Container[] };
+}
+
+/** Returns the value of a flag of the Pod's agent. */
+export function agentFlag({ spec }: AgentPod, flag: string): string | undefined {
+  const agent = [...(spec.initContainers ?? []), ...spec.containers].find(({ name }) => name === podContainers.agent);
+  const prefix = `--${flag}=`;
+  return agent?.args?.find((arg) => arg.startsWith(prefix))?.slice(prefix.length);
+}
+
+/** The first three versions have no annotation, and are recognized by their containers. */
+export function agentVersionOf(pod: AgentPod): number {
+  const declared = Number(pod.metadata?.annotations?.[annotations.agentVersion]);
+  if (declared > 0) return declared;
+  if (!pod.spec.initContainers?.some(({ name }) => name === "kruntimes-injector")) return agentVersions.batches;
+  return agentFlag(pod, "service-port") === undefined ? agentVersions.tasks : agentVersions.services;
+}
+
+/**
+ * Returns the oldest version that executes the Run as specified. `mode.task.shared` does not count, because every step has it, and
+ * a job that is in progress during an upgrade must finish on its Pod.
+ */
+export function requiredAgentVersion({ spec: { source, mode, paused }, status }: Pick<Run, "spec" | "status">): number {
+  const { task, session, function: handler } = mode ?? {};
+  const isAnySet = (...fields: readonly unknown[]) => fields.some((field) => field !== undefined && field !== false);
+  if (
+    isAnySet(task?.chunk, source?.archive, source?.upload, handler?.installDependencies) ||
+    isAnySet(paused, status?.snapshot, session?.snapshot, session?.pauseOnDrain, session?.pauseOnTimeout, session?.home)
+  ) {
+    return agentVersions.batches;
+  }
+  return isAnySet(session, handler, task?.workingDir) ? agentVersions.services : agentVersions.tasks;
+}

@@ -1,0 +1,18 @@
+import { expect, test } from "vitest";
+import { readLedger } from "#api/batch-ledger.ts";
+import { makeRun } from "#controllers/scheduler/testing/builders.ts";
+import { account } from "./account.ts";
+import { handOut } from "./plan.ts";
+
+const unstored = { succeeded: "0-2", failed: "", held: "", segments: 0, startupMs: 1, workMs: 1 };
+
+test.each([
+  ["has no store", { chunk: unstored }],
+  ["does not know chunks", {}],
+])("the items of a chunk do not count as finished if its agent %s", (_, status) => {
+  const batch = { metadata: { name: "a", uid: "a" }, spec: { runtime: "bash", completions: 3 } };
+  const runs = new Map([[0, makeRun("a-0", { status: { phase: "Succeeded", ...status } })]]);
+  const before = handOut({ ...readLedger(undefined, 3), store: "claim a" }, 1, 500, 0);
+  const { ledger } = account({ batch, runs, runtime: undefined, absent: new Map() }, before, 0);
+  expect(ledger).toMatchObject({ pending: [0, 3], failures: 1, problem: expect.stringContaining("stored no results") });
+});

@@ -1,0 +1,19 @@
+import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
+import type { RuntimeSpec } from "#api/kinds/runtime.ts";
+import { listedKeys } from "#api/references.ts";
+import { referencesOfPod } from "#controllers/scheduler/pod-view.ts";
+import type { PodTemplateSpec } from "#kube/builtin.ts";
+import { describeStore, storeOfPod } from "#stores/descriptors.ts";
+
+/**
+ * Whether the Pods of a template provide everything that the Runtime's spec promises to Runs. A workspace never moves, so its Runs
+ * cannot wait for a newer Pod.
+ */
+export function isUpToDate(template: PodTemplateSpec, runtime: RuntimeSpec): boolean {
+  const mounted = referencesOfPod(template);
+  return (
+    agentVersionOf(template) >= agentVersions.batches &&
+    describeStore(storeOfPod(template)) === describeStore(runtime.artifactStore) &&
+    listedKeys(runtime).every((key) => mounted.includes(key))
+  );
+}
