@@ -2,8 +2,10 @@
  * How the gateway and the extension API report the calls in flight to the Function controller. Each process has one key in a
  * shared ConfigMap, so it needs one write for all Functions, and no permission to change a Function.
  */
+
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
+import { parseJson } from "./json.ts";
 import { parseTime } from "./time.ts";
 
 /** The namespace and name prefix of the objects of a local cluster, which has no Helm release. */
@@ -44,7 +46,7 @@ export function callsInFlight(data: Readonly<Record<string, string>> | undefined
 
 function parseReport(text: string): DemandReport | undefined {
   try {
-    const report: unknown = JSON.parse(text);
+    const report: unknown = parseJson(text);
     return Value.Check(DemandReport, report) ? report : undefined;
   } catch {
     return undefined; // one damaged entry must not hide the others

@@ -26,6 +26,41 @@ export function jsonEqual(a: unknown, b: unknown): boolean {
   );
 }
 
+/** Deeper values could overflow the stack in recursive walks, including `JSON.stringify`. Real manifests stay below 100. */
+export const maxJsonDepth = 512;
+
+export class JsonDepthError extends SyntaxError {
+  override readonly name = "JsonDepthError";
+}
+
+/**
+ * Parses JSON that a client or user code wrote. Use it instead of `JSON.parse`, which accepts any nesting.
+ * @throws SyntaxError if the text is not JSON, or JsonDepthError if it is nested too deeply
+ */
+export function parseJson(text: string): unknown {
+  if (isTextDeeper(text, maxJsonDepth))
+    throw new JsonDepthError(`lists and objects are nested more than ${maxJsonDepth} levels deep`);
+  return JSON.parse(text);
+}
+
+/** Describes an error of {@link parseJson} as the rest of a sentence. It never quotes the input, which may be secret. */
+export const jsonProblem = (error: unknown): string =>
+  error instanceof JsonDepthError ? `is nested more than ${maxJsonDepth} levels deep` : "is not JSON";
+
+/** Like {@link isDeeper}, for JSON that has not been parsed. */
+export function isTextDeeper(text: string, levels: number): boolean {
+  if (text.length <= levels) return false;
+  let depth = 0;
+  for (let at = 0; at < text.length; at++) {
+    const char = text[at];
+    if (char === '"') {
+      for (at++; at < text.length && text[at] !== '"'; at++) if (text[at] === "\\") at++;
+    } else if (char === "]" || char === "}") depth--;
+    else if ((char === "[" || char === "{") && ++depth > levels) return true;
+  }
+  return false;
+}
+
 /** Whether lists and objects are nested more than `levels` deep. Avoids recursion, which could overflow the stack. */
 export function isDeeper(value: unknown, levels: number): boolean {
   let level = [value].filter(isContainer);

@@ -7,6 +7,7 @@
  *
  * The schemas of the messages are in sessions/. This file exports only their types, so that clients do not load the schemas.
  */
+import { parseJson } from "./json.ts";
 import type { ClientMessage, ServerMessage } from "./sessions/messages.ts";
 
 export type { CommandOperation, OperationInfo, TerminalSize } from "./sessions/commands.ts";
@@ -64,7 +65,7 @@ export interface Decoded<T> {
 export function decodeMessage<T extends { readonly type: string }>(bytes: Buffer): Decoded<T> {
   const end = bytes.indexOf(lineFeed);
   const head = end < 0 ? bytes : bytes.subarray(0, end);
-  return { message: JSON.parse(head.toString("utf8")) as T, data: end < 0 ? empty : bytes.subarray(end + 1) };
+  return { message: parseJson(head.toString("utf8")) as T, data: end < 0 ? empty : bytes.subarray(end + 1) };
 }
 
 const empty = Buffer.alloc(0);

@@ -1,5 +1,5 @@
 /** JSON helpers that the built-in `JSON` lacks: copying without serializing, and merge patches. */
-import { jsonEqual } from "#api/json.ts";
+import { jsonEqual, maxJsonDepth } from "#api/json.ts";
 import type { Json } from "#api/meta.ts";
 
 type Members = Record<string, unknown>;
@@ -24,9 +24,6 @@ export class JsonLimitError extends Error {
     this.limit = limit;
   }
 }
-
-/** Deeper values could overflow the stack in recursive walks. Real manifests stay below 100. */
-export const maxJsonDepth = 512;
 
 /**
  * Returns a deep copy with the semantics of a JSON round trip. Members that are undefined or functions are dropped, `toJSON` is

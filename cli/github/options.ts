@@ -1,6 +1,7 @@
 /** Validates the flags for GitHub workflows, and reads the files that they name. */
+
 import { errorMessage } from "#api/error-message.ts";
-import { jsonBytes } from "#api/json.ts";
+import { jsonBytes, parseJson } from "#api/json.ts";
 import type { GithubSettings } from "#api/kinds/github.ts";
 import { isMap, type Map_ } from "#workflows/github/model.ts";
 import { checkRuntimeName } from "#workflows/runtime-name.ts";
@@ -87,7 +88,7 @@ async function readPayload(path: string, { files }: Sources): Promise<Map_> {
   let payload: unknown;
   let bytes: number;
   try {
-    payload = JSON.parse(text);
+    payload = parseJson(text);
     bytes = jsonBytes(payload);
   } catch (error) {
     throw invalid(`is not valid JSON: ${errorMessage(error)}`);

@@ -1,5 +1,6 @@
 import { checkSchema } from "#api/check-schema.ts";
 import { errorMessage } from "#api/error-message.ts";
+import { parseJson } from "#api/json.ts";
 import { runs } from "#api/resources.ts";
 import {
   type ClientMessage,
@@ -50,7 +51,7 @@ export class TerminalRelay implements Conversation {
 
   /** The session's agent validates the message. @throws RangeError if the frame is invalid */
   onMessage(text: string): void {
-    const frame: unknown = JSON.parse(text);
+    const frame: unknown = parseJson(text);
     if (checkSchema(RelayedFrame, frame) !== undefined) throw new RangeError("invalid terminal frame");
     const { message, data = "" } = frame as TerminalFrame<ClientMessage>;
     if (this.#socket === undefined) throw new RangeError("the session is not connected yet");

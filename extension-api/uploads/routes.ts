@@ -1,3 +1,4 @@
+import { jsonProblem, parseJson } from "#api/json.ts";
 import { maxUploadRequestBytes, uploadsRoot, uploadsVersion } from "#api/upload-api.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
@@ -27,8 +28,10 @@ export function addUploadRoutes(api: Api, deps: StoreAgentDeps): void {
 
 function jsonOf(body: unknown): unknown {
   try {
-    return JSON.parse(String(body));
-  } catch {
-    throw new StatusError(failure(400, "BadRequest", "the request body is not JSON; send digest and sizeBytes"));
+    return parseJson(String(body));
+  } catch (error) {
+    throw new StatusError(
+      failure(400, "BadRequest", `the request body ${jsonProblem(error)}; send digest and sizeBytes`),
+    );
   }
 }

@@ -1,9 +1,11 @@
 /** Adapter for one HTTP request and its response. */
+
 import { once } from "node:events";
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
 import type { TSchema } from "@sinclair/typebox";
 import { checkSchema, isRecord } from "#api/check-schema.ts";
 import type { Infer } from "#api/contract.ts";
+import { jsonProblem, parseJson as parseJsonText } from "#api/json.ts";
 import type { Clock } from "#kube/ports.ts";
 import type { BodyShare, ByteBudget } from "#process/byte-budget.ts";
 import { httpError } from "./errors.ts";
@@ -20,9 +22,9 @@ export const tooLarge = () =>
 export function parseJson<T extends TSchema>(schema: T, bytes: Buffer): Infer<T> {
   let value: unknown;
   try {
-    value = bytes.length === 0 ? {} : JSON.parse(bytes.toString());
-  } catch {
-    throw httpError(400, "the request body is not JSON");
+    value = bytes.length === 0 ? {} : parseJsonText(bytes.toString());
+  } catch (error) {
+    throw httpError(400, `the request body ${jsonProblem(error)}`);
   }
   const fields = isRecord(value) ? Object.entries(value).filter(([, field]) => field !== null) : undefined;
   return validate(schema, fields ? Object.fromEntries(fields) : value);

@@ -1,7 +1,9 @@
 /** The calls of the last minutes, in a form that processes can exchange and add up. */
+
 import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
 import type { FunctionMetrics } from "#api/function-api.ts";
+import { parseJson } from "#api/json.ts";
 
 const windowMinutes = 5;
 /** Each latency bucket is this much wider than the previous one. A percentile is accurate to about 20%. */
@@ -53,7 +55,7 @@ export function reportOf(
 /** Returns the functions in a stored report. A damaged report has none. */
 export function parseReport(text: string): Static<typeof Report>["functions"] {
   try {
-    const report: unknown = JSON.parse(text);
+    const report: unknown = parseJson(text);
     return Value.Check(Report, report) ? report.functions : {};
   } catch {
     return {};

@@ -1,8 +1,10 @@
 /** Declares an HTTP route together with its schemas, from which its validation, types and OpenAPI operation are derived. */
+
 import type { TObject, TSchema } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply, FastifyRequest, RouteShorthandOptions } from "fastify";
 import { checkSchema, type Formats } from "#api/check-schema.ts";
 import type { Infer } from "#api/contract.ts";
+import { isDeeper, jsonProblem, maxJsonDepth, parseJson } from "#api/json.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 
 declare module "fastify" {
@@ -125,10 +127,14 @@ function parseParameter(schema: TSchema | undefined, text: string | string[]): u
 
 /** A server either parses JSON itself, or provides bodies as buffers. */
 function parseBody(body: unknown): unknown {
-  if (!(body instanceof Buffer)) return body;
+  if (!(body instanceof Buffer)) {
+    if (isDeeper(body, maxJsonDepth))
+      throw badRequest(`the request body is nested more than ${maxJsonDepth} levels deep`);
+    return body;
+  }
   try {
-    return body.length === 0 ? undefined : JSON.parse(new TextDecoder().decode(body));
-  } catch {
-    throw badRequest("the request body is not JSON");
+    return body.length === 0 ? undefined : parseJson(new TextDecoder().decode(body));
+  } catch (error) {
+    throw badRequest(`the request body ${jsonProblem(error)}`);
   }
 }

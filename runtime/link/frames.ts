@@ -1,3 +1,4 @@
+import { jsonProblem, parseJson } from "#api/json.ts";
 /**
  * The message format between the agent and the executor or a function's workers. A frame has two 4-byte big-endian lengths, a
  * JSON head, and the raw body.
@@ -91,9 +92,9 @@ function frameIn(bytes: Buffer, at: number, end: number): Frame {
   const bodyAt = start + bytes.readUInt32BE(at);
   let head: unknown;
   try {
-    head = JSON.parse(bytes.toString("utf8", start, bodyAt));
-  } catch {
-    throw new MalformedFrameError("the frame header is not JSON");
+    head = parseJson(bytes.toString("utf8", start, bodyAt));
+  } catch (error) {
+    throw new MalformedFrameError(`the frame header ${jsonProblem(error)}`);
   }
   if (!isRecord(head)) throw new MalformedFrameError("the frame header is not an object");
   return { head, body: bytes.subarray(bodyAt, end) };

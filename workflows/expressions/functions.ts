@@ -1,6 +1,7 @@
 import { data, wellKnownFunctions } from "@actions/expressions";
 import type { FunctionDefinition } from "@actions/expressions/funcs/info";
 import { errorMessage } from "#api/error-message.ts";
+import { parseJson } from "#api/json.ts";
 import { toData } from "./data.ts";
 import { searches } from "./equal.ts";
 import { limits } from "./limits.ts";
@@ -105,7 +106,7 @@ function fromJSON(value: data.ExpressionData | undefined): data.ExpressionData {
   const text = value?.coerceString() ?? "";
   if (text.trim() === "") throw new Error("the argument of fromJSON is empty");
   try {
-    return toData(JSON.parse(text));
+    return toData(parseJson(text));
   } catch (error) {
     throw new Error(`fromJSON cannot parse its argument: ${errorMessage(error)}`);
   }

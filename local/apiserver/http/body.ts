@@ -1,7 +1,7 @@
 import { LineCounter, parseDocument } from "yaml";
 import { errorMessage } from "#api/error-message.ts";
+import { isTextDeeper, maxJsonDepth } from "#api/json.ts";
 import { badRequest, unsupportedMediaType } from "#apiserver/errors.ts";
-import { maxJsonDepth } from "#kube/json.ts";
 import type { StatusError } from "#kube/transport.ts";
 import { MalformedMessageError } from "#kube/wire-reader.ts";
 import { checkYamlNesting } from "#kube/yaml.ts";
@@ -49,7 +49,8 @@ export function readBody(method: string, bytes: Buffer, contentType: string): Bo
 }
 
 function readJson(text: string): Body {
-  if (isTooDeep(text)) throw badRequest("json: exceeded max depth");
+  // This is the limit of `copyJson`. It is checked first, because later steps are recursive.
+  if (isTextDeeper(text, maxJsonDepth + 1)) throw badRequest("json: exceeded max depth");
   try {
     const offsets = () => memberOffsets(text);
     const value = finite(JSON.parse(text) as unknown, text);
@@ -57,19 +58,6 @@ function readJson(text: string): Body {
   } catch (error) {
     throw badRequest(`the body is not valid JSON: ${whyOf(error)}`);
   }
-}
-
-/** Whether the nesting is deeper than {@link copyJson} accepts. This is checked first, because later steps are recursive. */
-function isTooDeep(text: string): boolean {
-  let depth = 0;
-  for (let at = 0; at < text.length; at++) {
-    const char = text[at];
-    if (char === '"') {
-      for (at++; at < text.length && text[at] !== '"'; at++) if (text[at] === "\\") at++;
-    } else if (char === "]" || char === "}") depth--;
-    else if ((char === "[" || char === "{") && ++depth > maxJsonDepth + 1) return true;
-  }
-  return false;
 }
 
 function readProtobuf(bytes: Buffer): unknown {

@@ -1,3 +1,4 @@
+import { parseJson } from "#api/json.ts";
 import { badRequest } from "../errors.ts";
 import { isObject } from "../json.ts";
 
@@ -23,7 +24,7 @@ export function encodeContinue({ revision, after }: ContinueToken): string {
 export function decodeContinue(token: string): ContinueToken {
   let wire: unknown;
   try {
-    wire = JSON.parse(Buffer.from(token, "base64url").toString());
+    wire = parseJson(Buffer.from(token, "base64url").toString());
   } catch {
     throw badRequest("continue key is not valid: the token did not come from an earlier response");
   }

@@ -1,8 +1,10 @@
 /** Adapter that connects the clients of sessions to servers on the Pod's loopback interface. */
+
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { checkSchema } from "#api/check-schema.ts";
 import { errorMessage } from "#api/error-message.ts";
+import { jsonProblem, parseJson } from "#api/json.ts";
 import { podPorts } from "#api/pod-layout.ts";
 import { reservedPortMessage } from "#api/session-ports.ts";
 import { PortRequest, type PortResponse } from "#api/sessions/ports.ts";
@@ -71,9 +73,9 @@ function parseRequest(bytes: Buffer): PortRequest {
   const invalid = (message: string) => new StatusError(failure(400, "BadRequest", message));
   let request: unknown;
   try {
-    request = JSON.parse(bytes.toString("utf8"));
-  } catch {
-    throw invalid('the first message is not JSON; send an object such as {"port":8000}');
+    request = parseJson(bytes.toString("utf8"));
+  } catch (error) {
+    throw invalid(`the first message ${jsonProblem(error)}; send an object such as {"port":8000}`);
   }
   const problem = checkSchema(PortRequest, request);
   if (problem !== undefined) throw invalid(`${problem.field || "the first message"}: ${problem.message}`);

@@ -134,6 +134,11 @@ test.each(["{", "{}"])("a client that sends %s is disconnected", async (text) =>
   expect([client.closes, session.connected]).toEqual([[4001], 0]);
 });
 
+test("a client that sends a deeply nested operation is disconnected", async () => {
+  await client.sendMessage(`{"type":"send","id":"a","operation":{"stat":${"[".repeat(8000)}${"]".repeat(8000)}}}`);
+  expect([client.closes, session.connected]).toEqual([[4001], 0]);
+});
+
 test("a client is limited to 64 unacknowledged results and 256 running operations", async () => {
   for (let n = 0; n < 66; n++) await client.send(`done-${n}`, { makeDirectory: { path: "d" } });
   expect(await client.sendMessage({ type: "attach", id: "done-0" })).toMatchObject({ reason: "NotFound" });

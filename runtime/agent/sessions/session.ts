@@ -1,3 +1,4 @@
+import { JsonDepthError } from "#api/json.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import {
   type ClientMessage,
@@ -129,8 +130,14 @@ export class Session implements Service {
         await this.#onMessage(message, data, socket, attached, left.signal);
       }
     } catch (error) {
-      if (error instanceof SyntaxError) socket.close(sessionCloseCodes.malformed, "a message does not begin with JSON");
-      else this.#deps.logger.debug("a session client disconnected", { error });
+      if (error instanceof JsonDepthError) socket.close(sessionCloseCodes.malformed, error.message);
+      else if (error instanceof SyntaxError)
+        socket.close(sessionCloseCodes.malformed, "a message does not begin with JSON");
+      else {
+        this.#deps.logger.debug("a session client disconnected", { error });
+        // Nothing reads the connection any more, so a client that is still there would wait forever.
+        socket.close(sessionCloseCodes.goingAway, "the agent could not serve the connection");
+      }
     } finally {
       left.abort();
       for (const one of attached.values()) one.abort();

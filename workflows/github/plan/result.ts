@@ -1,5 +1,6 @@
 import { Type } from "@sinclair/typebox";
 import { Check } from "@sinclair/typebox/value";
+import { parseJson } from "#api/json.ts";
 import { clip } from "#api/text.ts";
 import { resultLimits, resultOutput, type StepResult } from "../contract.ts";
 
@@ -30,7 +31,7 @@ export const limitWarnings = (warnings: readonly string[]): string[] =>
 
 function parse(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return parseJson(text);
   } catch {
     return undefined;
   }

@@ -1,0 +1,13 @@
+import { expect, test } from "vitest";
+import { JsonDepthError, maxJsonDepth, parseJson } from "./json.ts";
+
+test("parseJson limits the nesting of lists and objects together", () => {
+  const deepest = `${'[{"a":'.repeat(maxJsonDepth / 2)}1${"}]".repeat(maxJsonDepth / 2)}`;
+  expect(JSON.stringify(parseJson(deepest))).toBe(deepest);
+  expect(() => parseJson(String.raw`["]\\",${deepest}]`)).toThrow(JsonDepthError);
+});
+
+test("parseJson counts neither siblings nor brackets in strings", () => {
+  const value = [`"${"[".repeat(1000)}`, ...Array(1000).fill([])];
+  expect(parseJson(JSON.stringify(value))).toEqual(value);
+});
