@@ -112,11 +112,16 @@ export class CommandProcessor {
 }
 
 const newline = 0x0a;
+const empty = Buffer.alloc(0);
 
 /** Splits one output stream into lines. It holds back only lines that might be commands, so that progress bars appear at once. */
 export class CommandStream {
   readonly #process: (line: string) => string | undefined;
-  #held: Buffer = Buffer.alloc(0);
+  /** The pieces of an unfinished line. Joining or scanning them for each chunk would take quadratic time. */
+  #held: Buffer[] = [];
+  #heldBytes = 0;
+  /** The first two bytes after the indentation of the held line. */
+  #heldPrefix = "";
   /** Whether the beginning of the current line has already been passed on. */
   #isInLine = false;
 
@@ -126,7 +131,26 @@ export class CommandStream {
 
   /** Returns the bytes for the log. */
   push(chunk: Buffer): Buffer {
-    const data = this.#held.length === 0 ? chunk : Buffer.concat([this.#held, chunk]);
+    if (this.#heldBytes > 0 && !chunk.includes(newline)) {
+      this.#hold(chunk);
+      const isCandidate = "::".startsWith(this.#heldPrefix) || "##".startsWith(this.#heldPrefix);
+      return isCandidate && this.#heldBytes <= maxCommandBytes ? empty : this.#split(empty);
+    }
+    return this.#split(chunk);
+  }
+
+  #hold(piece: Buffer): void {
+    this.#held.push(piece);
+    this.#heldBytes += piece.length;
+    if (this.#heldPrefix.length < 2)
+      this.#heldPrefix = (this.#heldPrefix + piece.toString("latin1")).replace(/^[ \t]+/, "").slice(0, 2);
+  }
+
+  #split(chunk: Buffer): Buffer {
+    const data = this.#heldBytes === 0 ? chunk : Buffer.concat([...this.#held, chunk]);
+    this.#held = [];
+    this.#heldBytes = 0;
+    this.#heldPrefix = "";
     const parts: Buffer[] = [];
     let copied = 0;
     let start = 0;
@@ -143,14 +167,14 @@ export class CommandStream {
       this.#isInLine = found < 0;
       start = end + 1;
     }
-    this.#held = data.subarray(start);
+    if (start < data.length) this.#hold(data.subarray(start));
     const rest = data.subarray(copied, start);
     return parts.length === 0 ? rest : Buffer.concat([...parts, rest]);
   }
 
   /** Ends an unfinished last line, so that whatever is printed next starts on a new line. */
   end(): Buffer {
-    return this.#held.length > 0 || this.#isInLine ? this.push(Buffer.from("\n")) : Buffer.alloc(0);
+    return this.#held.length > 0 || this.#isInLine ? this.push(Buffer.from("\n")) : empty;
   }
 }
 
