@@ -1,4 +1,5 @@
 /** Values from outside in scripts for Python, Node.js and any other interpreter. */
+import { parseJson } from "#api/json.ts";
 import { inString as inNodeString, inTemplate, placeInNode } from "../../../script/node.ts";
 import { type Placement, ScriptParseError } from "../../../script/placement.ts";
 import { inString as inPythonString, placeInPython } from "../../../script/python.ts";
@@ -62,10 +63,13 @@ function inUnknownLanguage(draft: Draft, slot: Slot): Replacement {
 /** Returns JSON on one line, with no characters that could end a comment, or `undefined` if the value is not JSON. */
 function compactJson(value: string): string | undefined {
   try {
-    return JSON.stringify(JSON.parse(value)).replace(
-      /[*\u2028\u2029]/g,
-      (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`,
+    parseJson(value);
+    // Only strings are encoded again, because large numbers would be rounded.
+    const compact = value.replace(
+      /"[^"\\]*(?:\\.[^"\\]*)*"|\s+/g,
+      (token) => token.trim() && JSON.stringify(JSON.parse(token)),
     );
+    return compact.replace(/[*\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
   } catch {
     return undefined;
   }

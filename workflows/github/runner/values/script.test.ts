@@ -35,6 +35,11 @@ describe("a value from outside stays data", () => {
     expect((await run(step, hostile)).log).toBe(`${hostile}\n`);
   });
 
+  test("JSON in a Python script keeps its numbers", async () => {
+    const { log } = await run({ shell: "python", run: `print(${v})` }, '[9007199254740993,\n 1.0, "a b"]');
+    expect(log).toBe("[9007199254740993, 1.0, 'a b']\n");
+  });
+
   test.each([
     [`if [ ${v} = main ]; then echo yes; else echo no; fi`, "-v 'a[$(touch ran)]' -o x", "no\n"],
     [`env TITLE=${v} printenv TITLE`, "x touch ran", "x touch ran\n"],
