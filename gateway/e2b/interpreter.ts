@@ -34,7 +34,13 @@ function languageOf(name: string | undefined): { language?: CodeLanguage } {
 }
 
 const contextOf = ({ name, language, directory }: CodeContext) => ({ id: name, language, cwd: directory });
-const lineOf = (message: object): string => `${JSON.stringify(message)}\n`;
+
+/** E2B's Python SDK also splits lines at Unicode's line separators, so they are escaped. @param message an object, or its JSON */
+function lineOf(message: object | string): string {
+  const json = typeof message === "string" ? message : JSON.stringify(message);
+  return `${json.replace(/[\x85\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`)}\n`;
+}
+
 const contextIn = (path: string) => ({ context: path.split("/")[2] ?? "" });
 
 /** `ID` stands for the name of a context. */
@@ -84,7 +90,7 @@ export const interpreterRoutes: SandboxRoutes = {
   },
 };
 
-function messageOf(event: CodeEvent, results: ResultBuilder, now: number): object | undefined {
+function messageOf(event: CodeEvent, results: ResultBuilder, now: number): object | string | undefined {
   switch (event.type) {
     case "text":
       return { type: event.stream, text: event.text, timestamp: Math.floor(now) * 1e6 };

@@ -1,4 +1,5 @@
 /** Assembles the results of the code interpreter in E2B's format. */
+import { parseJson } from "#api/json.ts";
 import type { CodeEvent, CodeTable } from "#api/sessions/code.ts";
 import { OperationFailedError } from "#sdk/sessions/errors.ts";
 
@@ -40,32 +41,52 @@ export class ResultBuilder {
     this.#formats.set(format, (this.#formats.get(format) ?? "") + text);
   }
 
-  /** Returns the result that consists of the parts since the last call. */
-  finish({ isLastValue, table }: Extract<CodeEvent, { type: "result" }>): object {
+  /** Returns the result that consists of the parts since the last call, as JSON. */
+  finish({ isLastValue, table }: Extract<CodeEvent, { type: "result" }>): string {
     const result: Record<string, unknown> = { type: "result", is_main_result: isLastValue };
-    const extra: Record<string, string> = {};
+    const extra: Record<string, string | number> = {};
+    let json = "";
     for (const [format, text] of this.#formats) {
       const field = fieldNames.get(format);
       if (field === undefined) extra[format] = text;
-      else result[field] = field === "text" ? unquote(text) : field === "json" ? parseLeniently(text) : text;
+      else if (field === "json") json = `,"json":${embeddable(text)}`;
+      else result[field] = field === "text" ? unquote(text) : text;
     }
     this.#formats.clear();
     this.#size = 0;
-    return { ...result, ...(table && { data: columnsOf(table) }), ...(Object.keys(extra).length > 0 && { extra }) };
+    if (table !== undefined) result.data = columnsOf(table);
+    if (table !== undefined && table.rows.length < table.totalRows) extra.total_rows = table.totalRows;
+    if (Object.keys(extra).length > 0) result.extra = extra;
+    return `${JSON.stringify(result).slice(0, -1)}${json}}`;
   }
 }
 
 /** E2B shows a string without its quotes. */
 const unquote = (text: string): string => (/^(['"]).*\1$/s.test(text) ? text.slice(1, -1) : text);
 
-const columnsOf = ({ columns, rows }: CodeTable): object =>
-  Object.fromEntries(columns.map((name, index) => [name, rows.map((row) => row[index])]));
+/** A repeated name gets the column's position as a suffix, so that it does not replace the earlier column. */
+function columnsOf({ columns, rows }: CodeTable): object {
+  // The code can forge a table, and padding its short rows could take gigabytes.
+  if (rows.some((row) => row.length !== columns.length))
+    throw new OperationFailedError("Invalid", "a table has a row that does not match its columns");
+  const data = new Map<string, unknown>();
+  for (const [index, column] of columns.entries()) {
+    let name = column;
+    while (data.has(name)) name += `.${index}`;
+    data.set(
+      name,
+      rows.map((row) => row[index]),
+    );
+  }
+  return Object.fromEntries(data);
+}
 
-/** The code may label any text as JSON. */
-function parseLeniently(text: string): unknown {
+/** Keeps the code's own JSON, because encoding it again would round numbers. Text that is only labeled as JSON becomes a string. */
+function embeddable(text: string): string {
   try {
-    return JSON.parse(text);
+    parseJson(text);
+    return text.replace(/[\r\n]/g, " ");
   } catch {
-    return text;
+    return JSON.stringify(text);
   }
 }

@@ -65,6 +65,9 @@ with Sandbox.create(envs={"GREETING": "hello"}, metadata={"a key": "50% & more"}
     check_host_names(sandbox)
     context = sandbox.create_code_context(cwd="site")
     assert sandbox.run_code("open('index.html').read()", context=context).text == "Hello"
+    exact = [2**63 + 1, 1.0, "a\u2028b"]
+    execution = sandbox.run_code(f"exact = {exact!r}; print(exact[2]); exact", context=context)
+    assert (repr(execution.results[0].json), execution.logs.stdout) == (repr(exact), ["a\u2028b\n"])
     assert sandbox.pause()
     [listed] = Sandbox.list(query=SandboxQuery(metadata={"a key": "50% & more"})).next_items()
     assert (listed.sandbox_id, listed.state) == (sandbox.sandbox_id, "paused")

@@ -38,6 +38,11 @@ interface Call {
 
 /** The amount of the latest output that is kept between calls. Each piece counts as at least 64 characters. */
 const maxBacklogCharacters = 64 * 1024;
+const discardedResult: CodeEvent = {
+  type: "text",
+  stream: "stderr",
+  text: "kruntimes: a result was discarded, because it was displayed between two calls\n",
+};
 const retryMs = 50;
 /** An executor that does not answer for this long has lost its interpreters. */
 const executorTimeoutMs = 60_000;
@@ -194,6 +199,7 @@ export class Interpreter {
         return;
       default:
         if (call?.isStarted && call.open.has(stream)) events.push(message);
+        else if (message.type === "result") this.#take(discardedResult, stream, events);
     }
   }
 

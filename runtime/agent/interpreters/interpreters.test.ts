@@ -195,6 +195,57 @@ print("no newline", end="")`;
     expect((await run(`${pool}\nr`)).text).toBe("[2]");
   });
 
+  test("returns each result of forked workers whole", async () => {
+    const source = `import multiprocessing
+fork = multiprocessing.get_context("fork")
+def show(n): display(str(n) * 200_000)
+with fork.Pool(4) as pool: pool.map(show, range(8))`;
+    const texts = (await run(source)).results.map(({ text = "" }) => `${[...new Set(text)].join("")} ${text.length}`);
+    expect(texts.sort()).toEqual(Array.from({ length: 8 }, (_, n) => `'${n} 200002`));
+  });
+
+  test("returns no partial result of a forked worker that is killed", async () => {
+    const source = `import multiprocessing
+fork = multiprocessing.get_context("fork")
+def flood(shown):
+    while True: display("x" * 500_000); shown.release()
+shown = fork.Semaphore(0)
+workers = [fork.Process(target=flood, args=(shown,)) for _ in range(3)]
+for worker in workers: worker.start()
+for worker in workers: shown.acquire(); worker.kill(); worker.join()
+last = fork.Process(target=display, args=(1,)); last.start(); last.join()`;
+    expect([...new Set((await run(source)).results.map(({ text }) => text?.length))]).toEqual([500_002, 1]);
+  });
+
+  test.each(["task = asyncio.create_task(work()); await asyncio.sleep(0)", "task = asyncio.ensure_future(work())"])(
+    "runs a task between calls, and survives its exit: %s",
+    async (startTask) => {
+      const { session } = await ownSession(mode === "with" ? {} : withoutIPython);
+      const source = `import asyncio, os
+asyncio.set_event_loop(asyncio.new_event_loop())
+async def work():
+    while not os.path.exists("go"): await asyncio.sleep(0.01)
+    print("between"); display(1); os.mkdir("done")
+    raise SystemExit
+${startTask}`;
+      expect((await session.runCode(source)).error).toBeUndefined();
+      await session.exec(": > go; until test -e done; do sleep 0.01; done");
+      expect(await session.runCode("await asyncio.sleep(0, task.done())")).toMatchObject({
+        text: "True",
+        stdout: "between\n",
+        stderr: expect.stringContaining("a result was discarded"),
+      });
+    },
+  );
+
+  test("keeps the precision of times and nested numbers in a table", async () => {
+    const source = `import pandas as pd
+pd.DataFrame({"at": [pd.Timestamp("2024-01-02 03:04:05.000006")], "list": [[0.1 + 0.2, 2**60 + 1]]})`;
+    expect((await run(source)).results[0]?.table?.rows).toEqual([
+      ["2024-01-02T03:04:05.000006", "[0.30000000000000004, 1152921504606846977]"],
+    ]);
+  });
+
   test("sets environment variables for one call", async () => {
     expect((await run("import os; os.getenv('ONCE')", { env: { ONCE: "1" } })).text).toBe("'1'");
     expect((await run("os.getenv('ONCE', 'unset')")).text).toBe("'unset'");
@@ -240,6 +291,7 @@ print("no newline", end="")`;
     const [image, value] = (await run(source, { context })).results;
     expect([image?.png?.toString("hex", 0, 8), value?.json]).toEqual([pngSignature, { a: [1] }]);
     expect((await run(source)).results.map(({ json }) => json)).toEqual([undefined]);
+    expect((await run("{1: 'a', '1': 'b'}", { context })).results[0]?.json).toBeUndefined();
     await stage.session.removeContext(context);
   });
 
@@ -335,6 +387,18 @@ display(Buffer.from("${pngSignature}00", "hex"));
       { isLastValue: true, json: { a: ["😀".repeat(20_000)] } },
     ]);
     expect((await run("process.env.ONCE")).text).toBeUndefined();
+  });
+
+  test.each<[string, unknown]>([
+    ["[new Date(0), { a: undefined }, new (class { b = 1 })()]", ["1970-01-01T00:00:00.000Z", {}, { b: 1 }]],
+    ["[new Map([[1, 2]])]", undefined],
+    ["[new Set([1])]", undefined],
+    ["[new Error('x')]", undefined],
+    ["[new (class { #hidden = 1 })()]", undefined],
+    ["[NaN]", undefined],
+    ["[() => 1]", undefined],
+  ])("has JSON only if it keeps the data of %s", async (source, json) => {
+    expect((await run(source)).results.map((result) => result.json)).toEqual([json]);
   });
 
   test("returns errors with their line, and survives errors in callbacks", async () => {

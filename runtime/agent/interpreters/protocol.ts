@@ -9,9 +9,11 @@
  * The interpreter sends `ready` once. It answers `run` with `started`, any results, an optional `error`, and then `done` on both
  * streams. The marker is not a secret: user code can send any message, so every message is validated and bounded.
  */
+
 import { StringDecoder } from "node:string_decoder";
 import { type TSchema, Type } from "@sinclair/typebox";
 import { checkSchema, isRecord } from "#api/check-schema.ts";
+import { parseJson } from "#api/json.ts";
 import { type CodeEvent, codeEvents } from "#api/sessions/code.ts";
 import type { OutputStream } from "#runtime/executor-client.ts";
 
@@ -89,7 +91,7 @@ const tooLarge = () => new ProtocolError(`it is larger than ${maxMessageBytes} b
 
 function parse(text: string): InterpreterMessage {
   try {
-    const value: unknown = JSON.parse(text);
+    const value: unknown = parseJson(text);
     const schema = isRecord(value) ? schemas.get(value.type) : undefined;
     if (schema === undefined) throw new ProtocolError("its type is unknown");
     const problem = checkSchema(schema, value);

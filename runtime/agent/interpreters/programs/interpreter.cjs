@@ -56,13 +56,27 @@ function formatsOf(value) {
     }
   } else if (Array.isArray(value) || (value && Object.getPrototypeOf(value) === Object.prototype)) {
     try {
-      const json = JSON.stringify(value);
+      const json = JSON.stringify(value, rejectLossy);
       if (json.length <= maxJsonCharacters) formats["application/json"] = json;
     } catch {
-      // A value with a cycle or a BigInt has only its text.
+      // A value that JSON cannot represent has only its text.
     }
   }
   return formats;
+}
+
+/** A replacer that throws where `JSON.stringify` would silently write `{}` or `null`, or omit data. */
+function rejectLossy(_key, value) {
+  if (!fitsJson(value)) throw new TypeError("JSON cannot represent the value");
+  return value;
+}
+
+function fitsJson(value) {
+  if (typeof value === "number") return Number.isFinite(value);
+  if (typeof value !== "object") return typeof value !== "function" && typeof value !== "symbol";
+  if (value === null || Array.isArray(value)) return true;
+  if ([Object.prototype, null].includes(Object.getPrototypeOf(value))) return true;
+  return Object.prototype.toString.call(value) === "[object Object]" && Object.keys(value).length > 0;
 }
 
 function shorten(text) {

@@ -20,11 +20,14 @@ import os
 import select
 import signal
 import site
+import socket
+import struct
 import sys
 import textwrap
 import threading
 import traceback
 import types
+import warnings
 
 FRAME_BYTES = 4000
 PART_CHARACTERS = 16 * 1024
@@ -34,6 +37,7 @@ IS_E2B = os.environ.get("E2B_SANDBOX") == "true"
 MAX_TABLE_ROWS = 1000
 MAX_TABLE_BYTES = 256 * 1024
 TABLE = "application/vnd.kruntimes.table"
+PID = os.getpid()
 OWN_FILE = sys._getframe().f_code.co_filename
 
 
@@ -96,18 +100,81 @@ def send_result(formats, is_last_value=False):
     """Sends a value that is given as a dictionary from media types to representations."""
     texts = {name: text_of(value) for name, value in formats.items() if name != TABLE}
     table = {"table": formats[TABLE]} if TABLE in formats else {}
-    with interrupts.allowed(False), sending:
+    end = {"type": "result", "isLastValue": is_last_value, **table}
+    with interrupts.allowed(False):
         flush()
+        (send_parts if os.getpid() == PID else fork_relay.submit)(texts, end)
+
+
+def send_parts(texts, end):
+    with sending:
         for name, text in texts.items():
             for start in range(0, len(text) or 1, PART_CHARACTERS):
                 send({"type": "part", "format": name, "text": text[start : start + PART_CHARACTERS]})
-        send({"type": "result", "isLastValue": is_last_value, **table})
+        send(end)
+
+
+class ForkRelay:
+    """Passes the results of forked processes through the interpreter, each on a separate connection.
+
+    A lock between the processes would not be enough, because a pool can kill a worker in the middle of a result.
+    """
+
+    def __init__(self):
+        self.receiver, self.sender = socket.socketpair()
+        self.started = threading.Lock()
+        os.register_at_fork(after_in_parent=self.start, after_in_child=self.receiver.close)
+
+    def start(self):
+        if os.getpid() == PID and self.started.acquire(blocking=False):
+            threading.Thread(target=self.forward, daemon=True).start()
+
+    def submit(self, *result):
+        """Returns when the result has been sent, so that it stays in order with the process's output."""
+        near, far = socket.socketpair()
+        with near, far:
+            near.setblocking(True)  # the code may have set a default timeout
+            self.sender.sendmsg([b"."], [(socket.SOL_SOCKET, socket.SCM_RIGHTS, struct.pack("i", far.fileno()))])
+            far.close()
+            near.sendall(json.dumps(result).encode() + b"\n")
+            near.recv(1)
+
+    def forward(self):
+        while True:
+            for _, _, descriptor in self.receiver.recvmsg(1, socket.CMSG_LEN(4))[1]:
+                connection = socket.socket(fileno=struct.unpack("i", descriptor)[0])
+                connection.setblocking(True)
+                # These errors mean that the process was killed.
+                with contextlib.suppress(OSError, ValueError), connection, connection.makefile("rb") as lines:
+                    send_parts(*json.loads(lines.readline()))
+                    connection.sendall(b".")
+
+
+fork_relay = ForkRelay()
 
 
 def text_of(value):
     if isinstance(value, bytes):
         return base64.b64encode(value).decode()
-    return value if isinstance(value, str) else json.dumps(value, default=str)
+    return value if isinstance(value, str) else encode_json(value, default=list_or_text)
+
+
+def list_or_text(value):
+    """Converts a value that JSON lacks. The text of a NumPy array would be rounded and abbreviated."""
+    if isinstance(value, (set, frozenset)):
+        return list(value)
+    plain = value.tolist() if hasattr(value, "tolist") else value
+    return str(value) if type(plain) is type(value) else plain
+
+
+def encode_json(value, **options):
+    def check_keys(pairs):
+        if len(dict(pairs)) < len(pairs):
+            raise ValueError("a dictionary has keys that are equal in JSON, such as 1 and '1'; use only strings as keys")
+
+    text = json.dumps(value, **options)
+    json.loads(text, object_pairs_hook=check_keys)
+    return text
 
 
 def table_of(value):
@@ -144,9 +211,16 @@ def table_of(value):
 
 
 def scalar_of(cell, original):
-    """Replaces the numbers that pandas has rounded. A number that JSON would change becomes a string."""
+    """Replaces the numbers and times that pandas has rounded. A number that JSON would change becomes a string."""
+    if isinstance(cell, (list, dict)):
+        try:
+            return text_of(original)
+        except (TypeError, ValueError):
+            return str(original)
+    if cell is not None and (getattr(original, "microsecond", 0) % 1000 or getattr(original, "nanosecond", 0)):
+        return original.isoformat()
     if isinstance(cell, bool) or not isinstance(original, numbers.Number) or original != original:
-        return json.dumps(cell) if isinstance(cell, (list, dict)) else cell
+        return cell
     if isinstance(original, numbers.Integral):
         return int(original) if abs(int(original)) < 2**53 else str(original)
     return float(original) if isinstance(original, numbers.Real) and math.isfinite(original) else str(original)
@@ -198,6 +272,35 @@ class EventLoop:
             if task.cancel():
                 self.loop.run_until_complete(asyncio.gather(task, return_exceptions=True))
             raise
+
+    def run_until_readable(self, descriptor):
+        """Lets tasks and servers continue between two calls."""
+        if self.loop is None or self.loop.is_closed():
+            self.loop = loop_with_tasks()
+        loop = self.loop
+        while loop is not None and not loop.is_running() and not select.select([descriptor], [], [], 0)[0]:
+            loop.add_reader(descriptor, loop.stop)
+            try:
+                loop.run_forever()
+            except (SystemExit, KeyboardInterrupt) as error:  # asyncio lets these escape from a task
+                sys.stderr.write(traceback_of(error))
+            finally:
+                loop.remove_reader(descriptor)
+        select.select([descriptor], [], [])
+
+
+def loop_with_tasks():
+    """Returns the loop on which code without a top-level `await` has created tasks, if any."""
+    asyncio = sys.modules.get("asyncio")
+    with contextlib.suppress(AttributeError, RuntimeError), warnings.catch_warnings():
+        warnings.simplefilter("ignore")
+        loop = asyncio.get_event_loop()
+        if not loop.is_running() and not loop.is_closed() and asyncio.all_tasks(loop):
+            return loop
+    return None
+
+
+event_loop = EventLoop()
 
 
 class AfterImport:
@@ -256,7 +359,7 @@ def json_of(value):
     """Returns a dictionary or list as JSON for E2B's SDKs, and `{}` for any other value."""
     if IS_E2B and isinstance(value, (dict, list)):
         with contextlib.suppress(TypeError, ValueError, RecursionError):
-            return {"application/json": json.dumps(value, allow_nan=False)}
+            return {"application/json": encode_json(value, allow_nan=False)}
     return {}
 
 
@@ -314,7 +417,7 @@ def ipython_runner():
     config = Config({"HistoryManager": {"enabled": False}})
     options = {"displayhook_class": LastValue, "display_pub_class": Publisher, "display_page": True}
     shell = Shell.instance(config=config, colors="nocolor", **options)
-    shell.loop_runner = EventLoop()
+    shell.loop_runner = event_loop
     show_images("module://matplotlib_inline.backend_inline")
 
     def run(source, _count):
@@ -388,12 +491,20 @@ def plain_runner():
     builtins.display = display
     backend = sys.modules["kruntimes_backend"] = PlainBackend("kruntimes_backend")
     show_images(f"module://{backend.__name__}")
-    event_loop = EventLoop()
 
-    def evaluate(tree, name, mode):
-        code = compile(tree, name, mode, getattr(ast, "PyCF_ALLOW_TOP_LEVEL_AWAIT", 0))
-        value = eval(code, vars(main))
-        return event_loop(value) if code.co_flags & inspect.CO_COROUTINE else value
+    def is_async(code):
+        return code.co_flags & inspect.CO_COROUTINE
+
+    async def evaluate_in_loop(codes):
+        return [await eval(code, vars(main)) if is_async(code) else eval(code, vars(main)) for code in codes]
+
+    def evaluate(name, trees):
+        """An `await` in any tree gives all of them a running loop, which `asyncio.create_task` needs."""
+        flags = getattr(ast, "PyCF_ALLOW_TOP_LEVEL_AWAIT", 0)
+        codes = [compile(tree, name, mode, flags) for mode, tree in trees.items() if tree is not None]
+        if any(map(is_async, codes)):
+            return event_loop(evaluate_in_loop(codes))[-1]
+        return [eval(code, vars(main)) for code in codes][-1]
 
     def run(source, count):
         name = f"<cell-{count}>"
@@ -402,8 +513,7 @@ def plain_runner():
         has_value = tree.body and isinstance(tree.body[-1], ast.Expr) and not source.rstrip().endswith(";")
         last = ast.Expression(tree.body.pop().value) if has_value else None
         try:
-            evaluate(tree, name, "exec")
-            value = last and evaluate(last, name, "eval")
+            value = evaluate(name, {"exec": tree, "eval": last})
             if value is not None:
                 main._ = value
                 send_result(formats_of(value), is_last_value=True)
@@ -442,6 +552,18 @@ def find_new_modules():
         site.addsitedir(site.USER_SITE)
 
 
+def read_requests():
+    """Bypasses the buffer of `requests`, because the event loop would not notice a request that waits there."""
+    unread = b""
+    while True:
+        event_loop.run_until_readable(requests.fileno())
+        data = os.read(requests.fileno(), 65536)
+        if not data:
+            return
+        *lines, unread = (unread + data).split(b"\n")
+        yield from map(json.loads, lines)
+
+
 def serve():
     signal.signal(signal.SIGINT, interrupts.handle)
     os.set_inheritable(requests.fileno(), False)
@@ -451,9 +573,8 @@ def serve():
     sys.argv = [""]
     run = plain_runner() if importlib.util.find_spec("IPython") is None else ipython_runner()
     sys.path.insert(0, "")
-    pid = os.getpid()
     send({"type": "ready"})
-    for request in map(json.loads, requests):
+    for request in read_requests():
         if request["type"] != "run":
             continue
         find_new_modules()
@@ -467,7 +588,7 @@ def serve():
             error = raised
         interrupts.is_allowed = False
         flush()
-        if os.getpid() != pid:
+        if os.getpid() != PID:
             os._exit(0 if error is None else 1)  # the code forked, and only the parent may answer
         with sending:
             if error is not None:
