@@ -57,6 +57,9 @@ export type Excerpt = Infer<typeof Excerpt>;
 export const Annotation = Type.Object({ ...Excerpt.properties, level: Enum(["error", "warning", "notice"]) });
 export type Annotation = Infer<typeof Annotation>;
 
+export const FinalMessage = Type.Object({ ...Excerpt.properties, stream: Enum(["stdout", "stderr"]) });
+export type FinalMessage = Infer<typeof FinalMessage>;
+
 export const LogReport = Type.Object({
   annotations: Type.Array(Annotation, {
     description: "The first `::error::`, `::warning::` and `::notice::` lines, up to 10 of each level.",
@@ -64,11 +67,15 @@ export const LogReport = Type.Object({
   omitted: Count("The number of annotations beyond that limit."),
   likelyErrors: Type.Array(Excerpt, {
     description:
-      "The first ordinary lines that look like the error message of a compiler, a test runner or an interpreter.",
+      "The last ordinary lines that look like the error message of a compiler, a test runner or an interpreter.",
+  }),
+  finalMessages: Type.Array(FinalMessage, {
+    description:
+      "The last message of each stream, without stack traces and closing remarks. The likelier error is first.",
   }),
   lastLine: Type.Optional(
     Type.Object(Excerpt.properties, {
-      description: "The last line of standard error or, if there is none, of standard output.",
+      description: "The last message of standard error or, if there is none, of standard output.",
     }),
   ),
   summary: Type.Optional(Text("The Markdown that the step wrote to `$KRUNTIME_STEP_SUMMARY`.")),

@@ -13,7 +13,7 @@ type Output = Pick<Tails, "of" | "report">;
  * Explains each failed Run with the errors in its log. If the log has none, shows the advice for the Run's reason, and any last
  * lines of output that its message does not quote.
  *
- * @param continued the names of the Runs whose failures `continue-on-error` tolerates
+ * @param continued the names of the Runs whose failures `continue-on-error` tolerates, which are left out
  */
 export function failureLines(
   runs: readonly Run[],
@@ -25,9 +25,10 @@ export function failureLines(
   return runs.flatMap((run) => {
     const { phase, reason = "", message = "" } = run.status ?? {};
     if (phase !== "Failed" && phase !== "Timeout") return [];
-    const label = `${labelOf(run, many, used)} failed${continued.has(run.metadata.name) ? " (ignored by continue-on-error)" : ""}`;
+    if (continued.has(run.metadata.name)) return [];
+    const label = `${labelOf(run, many, used)} failed`;
     const report = tails.report(run.metadata.uid);
-    if (hasErrors(report)) return causeLines(label, causesOf({ reason, message }, report));
+    if (hasErrors(report)) return causeLines(label, message, causesOf({ reason, message }, report));
     const known = Object.hasOwn(reasons, reason) ? reasons[reason as Reason] : undefined;
     return [
       `${label}: ${known === undefined ? reason : `${reason}: ${known.meaning} ${known.advice}`}`,
@@ -47,15 +48,17 @@ export function workflowFailureLines(failure: Failure, tails: Output): string[] 
   const label = `${[...jobs, ...steps].join("/")}${values && ` (${values})`}`;
   const report = tails.report(runName);
   const causes = causesOf(failure, report);
-  const tail = hasErrors(report) ? [] : unquoted(tails.of(runName), `${message}\n${causes[0].text}`);
-  return [...causeLines(`${label} failed`, causes), ...tail];
+  const tail = hasErrors(report) ? [] : unquoted(tails.of(runName), causes.map(({ text }) => text).join("\n"));
+  return [...causeLines(`${label} failed`, message, causes), ...tail];
 }
 
 const hasErrors = (report: LogReport | undefined) => report !== undefined && errorsIn(report).length > 0;
 
-function causeLines(heading: string, causes: readonly Cause[]): string[] {
-  return causes.flatMap(({ text }, index) => {
-    const [first, ...more] = text.trimEnd().split("\n");
+/** The heading states a fact: the first cause or, if that was picked from ordinary output, the exit code in the status message. */
+function causeLines(heading: string, message: string, causes: readonly Cause[]): string[] {
+  const exit: Cause[] = causes[0]?.label === undefined ? [] : [{ text: message.replace(/:\s.*/s, "") }];
+  return [...exit, ...causes].flatMap(({ text, label }, index) => {
+    const [first, ...more] = (label === undefined ? text : `${label}: ${text}`).trimEnd().split("\n");
     const lines = [index === 0 ? `${heading}: ${first}` : `  ${first}`, ...more.map((line) => `    ${line}`)];
     return lines.map((line) => terminalText(line, false));
   });

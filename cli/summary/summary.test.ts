@@ -42,7 +42,11 @@ const failures: Record<string, { run: Run; stderr: string[]; want: string[] }> =
   },
   "error annotations lead, however much output follows them": {
     run: aRun("a", { phase: "Failed", reason: "ExitNonZero", message: "exit code 1" }),
-    stderr: ["::error file=a.ts,line=3::expected 1%0Agot 2", "::error::and \u0007more", ...Array(150).fill("PASS")],
+    stderr: [
+      "::error file=a.ts,line=3::expected 1%0Agot 2",
+      "::error::and \u0007more",
+      ...Array(150).fill("PASS a.test.ts"),
+    ],
     want: ["a failed: a.ts:3: expected 1", "    got 2", "  and \\u0007more"],
   },
   "a step is called by its job": {
@@ -85,12 +89,10 @@ test("on a terminal, 200 successful jobs are collapsed into a count", () => {
 test.each([
   ["step", { continued: true }, {}],
   ["job", {}, { continued: true }],
-])("a failure that continue-on-error on the %s tolerates is marked", (_, onStep, onJob) => {
+])("a failure that continue-on-error on the %s tolerates is not listed", (_, onStep, onJob) => {
   const run = aStepRun("ci-1", "build", "test", { phase: "Failed", reason: "x" });
   const steps = [{ name: "test", phase: "Failed" as const, runName: run.metadata.name, ...onStep }];
   const jobs = { build: { phase: "Failed" as const, steps, ...onJob } };
   const view = { workflowRuns: [aWorkflowRun("ci-1", jobs, "Succeeded")], runs: [], waits: [] };
-  expect(summaryLines(view, [run], tails({}), options).at(-1)).toBe(
-    "build/test failed (ignored by continue-on-error): x",
-  );
+  expect(summaryLines(view, [run], tails({}), options).join("\n")).not.toContain("build/test failed");
 });

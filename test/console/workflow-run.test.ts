@@ -113,7 +113,8 @@ describe("a run with 35 jobs, a matrix, a called Workflow and two failures", () 
     expect(out.split("\n\n").at(-1)?.split("\n")).toEqual(
       expect.arrayContaining([
         `test.23/unit (os: windows, node: 22, shard: 4) failed: ${testError}`,
-        `staging/migrate/apply failed: ${migrationError}`,
+        expect.stringMatching(/^staging\/migrate\/apply failed: exit code \d+$/),
+        `  end of stderr: ${migrationError}`,
       ]),
     );
     expect(out).not.toContain("PASS");
@@ -260,6 +261,18 @@ test("a failed log without annotations opens at the line that looks like an erro
   const page = await open("plain");
   await region(page, "Failures").getByText("TypeError: no cart").waitFor();
   await expectOnScreen(logLine(page, "TypeError: no cart"));
+});
+
+test("a failed job leads with its final error, labels a guess, and skips a tolerated step", async () => {
+  const lint = { name: "lint", run: "echo 'Error: style nit'; exit 1", "continue-on-error": true };
+  const pack = { name: "pack", run: "echo 'ERROR: cache not found' >&2; seq 200 >&2; cp missing-file out" };
+  await finished("misleading", { one: job([], lint, pack) });
+  const page = await open("misleading");
+  await eventually(() => region(page, "Failures").getByRole("link").allTextContents()).toEqual([
+    expect.stringMatching(/end of stderr.*cp: .*missing-file/),
+    expect.stringMatching(/possible cause.*cache not found/),
+  ]);
+  await expectOnScreen(page.locator(".line").getByText(/cp: .*missing-file/));
 });
 
 test("a summary cannot run scripts, load images or add forms", async () => {

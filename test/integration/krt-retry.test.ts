@@ -54,7 +54,9 @@ test("get and explain show the error of a failed step, or its exit code if the l
   const steps = [{ name: "work", run: "echo '::error::wrong total'; seq 150; exit 1" }];
   await cluster.create(workflowRuns, workflowRun("red", { unit: { "runs-on": "bash", steps } }));
   await untilPhase("red", "Failed");
-  expect((await krt("workflow", "get", "red")).out).toMatch(/\n\nunit\/work failed: wrong total\n$/);
+  expect((await krt("workflow", "get", "red")).out).toMatch(
+    /\n\nunit\/work failed: wrong total\n {2}end of stdout: 150\n$/,
+  );
   const { out } = await krt("explain", "wfr", "red");
   expect(out).toContain("\nunit/work failed: wrong total\n");
   expect(out).toContain(`\n    krt logs workflowrun/red -n ${namespace} --failed\n`);

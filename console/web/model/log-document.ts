@@ -1,6 +1,7 @@
 import { LineReader, type LogLine, type LogPiece } from "#sdk/logs/line-reader.ts";
 import { CommandReader, type WorkflowCommand } from "#sdk/workflows/commands.ts";
-import { annotationText, looksLikeError } from "#sdk/workflows/log-report.ts";
+import { ErrorFinder } from "#sdk/workflows/error-finder.ts";
+import { annotationText } from "#sdk/workflows/log-report.ts";
 import { plainText } from "./ansi.ts";
 
 export interface ShownLine extends LogLine {
@@ -22,9 +23,9 @@ const prefixes: Readonly<Partial<Record<WorkflowCommand["name"], string>>> = {
 /** The lines of a growing log, with their groups and errors. */
 export class LogDocument {
   readonly lines: ShownLine[] = [];
-  /** The numbers of the first `::error::` line, and of the first ordinary line that looks like an error. */
+  /** The number of the first `::error::` line. */
   firstError: number | undefined;
-  firstLikelyError: number | undefined;
+  readonly errors = new ErrorFinder();
   readonly #reader = new LineReader();
   readonly #commands = new CommandReader();
   readonly #groupsWithErrors = new Set<number | undefined>();
@@ -44,8 +45,8 @@ export class LogDocument {
       this.firstError ??= line.number;
       this.#groupsWithErrors.add(group);
     }
-    if (isOutput && name === undefined && this.firstLikelyError === undefined && looksLikeError(line.text))
-      this.firstLikelyError = line.number;
+    if (line.stream !== "system" && name === undefined && !line.partial)
+      this.errors.read(line.stream, line.number, line.text);
   }
 
   /** Completes the lines that have no newline. Call this when the log has ended. */

@@ -48,3 +48,10 @@ test("a waiting gate is selected even though it has no log", () => {
   const steps = shownSteps({ phase: "Suspended", steps: [{ name: "ask", phase: "Suspended" }] }, planned);
   expect(chosenStep(steps, undefined)?.path).toBe("ask");
 });
+
+test("a failed job opens at the step that failed it, and not at a tolerated step or Action", () => {
+  const failed = (name: string) => ({ name, phase: "Failed" as const, runName: name });
+  const action = { name: "audit", phase: "Failed" as const, continued: true, steps: [failed("scan")] };
+  const steps = [{ ...failed("lint"), continued: true }, action, failed("test"), failed("report")];
+  expect(chosenStep(shownSteps({ phase: "Failed", steps }, undefined), undefined)?.path).toBe("test");
+});

@@ -2,6 +2,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { PlannedJob, PlannedStep } from "#console/protocol.ts";
+import { hasFailed } from "#sdk/workflows/failures.ts";
 
 /** A step as the page lists it. The list includes the steps of Actions. */
 export interface ShownStep extends Omit<StepStatus, "steps"> {
@@ -21,7 +22,13 @@ export function shownSteps(job: JobStatus | undefined, planned: PlannedJob | und
     const { chart = "step", answers, title = step.name } = plans.get(step.name) ?? {};
     return [
       { ...step, path: step.name, title, chart, ...(answers !== undefined && { answers }) },
-      ...inner.map((one) => ({ ...one, path: `${step.name}/${one.name}`, title: one.name, chart: "step" as const })),
+      ...inner.map((one) => ({
+        ...one,
+        ...(step.continued && one.phase === "Failed" && { continued: step.continued }),
+        path: `${step.name}/${one.name}`,
+        title: one.name,
+        chart: "step" as const,
+      })),
     ];
   });
 }
@@ -55,7 +62,7 @@ export function stepsOfRuns(runs: readonly Run[], planned: PlannedJob | undefine
   });
 }
 
-const isInteresting = ({ phase }: ShownStep) => ["Failed", "Running", "Suspended", "Stopping"].includes(phase);
+const isInteresting = (step: ShownStep) => hasFailed(step) || ["Running", "Suspended", "Stopping"].includes(step.phase);
 
 /** Returns the step that the URL names. Otherwise returns a failed or running step, preferably one with a log. */
 export function chosenStep(steps: readonly ShownStep[], path: string | undefined): ShownStep | undefined {

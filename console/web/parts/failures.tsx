@@ -12,7 +12,7 @@ interface Props {
   readonly links: RunLinks;
 }
 
-/** The number of messages for each failure. The overview lists the other annotations. */
+/** The number of annotations for each failure. The overview lists the others. */
 const maxCauses = 3;
 
 /** Lists each failure with its error messages. Each message links to its line in the log. */
@@ -27,16 +27,18 @@ export function Failures({ failures, jobs, reports, links }: Props) {
           if (job === undefined) return null;
           const step = job.steps.find(({ path }) => path === failure.steps.join("/"));
           const causes = causesOf(failure, reports(failure.log)?.value);
-          const hidden = causes.length - maxCauses;
+          const shown = causes.filter(({ label }, index) => index < maxCauses || label !== undefined);
+          const hidden = causes.length - shown.length;
           return (
             <li key={`${job.path} ${step?.path}`}>
-              {causes.slice(0, maxCauses).map(({ text, line }, index) => (
+              {shown.map(({ text, line, label }, index) => (
                 <a
                   key={index}
                   href={step && failure.log ? links.toLog(job, step, line) : links.to(job, step)}
                   title={text}
                 >
                   {index === 0 && <PhaseSign phase="Failed" silent />}
+                  {label && <span class="origin">{label}</span>}
                   <code>{text}</code>
                   {index === 0 && <span class="where">{step ? `${job.label} › ${step.title}` : job.label}</span>}
                   {index === maxCauses - 1 && hidden > 0 && <span class="where">and {hidden} more in the log</span>}

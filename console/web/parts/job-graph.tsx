@@ -1,6 +1,6 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { matrixValues } from "#sdk/workflows/failures.ts";
+import { hasFailed, matrixValues } from "#sdk/workflows/failures.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
 import type { GraphJob, PlacedGraph, PlacedJob } from "../model/job-graph.ts";
 import { lookOf } from "../model/phases.ts";
@@ -76,7 +76,7 @@ function detailOf({ status, instances, steps }: GraphJob): string {
   if (status?.workflowRunName !== undefined) return "calls a Workflow";
   if (status?.phase === "Skipped") return "skipped";
   const all = status?.steps ?? [];
-  const current = all.find(({ phase }) => phase === "Running" || phase === "Suspended" || phase === "Failed");
+  const current = all.find((step) => step.phase === "Running" || step.phase === "Suspended" || hasFailed(step));
   if (current !== undefined)
     return fillTitle(steps.find(({ name }) => name === current.name)?.title ?? current.name, {});
   const count = Math.max(all.length, steps.length);

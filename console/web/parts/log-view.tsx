@@ -179,7 +179,7 @@ export function LogView({ topic, line, onLine, failed = false }: Props) {
 /** A running program keeps following the end of its log, and an `::error::` line can still come after a likely error. */
 function firstErrorOf({ content, ended }: Log, failed: boolean): number | undefined {
   if (!ended && !failed) return undefined;
-  return content.firstError ?? (ended && failed ? content.firstLikelyError : undefined);
+  return content.firstError ?? (ended && failed ? content.errors.errorLine : undefined);
 }
 
 /** Returns the numbers of the lines that contain the search term, ignoring case. */

@@ -62,12 +62,17 @@ test.each(Object.entries(cases))("%s", (_, { jobs, child, want }) => {
 });
 
 test("the log explains an exit code, but any other reason comes before the log", () => {
-  const quiet: LogReport = { annotations: [], omitted: 0, likelyErrors: [], lastLine: { text: "last", line: 9 } };
+  const quiet: LogReport = {
+    annotations: [],
+    omitted: 0,
+    likelyErrors: [],
+    finalMessages: [{ text: "last", line: 9, stream: "stderr" }],
+  };
   const loud = { ...quiet, likelyErrors: [{ text: "error: x", line: 2 }] };
   const texts = (reason: string, report?: LogReport) =>
     causesOf({ reason, message: "status" }, report).map(({ text }) => text);
-  expect(texts("ExitNonZero", loud)).toEqual(["error: x"]);
+  expect(texts("ExitNonZero", loud)).toEqual(["last", "error: x"]);
   expect(texts("ExitNonZero", quiet)).toEqual(["last"]);
   expect(texts("ExitNonZero")).toEqual(["status"]);
-  expect(texts("Timeout", loud)).toEqual(["status", "error: x"]);
+  expect(texts("Timeout", loud)).toEqual(["status", "last", "error: x"]);
 });

@@ -28,7 +28,9 @@ export function failuresOf(run: WorkflowRun, used: UsedRuns): Failure[] {
   return failuresIn(run, used, []).sort((a, b) => timeOf(a) - timeOf(b));
 }
 
-const hasFailed = ({ phase, continued }: JobStatus | StepStatus) => phase === "Failed" && continued !== true;
+/** Whether a job or step has a failure that `continue-on-error` does not tolerate. */
+export const hasFailed = ({ phase, continued }: JobStatus | StepStatus): boolean =>
+  phase === "Failed" && continued !== true;
 
 function failuresIn(run: WorkflowRun, used: UsedRuns, callers: readonly string[]): Failure[] {
   const all = run.status?.jobs ?? {};
@@ -75,6 +77,8 @@ function failure(
 export interface Cause {
   readonly text: string;
   readonly line?: number;
+  /** Why a message was picked from ordinary output. Show the label, because such a message may not be the cause. */
+  readonly label?: "end of stdout" | "end of stderr" | "possible cause";
 }
 
 /**
@@ -86,11 +90,24 @@ export function causesOf(
   { reason, message }: Pick<Failure, "reason" | "message">,
   report: LogReport | undefined,
 ): readonly [Cause, ...Cause[]] {
-  const errors = report === undefined ? [] : errorsIn(report);
+  const status = { text: message || (reason ?? "no reason was recorded") };
+  const logged = report === undefined ? [] : causesIn(report);
   // An exit code explains nothing, but any other reason (such as a timeout) is the cause, whatever the program printed.
-  if (reason !== "ExitNonZero") return [{ text: message || (reason ?? "no reason was recorded") }, ...errors];
-  const [first = report?.lastLine ?? { text: message }, ...others] = errors;
+  if (reason !== "ExitNonZero") return [status, ...(report && errorsIn(report).length > 0 ? logged : [])];
+  const [first = status, ...others] = logged;
   return [first, ...others];
+}
+
+function causesIn({ annotations, likelyErrors, finalMessages }: LogReport): Cause[] {
+  const reported = annotations.filter(({ level }) => level === "error");
+  const finals = finalMessages
+    .filter(({ stream, line }) => stream === "stderr" || line > (reported.at(-1)?.line ?? 0))
+    .map(({ text, line, stream }): Cause => ({ text, line, label: `end of ${stream}` }));
+  if (reported.length > 0) return [...reported, ...finals];
+  const guesses = likelyErrors
+    .filter(({ line }) => !finals.some((final) => final.line === line))
+    .map((error): Cause => ({ ...error, label: "possible cause" }));
+  return finals.toSpliced(1, 0, ...guesses);
 }
 
 /** Formats the values of a matrix instance, for example `os: linux, node: 24`. */

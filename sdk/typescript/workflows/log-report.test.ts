@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { LogPiece } from "../logs/line-reader.ts";
-import { errorsIn, LogScanner, looksLikeError } from "./log-report.ts";
+import { looksLikeError } from "./error-finder.ts";
+import { errorsIn, LogScanner } from "./log-report.ts";
 
 function scan(...records: (string | Partial<LogPiece>)[]) {
   const scanner = new LogScanner();

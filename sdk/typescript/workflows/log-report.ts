@@ -1,28 +1,15 @@
 /** Extracts what people look for in the log of a step: its annotations, its errors and its summary. */
+
 import type { Annotation, Excerpt, LogReport } from "#api/gateway/logs.ts";
 import { LineReader, type LogLine, type LogPiece } from "../logs/line-reader.ts";
 import { CommandReader, type WorkflowCommand } from "./commands.ts";
+import { ErrorFinder, withoutColors } from "./error-finder.ts";
 
 export type { Annotation, Excerpt, LogReport };
 
 /** GitHub Actions has the same limit for each step. */
 export const maxAnnotations = 10;
-const maxLikelyErrors = 3;
-const maxExcerptLength = 4096;
 const maxSummaryLength = 128 * 1024;
-
-const errorWord = /(^|[\s:[])(\w{0,60}(Error|Exception)|error|ERROR|fatal|FATAL|panic)(\[\w+\]| [A-Z]+\d+)?[:\]]/;
-const failedTest = /^\s*(--- )?(FAIL|FAILED|ERROR|not ok|npm error|npm ERR!|[✖✗×])(\s|:|$)/;
-const passedTest = /^\s*(--- )?(PASS|ok|[✔✓])[\s:]/;
-const colors = new RegExp(`${String.fromCharCode(0x1b)}\\[[\\d;:]*[mK]`, "g");
-
-const plain = (text: string) => text.slice(0, maxExcerptLength).replace(colors, "").trim();
-
-/** Whether an ordinary line of output is probably an error message. */
-export function looksLikeError(line: string): boolean {
-  const text = plain(line);
-  return (errorWord.test(text) || failedTest.test(text)) && !passedTest.test(text);
-}
 
 /** Formats an annotation without its level, for example `src/a.js:12: Missing semicolon`. */
 export const annotationText = ({ location, title, message }: WorkflowCommand): string =>
@@ -33,8 +20,7 @@ export class LogScanner {
   readonly #lines = new LineReader();
   readonly #commands = new CommandReader();
   readonly #annotations: Annotation[] = [];
-  readonly #likelyErrors: Excerpt[] = [];
-  readonly #last: Partial<Record<LogLine["stream"], LogLine>> = {};
+  readonly #errors = new ErrorFinder();
   #omitted = 0;
   #summary: { readonly time: string; text: string } | undefined;
 
@@ -46,12 +32,14 @@ export class LogScanner {
   /** Returns the report. Call this after the last record, because it treats a line without a newline as complete. */
   finish(): LogReport {
     for (const { stream, time, attempt } of this.#lines.unfinished()) this.read({ stream, time, attempt, message: "" });
-    const last = this.#last.stderr ?? this.#last.stdout;
+    const { likelyErrors, finalMessages } = this.#errors;
+    const last = finalMessages.find(({ stream }) => stream === "stderr") ?? finalMessages[0];
     return {
       annotations: this.#annotations,
       omitted: this.#omitted,
-      likelyErrors: this.#likelyErrors,
-      ...(last && { lastLine: { text: plain(last.text), line: last.number } }),
+      likelyErrors,
+      finalMessages,
+      ...(last && { lastLine: { text: last.text, line: last.line } }),
       ...(this.#summary?.text.trim() && { summary: this.#summary.text }),
     };
   }
@@ -66,21 +54,20 @@ export class LogScanner {
       return;
     }
     const command = this.#commands.read(text);
-    if (command !== undefined) this.#annotate(command, number);
-    else if (text.trim() !== "") {
-      this.#last[stream] = line;
-      if (this.#likelyErrors.length < maxLikelyErrors && looksLikeError(text))
-        this.#likelyErrors.push({ text: plain(text), line: number });
-    }
+    if (command !== undefined) this.#annotate(command, stream, number);
+    else this.#errors.read(stream, number, text);
   }
 
-  #annotate(command: WorkflowCommand, line: number): void {
+  #annotate(command: WorkflowCommand, stream: "stdout" | "stderr", line: number): void {
     const level = command.name;
     if (level !== "error" && level !== "warning" && level !== "notice") return;
-    const text = plain(annotationText(command));
+    const text = withoutColors(annotationText(command)).trim();
     if (text === "") return;
-    if (this.#annotations.filter((other) => other.level === level).length >= maxAnnotations) this.#omitted++;
-    else this.#annotations.push({ level, text, line });
+    if (this.#annotations.filter((other) => other.level === level).length >= maxAnnotations) {
+      this.#omitted++;
+      // It may still be the final error.
+      if (level === "error") this.#errors.read(stream, line, text);
+    } else this.#annotations.push({ level, text, line });
   }
 }
 

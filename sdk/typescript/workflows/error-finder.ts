@@ -1,0 +1,116 @@
+/** Finds the final messages in a program's output, and guesses which other lines explain its failure. */
+import type { Excerpt, FinalMessage } from "#api/gateway/logs.ts";
+
+const maxLikelyErrors = 3;
+const maxMessageLines = 4;
+const maxExcerptLength = 4096;
+
+const anyOf = (...patterns: readonly RegExp[]) => new RegExp(patterns.map(({ source }) => source).join("|"));
+
+/** Test runners and compilers print these lines only for a real failure. */
+const diagnostic = anyOf(
+  /^(--- )?(FAIL|FAILED|not ok|[✖✗×])(\s|:|$)/,
+  /^[\w.]{0,60}Assertion\w{0,20}( \[\w+\])?:/,
+  /\berror(\[\w+\]| [A-Z]+\d+):|:\d+: error:/,
+  /^thread '[^']*' (\(\d+\) )?panicked at /,
+  /^\[ERROR\] +(\S+:[\d[]|Failed to execute goal)/, // Maven
+);
+/** Programs also print these lines for errors that they recover from. */
+const errorWord = anyOf(
+  /(^|[\s:[.])(\w{0,60}(Error|Exception)|error|ERROR|fatal|FATAL|panic)( ?\[\w+\])?[:\]]/,
+  /^(ERROR|npm error|npm ERR!)(\s|$)/,
+  /\b[1-9]\d* failed\b|^# fail [1-9]/,
+);
+/** Lines that follow an error, and explain nothing. */
+const boilerplate = anyOf(
+  /^(--- )?(PASS|ok|[✔✓])[\s:]|^FAIL$/,
+  /^[#ℹ] (cancelled|skipped|todo|duration_ms) [\d.]+$|^✖ failing tests:$|^Node\.js v[\d.]+$|^\}$/,
+  /^\[ERROR\]($| (-> )?\[Help \d| (Please refer to|To see the full|Re-run Maven|For more information|After correcting| {2}mvn) )/,
+  /^npm (error|ERR!) A complete log/,
+);
+const stackFrame = /^\s+at \S.*(\)|:\d+)( \{)?$/;
+const goTestOutput = /^\w+_test\.go:\d+: /;
+const rustDetail = /^(left:|right:|-->) /;
+const colors = new RegExp(`${String.fromCharCode(0x1b)}\\[[\\d;:]*[mK]`, "g");
+
+export const withoutColors = (text: string): string => text.slice(0, maxExcerptLength).replace(colors, "");
+
+/** Whether an ordinary line of output is probably an error message. */
+export function looksLikeError(line: string): boolean {
+  const text = withoutColors(line).trim();
+  return (diagnostic.test(text) || errorWord.test(text)) && !boilerplate.test(text);
+}
+
+type Stream = FinalMessage["stream"];
+
+/** One line, or an error with the lines that continue it. */
+interface Message {
+  readonly lines: string[];
+  readonly line: number;
+  readonly stream: Stream;
+  readonly isError: boolean;
+  /** Whether a stack trace has followed. Node.js prints the error's properties after it. */
+  hasStack?: boolean;
+}
+
+const excerptOf = ({ lines, line }: Message): Excerpt => ({ text: lines.join("\n"), line });
+const isDiagnostic = ({ lines: [first = ""] }: Message) => diagnostic.test(first);
+
+function continues({ lines, isError }: Message, text: string): boolean {
+  if (!isError || lines.length >= maxMessageLines) return false;
+  return /(:|\|-)$/.test(lines.at(-1) ?? "") || goTestOutput.test(text) || rustDetail.test(text);
+}
+
+/** Its memory use does not depend on the length of the output. */
+export class ErrorFinder {
+  readonly #last: Partial<Record<Stream, Message>> = {};
+  #errors: Message[] = [];
+
+  read(stream: Stream, line: number, printed: string): void {
+    const indented = withoutColors(printed).trimEnd();
+    const text = indented.trimStart();
+    if (text === "" || boilerplate.test(text)) return;
+    const previous = this.#last[stream];
+    const isError = looksLikeError(text);
+    if (previous !== undefined && !isError) {
+      previous.hasStack ||= stackFrame.test(indented);
+      if (previous.hasStack && indented !== text) return;
+      if (continues(previous, text)) {
+        previous.lines.push(text);
+        return;
+      }
+    }
+    // `go test -v` prints a test's output before its verdict.
+    const isVerdict = text.startsWith("--- FAIL") && goTestOutput.test(previous?.lines[0] ?? "");
+    const message = { lines: [text, ...(isVerdict && previous ? previous.lines : [])], line, stream, isError };
+    this.#last[stream] = message;
+    if (isError) this.#addError(message);
+  }
+
+  #addError(message: Message): void {
+    const others = this.#errors.filter(({ lines }) => lines[0] !== message.lines[0]);
+    const errors = [...(isDiagnostic(message) ? others.filter(isDiagnostic) : others), message];
+    const weakest = errors.findIndex((error) => !isDiagnostic(error));
+    this.#errors = errors.length > maxLikelyErrors ? errors.toSpliced(Math.max(0, weakest), 1) : errors;
+  }
+
+  /** The last messages that look like errors. The messages of test runners and compilers displace the others. */
+  get likelyErrors(): Excerpt[] {
+    return this.#errors.map(excerptOf);
+  }
+
+  /**
+   * The last message of each stream. Either can be the final error, because a log does not have the exact order of two pipes.
+   * Standard error comes first, unless standard output ends with a later error.
+   */
+  get finalMessages(): FinalMessage[] {
+    const { stdout, stderr } = this.#last;
+    const messages = stdout?.isError && stdout.line > (stderr?.line ?? 0) ? [stdout, stderr] : [stderr, stdout];
+    return messages.flatMap((message) => (message ? { ...excerptOf(message), stream: message.stream } : []));
+  }
+
+  /** The line at which to open the log of a failed program. */
+  get errorLine(): number | undefined {
+    return Math.max(this.#last.stderr?.line ?? 0, this.#errors.at(-1)?.line ?? 0) || undefined;
+  }
+}
