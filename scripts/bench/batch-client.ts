@@ -4,7 +4,7 @@
  * Usage: node batch-client.ts REQUEST, where REQUEST is a {@link ClientRequest} as JSON. It prints a {@link ClientReport}.
  */
 import { type BatchWork, connect } from "#sdk/index.ts";
-import { timed } from "./load.ts";
+import { timed } from "./timing.ts";
 
 export interface ClientRequest {
   readonly cluster: { readonly kubeconfig?: string; readonly namespace: string };

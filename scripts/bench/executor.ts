@@ -1,25 +1,26 @@
-/** `npm run bench:executor` measures the time from requesting `true` to receiving its exit, over an executor's socket. */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+/** `npm run bench -- executor` measures the time from requesting `true` to receiving its exit, over an executor's socket. */
 import { join } from "node:path";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
 import { startTestExecutor } from "#runtime/testing/test-executor.ts";
-import { percentiles } from "./percentiles.ts";
+import { tempDirectory } from "./setup.ts";
+import type { Table } from "./table.ts";
+import { timed } from "./timing.ts";
 
-const directory = await mkdtemp(join(tmpdir(), "bench-executor-"));
-const executor = await startTestExecutor(join(directory, "socket"));
-const client = new GrpcExecutorClient(executor.socketPath);
-const { bootId } = await client.health();
-const times: number[] = [];
-for (let run = 0; run < 200; run++) {
-  const id = { runUid: `run-${run}`, attempt: 1 };
-  const begun = performance.now();
-  await client.execute({ ...id, bootId, workingDir: directory, args: ["true"], env: {} });
-  await client.watch(id, 0, () => {});
-  times.push(performance.now() - begun);
-  await client.forget(id);
+export async function measure(table: Table, cleanup: AsyncDisposableStack): Promise<void> {
+  const directory = await tempDirectory(cleanup);
+  const executor = await startTestExecutor(join(directory, "socket"));
+  cleanup.defer(async () => void (await executor.end("SIGTERM")));
+  const client = cleanup.adopt(new GrpcExecutorClient(executor.socketPath), (opened) => opened.close());
+  const { bootId } = await client.health();
+  const times: number[] = [];
+  for (let run = 0; run < 200; run++) {
+    const id = { runUid: `run-${run}`, attempt: 1 };
+    const ms = await timed(async () => {
+      await client.execute({ ...id, bootId, workingDir: directory, args: ["true"], env: {} });
+      await client.watch(id, 0, () => {});
+    });
+    times.push(ms);
+    await client.forget(id);
+  }
+  table.addTimes("`true` through an executor", times);
 }
-console.log(`${times.length} times \`true\`, p50 / p95 / p99 / max ms: ${percentiles(times)}`);
-client.close();
-await executor.end("SIGTERM");
-await rm(directory, { recursive: true });

@@ -14,7 +14,7 @@ import type { Site } from "./site.ts";
 
 /** Creates a Runtime with ready Pods that each have the given number of slots. */
 export async function poolOf(
-  { client, namespace, image }: Site,
+  { client, namespace, image }: Pick<Site, "client" | "namespace" | "image">,
   name: string,
   slots: number,
   replicas = 2,

@@ -1,7 +1,7 @@
-/** `npm run bench:scale` measures the real scheduler and controller in a large simulated cluster. See docs/scale.md. */
+/** `npm run bench -- scale` measures the real scheduler and controller in a large simulated cluster. See docs/scale.md. */
 import { setMaxListeners } from "node:events";
 import { setTimeout } from "node:timers/promises";
-import { Command } from "commander";
+import type { Command } from "commander";
 import { annotations } from "#api/labels.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { isReady } from "#controllers/pods.ts";
@@ -10,33 +10,35 @@ import { createInformer } from "#kube/informer.ts";
 import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#kube/system.ts";
 import { Semaphore } from "#runtime/agent/semaphore.ts";
 import { wholeNumber } from "../options.ts";
-import { repeat } from "./load.ts";
-import { percentile } from "./percentiles.ts";
 import { openAgentWatches, simulateAgents } from "./scale/agents.ts";
 import { startControlPlane } from "./scale/control-plane.ts";
 import { createMeter, scrape, sum } from "./scale/meter.ts";
-import { Table } from "./table.ts";
+import type { Table } from "./table.ts";
+import { percentile, repeat } from "./timing.ts";
 
-const { nodes } = new Command("npm run bench:scale --")
-  .description("Starts a private Kubernetes control plane with simulated nodes, and measures kruntimes on it.")
-  .option("--nodes <number>", "number of nodes; each adds 5 Runtime Pods and 10 waiting Runs", wholeNumber(10), 1000)
-  .parse()
-  .opts<{ nodes: number }>();
+export const addOptions = (command: Command): Command =>
+  command
+    .description("Starts a private Kubernetes control plane with simulated nodes, and measures kruntimes on it.")
+    .option("--nodes <number>", "number of nodes; each adds 5 Runtime Pods and 10 waiting Runs", wholeNumber(10), 1000);
 
 /** Each namespace has one Runtime with one Pod for each node, and each Pod has one slot. */
 const teams = ["team-1", "team-2", "team-3", "team-4", "team-5"] as const;
 /** The Runtime that receives the Runs. It has autoscaling, and starts below its maximum. */
 const busy = { namespace: teams[0], name: "bash" };
-const minReplicas = Math.floor(0.9 * nodes);
-const backlog = 10 * nodes;
 const samples = 50;
 const idleMs = 20_000;
 
-async function measure(ending: AsyncDisposableStack, table: Table): Promise<void> {
-  const plane = await startControlPlane(ending);
+export async function measure(
+  table: Table,
+  cleanup: AsyncDisposableStack,
+  { nodes }: { nodes: number },
+): Promise<void> {
+  const minReplicas = Math.floor(0.9 * nodes);
+  const backlog = 10 * nodes;
+  const plane = await startControlPlane(cleanup);
   const { client, until } = plane;
   const { add, phase, sizes } = createMeter(plane, table);
-  const { signal } = ending.adopt(new AbortController(), (life) => life.abort());
+  const { signal } = cleanup.adopt(new AbortController(), (life) => life.abort());
   setMaxListeners(0, signal);
   const podCache = createInformer(client, pods, { clock, random, logger });
   // Placing Pods does not involve kruntimes, so a round robin replaces kube-scheduler.
@@ -144,15 +146,4 @@ async function measure(ending: AsyncDisposableStack, table: Table): Promise<void
   });
   await restart("start with the backlog");
   await sizes("after that start");
-}
-
-const table = new Table();
-const interrupted = new Promise((_, reject) => {
-  for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => reject(new Error(`ended by ${signal}`)));
-});
-try {
-  await using ending = new AsyncDisposableStack();
-  await Promise.race([measure(ending, table), interrupted]);
-} finally {
-  console.log(table.render());
 }

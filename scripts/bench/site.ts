@@ -1,18 +1,14 @@
 /** The cluster under measurement, with a dedicated namespace, and the same API server without kruntimes as a baseline. */
-import { execFile, fork } from "node:child_process";
+import { fork } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { promisify } from "node:util";
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
-import { namespaces } from "#kube/builtin.ts";
 import type { Client, ResourceClient } from "#kube/resource.ts";
-import { currentSearchContext, openConnection } from "#sdk/cluster/connection.ts";
 import type { NameOf } from "./cpu.ts";
 import { copyOfRuns } from "./run-copy.ts";
+import { connectTo, createNamespace, startLocalCluster, tempDirectory } from "./setup.ts";
 
 export interface Site {
   readonly client: Client;
@@ -34,15 +30,13 @@ const componentOf = (command: string) => components.exec(command)?.slice(1).find
 
 export async function openSite(isLocal: boolean, image: string, ending: AsyncDisposableStack): Promise<Site> {
   const namespace = `kruntimes-bench-${process.pid}`;
-  async function enter(kubeconfig: string | undefined): Promise<Client> {
-    const { client, close } = openConnection({ kubeconfig }, currentSearchContext());
-    ending.defer(close);
-    await client.of(namespaces).create({ metadata: { name: namespace, labels: { "kruntimes.io/test": "true" } } });
-    if (!isLocal) ending.defer(async () => void (await client.of(namespaces).delete({ name: namespace })));
+  async function connect(kubeconfig: string | undefined): Promise<Client> {
+    const { client } = connectTo(ending, kubeconfig);
+    await createNamespace(client, namespace, isLocal ? undefined : ending);
     return client;
   }
   if (!isLocal) {
-    const client = await enter(undefined);
+    const client = await connect(undefined);
     return {
       client,
       kubeconfig: undefined,
@@ -53,16 +47,10 @@ export async function openSite(isLocal: boolean, image: string, ending: AsyncDis
       nameOf: componentOf,
     };
   }
-  const directory = async () =>
-    ending.adopt(await mkdtemp(join(tmpdir(), "krt-bench-")), (path) => rm(path, { recursive: true, force: true }));
-  const state = await directory();
-  const local = (...args: string[]) =>
-    promisify(execFile)(process.execPath, ["bin/krt.mjs", "local", ...args, "--state-dir", state]);
-  const kubeconfig = (await local("up", "--detach")).stdout.trim();
-  ending.defer(async () => void (await local("down")));
-  const server = ending.use(fork(join(import.meta.dirname, "bare-server.ts"), [await directory()]));
-  const bare = (await enter(String((await once(server, "message"))[0]))).of(runs);
-  const client = await enter(kubeconfig);
+  const { state, kubeconfig } = await startLocalCluster(ending);
+  const server = ending.use(fork(join(import.meta.dirname, "bare-server.ts"), [await tempDirectory(ending)]));
+  const bare = (await connect(String((await once(server, "message"))[0]))).of(runs);
+  const client = await connect(kubeconfig);
   return {
     ...{ client, kubeconfig, namespace, image, bare },
     // One counter for all kinds.

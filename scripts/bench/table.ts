@@ -1,4 +1,4 @@
-import { percentile } from "./percentiles.ts";
+import { median, percentile } from "./timing.ts";
 
 /** One metric across all repetitions. `floors` holds the baseline without kruntimes for each repetition. */
 export interface Row {
@@ -6,6 +6,14 @@ export interface Row {
   readonly values: number[];
   readonly floors: number[];
   readonly budget: string | undefined;
+  /** The p95, p99 and maximum of the samples, if the value is their median. */
+  readonly tail?: readonly number[] | undefined;
+}
+
+interface Details {
+  readonly floor?: number | undefined;
+  readonly budget?: string | undefined;
+  readonly tail?: readonly number[];
 }
 
 export class Table {
@@ -15,15 +23,17 @@ export class Table {
    * Records one repetition.
    * @param name the metric's name, including its unit
    */
-  add(
-    name: string,
-    value: number,
-    { floor, budget }: { readonly floor?: number | undefined; readonly budget?: string | undefined } = {},
-  ): void {
-    const row = this.rows.find((one) => one.name === name) ?? { name, values: [], floors: [], budget };
+  add(name: string, value: number, { floor, budget, tail }: Details = {}): void {
+    const row = this.rows.find((one) => one.name === name) ?? { name, values: [], floors: [], budget, tail };
     if (row.values.length === 0) this.rows.push(row);
     row.values.push(value);
     if (floor !== undefined) row.floors.push(floor);
+  }
+
+  /** Records the percentiles of a metric that has only one repetition. @param times samples in milliseconds */
+  addTimes(name: string, times: readonly number[], details?: Details): void {
+    const tail = [0.95, 0.99, 1].map((share) => percentile(times, share));
+    this.add(`${name}, p50 ms`, median(times), { ...details, tail });
   }
 
   /**
@@ -31,13 +41,23 @@ export class Table {
    * @param earlier rows from another run. Ratios are compared where available, because machines differ.
    */
   render(earlier?: readonly Row[]): string {
-    const head = ["measure", "min / median / max", "floor", "ratio", "budget", ...(earlier ? ["earlier"] : [])];
+    const tails = this.rows.some(({ tail }) => tail) ? ["p95 / p99 / max"] : [];
+    const head = [
+      "measure",
+      "min / median / max",
+      ...tails,
+      "floor",
+      "ratio",
+      "budget",
+      ...(earlier ? ["earlier"] : []),
+    ];
     const lines = this.rows.map((row) => {
       const before = earlier?.find(({ name }) => name === row.name);
       return [
         row.name,
         (row.values.length === 1 ? [0] : [0, 0.5, 1]).map((share) => shown(percentile(row.values, share))).join(" / "),
-        ...(row.floors.length > 0 ? [shown(percentile(row.floors, 0.5)), shown(comparable(row))] : ["", ""]),
+        ...tails.map(() => row.tail?.map(shown).join(" / ") ?? ""),
+        ...(row.floors.length > 0 ? [shown(median(row.floors)), shown(comparable(row))] : ["", ""]),
         row.budget ?? "",
         ...(earlier ? [before ? shown(comparable(before)) : ""] : []),
       ];
@@ -46,9 +66,5 @@ export class Table {
   }
 }
 
-const comparable = ({ values, floors }: Row) =>
-  percentile(
-    values.map((value, n) => value / (floors[n] ?? 1)),
-    0.5,
-  );
+const comparable = ({ values, floors }: Row) => median(values.map((value, n) => value / (floors[n] ?? 1)));
 const shown = (value: number) => String(Number(value.toPrecision(3)));

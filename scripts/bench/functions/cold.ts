@@ -3,7 +3,6 @@
  * Both go through the API server. The Deployment uses the Runtime's image, which is already on the node, and is scaled up
  * directly, so its time includes no autoscaler.
  */
-import { setTimeout } from "node:timers/promises";
 import { aggregatedCallPath } from "#api/function-api.ts";
 import { replicaSelector } from "#api/functions.ts";
 import { functions, runs, runtimes } from "#api/resources.ts";
@@ -11,7 +10,8 @@ import { isTerminal } from "#api/runs.ts";
 import { pods } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
-import { percentiles } from "../percentiles.ts";
+import type { Table } from "../table.ts";
+import { poll, repeat, timed } from "../timing.ts";
 
 const name = "bench-cold";
 const server = `
@@ -20,25 +20,9 @@ class Handler(BaseHTTPRequestHandler):
   def do_GET(self): self.send_response(200); self.end_headers(); self.wfile.write(b"1")
 HTTPServer(("", 8000), Handler).serve_forever()`;
 
-async function until(what: string, holds: () => Promise<boolean>, intervalMs = 100): Promise<void> {
-  const deadline = performance.now() + 120_000;
-  while (!(await holds())) {
-    if (performance.now() > deadline) throw new Error(`timed out waiting for ${what}`);
-    await setTimeout(intervalMs);
-  }
-}
-
 /** Returns the duration of `wake` in each round. */
-async function rounds(count: number, sleep: () => Promise<void>, wake: () => Promise<unknown>): Promise<number[]> {
-  const times: number[] = [];
-  while (times.length < count) {
-    await sleep();
-    const begun = performance.now();
-    await wake();
-    times.push(performance.now() - begun);
-  }
-  return times;
-}
+const rounds = (count: number, sleep: () => Promise<void>, wake: () => Promise<unknown>): Promise<number[]> =>
+  repeat(count, 1, () => sleep().then(() => timed(wake)));
 
 async function coldFunction(client: Client, namespace: string, runtime: string): Promise<number[]> {
   const source = { inlinePath: "main.py", inline: "def handle(event): return 1" };
@@ -47,13 +31,13 @@ async function coldFunction(client: Client, namespace: string, runtime: string):
   const api = client.of(functions);
   const { metadata } = await api.create({ metadata: { namespace, name }, spec: { autoscaling, template } });
   await using _ = { [Symbol.asyncDispose]: async () => void (await api.delete({ namespace, name })) };
-  await until("the Function", async () => (await api.get(metadata)).status?.phase === "Deployed");
+  await poll("the Function", async () => (await api.get(metadata)).status?.phase === "Deployed");
   const isAtZero = async () => {
     const { items } = await client.of(runs).list({ namespace, labelSelector: replicaSelector(name) });
     return items.every(({ status }) => isTerminal(status?.phase));
   };
   const call = () => client.transport.request({ method: "POST", path: aggregatedCallPath(namespace, name), body: {} });
-  return await rounds(10, () => until("the Function to scale to zero", isAtZero), call);
+  return await rounds(10, () => poll("the Function to scale to zero", isAtZero), call);
 }
 
 async function coldDeployment(client: Client, namespace: string, image: string | undefined): Promise<number[]> {
@@ -93,13 +77,13 @@ async function coldDeployment(client: Client, namespace: string, image: string |
   };
   return await rounds(
     5,
-    () => scale(0).then(() => until("the Pod to be deleted", async () => (await podsNow()).length === 0)),
-    () => scale(1).then(() => until("the Deployment to respond", responds, 25)),
+    () => scale(0).then(() => poll("the Pod to be deleted", async () => (await podsNow()).length === 0)),
+    () => scale(1).then(() => poll("the Deployment to respond", responds, 25)),
   );
 }
 
 /** @param runtime a ready Runtime whose image has Python */
-export async function measureColdCalls(client: Client, namespace: string, runtime: string): Promise<void> {
+export async function measureColdCalls(table: Table, client: Client, namespace: string, runtime: string) {
   const { spec } = await client
     .of(runtimes)
     .get({ namespace, name: runtime })
@@ -109,8 +93,7 @@ export async function measureColdCalls(client: Client, namespace: string, runtim
         cause,
       });
     });
-  console.log("| First call from zero | p50 / p95 / p99 / max ms |\n| --- | --- |");
-  console.log(`| Function | ${percentiles(await coldFunction(client, namespace, runtime))} |`);
+  table.addTimes("first call from zero, Function", await coldFunction(client, namespace, runtime));
   const image = spec.template.spec.containers[0]?.image;
-  console.log(`| Deployment | ${percentiles(await coldDeployment(client, namespace, image))} |`);
+  table.addTimes("first call from zero, Deployment", await coldDeployment(client, namespace, image));
 }

@@ -2,20 +2,19 @@
  * Measures calls to an empty handler through the gateway and agent of a local cluster. The same run
  * measures two baselines, a bare HTTP handler and a new interpreter per call. All calls use persistent HTTPS connections.
  */
-import { execFile, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempDisposable, readFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { Pool } from "undici";
 import { callPath, gatewayAddress } from "#api/gateway-api.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { functions, runs } from "#api/resources.ts";
 import { configMaps } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
-import { currentSearchContext, openConnection } from "#sdk/cluster/connection.ts";
-import { percentile, percentiles } from "../percentiles.ts";
+import { connectTo, startLocalCluster } from "../setup.ts";
+import type { Table } from "../table.ts";
+import { median, rate, repeat, timed } from "../timing.ts";
 
 const namespace = "default";
 const handlers = {
@@ -30,26 +29,16 @@ type Target = Record<"url" | "path" | "ca" | "token", string>;
 async function measure({ url, path, ca, token }: Target, calls: number, connections: number) {
   const pool = new Pool(url, { connections, pipelining: 1, connect: { ca } });
   const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
-  const run = async (left: number): Promise<number[]> => {
-    const times: number[] = [];
-    const one = async () => {
-      while (left-- > 0) {
-        const begun = performance.now();
-        const answer = await pool.request({ method: "POST", path, headers, body: "{}" });
-        await answer.body.dump();
-        if (answer.statusCode !== 200) throw new Error(`${path} answered ${answer.statusCode}`);
-        times.push(performance.now() - begun);
-      }
-    };
-    await Promise.all(Array.from({ length: connections }, one));
-    return times;
+  const call = async () => {
+    const response = await pool.request({ method: "POST", path, headers, body: "{}" });
+    await response.body.dump();
+    if (response.statusCode !== 200) throw new Error(`${path} returned ${response.statusCode}`);
   };
-  await run(Math.ceil(calls / 4)); // warm up the JIT compiler
-  const begun = performance.now();
-  const times = await run(calls);
-  const rate = (calls / (performance.now() - begun)) * 1000;
+  await repeat(Math.ceil(calls / 4), connections, () => timed(call)); // warm up the JIT compiler
+  const times: number[] = [];
+  const perSecond = await rate(calls, connections, async () => times.push(await timed(call)));
   await pool.close();
-  return { times, rate };
+  return { times, rate: perSecond };
 }
 
 /** Creates a Function for each handler, and a plain function Run for the Python handler. */
@@ -66,10 +55,10 @@ async function deploy(client: Client): Promise<void> {
 }
 
 /** Compares a Function with a plain function Run in short alternating rounds, so that a change in load affects both. */
-async function compare(plain: Target, replicated: Target): Promise<void> {
+async function compare(table: Table, plain: Target, replicated: Target): Promise<void> {
   const [latencies, rates]: [number[], number[]] = [[], []];
   const both = async (target: Target) => ({
-    latency: percentile((await measure(target, 80, 1)).times, 0.5),
+    latency: median((await measure(target, 80, 1)).times),
     rate: (await measure(target, 240, 8)).rate,
   });
   for (let round = 0; round < 61; round++) {
@@ -79,22 +68,13 @@ async function compare(plain: Target, replicated: Target): Promise<void> {
     latencies.push(result.latency / baseline.latency);
     rates.push(result.rate / baseline.rate);
   }
-  const percent = (ratios: readonly number[]) => `${Math.round(percentile(ratios, 0.5) * 100)}%`;
-  console.log(`\nA Function has ${percent(rates)} of the rate of a plain function Run (target: at least 90%).`);
-  console.log(`It has ${percent(latencies)} of the median latency (target: at most 110%).`);
+  table.add("rate of a Function, % of a plain function Run", 100 * median(rates), { budget: "at least 90" });
+  table.add("p50 of a Function, % of a plain function Run", 100 * median(latencies), { budget: "at most 110" });
 }
 
-export async function measureWarmCalls(): Promise<void> {
-  await using cleanup = new AsyncDisposableStack();
-  const state = cleanup.use(await mkdtempDisposable(join(tmpdir(), "krt-bench-"))).path;
-  const kubeconfig = join(state, "kubeconfig");
-  const krt = (...args: readonly string[]) =>
-    promisify(execFile)(process.execPath, ["bin/krt.mjs", ...args], {
-      env: { ...process.env, KUBECONFIG: kubeconfig },
-    });
-  await krt("local", "up", "--detach", "--runtimes", "python", "--state-dir", state);
-  cleanup.defer(async () => void (await krt("local", "down", "--state-dir", state)));
-  const { client } = cleanup.adopt(openConnection({ kubeconfig }, currentSearchContext()), (open) => open.close());
+export async function measureWarmCalls(table: Table, cleanup: AsyncDisposableStack): Promise<void> {
+  const { state, kubeconfig } = await startLocalCluster(cleanup, "--runtimes", "python");
+  const { client } = connectTo(cleanup, kubeconfig);
   await deploy(client);
   const { data } = await client.of(configMaps).get(gatewayAddress);
   const ca = await readFile(join(state, "tls.crt"), "utf8");
@@ -115,11 +95,9 @@ export async function measureWarmCalls(): Promise<void> {
     ["Python function Run", calling("plain"), 5000],
     ["Python process per call", baseline("/process"), 100],
   ];
-  console.log("| | p50 / p95 / p99 / max ms, one caller | calls/s, eight callers |\n| --- | --- | --- |");
   for (const [name, target, count] of rows) {
-    const alone = await measure(target, count, 1);
-    const together = await measure(target, count, 8);
-    console.log(`| ${name} | ${percentiles(alone.times)} | ${Math.round(together.rate)} |`);
+    table.addTimes(`${name}, one caller`, (await measure(target, count, 1)).times);
+    table.add(`${name}, eight callers, calls/s`, (await measure(target, count, 8)).rate);
   }
-  await compare(calling("plain"), calling("python"));
+  await compare(table, calling("plain"), calling("python"));
 }

@@ -3,24 +3,23 @@
  * kubeconfig.
  */
 
-import { randomBytes } from "node:crypto";
+import { dirname } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import type { Run } from "#api/kinds/run.ts";
-import type { Runtime } from "#api/kinds/runtime.ts";
-import type { New } from "#api/meta.ts";
-import { runs, runtimes } from "#api/resources.ts";
-import { namespaces, type Pod, pods } from "#kube/builtin.ts";
-import { createClient } from "#kube/client.ts";
-import { httpTransport } from "#kube/http-transport.ts";
-import { loadClusterAccess } from "#kube/kubeconfig.ts";
+import { runs } from "#api/resources.ts";
+import { type Pod, pods } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
-import type { Transport } from "#kube/transport.ts";
 import { createLogs, fromStart, type LogItem } from "#sdk/logs/logs.ts";
 import { type CpuTimes, countCpu, type NameOf } from "../cpu.ts";
+import { poolOf } from "../pool.ts";
+import { connectTo, createNamespace } from "../setup.ts";
+import type { Site } from "../site.ts";
+import type { Table } from "../table.ts";
+import { median, poll } from "../timing.ts";
 import { messageOf } from "./recording.ts";
 
-export interface EndToEndResult {
+interface EndToEndResult {
   /** The printed output that was received. The log reports any output that the node removed before it was read. */
   readonly printedMB: number;
   readonly receivedMB: number;
@@ -43,51 +42,71 @@ const programs: readonly (readonly [name: string, pattern: RegExp])[] = [
   ["local cluster", /krt\.mjs local/],
 ];
 
-export class EndToEnd implements AsyncDisposable {
-  readonly #transport: Transport;
+export const lineSizes: readonly number[] = [100, 1000, 8000];
+
+/** The flags of `npm run bench -- logs`. */
+export interface LogOptions {
+  readonly image: string;
+  readonly bytes?: readonly number[];
+  readonly mb?: number;
+  readonly runs?: number;
+  readonly oneByOne?: boolean;
+}
+
+interface Settings extends LogOptions {
+  /** The kubeconfig of a local cluster. Its directory appears in the command lines of the cluster's processes. */
+  readonly kubeconfig: string | undefined;
+  readonly repeats: number;
+  /** The number of samples of the latency. */
+  readonly delays: number;
+  /** Adds the higher percentiles and the CPU time of each component. */
+  readonly isDetailed?: boolean;
+}
+
+export async function endToEnd(table: Table, settings: Settings, cleanup: AsyncDisposableStack): Promise<void> {
+  const { kubeconfig, image, bytes = lineSizes, mb = 15, runs = 4, oneByOne, isDetailed } = settings;
+  const { client } = connectTo(cleanup, kubeconfig);
+  const site = { client, image, namespace: `kruntimes-bench-${process.pid}-logs` };
+  await createNamespace(client, site.namespace, cleanup);
+  await poolOf(site, "bench", 16, 1);
+  const bench = new EndToEnd(site, kubeconfig === undefined ? "" : dirname(kubeconfig));
+  for (let n = 0; n < settings.repeats; n++) {
+    const delays = await bench.delays(settings.delays);
+    if (isDetailed) table.addTimes("printed line to its reader", delays, { budget: "50 ms" });
+    else table.add("printed line to its reader, p50 ms", median(delays), { budget: "50 ms" });
+    for (const size of bytes) {
+      // A local cluster has no underlying log path to use as a baseline.
+      const floor = kubeconfig === undefined ? await bench.floor(size, mb * 1e6) : undefined;
+      const { printedMB, receivedMB, seconds, cpu } = await bench.throughput(size, mb * 1e6, runs, oneByOne);
+      const name = `log of one Pod, lines of ${size} bytes`;
+      table.add(`${name}, MB/s`, receivedMB / seconds, { floor, budget: "at least 20" });
+      if (!isDetailed) continue;
+      table.add(`${name}, % received`, (100 * receivedMB) / printedMB);
+      addCpuPerMB(table, name, cpu, receivedMB);
+    }
+  }
+}
+
+export function addCpuPerMB(table: Table, name: string, cpu: CpuTimes, megabytes: number): void {
+  for (const [program, ms] of cpu) if (ms > 0) table.add(`${name}, CPU ms per MB, ${program}`, ms / megabytes);
+}
+
+class EndToEnd {
   readonly #client: Client;
-  readonly #namespace = `kruntimes-bench-${randomBytes(3).toString("hex")}`;
+  readonly #namespace: string;
   readonly #nameOf: NameOf;
   readonly #image: string;
   #count = 0;
 
-  private constructor(kubeconfig: string | undefined, image: string, directory: string) {
+  /** @param directory appears in the command lines of all cluster processes. If empty, all processes on the machine match. */
+  constructor({ client, namespace, image }: Pick<Site, "client" | "namespace" | "image">, directory: string) {
+    this.#client = client;
+    this.#namespace = namespace;
     this.#image = image;
     this.#nameOf = (command, pid) => {
       if (pid === process.pid) return "client";
       return command.includes(directory) ? programs.find(([, pattern]) => pattern.test(command))?.[0] : undefined;
     };
-    const access = loadClusterAccess({ file: kubeconfig });
-    this.#transport = httpTransport({ ...access, clock: systemClock, random: systemRandom, logger: silentLogger });
-    this.#client = createClient(this.#transport);
-  }
-
-  /**
-   * @param image the image of the runtime container
-   * @param directory appears in the command lines of all cluster processes. If empty, all processes on the machine match.
-   */
-  static async make(kubeconfig: string | undefined, image: string, directory: string): Promise<EndToEnd> {
-    const bench = new EndToEnd(kubeconfig, image, directory);
-    const namespace = bench.#namespace;
-    const metadata = { name: namespace, labels: { "kruntimes.io/test": "true" } };
-    await bench.#client.of(namespaces).create({ apiVersion: "v1", kind: "Namespace", metadata });
-    const container = { name: "runtime", image, imagePullPolicy: "IfNotPresent" };
-    const runtime: New<Runtime> = {
-      apiVersion: "kruntimes.io/v1alpha1",
-      kind: "Runtime",
-      metadata: { name: "bench", namespace },
-      spec: {
-        replicas: 1,
-        capacity: { resources: { runs: 16 } },
-        template: { spec: { containers: [container] } as Runtime["spec"]["template"]["spec"] },
-      },
-    };
-    await bench.#client.of(runtimes).create(runtime);
-    await until(async () => {
-      const { status } = await bench.#client.of(runtimes).get({ namespace, name: "bench" });
-      return status?.readyReplicas === 1;
-    });
-    return bench;
   }
 
   /**
@@ -129,10 +148,10 @@ export class EndToEnd implements AsyncDisposable {
     const container = { name: "floor", image: this.#image, command: ["sh", "-c", script] };
     const spec = { restartPolicy: "Never", containers: [container] };
     await this.#client.of(pods).create({ apiVersion: "v1", kind: "Pod", metadata, spec } as Pod);
-    await until(async () => (await this.#client.of(pods).get(metadata)).status?.phase !== "Pending");
+    await poll("the Pod", async () => (await this.#client.of(pods).get(metadata)).status?.phase !== "Pending");
     const path = `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}/log`;
     const query = { follow: "true", timestamps: "true" };
-    const stream = await this.#transport.streamBytes?.({ method: "GET", path, query, accept: "*/*" });
+    const stream = await this.#client.transport.streamBytes?.({ method: "GET", path, query, accept: "*/*" });
     let firstMs = 0;
     let lastMs = 0;
     for await (const piece of stream ?? []) {
@@ -154,7 +173,7 @@ export class EndToEnd implements AsyncDisposable {
   ): Promise<{ readonly received: number; readonly seconds: number }> {
     const run = await this.#start(script);
     // Until the start time is known, the log is read from a minute earlier, which would include the previous Run.
-    await until(async () => (await this.#client.of(runs).get(run)).status?.startTime !== undefined);
+    await poll("the Run", async () => (await this.#client.of(runs).get(run)).status?.startTime !== undefined);
     let firstMs = 0;
     let lastMs = 0;
     let received = 0;
@@ -178,7 +197,7 @@ export class EndToEnd implements AsyncDisposable {
     for await (const { message } of await this.#follow(run).stream()) {
       delays.push(performance.timeOrigin + performance.now() - Number(message) / 1e6);
     }
-    return delays.sort((a, b) => a - b);
+    return delays;
   }
 
   async #start(script: string): Promise<{ readonly name: string; readonly namespace: string }> {
@@ -189,22 +208,10 @@ export class EndToEnd implements AsyncDisposable {
   }
 
   #follow({ name, namespace }: { readonly name: string; readonly namespace: string }) {
-    const logs = createLogs({ transport: this.#transport, clock: systemClock, random: systemRandom });
+    const logs = createLogs({ transport: this.#client.transport, clock: systemClock, random: systemRandom });
     return logs.getLogs(namespace, name, { follow: true, cursor: fromStart });
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#client.of(namespaces).delete({ name: this.#namespace });
-    await this.#transport.close();
   }
 }
 
 /** A follower also reads the Pod's output from the previous two seconds, so wait to exclude the previous Run. */
-const quiet = () => new Promise((resolve) => setTimeout(resolve, 2500));
-
-async function until(holds: () => Promise<boolean>): Promise<void> {
-  for (const end = performance.now() + 60_000; !(await holds()); ) {
-    if (performance.now() > end) throw new Error("the Runtime has no ready Pod after a minute");
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  }
-}
+const quiet = () => setTimeout(2500);

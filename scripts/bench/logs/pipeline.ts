@@ -4,22 +4,20 @@
  */
 import { type ChildProcess, fork, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { request } from "node:https";
-import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { logPath } from "#api/log-api.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
+import { freePort } from "#test/support/free-port.ts";
 import { countCpu } from "../cpu.ts";
+import { isServing, tempDirectory } from "../setup.ts";
+import { poll, timed } from "../timing.ts";
 import { namespace, type RecordedTask, runName } from "./recorded-names.ts";
 
 export interface PipelineResult {
-  readonly printedMB: number;
   /** Bytes that the node sent. */
   readonly storedMB: number;
-  /** Bytes that the client got. */
-  readonly sentMB: number;
   readonly seconds: number;
   /** CPU time in milliseconds by process. */
   readonly cpu: ReadonlyMap<string, number>;
@@ -28,7 +26,7 @@ export interface PipelineResult {
 
 const root = join(import.meta.dirname, "../../..");
 
-export class Pipeline implements AsyncDisposable {
+export class Pipeline {
   readonly #directory: string;
   readonly #ca = makeCertificate("front-proxy-ca");
   readonly #client = makeCertificate("front-proxy-client", this.#ca);
@@ -40,8 +38,9 @@ export class Pipeline implements AsyncDisposable {
     this.#directory = directory;
   }
 
-  static async make(): Promise<Pipeline> {
-    const pipeline = new Pipeline(await mkdtemp(join(tmpdir(), "logs-pipeline-")));
+  static async make(cleanup: AsyncDisposableStack): Promise<Pipeline> {
+    const pipeline = new Pipeline(await tempDirectory(cleanup));
+    cleanup.use(pipeline.#cluster);
     pipeline.#clusterPort = (await message<{ port: number }>(pipeline.#cluster)).port;
     await writeFile(join(pipeline.#directory, "tls.crt"), pipeline.#serving.cert);
     await writeFile(join(pipeline.#directory, "tls.key"), pipeline.#serving.key, { mode: 0o600 });
@@ -82,24 +81,16 @@ export class Pipeline implements AsyncDisposable {
       },
     );
     try {
-      await answers(`http://127.0.0.1:${probePort}/readyz`);
+      await poll("the log service", () => isServing(`http://127.0.0.1:${probePort}`), 50);
       const names = new Map([
         [process.pid, "client"],
         [service.pid, "service"],
         [this.#cluster.pid, "node"],
       ]);
       const used = countCpu((_, pid) => names.get(pid));
-      const begun = performance.now();
-      const sent = await this.#read(port, task.own ? Math.ceil(task.printed / (task.messageBytes + 1)) : 1);
-      const seconds = (performance.now() - begun) / 1000;
-      return {
-        printedMB: task.printed / 1e6,
-        storedMB: logBytes / 1e6,
-        sentMB: sent / 1e6,
-        seconds,
-        cpu: used(),
-        maxRssMB: highWater(service.pid ?? 0),
-      };
+      const records = task.own ? Math.ceil(task.printed / (task.messageBytes + 1)) : 1;
+      const seconds = (await timed(() => this.#read(port, records))) / 1000;
+      return { storedMB: logBytes / 1e6, seconds, cpu: used(), maxRssMB: highWater(service.pid ?? 0) };
     } finally {
       const exit = new Promise((resolve) => service.once("exit", resolve));
       service.kill("SIGTERM");
@@ -107,22 +98,19 @@ export class Pipeline implements AsyncDisposable {
     }
   }
 
-  /** @returns the number of bytes received */
-  #read(port: number, records: number): Promise<number> {
+  #read(port: number, records: number): Promise<void> {
     const { cert, key } = this.#client;
     return new Promise((resolve, reject) => {
       const asked = request(
         `https://localhost:${port}${logPath(namespace, runName)}?follow=true&cursor=start`,
         { ca: this.#serving.cert, cert, key, headers: { "x-remote-user": "ada" }, agent: false },
         (incoming) => {
-          let bytes = 0;
           let lines = 0;
           incoming.on("data", (piece: Buffer) => {
-            bytes += piece.length;
             for (let at = piece.indexOf(10); at >= 0; at = piece.indexOf(10, at + 1)) lines++;
           });
           incoming.on("end", () => {
-            if (incoming.statusCode === 200 && lines === records) resolve(bytes);
+            if (incoming.statusCode === 200 && lines === records) resolve();
             else reject(new Error(`${lines} of ${records} records came (${incoming.statusCode})`));
           });
         },
@@ -131,11 +119,6 @@ export class Pipeline implements AsyncDisposable {
       asked.end();
     });
   }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#cluster.disconnect();
-    await rm(this.#directory, { recursive: true, force: true });
-  }
 }
 
 function message<T>(child: ChildProcess): Promise<T> {
@@ -143,27 +126,6 @@ function message<T>(child: ChildProcess): Promise<T> {
     child.once("message", (value) => resolve(value as T));
     child.once("exit", (code) => reject(new Error(`the recorded cluster has ended (${code})`)));
   });
-}
-
-function freePort(): Promise<number> {
-  return new Promise((resolve) => {
-    const server = createServer().listen(0, "127.0.0.1", () => {
-      const address = server.address();
-      server.close(() => resolve(typeof address === "object" && address !== null ? address.port : 0));
-    });
-  });
-}
-
-async function answers(url: string): Promise<void> {
-  for (const until = performance.now() + 20_000; ; ) {
-    const ok = await fetch(url).then(
-      (response) => response.ok,
-      () => false,
-    );
-    if (ok) return;
-    if (performance.now() > until) throw new Error(`${url} does not answer`);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
 }
 
 function highWater(pid: number): number {

@@ -69,6 +69,7 @@ const server = createServer((request, response) => {
   } else if (kind === "configmaps")
     answer({ kind: "ConfigMapList", metadata: { resourceVersion: "1" }, items: [configMap()] });
   else if (kind === "runs") answer({ kind: "RunList", metadata: { resourceVersion: "1" }, items: [run()] });
+  else if (kind === "functions") answer({ kind: "FunctionList", metadata: { resourceVersion: "1" }, items: [] });
   else if (kind === runName) answer(run());
   else if (kind === "p1") answer({ metadata: { name: "p1", namespace, uid: podUid }, spec: { containers: [] } });
   else if (kind !== "log") answer({ kind: "Status", code: 404, reason: "NotFound", message: url.pathname }, 404);

@@ -9,10 +9,10 @@ import { systemClock as clock, silentLogger as logger, systemRandom as random } 
 import { until } from "#test/integration/support/until.ts";
 import { podStartMs, replayBursts } from "../autoscaling/bursts.ts";
 import { plot } from "../autoscaling/plot.ts";
-import { percentile } from "../percentiles.ts";
 import { follower, poolOf, timesTo } from "../pool.ts";
 import type { Site } from "../site.ts";
 import type { Table } from "../table.ts";
+import { percentile } from "../timing.ts";
 
 const timeoutMs = 180_000;
 

@@ -1,7 +1,6 @@
 /** Measures Batches with four slots, next to other tools on the benchmark's machine. All results are read by the client. */
 import { execFile } from "node:child_process";
-import { chmod, mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { chmod } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { runs } from "#api/resources.ts";
@@ -9,11 +8,11 @@ import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { type BatchWork, connect } from "#sdk/index.ts";
 import type { ClientReport, ClientRequest } from "../batch-client.ts";
 import { countCpu, largestMemory } from "../cpu.ts";
-import { repeat, timed } from "../load.ts";
-import { percentile } from "../percentiles.ts";
 import { follower, poolOf } from "../pool.ts";
+import { tempDirectory } from "../setup.ts";
 import type { Site } from "../site.ts";
 import type { Table } from "../table.ts";
+import { median, repeat, timed } from "../timing.ts";
 import { dask, gnuParallel, hyperQueue, xargs } from "./batch-peers.ts";
 import { floorOf } from "./runs.ts";
 
@@ -84,7 +83,7 @@ export async function batches(
   await run(items, handler);
   const few = Math.min(items, maxPeerItems);
   for (let n = 0; n < repeats; n++) {
-    table.add("first result of 10 items, p50 ms", percentile(await repeat(15, 1, firstResult), 0.5), {
+    table.add("first result of 10 items, p50 ms", median(await repeat(15, 1, firstResult)), {
       floor: await bare.writeMs(),
       budget: "150 ms",
     });
@@ -114,8 +113,7 @@ async function createClaim(site: Site, storageClass: string | undefined, ending:
   const shared = { accessModes: ["ReadWriteMany"], storageClassName: storageClass ?? "kruntimes-bench" };
   const size = { storage: "1Gi" };
   if (kubeconfig === undefined && storageClass === undefined) {
-    const directory = await mkdtemp(join(tmpdir(), "krt-bench-"));
-    ending.defer(() => rm(directory, { recursive: true, force: true }));
+    const directory = await tempDirectory(ending);
     await chmod(directory, 0o777);
     const path = "/api/v1/persistentvolumes";
     const spec = { ...shared, capacity: size, claimRef: metadata, hostPath: { path: directory } };

@@ -8,11 +8,10 @@ import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { parseTime } from "#api/time.ts";
 import { countCpu, largestMemory } from "../cpu.ts";
-import { rate, repeat, timed } from "../load.ts";
-import { percentile } from "../percentiles.ts";
 import { follower, poolOf, type Sighting, timesTo } from "../pool.ts";
 import type { Site } from "../site.ts";
 import type { Table } from "../table.ts";
+import { median, percentile, rate, repeat, timed } from "../timing.ts";
 
 const command = (runtime: string, ...args: string[]): RunSpec => ({ runtime, mode: { task: { args } } });
 const isKruntimesProcess = (name: string) => !/apiserver|etcd|cluster/.test(name);
@@ -46,7 +45,7 @@ export function floorOf({ bare, namespace, kubeconfig }: Site, real: readonly Si
     /** Makes all writes of one Run. */
     replay,
     /** Returns the median duration of a status write, in milliseconds. */
-    writeMs: async () => percentile((await repeat(30, 1, replay)).flat(), 0.5),
+    writeMs: async () => median((await repeat(30, 1, replay)).flat()),
     /** Returns the objects per second, with 25 in flight. */
     rate: (count: number) => rate(count, 25, replay),
   };
@@ -67,26 +66,16 @@ export async function taskRuns(site: Site, table: Table, repeats: number): Promi
   for (let n = 0; n < repeats; n++) {
     const floor = await bare.writeMs();
     const alone = await repeat(60, 1, () => setTimeout(20).then(one));
-    table.add("create to Running, alone, p50 ms", percentile(timesTo("Running", alone), 0.5), {
-      floor,
-      budget: "4 writes",
-    });
-    table.add("create to Running, alone, p95 ms", percentile(timesTo("Running", alone), 0.95), {
-      floor,
-      budget: "10 writes",
-    });
-    table.add("create to Succeeded, alone, p50 ms", percentile(timesTo("Succeeded", alone), 0.5), {
-      floor,
-      budget: "6 writes",
-    });
-    table.add("create to Succeeded, alone, p95 ms", percentile(timesTo("Succeeded", alone), 0.95), {
-      floor,
-      budget: "15 writes",
-    });
+    const latency = (phase: string, p: number, budget: string) =>
+      table.add(`create to ${phase}, alone, p${p} ms`, percentile(timesTo(phase, alone), p / 100), { floor, budget });
+    latency("Running", 50, "4 writes");
+    latency("Running", 95, "10 writes");
+    latency("Succeeded", 50, "6 writes");
+    latency("Succeeded", 95, "15 writes");
     const lasted = alone
       .map((seen) => seen.at(-1)?.object.status)
       .map((status) => (parseTime(status?.completionTime) ?? 0) - (parseTime(status?.startTime) ?? 0));
-    table.add("startTime to completionTime of `true`, p50 ms", percentile(lasted, 0.5), { budget: "15 ms" });
+    table.add("startTime to completionTime of `true`, p50 ms", median(lasted), { budget: "15 ms" });
 
     const count = 400;
     const usedByBare = countCpu(site.nameOf);
@@ -143,7 +132,7 @@ export async function workflows(site: Site, table: Table, repeats: number): Prom
   for (let n = 0; n < repeats; n++) {
     const floor = await bare.writeMs();
     const alone = await repeat(20, 1, () => setTimeout(100).then(one));
-    table.add("workflow of one step, alone, p50 ms", percentile(timesTo("Succeeded", alone), 0.5), {
+    table.add("workflow of one step, alone, p50 ms", median(timesTo("Succeeded", alone)), {
       floor,
       budget: "12 writes",
     });

@@ -12,11 +12,10 @@ import { drainRun, hasEnded } from "#sdk/runs/runs.ts";
 import { openSession } from "#sdk/sessions/open.ts";
 import { until } from "#test/integration/support/until.ts";
 import { largestMemory } from "../cpu.ts";
-import { repeat, timed } from "../load.ts";
-import { percentile } from "../percentiles.ts";
 import { follower, poolOf, type Sighting, timesTo } from "../pool.ts";
 import type { Site } from "../site.ts";
 import type { Table } from "../table.ts";
+import { median, percentile, repeat, timed } from "../timing.ts";
 import { floorOf } from "./runs.ts";
 
 export async function sessions(site: Site, table: Table, repeats: number): Promise<void> {
@@ -66,11 +65,8 @@ export async function firstCommand(site: Site, table: Table, repeats: number): P
   };
   await repeat(100, 1, one);
   for (let n = 0; n < repeats; n++) {
-    const floor = percentile(await repeat(30, 1, () => timed(bare.replay)), 0.5);
-    table.add("open a session and run a command, p50 ms", percentile(await repeat(30, 1, one), 0.5), {
-      floor,
-      budget: "60 ms",
-    });
+    const floor = median(await repeat(30, 1, () => timed(bare.replay)));
+    table.add("open a session and run a command, p50 ms", median(await repeat(30, 1, one)), { floor, budget: "60 ms" });
   }
 }
 
@@ -86,7 +82,7 @@ async function inSession(site: Site, table: Table): Promise<void> {
   // Measure from a small process, because this process is now large and forks slowly.
   const starts = `const t = []; for (let n = 0; n < 101; n++) { const b = performance.now(); child_process.spawnSync("echo"); t.push(performance.now() - b); } t.sort((a, b) => a - b)[50] + ""`;
   const floor = Number(await once(spawn(process.execPath, ["-p", starts]).stdout, "data"));
-  table.add("command in a session to its first byte, p50 ms", percentile(firstBytes, 0.5), {
+  table.add("command in a session to its first byte, p50 ms", median(firstBytes), {
     floor,
     budget: "floor + 15 ms; locally + 5",
   });

@@ -1,13 +1,13 @@
 /** The time that the step runner adds to a step of a GitHub workflow, compared with starting the step's program directly. */
 import { execFileSync } from "node:child_process";
-import { mkdir, mkdtempDisposable, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { GithubStep } from "#workflows/github/contract.ts";
 import { launch } from "#workflows/github/runner/launch.ts";
 import { buildApp } from "../../build/app.ts";
-import { percentile } from "../percentiles.ts";
+import { tempDirectory } from "../setup.ts";
 import type { Table } from "../table.ts";
+import { median, timedSync } from "../timing.ts";
 
 const samples = 21;
 
@@ -46,8 +46,8 @@ function scriptOf(step: GithubStep): string {
 
 /** Runs the compiled runner as a Pod does, with the bytecode from the build. The floor is the start of Node.js with an empty program. */
 export async function stepRunner(table: Table, repeats: number): Promise<void> {
-  await using directory = await mkdtempDisposable(join(tmpdir(), "krt-bench-"));
-  const { path: root } = directory;
+  await using cleanup = new AsyncDisposableStack();
+  const root = await tempDirectory(cleanup);
   await buildApp(join(root, "app"));
   for (const name of ["composite", "javascript"]) await mkdir(join(root, name));
   for (const [name, content] of Object.entries(files)) await writeFile(join(root, name), content);
@@ -58,11 +58,8 @@ export async function stepRunner(table: Table, repeats: number): Promise<void> {
     KRUNTIMES_NODE: process.execPath,
     KRUNTIMES_PROGRAM: join(root, "app/github-step/main.cjs"),
   };
-  const time = (program: string, ...args: string[]) => {
-    const start = performance.now();
-    execFileSync(program, args, { cwd: root, env, stdio: ["ignore", "pipe", "inherit"] });
-    return performance.now() - start;
-  };
+  const time = (program: string, ...args: string[]) =>
+    timedSync(() => execFileSync(program, args, { cwd: root, env, stdio: ["ignore", "pipe", "inherit"] }));
   for (const { name, step, direct } of cases) {
     const script = join(root, "step");
     await writeFile(script, scriptOf(step), { mode: 0o755 });
@@ -71,15 +68,8 @@ export async function stepRunner(table: Table, repeats: number): Promise<void> {
         added: time(script) - time(...direct),
         node: time(process.execPath, "-e", ""),
       }));
-      const median = (key: "added" | "node") =>
-        percentile(
-          times.map((one) => one[key]),
-          0.5,
-        );
-      table.add(`step runner, time added to ${name}, p50 ms`, median("added"), {
-        floor: median("node"),
-        budget: "100 ms",
-      });
+      const p50 = (key: "added" | "node") => median(times.map((one) => one[key]));
+      table.add(`step runner, time added to ${name}, p50 ms`, p50("added"), { floor: p50("node"), budget: "100 ms" });
     }
   }
 }

@@ -2,8 +2,7 @@
 import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { mkdtemp, mkdtempDisposable, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { promisify } from "node:util";
@@ -14,8 +13,9 @@ import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import { createS3Store } from "#stores/s3/store.ts";
 import { bucket, keys, secretOf, startVersitygw } from "#test/support/s3/versitygw.ts";
-import { timed } from "../load.ts";
+import { tempDirectory } from "../setup.ts";
 import type { Table } from "../table.ts";
+import { timed } from "../timing.ts";
 
 const run = promisify(execFile);
 const owner = { clusterUid: "bench", namespace: "bench" };
@@ -31,8 +31,8 @@ async function* bytes(mebibytes: number) {
 }
 
 export async function stores(table: Table, repeats: number, mebibytes: number): Promise<void> {
-  await using sidecar = await mkdtempDisposable(join(tmpdir(), "krt-bench-"));
-  await using server = await startVersitygw(undefined, sidecar.path);
+  await using cleanup = new AsyncDisposableStack();
+  await using server = await startVersitygw(undefined, await tempDirectory(cleanup));
   const apart = async (...what: string[]) =>
     JSON.parse(
       (await run(process.execPath, [asInTheImage, import.meta.filename, server.endpoint, String(mebibytes), ...what]))
@@ -44,14 +44,14 @@ export async function stores(table: Table, repeats: number, mebibytes: number): 
       table.add(`S3 ${way} of ${mebibytes} MiB, MiB/s`, kruntimes.rate, { floor: sdk.rate, budget: "at least 0.8" });
       table.add(`S3 ${way} of ${mebibytes} MiB, MB more`, kruntimes.moreMB, { floor: sdk.moreMB, budget: "100 MB" });
     }
-    const directory = await mkdtemp(join(tmpdir(), "krt-bench-"));
+    await using round = new AsyncDisposableStack();
+    const directory = await tempDirectory(round);
     const file = join(directory, "file");
     await writeFile(file, bytes(512), { flush: true });
     const store = createFilesystemStore({ files: await openSystemFiles(directory), owner, random });
     const copyMs = await timed(() => run("sh", ["-c", 'cp "$0" "$0.copy" && sync "$0.copy"', file]));
     const putMs = await timed(() => store.put(target, createReadStream(file, { highWaterMark: 256 * 1024 }), options));
     table.add("Filesystem put of 512 MiB, MiB/s", 512_000 / putMs, { floor: 512_000 / copyMs, budget: "at least 0.8" });
-    await rm(directory, { recursive: true });
   }
 }
 

@@ -3,13 +3,13 @@ import { execFileSync, spawn } from "node:child_process";
 import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { closeSync, openSync, readFileSync } from "node:fs";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { type AddressInfo, createServer } from "node:net";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
 import { currentSearchContext, openConnection } from "#sdk/cluster/connection.ts";
+import { freePort } from "#test/support/free-port.ts";
 import type { NameOf } from "../cpu.ts";
+import { connectTo, isServing, tempDirectory } from "../setup.ts";
+import { poll } from "../timing.ts";
 
 const root = join(import.meta.dirname, "../../..");
 
@@ -18,20 +18,13 @@ const timeoutMs = 1_800_000;
 
 export type ControlPlane = Awaited<ReturnType<typeof startControlPlane>>;
 
-async function freePort(): Promise<number> {
-  await using server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  return (server.address() as AddressInfo).port;
-}
-
 /** Starts the processes. They are stopped, and their data is deleted, when `ending` is disposed. */
 export async function startControlPlane(ending: AsyncDisposableStack) {
   const wanted = ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl", "kwok"];
   const bin = execFileSync(join(root, "test/cluster/build.sh"), wanted, { stdio: ["ignore", "pipe", "inherit"] })
     .toString()
     .trim();
-  const directory = await mkdtemp(join(tmpdir(), "krt-scale-"));
-  ending.defer(() => rm(directory, { recursive: true, force: true }));
+  const directory = await tempDirectory(ending);
   const file = (name: string) => join(directory, name);
   const names = new Map<number | undefined, string>([[process.pid, "benchmark"]]);
   let failure: Error | undefined;
@@ -57,12 +50,8 @@ export async function startControlPlane(ending: AsyncDisposableStack) {
 
   /** Waits until the condition holds. @throws Error if a process has exited, or after the timeout */
   async function until(what: string, holds: () => boolean | Promise<boolean>, intervalMs = 250): Promise<void> {
-    const end = performance.now() + timeoutMs;
-    while (!(await holds())) {
-      if (failure !== undefined) throw failure;
-      if (performance.now() > end) throw new Error(`timed out waiting for ${what}`);
-      await setTimeout(intervalMs);
-    }
+    const check = async () => (await holds()) || (failure !== undefined && Promise.reject(failure));
+    await poll(what, check, intervalMs, timeoutMs);
   }
 
   const etcd = `http://127.0.0.1:${await freePort()}`;
@@ -115,8 +104,7 @@ export async function startControlPlane(ending: AsyncDisposableStack) {
     },
     1000,
   );
-  const { client, close } = openConnection({ kubeconfig }, currentSearchContext());
-  ending.defer(close);
+  const { client } = connectTo(ending, kubeconfig);
 
   const access = `--kubeconfig=${kubeconfig}`;
   start("kube-controller-manager", join(bin, "kube-controller-manager"), [
@@ -147,15 +135,7 @@ export async function startControlPlane(ending: AsyncDisposableStack) {
     const env = { KRUNTIMES_API_SERVER: server, KRUNTIMES_TOKEN_FILE: file("token"), NODE_EXTRA_CA_CERTS: ca };
     const stop = start(name, process.execPath, args, env);
     const url = `http://127.0.0.1:${port}`;
-    await until(
-      `the ${name}`,
-      () =>
-        fetch(`${url}/readyz`).then(
-          ({ ok }) => ok,
-          () => false,
-        ),
-      100,
-    );
+    await until(`the ${name}`, () => isServing(url), 100);
     return { stop, url };
   }
 

@@ -6,24 +6,33 @@ import { workflowActions, workflowRuns } from "#api/resources.ts";
 import { withStatus } from "#api/status.ts";
 import type { Client } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
+import type { Site } from "./site.ts";
+import type { Table } from "./table.ts";
+import { median, repeat, timed } from "./timing.ts";
 
-export interface ActionLatency {
-  /** The number of WorkflowRuns that were Running during the measurement. */
-  readonly running: number;
-  /** The median milliseconds of a status write to a WorkflowRun that nothing else processes. */
-  readonly floorMs: number;
-  /** The median and 95th percentile of the milliseconds from creating the action to seeing its result in a watch. */
-  readonly p50Ms: number;
-  readonly p95Ms: number;
-  /** `p50Ms` divided by `floorMs`. */
-  readonly ratio: number;
+type Target = Pick<Site, "client" | "namespace">;
+
+interface Settings {
+  readonly samples: number;
+  /** The number of running WorkflowRuns in each measurement. */
+  readonly sizes: readonly number[];
+  /** Adds the higher percentiles, and makes the command fail if it misses the budget. */
+  readonly isDetailed?: boolean;
 }
 
-export interface LatencyOptions {
-  readonly client: Client;
-  /** A dedicated namespace, which the caller deletes. */
-  readonly namespace: string;
-  readonly samples: number;
+/** The budget from the specification, in bare status writes from creation to result. */
+const budget = 6;
+
+export async function actions(target: Target, table: Table, { samples, sizes, isDetailed }: Settings): Promise<void> {
+  await using bench = await new ActionBench(target, samples).start();
+  for (const running of sizes) {
+    await bench.prepare(running);
+    const { times, floor } = await bench.measure();
+    const details = { floor, budget: `${budget} writes` };
+    if (isDetailed) table.addTimes(`WorkflowAction to its result, ${running} running`, times, details);
+    else table.add("WorkflowAction to its answer, p50 ms", median(times), details);
+    if (isDetailed && median(times) > budget * floor) process.exitCode = 1;
+  }
 }
 
 /** The number of concurrent creations. */
@@ -33,7 +42,7 @@ const lanes = 16;
 const finalizer = "kruntimes.io/measured";
 
 /** Measures actions on runs whose only job waits for a workspace, because its Runtime does not exist. */
-export class ActionBench {
+class ActionBench {
   readonly #client: Client;
   readonly #namespace: string;
   readonly #samples: number;
@@ -42,7 +51,7 @@ export class ActionBench {
   #running = 0;
   #asked = 0;
 
-  constructor({ client, namespace, samples }: LatencyOptions) {
+  constructor({ client, namespace }: Target, samples: number) {
     this.#client = client;
     this.#namespace = namespace;
     this.#samples = samples;
@@ -59,7 +68,7 @@ export class ActionBench {
   }
 
   /** Stops the benchmark's background work. The runs remain. */
-  async stop(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     this.#ending.abort();
     const ref = { namespace: this.#namespace, name: "held" };
     await this.#client
@@ -70,26 +79,18 @@ export class ActionBench {
       });
   }
 
-  /**
-   * Waits until the given number of runs are running. The number cannot decrease.
-   *
-   * @param client creates the runs, and may be faster than the measured client
-   */
-  async prepare(running: number, client = this.#client): Promise<void> {
+  /** Waits until the given number of runs are running. The number cannot decrease. */
+  async prepare(running: number): Promise<void> {
+    if (running === this.#running) return;
     const fresh = Array.from({ length: running }, (_, index) => `run-${index}`).slice(this.#running);
     this.#running = running;
     const rest = [...fresh];
-    const lane = async () => {
-      for (let name = rest.pop(); name !== undefined; name = rest.pop()) {
-        await client.of(workflowRuns).create(this.#run(name));
-      }
-    };
-    await Promise.all(Array.from({ length: lanes }, lane));
+    await repeat(rest.length, lanes, () => this.#client.of(workflowRuns).create(this.#run(rest.pop() ?? "")));
     await this.#untilRunning(fresh);
   }
 
   /** Measures actions on some of the runs, and bare writes between them. */
-  async measure(): Promise<ActionLatency> {
+  async measure(): Promise<{ times: number[]; floor: number }> {
     const running = this.#running;
     const floor: number[] = [];
     const times: number[] = [];
@@ -104,9 +105,7 @@ export class ActionBench {
       floor.push(bare, await this.#bareWrite());
       times.push(suspended, resumed);
     }
-    const floorMs = at(floor, 0.5);
-    const p50Ms = at(times, 0.5);
-    return { running, floorMs, p50Ms, p95Ms: at(times, 0.95), ratio: p50Ms / floorMs };
+    return { times, floor: median(floor) };
   }
 
   #run(name: string): New<WorkflowRun> {
@@ -130,10 +129,8 @@ export class ActionBench {
   async #bareWrite(): Promise<number> {
     const held = this.#client.of(workflowRuns);
     const live = await held.get({ namespace: this.#namespace, name: "held" });
-    const begun = performance.now();
-    const message = `${performance.now()}`;
-    await held.update(withStatus(live, { ...live.status, phase: "Running" as const, message }), "status");
-    return performance.now() - begun;
+    const status = { ...live.status, phase: "Running" as const, message: `${performance.now()}` };
+    return timed(() => held.update(withStatus(live, status), "status"));
   }
 
   async #watch(resourceVersion: string | undefined): Promise<void> {
@@ -170,12 +167,6 @@ export class ActionBench {
       if (event.type === "ADDED" || event.type === "MODIFIED") look(event.object);
       if (open.size === 0) return;
     }
-    throw new Error(`the watch ended, and ${open.size} runs are not at work`);
+    throw new Error(`the watch ended, and ${open.size} runs are not running`);
   }
-}
-
-/** Returns the value at a quantile (0 to 1) of the sorted list. */
-function at(times: readonly number[], share: number): number {
-  const sorted = times.toSorted((a, b) => a - b);
-  return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN;
 }

@@ -1,0 +1,94 @@
+/**
+ * `npm run bench` prints the budgets of docs/performance.md as one table, each next to a baseline measured at about the same
+ * time.
+ */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import type { Command } from "commander";
+import { namesOf, wholeNumber } from "../options.ts";
+import { actions } from "./action-latency.ts";
+import { endToEnd } from "./logs/end-to-end.ts";
+import { bursts, coldStart } from "./parts/autoscaling.ts";
+import { batches } from "./parts/batches.ts";
+import { backlog, idle, taskRuns, workflows } from "./parts/runs.ts";
+import { firstCommand, sessions } from "./parts/sessions.ts";
+import { stepRunner } from "./parts/step-runner.ts";
+import { scheduler } from "./scheduler.ts";
+import { openSite, type Site } from "./site.ts";
+import type { Table } from "./table.ts";
+import { repeat, timed } from "./timing.ts";
+
+async function demo(table: Table, repeats: number): Promise<void> {
+  const times = await repeat(repeats, 1, () => timed(() => promisify(execFile)("npm", ["run", "demo"])));
+  for (const ms of times) table.add("`npm run demo`, s", ms / 1000, { budget: "10 s" });
+}
+
+const onCluster: Record<string, (site: Site, table: Table, repeats: number, options: Options) => Promise<void>> = {
+  runs: taskRuns,
+  backlog,
+  workflows,
+  batches,
+  sessions,
+  "first-command": firstCommand,
+  actions: (site, table, repeats) => actions(site, table, { samples: 40, sizes: Array(repeats).fill(1) }),
+  async logs({ kubeconfig, image }, table, repeats) {
+    await using cleanup = new AsyncDisposableStack();
+    await endToEnd(table, { kubeconfig, image, repeats, delays: 30 }, cleanup);
+  },
+  "cold-start": coldStart,
+  idle: (site, table, _, options) => idle(site, table, options.idlePods),
+};
+const inProcess: Record<string, (table: Table, repeats: number, options: Options) => Promise<void>> = {
+  scheduler: (table) => scheduler(table, false),
+  demo,
+  runner: stepRunner,
+  bursts,
+  stores: async (table, repeats, options) =>
+    (await import("./parts/stores.ts")).stores(table, repeats, options.mebibytes),
+};
+const names = Object.keys({ ...onCluster, ...inProcess });
+
+interface Options {
+  local?: true;
+  only?: ReadonlySet<string>;
+  repeats: number;
+  mebibytes: number;
+  idlePods: number;
+  image: string;
+  pythonImage: string;
+  items: number;
+  storageClass?: string;
+}
+
+export const addOptions = (command: Command): Command =>
+  command
+    .description("Benchmarks the cluster in KUBECONFIG. Requires kruntimes to be installed, and administrator access.")
+    .option("--local", "measure a local cluster instead")
+    .option("--only <parts>", `some of ${names.join(",")}`, namesOf(names))
+    .option("--repeats <number>", "number of samples for each measurement", wholeNumber(1), 3)
+    .option("--mebibytes <number>", "size of the artifact in S3", wholeNumber(1), 1024)
+    .option("--idle-pods <number>", "size of the idle pool; the budget assumes 100", wholeNumber(1), 2)
+    .option("--image <name>", "an image with bash", "localhost/kruntimes-bash:test")
+    .option("--python-image <name>", "an image with Python", "localhost/kruntimes-python:test")
+    .option(
+      "--items <number>",
+      "number of commands in a Batch; a handler gets ten times as many",
+      wholeNumber(1),
+      100_000,
+    )
+    .option("--storage-class <name>", "ReadWriteMany storage for results (default: a directory on this machine)");
+
+export async function measure(table: Table, cleanup: AsyncDisposableStack, options: Options): Promise<void> {
+  const isChosen = (name: string) => options.only?.has(name) ?? true;
+  if (!options.local && !process.env.KUBECONFIG && Object.keys(onCluster).some(isChosen)) {
+    console.error("The benchmark puts a cluster under load. Select the cluster with KUBECONFIG, or pass --local.");
+    process.exit(2);
+  }
+  for (const [name, part] of Object.entries(inProcess)) if (isChosen(name)) await part(table, options.repeats, options);
+  let site: Site | undefined;
+  for (const [name, part] of Object.entries(onCluster).filter(([name]) => isChosen(name))) {
+    console.error(`measuring ${name}`);
+    site ??= await openSite(options.local ?? false, options.image, cleanup);
+    await part(site, table, options.repeats, options);
+  }
+}
