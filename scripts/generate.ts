@@ -31,7 +31,7 @@ const generators: readonly Generator[] = [
   { render: generatedProtoFiles, folders: ["runtime/proto/gen"] },
   { render: renderPythonClient, folders: [] },
   { render: renderPythonModels, folders: [] },
-  { render: renderWorkerPrograms, folders: ["runtime/agent/functions/gen", "runtime/agent/batches/gen"] },
+  { render: renderWorkerPrograms, folders: ["runtime/agent/handlers/gen"] },
 ];
 
 /** Renders every generated file. */

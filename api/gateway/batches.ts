@@ -62,6 +62,11 @@ export const ItemResult = Model("ItemResult", "The result of one item of a Batch
     }),
   ),
   attempts: Type.Optional(Type.Integer({ description: "How often the item was tried.", default: 1 })),
+  masked: Type.Optional(
+    Type.Array(Enum(["value", "outputs", "stdout", "stderr", "error"], { description: "The name of a field." }), {
+      description: "The fields in which the value of a Secret was replaced with `***`.",
+    }),
+  ),
 });
 export type ItemResult = Infer<typeof ItemResult>;
 

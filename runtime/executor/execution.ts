@@ -41,6 +41,8 @@ export interface ExecutionWorld extends KillWorld {
   readonly memory: Memory;
   readonly background: Background;
   readonly tags: ProcessTags;
+  /** Present only on a local cluster. */
+  readonly shortenTmp?: (tmp: string) => string;
 }
 
 /** How long leftover processes have to exit on their own. It is also the time between SIGTERM and SIGKILL. */
@@ -189,6 +191,7 @@ export class Execution implements ProcessListener {
 
   async #start(): Promise<void> {
     const env = environmentOf(this.#request, this.#world.containerEnv, this.#world.executor);
+    if (env.TMPDIR && this.#world.shortenTmp) env.TMPDIR = this.#world.shortenTmp(env.TMPDIR);
     const paths = { own: this.#request.env.PATH && env.PATH, container: this.#world.containerEnv.PATH };
     const argv = argvOf(this.#request, this.#world.interpreter, paths);
     if ("message" in argv) {

@@ -1,7 +1,7 @@
 /** The entry point of the executor, which runs in the user's container and starts all its processes. */
 
 import { randomUUID } from "node:crypto";
-import { statSync } from "node:fs";
+import { readlinkSync, statSync, symlinkSync } from "node:fs";
 import { constants } from "node:os";
 import { dirname, resolve } from "node:path";
 import { errorMessage } from "#api/error-message.ts";
@@ -16,6 +16,7 @@ import { systemMemory } from "#runtime/executor/memory/system.ts";
 import { NamedPipes, plainPipes } from "#runtime/executor/pipes.ts";
 import { scanProcesses, systemProcesses } from "#runtime/executor/proc-scan.ts";
 import { serve } from "#runtime/executor/server.ts";
+import { type Links, tmpShortener } from "#runtime/executor/short-tmp.ts";
 import { createStderrLogger } from "#runtime/executor/stderr-logger.ts";
 import { ProcessTags } from "#runtime/executor/tags.ts";
 import { defaultWatchdogMs, startWatchdog } from "#runtime/executor/watchdog.ts";
@@ -54,6 +55,16 @@ export interface RunningExecutor {
 const goodbyeMs = 1000;
 /** The grace period for executions when the executor itself is terminated. */
 const stopGraceMs = 2000;
+
+/** The local cluster deletes the files with this prefix when the Pod ends. */
+const systemLinks = (prefix: string): Links => ({
+  create(target) {
+    const link = `${prefix}${randomUUID().slice(0, 8)}`;
+    symlinkSync(target, link);
+    return link;
+  },
+  read: (link) => readlinkSync(link),
+});
 
 /** Starts an executor in this process, without touching the process's own signals. */
 export async function startExecutor(options: ExecutorOptions): Promise<RunningExecutor> {
@@ -97,6 +108,9 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
     memory,
     background,
     tags,
+    ...(containerEnv.KRUNTIMES_TMP_PREFIX && {
+      shortenTmp: tmpShortener(systemLinks(containerEnv.KRUNTIMES_TMP_PREFIX)),
+    }),
   };
   const executions = new Executions(bootId, world);
   const found = await executions.clearPredecessors();

@@ -38,6 +38,8 @@ export class ChunkRunner {
   /** Set by a checkpoint. All other items may already be in another chunk. */
   #held: ReadonlySet<number> | undefined;
   #unsaved = new ResultBuffer();
+  /** Whether retries have produced so many results that the remaining retries must return to the Batch. */
+  #isOverfull = false;
   #failures = 0;
   #saved: { succeeded: IndexSet; failed: IndexSet; segments: number } = { succeeded: [], failed: [], segments: 0 };
   readonly #begunAt: number;
@@ -62,6 +64,7 @@ export class ChunkRunner {
       while (this.#retrying.size > 0) {
         await sleep(deps.clock, Math.min(maxRetryMs, firstRetryMs * 2 ** this.#round++), signal);
         await this.#runRound(items.filter(({ index }) => this.#retrying.has(index)));
+        if (this.#isOverfull) this.#retrying.clear();
       }
     };
     await Promise.all([work().finally(() => over.abort()), this.#supervise(over.signal)]);
@@ -69,9 +72,9 @@ export class ChunkRunner {
     return report;
   }
 
-  /** Only the first round can be stopped, because the attempts of an item are counted only in this chunk. */
+  /** The time slice ends only the first round, because the attempts of an item are counted only in this chunk. */
   async #runRound(items: ItemList): Promise<void> {
-    for (let left = items; left.length > 0 && (this.#round > 0 || !this.#stopped.signal.aborted); ) {
+    for (let left = items; left.length > 0 && !(this.#round > 0 ? this.#isOverfull : this.#stopped.signal.aborted); ) {
       this.#context.signal.throwIfAborted();
       const onReady = () => {
         this.#readyAt ??= this.#context.deps.clock.monotonic();
@@ -86,7 +89,7 @@ export class ChunkRunner {
     if (end.error !== undefined && this.#round < (this.#context.spec.backoffLimitPerIndex ?? 0)) {
       this.#retrying.add(item.index);
     } else if (this.#unsaved.size > 4 * fullBytes) {
-      // The worker was far ahead, or these are retries. The item has no result, so it runs again in another chunk.
+      // The worker has ignored the request to stop. The item has no result, so it runs again in another chunk.
       this.#retrying.delete(item.index);
     } else {
       this.#retrying.delete(item.index);
@@ -98,9 +101,12 @@ export class ChunkRunner {
     const { deps, spec, store, hidden } = this.#context;
     const line = store === undefined ? "" : resultLine(item, end, this.#round + 1, hidden);
     this.#unsaved.add(item.index, end.error !== undefined, line);
-    this.#finishedAt = deps.clock.monotonic();
+    this.#finishedAt = this.#worker?.progressAt ?? deps.clock.monotonic();
     if (end.error !== undefined) this.#failures++;
     if (this.#unsaved.size > fullBytes || this.#failures > (spec.maxFailed ?? this.#failures)) this.#stopped.abort();
+    if (this.#round === 0 || this.#unsaved.size <= 2 * fullBytes) return;
+    this.#isOverfull = true;
+    void this.#worker?.stop().catch(() => {}); // the worker's run fails with the same error
   }
 
   /** Ends the time slice. If a slow item then holds up the chunk, it reports the other items, so that they do not wait. */

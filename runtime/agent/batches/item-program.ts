@@ -1,9 +1,9 @@
 /** Builds the worker of a chunk: one process that runs the items in order, so that an item costs no request to the executor. */
 import { maxItemOutputBytes } from "#api/batch-limits.ts";
 import { itemPlaceholder } from "#api/batches.ts";
-import { workerPrograms } from "../functions/gen/programs.gen.ts";
 import type { Handler } from "../functions/handler.ts";
-import { itemPrograms } from "./gen/programs.gen.ts";
+import { programs } from "../handlers/gen/programs.gen.ts";
+import { programFiles } from "../handlers/program-files.ts";
 import type { Item, ItemList } from "./item-list.ts";
 
 export interface ItemProgram {
@@ -35,6 +35,11 @@ function jsonProblem({ line, isJson }: Item): string | undefined {
   }
 }
 
+function argumentProblem(argument: string): string | undefined {
+  if (argument.includes("\0")) return "the item contains a NUL byte, so it cannot be an argument";
+  return argument.isWellFormed() ? undefined : "the item is not valid Unicode, so it cannot be an argument";
+}
+
 /** Encodes one line for each item, in slices. A string for each of many items would survive until a full garbage collection. */
 function bytesOf(items: ItemList, lineOf: (item: Item) => string): Buffer {
   const parts: Buffer[] = [];
@@ -58,20 +63,24 @@ export function commandProgram(fixed: readonly string[], args: readonly string[]
   // The constant parts are written once, so that the size of the script does not depend on the length of the command.
   const command = templates.map((parts) => parts.map(quoted).join('"$2"')).join(" ");
   return {
-    reject: (item) =>
-      jsonProblem(item) ??
-      (argumentOf(item).includes("\0") ? "the item contains a NUL byte, so it cannot be an argument" : undefined),
+    reject: (item) => jsonProblem(item) ?? argumentProblem(argumentOf(item)),
     launch(items, { mark, prefix }) {
       const calls = Array.from(items, (item) => `__krt_run ${item.index} ${quoted(argumentOf(item))}\n`);
-      const script = `${itemPrograms["items.sh"]}__krt_run() { __krt_item "$1" ${command}; }\n${calls.join("")}`;
+      const script = `${programs["items.sh"]}__krt_run() { __krt_item "$1" ${command}; }\n${calls.join("")}`;
       return { files: { [`${prefix}.sh`]: Buffer.from(script) }, args: ["/bin/sh", `${prefix}.sh`, mark, prefix] };
     },
   };
 }
 
+/** The extra `./` makes BASH_SOURCE differ from `$0`, which is how a file detects that it is not the main program. */
+const bashCall = `__krt_file=\${0%/*}/./\${0##*/} __krt_function=$1 __krt_item=$2
+${programs["handler.sh"]}
+[[ -z $__krt_error ]] || { echo "$__krt_error" >&2; exit 127; }
+"$__krt_function" "$__krt_item" <<<"$__krt_item"`;
+
 /** Calls a handler for each item. A Bash function gets the item as its argument and, as in a Function, on standard input. */
 export function handlerProgram({ program, interpreter, args, pathPrefix }: Handler): ItemProgram {
-  if (program === "worker.sh") return commandProgram(["bash", "-c", 'source "$0" && "$1" "$2" <<<"$2"', ...args], []);
+  if (program === "worker.sh") return commandProgram(["bash", "-c", bashCall, ...args], []);
   const name = program === "worker.py" ? "items.py" : "items.mjs";
   return {
     pathPrefix,
@@ -79,11 +88,7 @@ export function handlerProgram({ program, interpreter, args, pathPrefix }: Handl
     launch(items, { mark, directory, prefix }) {
       const lines = bytesOf(items, ({ index, line, isJson }) => `${index} ${isJson ? line : JSON.stringify(line)}\n`);
       return {
-        files: {
-          [`${directory}/${name}`]: Buffer.from(itemPrograms[name]),
-          ...(program === "worker.py" && { [`${directory}/${program}`]: Buffer.from(workerPrograms[program]) }),
-          [`${prefix}.items`]: lines,
-        },
+        files: { ...programFiles(directory, name), [`${prefix}.items`]: lines },
         args: [...interpreter, `${directory}/${name}`, mark, prefix, String(maxItemOutputBytes), ...args],
       };
     },

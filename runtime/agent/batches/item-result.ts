@@ -20,6 +20,8 @@ export interface Secrets {
   readonly mask: TextMask;
 }
 
+type MaskedField = NonNullable<ItemResult["masked"]>[number];
+
 const maxQuotedItem = 256;
 
 const isAscii = (bytes: string): boolean => !/[\x80-\xff]/.test(bytes);
@@ -60,21 +62,33 @@ export function textOf(printed: Printed | undefined, { secrets, mask }: Secrets)
 }
 
 export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number, hidden: Secrets): string {
-  const { mask } = hidden;
+  const masked = new Set<MaskedField>();
+  const maskIn = (field: MaskedField) => (text: string) => {
+    const shown = hidden.mask(text);
+    // Masking encodes the text as UTF-8, which replaces lone surrogates even if it finds no Secret.
+    if (shown === text || shown === text.toWellFormed()) return text;
+    masked.add(field);
+    return shown;
+  };
+  const { secrets } = hidden;
   const { exitCode, outputs, error, json } = end;
+  const maskString = (string: string) => JSON.stringify(maskIn("value")(JSON.parse(string)));
+  const value = secrets.length === 0 ? json : json?.replace(/"[^"\\]*(?:\\.[^"\\]*)*"/g, maskString);
   const fields = JSON.stringify({
     index,
     exitCode,
-    outputs: outputs && Object.fromEntries(Object.entries(outputs).map((entry) => entry.map(mask))),
-    stdout: textOf(end.stdout, hidden) || undefined,
-    stderr: textOf(end.stderr, hidden) || undefined,
+    outputs: outputs && Object.fromEntries(Object.entries(outputs).map((entry) => entry.map(maskIn("outputs")))),
+    stdout: textOf(end.stdout, { secrets, mask: maskIn("stdout") }) || undefined,
+    stderr: textOf(end.stderr, { secrets, mask: maskIn("stderr") }) || undefined,
     truncated: end.stdout?.isTruncated || end.stderr?.isTruncated || undefined,
     invalidUtf8: hasInvalidUtf8(end.stdout) || undefined,
     attempts: attempts > 1 ? attempts : undefined,
-    error: error && { reason: error.reason, message: clip(mask(error.message)), item: clip(line, maxQuotedItem) },
+    error: error && {
+      reason: error.reason,
+      message: clip(maskIn("error")(error.message)),
+      item: clip(line, maxQuotedItem),
+    },
+    masked: masked.size > 0 ? [...masked] : undefined,
   });
-  if (json === undefined) return fields;
-  const maskString = (string: string) => JSON.stringify(mask(JSON.parse(string)));
-  const value = hidden.secrets.length === 0 ? json : json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"/g, maskString);
-  return `${fields.slice(0, -1)},"value":${value}}`;
+  return value === undefined ? fields : `${fields.slice(0, -1)},"value":${value}}`;
 }

@@ -8,6 +8,9 @@
  * | `INDEX vJSON`, `INDEX eJSON`, `INDEX l` | `INDEX` | The handler returned a value, threw an error, or returned too much. |
  * | `end` | | The worker starts no more items. |
  *
+ * A handler's worker does not mark its last item on standard error. Its exit completes that item, so that output and errors
+ * during the final flush are part of a result.
+ *
  * User code can print anything, so everything that is kept has a limit.
  */
 
@@ -20,6 +23,11 @@ export interface Printed {
 export interface Marked extends Printed {
   /** The rest of the marked line. */
   readonly note: string;
+}
+
+export function joinPrinted(parts: readonly Printed[], limit: number): Printed {
+  const bytes = parts.map((part) => part.bytes).join("");
+  return { bytes: bytes.slice(0, limit), isTruncated: bytes.length > limit || parts.some((part) => part.isTruncated) };
 }
 
 /** The length of a note besides its JSON. */

@@ -14,7 +14,7 @@ import { retryTransient } from "../retry.ts";
 import type { Item, ItemList } from "./item-list.ts";
 import type { ItemProgram } from "./item-program.ts";
 import { endOf, failure, type ItemEnd, type Secrets, textOf } from "./item-result.ts";
-import { ItemStream, type Marked } from "./item-stream.ts";
+import { ItemStream, joinPrinted, type Marked } from "./item-stream.ts";
 
 export interface WorkerContext {
   readonly deps: Pick<AgentDeps, "clock" | "random" | "executor" | "files">;
@@ -43,6 +43,8 @@ export class WorkerLostError extends Error {
 }
 
 const loadTimeoutMs = 600_000;
+/** Workers end themselves sooner, unless the handler blocks their exit. */
+const exitTimeoutMs = 30_000;
 /** A worker marks both streams after each item, so one stream is never far ahead of the other. */
 const maxUnpairedBytes = 8 * 1024 * 1024;
 
@@ -57,7 +59,7 @@ export class ItemWorker {
   #finished = 0;
   #isReady = false;
   #hasEnded = false;
-  #isStopping = false;
+  #stopping: Promise<void> | undefined;
   /** Why the agent killed the worker. */
   #verdict: ItemEnd | undefined;
   #cancelTimer: Cancel | undefined;
@@ -77,6 +79,11 @@ export class ItemWorker {
   /** The item that is running, unless the worker is loading. */
   get current(): Item | undefined {
     return this.#isReady ? this.#items.at(this.#finished) : undefined;
+  }
+
+  /** When the worker last finished an item. The time that it takes to exit is not included. */
+  get progressAt(): number {
+    return this.#progressAt;
   }
 
   get #prefix(): string {
@@ -115,15 +122,14 @@ export class ItemWorker {
     );
     signal.throwIfAborted();
     void this.#call(() => deps.executor.forget(this.#id)).catch(() => {}); // the attempt's end also removes it
-    this.#blame(exit);
+    this.#finishCurrent(exit);
     return this.#items.slice(this.#finished);
   }
 
   /** Asks the worker to start no more items. */
-  async stop(): Promise<void> {
-    if (this.#isStopping) return;
-    this.#isStopping = true;
-    await this.#context.deps.files.writeFile(`${this.#prefix}.stop`, Buffer.alloc(0));
+  stop(): Promise<void> {
+    this.#stopping ??= this.#context.deps.files.writeFile(`${this.#prefix}.stop`, Buffer.alloc(0));
+    return this.#stopping;
   }
 
   /** Kills the worker. The running item ends with this result. */
@@ -149,17 +155,28 @@ export class ItemWorker {
         continue;
       }
       const [item, err] = [this.current, errors[at]];
-      const index = String(item?.index);
-      const end = out.note.startsWith(`${index} `) && err?.note === index && endOf(out.note.slice(index.length + 1));
+      const end = err?.note === String(item?.index) && this.#endIn(out);
       if (!end || item === undefined || err === undefined) return this.#killConfused();
       const outputs = end.exitCode !== undefined && out.note.endsWith("o") ? await this.#outputs(item, end) : undefined;
       if (this.#verdict !== undefined) return;
       this.#finished++;
       this.#context.onItem(item, { ...end, ...outputs, stdout: out, stderr: err });
     }
-    this.#hasEnded = stdout[0]?.note === "end";
+    if (!this.#hasEnded && stdout.at(-1)?.note === "end") {
+      this.#hasEnded = true;
+      this.#progressAt = this.#context.deps.clock.monotonic();
+      this.#watchTime();
+    }
     const unpaired = [...stdout, ...stderr].reduce((sum, { bytes, note }) => sum + bytes.length + note.length + 64, 0);
     if (unpaired > maxUnpairedBytes) this.#killConfused();
+    // Reading on would let the worker produce more results than the chunk can hold, before it sees the request to stop.
+    await this.#stopping;
+  }
+
+  /** Returns how the current item ended, if the mark is for that item. */
+  #endIn({ note }: Marked): ItemEnd | undefined {
+    const start = `${this.current?.index} `;
+    return note.startsWith(start) ? endOf(note.slice(start.length)) : undefined;
   }
 
   #killConfused(): void {
@@ -182,21 +199,22 @@ export class ItemWorker {
   /** One timer serves all items, because setting a timer for each item would take longer than a fast item. */
   #watchTime(): void {
     const { deps, itemTimeoutMs } = this.#context;
-    const limitMs = this.#isReady ? itemTimeoutMs : loadTimeoutMs;
+    const limitMs = this.#hasEnded ? exitTimeoutMs : this.#isReady ? itemTimeoutMs : loadTimeoutMs;
     this.#cancelTimer?.();
     if (limitMs === undefined) return;
     const left = this.#progressAt + limitMs - deps.clock.monotonic();
+    const what = this.#hasEnded ? "after the last item, the handler's background work" : "the item";
     if (left > 0) this.#cancelTimer = deps.clock.after(left, () => this.#watchTime());
-    else this.kill(failure("Timeout", `the item ran longer than ${formatDuration(limitMs)}`));
+    else this.kill(failure("Timeout", `${what} ran longer than ${formatDuration(limitMs)}`));
   }
 
-  /** Fails the item that was running when the worker ended. */
-  #blame(exit: ExecutionExit | undefined): void {
+  /** Reports the item that was current when the worker ended. */
+  #finishCurrent(exit: ExecutionExit | undefined): void {
     const { hidden, onItem } = this.#context;
     if (exit === undefined || exit.cause === "executor-stopped" || exit.cause === "cancelled") {
       throw new WorkerLostError("the executor terminated the program");
     }
-    const stdout = this.#unpaired.stdout[0] ?? this.#streams.stdout.end();
+    const stdout = joinPrinted([...this.#unpaired.stdout, this.#streams.stdout.end()], maxItemOutputBytes);
     const stderr = this.#unpaired.stderr[0] ?? this.#streams.stderr.end();
     const how = exit.signal === undefined ? `exited with code ${exit.exitCode}` : `was ended by ${exit.signal}`;
     if (!this.#isReady) {
@@ -204,10 +222,14 @@ export class ItemWorker {
       throw new WorkerStartError(textOf(stderr, hidden).trim().slice(-2048) || exit.message || `the program ${how}`);
     }
     const item = this.current;
-    if (item === undefined || (this.#hasEnded && (this.#isStopping || this.#finished > 0))) return;
-    const crash = failure(exit.outOfMemory ? "OutOfMemory" : "WorkerFailed", `the process that ran the item ${how}`);
+    const [marked] = this.#unpaired.stdout;
+    if (item === undefined || (marked?.note === "end" && (this.#stopping || this.#finished > 0))) return;
+    const returned = this.#hasEnded && exit.exitCode === 0 && marked ? this.#endIn(marked) : undefined;
+    const message = `the process that ran the item ${how}${this.#hasEnded ? " while it finished its background work" : ""}`;
+    const crash = failure(exit.outOfMemory ? "OutOfMemory" : "WorkerFailed", message);
+    if (!this.#hasEnded) this.#progressAt = this.#context.deps.clock.monotonic();
     this.#finished++;
-    onItem(item, { ...(this.#verdict ?? crash), stdout, stderr });
+    onItem(item, { ...(this.#verdict ?? returned ?? crash), stdout, stderr });
   }
 
   #call<T>(work: () => Promise<T>): Promise<T> {

@@ -1,9 +1,9 @@
 import { type Files, isFilesError } from "#files/port.ts";
-import type { workerPrograms } from "./gen/programs.gen.ts";
+import type { WorkerProgram } from "../handlers/program-files.ts";
 
 /** The location of a handler, and the program that calls it. */
 export interface Handler {
-  readonly program: keyof typeof workerPrograms;
+  readonly program: WorkerProgram;
   /** Command prefix for the program. */
   readonly interpreter: readonly string[];
   /** What the program needs to find the handler, after its socket if it has one. */
@@ -18,7 +18,7 @@ export class HandlerNotFoundError extends Error {
 }
 
 interface Language {
-  readonly program: keyof typeof workerPrograms;
+  readonly program: WorkerProgram;
   readonly interpreter: readonly string[];
   /** The file name suffixes that can follow the module name. */
   readonly endings: readonly string[];

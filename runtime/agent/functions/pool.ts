@@ -19,8 +19,11 @@ export interface PoolSettings {
 /** A process whose handler may still be loading. */
 export interface StartedWorker {
   readonly worker: Worker;
-  /** Stops the process and its group, and resolves when they have exited. */
-  end(): Promise<void>;
+  /**
+   * Stops the process and its group, and resolves when they have exited.
+   * @param mayFlush gives the process time to finish its writes and exit first
+   */
+  end(mayFlush?: boolean): Promise<void>;
 }
 
 export interface PoolDeps {
@@ -270,7 +273,7 @@ export class WorkerPool {
     const at = this.#idle.indexOf(one);
     if (at >= 0) this.#idle.splice(at, 1);
     one.worker.close(reason, failure);
-    this.#track(one.end()).then(
+    this.#track(one.end(failure === undefined)).then(
       () => {
         if (this.#closed !== undefined) return;
         this.#deps.logger.info("replacing a function worker", { reason });

@@ -1,11 +1,12 @@
 /** Runs the Python, Node.js and bash worker programs as real processes. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { systemClock } from "#kube/system-clock.ts";
+import { programFiles } from "../handlers/program-files.ts";
 import { CallFailedError } from "./call.ts";
 import { ShellLink } from "./shell-link.ts";
 import type { Worker } from "./worker.ts";
@@ -18,6 +19,10 @@ const children = new Set<ChildProcess>();
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "fn-"));
+  await mkdir(join(directory, "programs"));
+  for (const name of ["worker.py", "worker.mjs", "worker.sh"] as const) {
+    for (const file of Object.entries(programFiles(join(directory, "programs"), name))) await writeFile(...file);
+  }
   port = await listenForWorkers(join(directory, "s"), maxAnswerBytes, systemClock);
 });
 afterAll(async () => {
@@ -26,7 +31,7 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-const program = (name: string) => join(import.meta.dirname, "programs", name);
+const program = (name: string) => join(directory, "programs", name);
 
 function start(command: string, args: readonly string[], env: Record<string, string>): ChildProcess {
   const child = spawn(command, args, {

@@ -11,8 +11,8 @@ import {
 } from "#runtime/executor-client.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import { Tail } from "#runtime/logs/tail.ts";
+import { programFiles } from "../handlers/program-files.ts";
 import { CallFailedError } from "./call.ts";
-import { workerPrograms } from "./gen/programs.gen.ts";
 import type { Handler } from "./handler.ts";
 import type { StartedWorker } from "./pool.ts";
 import { ShellLink } from "./shell-link.ts";
@@ -48,7 +48,9 @@ export interface CommandResult {
 
 const commandTailBytes = 2048;
 
-/** How long a worker has to exit after its connection closes. */
+/** How long a worker has to flush and exit after its connection closes. A Python worker waits up to six seconds for leftovers. */
+const flushMs = 8000;
+/** The time between SIGTERM and SIGKILL. */
 const endGraceMs = 1000;
 const retryMs = 50;
 
@@ -73,12 +75,15 @@ export class WorkerStarter {
       if (runUid !== base.runUid || attempt !== base.attempt || operation === undefined) continue;
       await this.#end(operation);
     }
-    await files.writeFile(`${programs}/${program}`, Buffer.from(workerPrograms[program]));
+    await Promise.all(Object.entries(programFiles(programs, program)).map((file) => files.writeFile(...file)));
   }
 
   async start(handler: Handler): Promise<StartedWorker> {
     const operation = `worker-${this.#deps.random.uuid()}`;
-    const end = () => this.#end(operation);
+    const end = async (mayFlush = false) => {
+      if (mayFlush) await this.#waitForExit(operation);
+      await this.#end(operation);
+    };
     const worker =
       handler.program === "worker.sh"
         ? await this.#shell(handler, operation)
@@ -236,6 +241,13 @@ export class WorkerStarter {
     const tracked = following.catch(() => {}).finally(() => this.#followed.delete(operation));
     this.#followed.set(operation, tracked);
     return following;
+  }
+
+  async #waitForExit(operation: string): Promise<void> {
+    const timeout = Promise.withResolvers<void>();
+    const cancel = this.#deps.clock.after(flushMs, timeout.resolve);
+    await Promise.race([this.#followed.get(operation), timeout.promise]);
+    cancel();
   }
 
   async #end(operation: string): Promise<void> {

@@ -1,6 +1,7 @@
 import { posix } from "node:path";
 import { isReservedName, maxNameBytes, maxPathBytes, reservedDirectory } from "#api/paths.ts";
 import type { Files } from "#files/port.ts";
+import { withLongTmp } from "#runtime/executor/short-tmp.ts";
 import { type ExecuteRequest, InvalidExecuteRequestError } from "#runtime/executor-client.ts";
 
 /** The same limit as in Linux. */
@@ -51,6 +52,7 @@ export class SessionPaths {
   readonly #files: Files;
   readonly #workingDirectory: string;
   readonly #home: string | undefined;
+  readonly #tmp: string | undefined;
   readonly #alias: string | undefined;
   /** Whether programs can use the alias too, and not only file operations. */
   readonly #isAliasReachable: boolean;
@@ -69,6 +71,7 @@ export class SessionPaths {
     this.#files = files;
     this.#workingDirectory = workingDir;
     this.#home = HOME;
+    this.#tmp = TMPDIR;
     this.#roots = [workingDir, HOME, TMPDIR, KRUNTIME_ARTIFACTS_DIR].filter((root) => root !== undefined);
   }
 
@@ -165,6 +168,7 @@ export class SessionPaths {
     const alias = this.#alias;
     if (alias !== undefined && isWithin(alias, path)) return `${this.#workingDirectory}${path.slice(alias.length)}`;
     const { root, realRoot } = this.#files;
-    return isWithin(realRoot, path) ? `${root}${path.slice(realRoot.length)}` : path;
+    if (isWithin(realRoot, path)) return `${root}${path.slice(realRoot.length)}`;
+    return this.#tmp === undefined ? path : withLongTmp(path, this.#tmp);
   }
 }

@@ -1,5 +1,6 @@
 /** The methods for Batches, which are the same with a kubeconfig and through the gateway. */
 import { isBatchDone } from "#api/batches.ts";
+import { decodeJson } from "#api/exact-json.ts";
 import type { BatchInfo, ItemResult } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Unnamed } from "#api/meta.ts";
@@ -97,7 +98,7 @@ export function batchClient({ context, once, route }: ClientDeps): BatchClient {
 
   async function* results(batch: Batch, options: ResultOptions, onChange?: (batch: Batch) => void) {
     for await (const page of resultPages(batch, options, once, onChange)) {
-      for (const line of page) yield JSON.parse(line) as ItemResult;
+      for (const line of page) yield decodeJson(line) as ItemResult;
     }
   }
 

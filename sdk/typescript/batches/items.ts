@@ -1,5 +1,7 @@
 /** Turns a list of items into the fields of a Batch's spec. */
 import { maxInlineItemsBytes, maxItemBytes, maxItems } from "#api/batch-limits.ts";
+import { errorMessage } from "#api/error-message.ts";
+import { encodeJson } from "#api/exact-json.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import { maxUploadBytes } from "#api/upload-api.ts";
 import { type SendUpload, upload } from "#sdk/source/upload.ts";
@@ -16,14 +18,22 @@ const tooMany = () => new RangeError(`there are more than ${maxItems} items; div
 const tooLarge = () =>
   new RangeError(`the items are larger than ${maxUploadBytes / 2 ** 20} MiB; pass file names or URLs instead`);
 
+function lineOf(value: unknown, index: number): string {
+  if (value === undefined) throw new TypeError(`item ${index} is not a JSON value; it is of type undefined`);
+  try {
+    return encodeJson(value);
+  } catch (cause) {
+    throw new TypeError(`item ${index} is not a JSON value: ${errorMessage(cause)}`, { cause });
+  }
+}
+
 /** @throws TypeError if an item is not a JSON value; RangeError if the list exceeds a limit */
 export function jsonList(values: Iterable<unknown>): ItemList {
   if (typeof values === "string") throw new TypeError("items must be a number or a list, not a string");
   const parts: Buffer[] = [];
   let [text, count, bytes] = ["", 0, 0];
   for (const value of values) {
-    const line = JSON.stringify(value);
-    if (line === undefined) throw new TypeError(`item ${count} is not a JSON value; it is of type ${typeof value}`);
+    const line = lineOf(value, count);
     if (++count > maxItems) throw tooMany();
     text += `${line}\n`;
     if (text.length < 65_536) continue;

@@ -1,6 +1,7 @@
 /** Function calls that send and return JavaScript values instead of bytes. */
-import { types } from "node:util";
+
 import { charsetOf, encodingOf } from "#api/charset.ts";
+import { decodeJson, encodeJson } from "#api/exact-json.ts";
 import { type CallAnswer, type CallOptions, type CallRoute, type CallTarget, callFunction } from "./functions.ts";
 
 /** The function's handler responded with an HTTP status of 400 or higher. */
@@ -12,7 +13,7 @@ export class FunctionAnswerError extends Error {
   readonly answer: unknown;
 
   constructor(name: string, code: number, answer: unknown) {
-    super(`function ${name} returned HTTP ${code}: ${typeof answer === "string" ? answer : JSON.stringify(answer)}`);
+    super(`function ${name} returned HTTP ${code}: ${typeof answer === "string" ? answer : encodeJson(answer)}`);
     this.code = code;
     this.answer = answer;
   }
@@ -24,24 +25,7 @@ async function bytesOf(input: unknown): Promise<Uint8Array | undefined> {
   return input instanceof ArrayBuffer || input instanceof SharedArrayBuffer ? new Uint8Array(input) : undefined;
 }
 
-/** Converts or rejects the values that JSON.stringify would silently write as {}, as the worker does for an answer. */
-function replacer(key: string, value: unknown): unknown {
-  if (typeof value !== "object" || value === null || types.isBoxedPrimitive(value)) return value;
-  if (value instanceof Set || types.isTypedArray(value)) return [...value];
-  if (value instanceof Map && [...value.keys()].every((one) => Object(one) !== one)) return Object.fromEntries(value);
-  const tag = Object.prototype.toString.call(value).slice(8, -1);
-  const isOpaque = tag !== "Object" && tag !== "Array" && Object.keys(value).length === 0;
-  if (isOpaque && value instanceof Error) return { name: value.name, message: value.message };
-  if (!isOpaque && !(Symbol.asyncIterator in value)) return value;
-  const location = key === "" ? "" : ` in the field ${JSON.stringify(key)}`;
-  throw new TypeError(`the ${value.constructor?.name ?? tag}${location} cannot be sent as JSON; convert it first`);
-}
-
-function jsonOf(input: unknown): Buffer {
-  const text: string | undefined = input === undefined ? "" : JSON.stringify(input, replacer);
-  if (text === undefined) throw new TypeError(`a ${typeof input} cannot be sent as JSON`);
-  return Buffer.from(text);
-}
+const jsonOf = (input: unknown): Buffer => Buffer.from(input === undefined ? "" : encodeJson(input));
 
 async function send(route: CallRoute, target: CallTarget, input: unknown, options: CallOptions) {
   const bytes = await bytesOf(input);
@@ -94,7 +78,7 @@ async function readValue(answer: CallAnswer): Promise<unknown> {
   const type = mediaType(answer);
   if (type === "application/x-ndjson") return Array.fromAsync(itemsIn(answer.body));
   const bytes = Buffer.concat(await Array.fromAsync(answer.body));
-  if (type === "application/json") return bytes.length === 0 ? undefined : JSON.parse(decoderFor(answer).decode(bytes));
+  if (type === "application/json") return bytes.length === 0 ? undefined : decodeJson(decoderFor(answer).decode(bytes));
   return type.startsWith("text/") ? decoderFor(answer).decode(bytes) : bytes;
 }
 
@@ -109,7 +93,7 @@ async function* itemsIn(body: CallAnswer["body"]): AsyncGenerator<unknown> {
   for await (const text of textsIn(body)) {
     const lines = (rest + text).split("\n");
     rest = lines.pop() ?? "";
-    for (const line of lines) if (line !== "") yield JSON.parse(line);
+    for (const line of lines) if (line !== "") yield decodeJson(line);
   }
-  if (rest !== "") yield JSON.parse(rest);
+  if (rest !== "") yield decodeJson(rest);
 }

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from .errors import KruntimesError, StatusError
+from .exact_json import encode_json
 from .models import BatchInfo, ItemResult
 from .runs import DIGEST, digest_of
 
@@ -33,11 +34,16 @@ def json_lines(items: Iterable[Any]) -> tuple[bytearray, int]:
     """Returns the items with one on each line, and their number."""
     if isinstance(items, (str, bytes, Mapping)):
         raise TypeError(f"items must be a number or a list, not {type(items).__name__}")
-    encode = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False).encode
+    # Iterating over a table of pandas, Polars or Arrow yields its columns or their names.
+    if hasattr(type(items), "columns") and not callable(getattr(type(items), "columns")):
+        raise TypeError(
+            f"items is a {type(items).__name__}, which yields its columns instead of its rows; "
+            'pass to_dict("records") for pandas, to_dicts() for Polars, or to_pylist() for Arrow'
+        )
     lines, count = bytearray(), 0
     for count, item in enumerate(items, 1):
         try:
-            line = encode(item).encode()
+            line = encode_json(item)
         except (TypeError, ValueError) as error:
             raise TypeError(f"item {count - 1} is not a JSON value: {error}") from error
         lines += line + b"\n"

@@ -382,6 +382,8 @@ class ItemResult:
     """Whether standard output had bytes that are not UTF-8, which were replaced with U+FFFD."""
     attempts: int = 1
     """How often the item was tried."""
+    masked: tuple[str, ...] | None = None
+    """The fields in which the value of a Secret was replaced with `***`."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Self:
@@ -397,6 +399,7 @@ class ItemResult:
             truncated=value.get("truncated", False),
             invalid_utf8=value.get("invalidUtf8", False),
             attempts=value.get("attempts", 1),
+            masked=None if value.get("masked") is None else tuple(value["masked"]),
         )
 
 

@@ -16,6 +16,7 @@ import httpx
 from . import framing
 from .arguments import checked_name
 from .errors import NOT_SERVED, StatusError, error_of
+from .exact_json import encode_json
 from .models import LogLine
 
 
@@ -92,7 +93,8 @@ def call(
     namespace: str, function: str, value: Any, content_type: str | None, id: str | None = None, accept: str | None = None
 ) -> Request:
     is_bytes = isinstance(value, (bytes, bytearray, memoryview))
-    content = bytes(value) if is_bytes else b"" if value is None else json.dumps(value).encode()
+    # A Python handler receives NaN exactly, and a Node.js handler rejects the call.
+    content = bytes(value) if is_bytes else b"" if value is None else encode_json(value, allow_nan=True)
     kind = content_type or ("application/octet-stream" if is_bytes else "application/json")
     headers = {"content-type": kind, framing.HEADER: framing.VERSION, "kruntimes-call-id": id, "accept": accept}
     return Request(

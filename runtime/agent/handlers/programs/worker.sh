@@ -3,17 +3,16 @@
 # Usage: worker.sh FILE FUNCTION. A line is: MARK ID INPUT, where INPUT is the path of a file. The function's output follows, and
 # then a line with the mark and the exit code. What the function changes in the shell is gone after the call.
 # The file is loaded into this shell: so our variables have a prefix, and nothing here counts on its IFS or its options.
-__krt_file=$1
+__krt_file=./${1##*/}
 __krt_function=$2
-set --
 exec 3>&1 1>&2
-cd "$(dirname "$__krt_file")" || exit
-# shellcheck disable=SC1090
-source "./$(basename "$__krt_file")" </dev/null || { echo "${__krt_file##*/} ended with exit code $?" >&3; exit 0; }
+cd "$(dirname "$1")" || exit
+# shellcheck source=handler.sh
+source "${0%/*}/handler.sh"
 __krt_options=$-
 set +e
-if ! declare -F "$__krt_function" >/dev/null; then
-  echo "${__krt_file##*/} has no function $__krt_function" >&3
+if [[ -n $__krt_error ]]; then
+  echo "$__krt_error" >&3
   exit 0
 fi
 echo ready >&3

@@ -3,27 +3,29 @@
 Usage: worker.py SOCKET MODULE.FUNCTION [DIRECTORY], with the name and secret of the worker in KRUNTIME_WORKER.
 """
 
-import asyncio
-import importlib.machinery
-import importlib.util
+import os
+import sys
+
+# multiprocessing imports this file again in each process that it spawns, with the handler's sys.path.
+sys.path.append(os.path.dirname(__file__))
+import kruntimes_import  # must be first, because the handler's file can have the name of a standard module
+
 import inspect
 import io
 import json
-import os
 import re
 import resource
 import socket
 import struct
-import sys
-import threading
-import traceback
 from collections.abc import AsyncIterable, Iterator
+
+from kruntimes_exit import exit_when_flushed
+from kruntimes_handler import FAILURES, EventLoop, Handler, describe, trace_of
+from kruntimes_json import decode_json, encode_json
 
 lengths = struct.Struct(">II")
 JSON = "application/json"
 BYTES = "application/octet-stream"
-# CancelledError is not an Exception, but a handler that awaits a cancelled task has only failed one call.
-FAILURES = (Exception, asyncio.CancelledError)
 
 
 class Connection:
@@ -115,152 +117,31 @@ def encode(value, given_type):
         return given_type or BYTES, bytes(value), True
     if isinstance(value, str) and given_type:
         return re.sub(r'(?i)(;\s*charset=)(?!"?utf-8)[^;]*', r"\1utf-8", given_type), value.encode(), True
-    text = json.dumps(value, separators=(",", ":"), ensure_ascii=False, allow_nan=False)
-    return given_type or JSON, text.encode(), False
+    return given_type or JSON, encode_json(value), False
 
 
 def decode(content_type, body):
     """The agent has already converted text and JSON to UTF-8."""
     kind = (content_type or JSON).split(";")[0].strip().lower()
     if kind == JSON or kind.endswith("+json"):
-        return json.loads(body) if body else None
+        return decode_json(body.decode("utf-8-sig")) if body else None
     if kind.startswith("text/"):
         return body.decode()
     return body
 
 
-class KeepInstalled:
-    """An import hook that keeps one name for the installed module: `import redis` in redis.py must not import that file."""
-
-    def __init__(self, spec):
-        self.spec = spec
-
-    def find_spec(self, name, path=None, target=None):
-        return self.spec if name == self.spec.name else None
-
-
-def import_source(module, directory):
-    """Imports a module of the source under its own name, or inside a private package if that name is taken."""
-    as_path = module.replace(".", "/")
-    is_dotted_file = not any(os.path.isfile(f"{directory}/{as_path}{end}") for end in (".py", "/__init__.py"))
-    parts = module.replace(".", "_").split("/") if is_dotted_file else as_path.split("/")
-    top = parts[0]
-    own = (os.path.realpath(directory), os.path.dirname(os.path.realpath(__file__)))
-    sys.path[:] = [entry for entry in sys.path if os.path.realpath(entry) not in own]
-    # A package shadows an installed one, as it does everywhere in Python, because its modules import each other by that name.
-    is_package = os.path.isfile(f"{directory}/{top}/__init__.py")
-    installed = None if top in sys.modules else importlib.util.find_spec(top)
-    is_taken = top in sys.modules or top in sys.builtin_module_names or (installed is not None and not is_package)
-    sys.path.insert(0, directory)
-    if is_taken:
-        if installed is not None:
-            sys.meta_path.insert(0, KeepInstalled(installed))
-        package = importlib.machinery.ModuleSpec("kruntimes_source", None, is_package=True)
-        package.submodule_search_locations = [directory]
-        sys.modules[package.name] = importlib.util.module_from_spec(package)
-        parts.insert(0, package.name)
-    name = ".".join(parts)
-    if not is_dotted_file:
-        return importlib.import_module(name)
-    file = f"{directory}/{module}.py"
-    spec = importlib.util.spec_from_file_location(name, file if os.path.isfile(file) else f"{file[:-3]}/__init__.py")
-    sys.modules[name] = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(sys.modules[name])
-    return sys.modules[name]
-
-
-class EventLoop:
-    """One event loop for the import and all calls, because a connection works only on the loop that opened it."""
-
-    def __init__(self):
-        self.loop = asyncio.new_event_loop()
-        self.is_importing = False
-
-    def run(self, awaitable):
-        if self.loop.is_closed():
-            self.loop = asyncio.new_event_loop()
-        asyncio.set_event_loop(self.loop)
-        return self.loop.run_until_complete(awaitable)
-
-    def adopt(self):
-        """Switches to the loop that the module has set, if any."""
-        try:
-            self.loop = asyncio.get_event_loop()
-        except RuntimeError:
-            pass
-
-    def during_import(self, work):
-        """Calls `work`. Meanwhile asyncio.run() uses this loop, instead of a new one that it would close."""
-        original = asyncio.run
-
-        def run(main, **options):
-            if options or not self.is_importing or threading.current_thread() is not threading.main_thread():
-                return original(main, **options)
-            self.adopt()
-            return self.run(main)
-
-        asyncio.set_event_loop(self.loop)
-        asyncio.run, self.is_importing = run, True
-        try:
-            return work()
-        finally:
-            self.is_importing = False
-            if asyncio.run is run:
-                asyncio.run = original
-            self.adopt()
-
-
-def load(name, directory):
-    module, _, function = name.rpartition(".")
-    if not module:
-        raise ImportError(f"the handler {name!r} has no module; use the form module.function")
-    handler = getattr(import_source(module, directory), function, None)
-    if not callable(handler):
-        raise ImportError(f"{module} has no function {function!r}")
-    return handler
-
-
-def parameters_of(handler):
-    """How many of (event, context) the handler takes."""
-    try:
-        parameters = inspect.signature(handler).parameters.values()
-    except (TypeError, ValueError):
-        return 1
-    if any(one.kind is one.VAR_POSITIONAL for one in parameters):
-        return 2
-    positional = [one for one in parameters if one.kind in (one.POSITIONAL_ONLY, one.POSITIONAL_OR_KEYWORD)]
-    return min(2, len(positional))
-
-
-def describe(error):
-    try:
-        text = str(error)
-    except Exception:
-        text = ""
-    return f"{type(error).__name__}: {text}" if text else type(error).__name__
-
-
-def trace_of(error):
-    """The traceback from the first frame of the user's code, with chained exceptions and the members of groups."""
-    ours = (__file__, os.path.dirname(asyncio.__file__) + os.sep, importlib.__file__, "<frozen importlib")
-    frame = error.__traceback__
-    while frame is not None and frame.tb_frame.f_code.co_filename.startswith(ours):
-        frame = frame.tb_next
-    return "".join(traceback.format_exception(type(error), error, frame)).rstrip()
-
-
 class Worker:
-    def __init__(self, connection, limit):
+    def __init__(self, connection, limit, loop):
         self.connection = connection
         self.limit = limit
-        self.loop = EventLoop()
+        self.loop = loop
 
     def serve(self, name, directory):
         try:
-            self.handler = self.loop.during_import(lambda: load(name, directory))
+            self.handler = Handler(name, directory, self.loop)
         except (*FAILURES, SystemExit) as error:
             return self.fail("HandlerFailed", f"the handler {name} cannot be loaded: {describe(error)}", trace_of(error))
-        self.parameters = parameters_of(self.handler)
+        self.handler.warn()
         self.connection.send({"type": "ready"})
         while True:
             self.call(*self.connection.receive())
@@ -289,9 +170,7 @@ class Worker:
         except ValueError as error:
             return self.fail("InvalidInput", f"the body does not match its content type: {error}")
         try:
-            result = self.handler(*(event, Context(head))[: self.parameters])
-            if inspect.isawaitable(result):
-                result = self.loop.run(result)
+            result = self.handler.call(event, Context(head))
             response = result if isinstance(result, Response) else Response(result, status=None)
             if isinstance(response.body, (Iterator, AsyncIterable)):
                 return self.stream(response)
@@ -342,14 +221,7 @@ class Worker:
         if isinstance(source, io.IOBase):
             read = getattr(source, "read1", source.read)
             return iter(lambda: read(65536) or None, None)
-        return source if isinstance(source, Iterator) else self.each(source.__aiter__())
-
-    def each(self, items):
-        while True:
-            try:
-                yield self.loop.run(items.__anext__())
-            except StopAsyncIteration:
-                return
+        return self.loop.iterate(source)
 
 
 def main():
@@ -359,7 +231,9 @@ def main():
     connection = Connection(path)
     connection.send({"type": "hello", "worker": worker["name"], "secret": worker["secret"]})
     sys.argv = [name]
-    Worker(connection, worker["maxAnswerBytes"]).serve(name, directory)
+    loop = EventLoop()
+    with exit_when_flushed(loop):
+        Worker(connection, worker["maxAnswerBytes"], loop).serve(name, directory)
 
 
 if __name__ == "__main__":

@@ -5,10 +5,10 @@
  */
 import { once } from "node:events";
 import { connect } from "node:net";
-import { resolve } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { pathToFileURL } from "node:url";
-import { inspect, types } from "node:util";
+import { types } from "node:util";
+import { decodeJson, encodeJson, isStream, tagOf } from "./exact-json.mjs";
+import { describe, exitWhenFlushed, isReadable, load, traceOf } from "./handler.mjs";
 
 /** An answer with its own HTTP status and headers. */
 class Response {
@@ -34,7 +34,7 @@ process.argv.length = 2;
 
 const socket = connect(path.replace(/^@/, "\0")); // "@" marks an abstract socket
 await once(socket, "connect");
-socket.on("close", () => process.exit(0)); // the agent has left
+socket.on("close", exitWhenFlushed); // the agent has left
 socket.on("error", () => {});
 
 function send(head, body = Buffer.alloc(0)) {
@@ -67,38 +67,11 @@ const memory = () => process.resourceUsage().maxRSS * 1024;
 const jsonType = "application/json";
 const bytesType = "application/octet-stream";
 
-/** Compares tags instead of classes, because naming the global Response would load all of fetch into each worker. */
-const tagOf = (value) => Object.prototype.toString.call(value).slice(8, -1);
 const isBlob = (value) => ["Blob", "File"].includes(tagOf(value));
-const isReadable = (value) => typeof value?.pipe === "function" || typeof value?.getReader === "function";
-const isStream = (value) =>
-  typeof value?.[Symbol.asyncIterator] === "function" ||
-  (typeof value?.next === "function" && typeof value[Symbol.iterator] === "function");
 
 function bytesOf(value) {
   if (ArrayBuffer.isView(value)) return Buffer.from(value.buffer, value.byteOffset, value.byteLength);
   return types.isAnyArrayBuffer(value) ? Buffer.from(value) : undefined;
-}
-
-/** Converts or rejects the values that JSON.stringify would silently write as {}. */
-function replacer(key, value) {
-  if (typeof value !== "object" || value === null || types.isBoxedPrimitive(value)) return value;
-  if (types.isSet(value) || types.isTypedArray(value)) return [...value];
-  if (types.isMap(value) && [...value.keys()].every((one) => Object(one) !== one)) return Object.fromEntries(value);
-  const isOpaque = !["Object", "Array"].includes(tagOf(value)) && Object.keys(value).length === 0;
-  if (isOpaque && isError(value)) return { name: value.name, message: value.message };
-  if (!isOpaque && !isStream(value)) return value;
-  const place = key === "" ? "" : ` in the field ${JSON.stringify(key)}`;
-  throw new TypeError(
-    `the ${value.constructor?.name ?? tagOf(value)}${place} cannot be sent as JSON; convert it first`,
-  );
-}
-
-function jsonOf(value) {
-  const text = JSON.stringify(value ?? null);
-  if (text === undefined) throw new TypeError(`a ${typeof value} cannot be sent as JSON`);
-  // A replacer is several times slower, so it runs only if the text shows that a value may have been lost.
-  return Buffer.from(text.includes("{}") || text.includes('{"0":') ? JSON.stringify(value, replacer) : text);
 }
 
 /** Encodes a body or one piece of a stream. Strings are sent as text if `textType` is given, and as JSON otherwise. */
@@ -108,7 +81,7 @@ async function encode(value, textType) {
   const bytes = bytesOf(value);
   if (bytes !== undefined) return { contentType: bytesType, data: bytes, raw: true };
   if (typeof value !== "string" || textType === undefined)
-    return { contentType: jsonType, data: jsonOf(value), raw: false };
+    return { contentType: jsonType, data: Buffer.from(encodeJson(value)), raw: false };
   const contentType = textType.replace(/(;\s*charset=)(?!"?utf-8)[^;]*/i, "$1utf-8");
   return { contentType, data: Buffer.from(value), raw: true, isText: true };
 }
@@ -117,7 +90,7 @@ async function encode(value, textType) {
 function decode(contentType = jsonType, body) {
   const kind = contentType.split(";")[0].trim().toLowerCase();
   if (kind === jsonType || kind.endsWith("+json")) {
-    return body.length === 0 ? null : JSON.parse(body.toString("utf8").replace(/^\uFEFF/, ""));
+    return body.length === 0 ? null : decodeJson(body.toString("utf8").replace(/^\uFEFF/, ""));
   }
   return kind.startsWith("text/") ? body.toString("utf8") : Buffer.from(body);
 }
@@ -129,35 +102,6 @@ function fail(reason, message, trace = "") {
   const shown = fits(message) ? message : "the error is too large to send; see the log";
   const head = { type: "error", reason, messageBytes: Buffer.byteLength(shown), memory: memory() };
   send(head, Buffer.from(fits(shown + trace) ? shown + trace : shown));
-}
-
-const isError = (value) => value instanceof Error || types.isNativeError(value);
-
-/** One line about anything that can be thrown. An error's other properties are left out, because they often hold credentials. */
-function describe(thrown) {
-  const show = (value) =>
-    typeof value === "string" ? value : inspect(value, { breakLength: Infinity, compact: true, maxStringLength: null });
-  try {
-    return isError(thrown) ? `${thrown.name}: ${show(thrown.message)}` : show(thrown);
-  } catch {
-    return "the handler threw a value that cannot be printed";
-  }
-}
-
-/** The stack of an error without the frames of this file, followed by its causes. */
-function traceOf(thrown, seen = new Set()) {
-  if (!isError(thrown) || seen.has(thrown)) return describe(thrown);
-  seen.add(thrown);
-  const stack = typeof thrown.stack === "string" ? thrown.stack : describe(thrown);
-  const own = stack.split("\n").filter((line) => !(/^\s+at /.test(line) && line.includes(import.meta.url)));
-  const causes = [
-    thrown.cause,
-    thrown.error,
-    thrown.suppressed,
-    ...(Array.isArray(thrown.errors) ? thrown.errors : []),
-  ];
-  const traces = causes.filter((cause) => cause !== undefined).map((cause) => `Caused by: ${traceOf(cause, seen)}`);
-  return [...own, ...traces].join("\n");
 }
 
 class TooLarge extends Error {}
@@ -198,6 +142,7 @@ const headOf = ({ status, headers, contentType }, encoded) => ({
 
 async function toResponse(result) {
   if (result instanceof Response) return result;
+  // Naming the global Response would load all of fetch into each worker.
   if (tagOf(result) !== "Response") return { body: result };
   const response = new Response(await bodyOfFetch(result.body), result);
   // fetch has already decompressed the body.
@@ -260,10 +205,8 @@ async function sendItem(head, data) {
 
 send({ type: "hello", worker: worker.name, secret: worker.secret });
 try {
-  const module = await import(pathToFileURL(resolve(directory, file)).href);
-  const handler = module[name] ?? module.default?.[name];
-  if (typeof handler !== "function")
-    throw new TypeError(`${file} does not export a function named ${JSON.stringify(name)}`);
+  const { handler, warning } = await load(directory, file, name);
+  if (warning) console.error(warning);
   take = (head, body) => void call(handler, head, body);
   send({ type: "ready" });
 } catch (error) {

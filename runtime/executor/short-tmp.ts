@@ -1,0 +1,47 @@
+/**
+ * Keeps TMPDIR short enough for Unix sockets, whose paths are limited to 107 bytes. Python's multiprocessing adds 32 bytes to it.
+ * On Kubernetes, TMPDIR is always short enough. On a local cluster, a link in /tmp replaces the path of the Pod's volume.
+ */
+import { posix } from "node:path";
+
+const maxBytes = 107 - 32;
+
+export interface Links {
+  /** Creates a link with an unused name, and returns its path. */
+  create(target: string): string;
+  read(link: string): string;
+}
+
+/** TMPDIR ends with `/RUN_UID/ATTEMPT/tmp`, so Runs can share a link to the directory above that. */
+const linkTarget = (tmp: string): string => posix.join(tmp, "../../..");
+
+/** Returns a function that returns a short path for the same directory, or the original path if it cannot create a link. */
+export function tmpShortener(links: Links): (tmp: string) => string {
+  const known = new Map<string, string>();
+  function linkTo(target: string): string {
+    const link = known.get(target);
+    try {
+      if (link !== undefined && links.read(link) === target) return link;
+    } catch {
+      // Some systems delete old files in /tmp.
+    }
+    const created = links.create(target);
+    known.set(target, created);
+    return created;
+  }
+  return (tmp) => {
+    if (Buffer.byteLength(tmp) <= maxBytes || !/\/runs\/[^/]+\/\d+\/tmp$/.test(tmp)) return tmp;
+    const target = linkTarget(tmp);
+    try {
+      return `${linkTo(target)}/${posix.relative(target, tmp)}`;
+    } catch {
+      return tmp;
+    }
+  };
+}
+
+/** Rewrites a path below the short form of `tmp`, by its text alone. Other paths are returned unchanged. */
+export function withLongTmp(path: string, tmp: string): string {
+  const long = path.replace(/^\/tmp\/krt-[^/]+/, () => linkTarget(tmp));
+  return `${long}/`.startsWith(`${tmp}/`) ? long : path;
+}
