@@ -1,6 +1,8 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
 import { ItemResult, type ResultsPage } from "#api/gateway/batches.ts";
+import { formatIndexes, lowest } from "#api/index-set.ts";
+import { unpackIndexes } from "#api/packed-indexes.ts";
 import { batches } from "#api/resources.ts";
 import { resultsPath } from "#api/results-api.ts";
 import type { Clock } from "#kube/ports.ts";
@@ -10,6 +12,8 @@ import type { CallerOf } from "./authentication.ts";
 
 const maxFailures = 100;
 const maxOutputLength = 4096;
+/** With a slow store, the response has the failures that were found in this time. */
+const maxReadMs = 20_000;
 
 /** Adds the route for the failed items of a Batch. */
 export function addBatchRoutes(app: FastifyInstance, callerOf: CallerOf, clock: Clock): void {
@@ -28,18 +32,21 @@ export function addBatchRoutes(app: FastifyInstance, callerOf: CallerOf, clock: 
     async (request) => {
       const { client } = await callerOf(request);
       const { namespace, name } = request.params;
-      const { spec } = await client.of(batches).get({ namespace, name });
+      const { spec, status } = await client.of(batches).get({ namespace, name });
+      const indexes = formatIndexes(lowest(unpackIndexes(status?.ledger?.failed), maxFailures));
+      if (indexes === "") return [];
       const failures: ItemResult[] = [];
-      for (let page: ResultsPage | undefined; page?.more !== false && failures.length < maxFailures; ) {
-        const query = { order: "finished", failed: "true", cursor: page?.cursor };
+      const deadline = clock.monotonic() + maxReadMs;
+      for (let page: ResultsPage | undefined; page?.more !== false && clock.monotonic() < deadline; ) {
+        const query = { indexes, failed: "true", cursor: page?.cursor };
         const read = { method: "GET", path: resultsPath(namespace, name), query } as const;
         page = await requestFromStore<ResultsPage>({ client, clock, namespace }, spec.runtime, read);
-        for (const line of page.results.split("\n", maxFailures - failures.length).filter(Boolean)) {
+        for (const line of page.results.split("\n").filter(Boolean)) {
           const { stdout: _stdout, outputs: _outputs, stderr = "", ...result } = JSON.parse(line) as ItemResult;
           failures.push({ ...result, stderr: stderr.slice(-maxOutputLength) });
         }
       }
-      return failures.sort((a, b) => a.index - b.index);
+      return failures;
     },
   );
 }

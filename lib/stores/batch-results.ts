@@ -45,7 +45,7 @@ export async function readSegment(
   store: ArtifactStore,
   batchUid: string,
   number: number,
-  needsLines: (header: SegmentHeader) => boolean,
+  needsLines: (header: SegmentHeader, sizeBytes: number) => boolean,
 ): Promise<Segment> {
   const opened = await store.open(store.locate(targetOf(batchUid, number)));
   const parts: Uint8Array[] = [];
@@ -56,7 +56,7 @@ export async function readSegment(
       if (header !== undefined || !bytes.includes(0x0a)) continue;
       const { attempt, succeeded, failed } = JSON.parse(Buffer.concat(parts).toString().split("\n", 1)[0] ?? "");
       header = { attempt, succeeded: unpackIndexes(succeeded), failed: unpackIndexes(failed) };
-      if (!needsLines(header)) return { ...header, lines: Buffer.alloc(0) };
+      if (!needsLines(header, opened.sizeBytes)) return { ...header, lines: Buffer.alloc(0) };
     }
   } finally {
     await opened.close();

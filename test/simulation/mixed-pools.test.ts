@@ -41,7 +41,7 @@ async function pool(spec: Partial<RuntimeSpec>) {
       const { uid } = (await user.of(batches).get(metadata)).metadata;
       const { attempt = 1, ledger } = status() ?? {};
       const request = { uid, attempt, ledger, completions, hasEnded: true, query: {} };
-      return linesOf((await readResults(calm.node.storeOf("cluster", claim), request)).results);
+      return linesOf((await readResults(calm.node.storeOf("cluster", claim), request, { monotonic: () => 0 })).results);
     },
   };
 }

@@ -79,7 +79,7 @@ function FailedItems({ of: { metadata, status } }: { readonly of: Batch }) {
           {stderr ? <pre>{stderr}</pre> : <p class="dim">The item wrote nothing to standard error.</p>}
         </details>
       ))}
-      {failed > maxShown && (
+      {failed > (value?.length ?? maxShown) && (
         <p class="dim">
           To see all {count(failed)} failed items, run <code>krt batch results {name} --failed</code>.
         </p>

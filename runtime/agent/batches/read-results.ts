@@ -3,48 +3,49 @@ import { type Ledger, readLedger, unfinishedOf } from "#api/batch-ledger.ts";
 import { firstSegmentOf, segmentsPerChunk } from "#api/batches.ts";
 import type { ResultsPage } from "#api/gateway/batches.ts";
 import {
-  has,
+  formatIndexes,
   type IndexSet,
   indexesOf,
   intersect,
   parseSelection,
   rangesOf,
+  setOf,
   span,
   subtract,
   unite,
 } from "#api/index-set.ts";
 import { packIndexes, unpackIndexes } from "#api/packed-indexes.ts";
 import type { ResultsRequest } from "#api/results-api.ts";
-import {
-  type ResultRange,
-  readSegment,
-  resultRanges,
-  type Segment,
-  type SegmentHeader,
-} from "#stores/batch-results.ts";
+import type { Clock } from "#kube/ports.ts";
+import { type ResultRange, resultRanges, type SegmentHeader } from "#stores/batch-results.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
+import { findSegment, type RecordedSegments } from "./find-segment.ts";
+import { concurrentReads, SegmentReader, smallSegmentBytes } from "./segment-reader.ts";
 
 /** A page ends after the result or the segment that exceeds this size. */
 const pageBytes = 1024 * 1024;
-/** Limits the memory and the time of one request. */
-const maxLoadedBytes = 16 * 1024 * 1024;
-const maxSegments = 256;
+/** The number of separate segments that fit into a cursor. */
+const maxListedSegments = 256;
 const unlimited = 10 ** 9;
 
-interface Source {
+interface Source extends RecordedSegments {
   readonly ledger: Ledger;
   /** The indexes that the query selects, whether or not they have finished. */
   readonly selected: IndexSet;
+  readonly selectsAll: boolean;
   readonly hasEnded: boolean;
   /** Returns the indexes in a segment whose results are current. */
   currentIn(header: SegmentHeader): IndexSet;
-  read(number: number, needsLines: (header: SegmentHeader) => boolean): Promise<Segment>;
 }
 
 type Page = Omit<ResultsPage, "done">;
 
 /** @throws ArtifactInvalidError if the query is invalid; the errors of the store */
-export async function readResults(store: ArtifactStore, request: ResultsRequest): Promise<ResultsPage> {
+export async function readResults(
+  store: ArtifactStore,
+  request: ResultsRequest,
+  clock: Pick<Clock, "monotonic">,
+): Promise<ResultsPage> {
   const { uid, attempt, completions, hasEnded, query } = request;
   const ledger = readLedger(request.ledger, completions);
   const all = span(0, completions);
@@ -55,9 +56,13 @@ export async function readResults(store: ArtifactStore, request: ResultsRequest)
   const source: Source = {
     ledger,
     hasEnded,
+    attempt,
+    failed: ledger.failed,
+    numbers: Uint32Array.from(indexesOf(ledger.segments)),
+    selectsAll: query.failed !== "true" && query.indexes === undefined,
     selected: query.failed === "true" ? intersect(chosen, unite(ledger.failed, unfinishedOf(ledger))) : chosen,
     currentIn: (header) => (header.attempt === attempt ? unite(header.succeeded, header.failed) : header.succeeded),
-    read: (number, needsLines) => readSegment(store, uid, number, needsLines),
+    reader: new SegmentReader(store, uid, clock),
   };
   const page = await (query.order === "finished" ? asFinished : inOrder)(source, query.cursor);
   return { ...page, done: hasEnded && !page.more };
@@ -71,25 +76,48 @@ function expectedSegments({ chunks, nextChunk }: Ledger): IndexSet {
   return active.reduce(unite, span(firstSegmentOf(nextChunk), unlimited));
 }
 
-/** The cursor is the set of segments that the reader still has to see. */
-async function asFinished(source: Source, cursor: string | undefined): Promise<Page> {
-  const { ledger, selected } = source;
-  let unread: IndexSet;
+function segmentsInCursor(packed: string | undefined): IndexSet {
   try {
-    unread = cursor === undefined ? span(0, unlimited) : unpackIndexes(cursor);
+    return unpackIndexes(packed);
   } catch {
     throw badCursor();
   }
-  let [results, count] = ["", 0];
-  for (const number of indexesOf(intersect(unread, ledger.segments))) {
-    if (results.length > pageBytes || ++count > maxSegments) break;
-    let wanted: IndexSet = [];
-    const segment = await source.read(number, (header) => {
-      wanted = intersect(source.currentIn(header), selected);
-      return wanted.length > 0;
-    });
-    for (const { lines } of resultRanges(segment, wanted)) results += lines.toString();
+}
+
+/** Returns the segments that can have selected results. If finding them takes more than one page, returns all segments. */
+async function selectedSegments(source: Source): Promise<IndexSet> {
+  const { ledger, selected, selectsAll, reader } = source;
+  const all = span(0, unlimited);
+  if (selectsAll) return all;
+  const numbers: number[] = [];
+  for (let left = subtract(selected, unfinishedOf(ledger)); left[0] !== undefined; ) {
+    if (reader.isExhausted || numbers.length >= maxListedSegments) return all;
+    const search = await findSegment(source, left[0]);
+    if (!("found" in search)) return all;
+    numbers.push(search.found);
+    left = subtract(left, source.currentIn(await reader.header(search.found)));
+  }
+  return unite(setOf(numbers.sort((a, b) => a - b)), expectedSegments(ledger));
+}
+
+/** The cursor is the set of segments that the reader still has to see. */
+async function asFinished(source: Source, cursor: string | undefined): Promise<Page> {
+  const { ledger, selected, reader } = source;
+  let unread = cursor === undefined ? await selectedSegments(source) : segmentsInCursor(cursor);
+  const numbers = [...indexesOf(intersect(unread, ledger.segments))];
+  const wantedIn = (header: SegmentHeader) => intersect(source.currentIn(header), selected);
+  let results = "";
+  for (const [position, number] of numbers.entries()) {
+    // Reading ahead helps if the segments are small or not selected. A large segment would be opened twice.
+    if (position % concurrentReads === 1 && results.length < position * smallSegmentBytes) {
+      await Promise.all(numbers.slice(position, position + concurrentReads).map((next) => reader.header(next)));
+    }
+    const wanted = wantedIn(await reader.header(number, (header) => wantedIn(header).length > 0));
+    if (wanted.length > 0) {
+      for (const { lines } of resultRanges(await reader.segment(number), wanted)) results += lines.toString();
+    }
     unread = subtract(unread, span(number, number + 1));
+    if (results.length > pageBytes || reader.isExhausted) break;
   }
   const left = intersect(unread, ledger.segments);
   // Segments that will never be recorded are dropped only up to the next unread segment, so that the cursor has few ranges.
@@ -97,48 +125,39 @@ async function asFinished(source: Source, cursor: string | undefined): Promise<P
   return { results, cursor: packIndexes(next), more: left.length > 0 };
 }
 
-/** The cursor is the next index, and the first segment that can have this index or a later one. */
+/**
+ * The cursor is `INDEX.0`, with the next index. Older agents scan from the segment after the dot. If a page ends before it has
+ * found its first result, a third part lists the segments that it has searched.
+ */
 async function inOrder(source: Source, cursor = "0.0"): Promise<Page> {
-  const { ledger, selected, hasEnded } = source;
-  const [next, first] = /^(\d{1,9})\.(\d{1,9})$/.exec(cursor)?.slice(1).map(Number) ?? [];
-  if (next === undefined || first === undefined) throw badCursor();
+  const { ledger, selected, hasEnded, reader } = source;
+  const [, digits, packed] = /^(\d{1,9})\.\d{1,9}(?:\.([\d,-]{1,200}))?$/.exec(cursor) ?? [];
+  if (digits === undefined) throw badCursor();
+  const [next, searched] = [Number(digits), segmentsInCursor(packed)];
   const rest = intersect(selected, span(next, unlimited));
   const unfinished = unfinishedOf(ledger);
   const blocked = hasEnded ? unlimited : (intersect(rest, unfinished)[0] ?? unlimited);
   const ready = intersect(subtract(rest, unfinished), span(0, blocked));
-  const numbers = indexesOf(intersect(ledger.segments, span(first, unlimited)));
-  const scanned: { readonly number: number; readonly indexes: IndexSet }[] = [];
   const loaded = new Map<number, ResultRange>();
-  let [results, loadedBytes, after, loads] = ["", 0, next, 0];
-
-  /** Loads the segment that has this index, and returns the range that starts with it. */
-  async function load(index: number): Promise<ResultRange> {
-    for (let number = scanned.find(({ indexes }) => has(indexes, index))?.number; ; number = undefined) {
-      const found = number ?? numbers.next().value;
-      if (found === undefined) throw new Error(`the result of item ${index} is not in the artifact store`);
-      const segment = await source.read(found, (header) => has(source.currentIn(header), index));
-      const indexes = source.currentIn(segment);
-      if (number === undefined) scanned.push({ number: found, indexes });
-      if (!has(indexes, index)) continue;
-      loadedBytes += segment.lines.length;
-      const wanted = intersect(intersect(indexes, ready), span(index, unlimited));
-      for (const range of resultRanges(segment, wanted)) loaded.set(range.start, range);
-      return loaded.get(index) as ResultRange;
-    }
-  }
-
+  let [results, after] = ["", next];
   pages: for (const [start, end] of rangesOf(ready)) {
     for (let index = start; index < end; index = after) {
-      const isFull = results.length > pageBytes || loadedBytes > maxLoadedBytes || loads >= maxSegments;
-      if (!loaded.has(index) && isFull) break pages;
-      if (!loaded.has(index)) loads++;
-      const range = loaded.get(index) ?? (await load(index));
+      if (!loaded.has(index)) {
+        if (results.length > pageBytes || (results !== "" && reader.isExhausted)) break pages;
+        const search = await findSegment(source, index, index === next ? searched : []);
+        if ("searched" in search) {
+          // This search had only the rest of the page's time, so it may have started far from the segment.
+          if (results !== "") break pages;
+          return { results, cursor: `${index}.0.${formatIndexes(search.searched)}`, more: true };
+        }
+        const segment = await reader.segment(search.found);
+        const wanted = intersect(intersect(source.currentIn(segment), ready), span(index, unlimited));
+        for (const range of resultRanges(segment, wanted)) loaded.set(range.start, range);
+      }
+      const range = loaded.get(index) as ResultRange;
       results += range.lines.toString();
       after = range.end;
     }
   }
-  const stillNeeded = scanned.find(({ indexes }) => (indexes.at(-1) ?? 0) > after)?.number;
-  const afterScanned = scanned.length === 0 ? first : (scanned.at(-1)?.number ?? 0) + 1;
-  const nextFirst = Math.min(stillNeeded ?? afterScanned, expectedSegments(ledger)[0] ?? 0);
-  return { results, cursor: `${after}.${nextFirst}`, more: (ready.at(-1) ?? 0) > after };
+  return { results, cursor: `${after}.0`, more: (ready.at(-1) ?? 0) > after };
 }

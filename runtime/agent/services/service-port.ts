@@ -99,7 +99,12 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
     if ((await isFrom(request, ...callerNames)) && answerCall(request, response, (uid) => functionOf(find(uid))))
       return;
     if (keeper && (await isFrom(request, "run-extension-api")) && answerKeptLog(request, response, keeper)) return;
-    if (store && (await isFrom(request, "run-extension-api")) && answerStoreRequest(request, response, store)) return;
+    if (
+      store &&
+      (await isFrom(request, "run-extension-api")) &&
+      answerStoreRequest(request, response, store, deps.clock)
+    )
+      return;
     response.writeHead(403, { "content-type": "application/json" });
     response.end(
       JSON.stringify(failure(403, "Forbidden", "this caller is not allowed to make this request to the agent")),

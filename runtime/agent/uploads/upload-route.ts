@@ -4,6 +4,7 @@ import type { ApiStatus } from "#api/meta.ts";
 import { agentResultsPath, maxResultsRequestBytes } from "#api/results-api.ts";
 import { agentUploadPath, maxUploadRequestBytes } from "#api/upload-api.ts";
 import { readAll } from "#files/bytes.ts";
+import type { Clock } from "#kube/ports.ts";
 import { failure } from "#kube/transport.ts";
 import { ArtifactInvalidError, type ArtifactStore, isRetryable } from "#stores/port.ts";
 import { receiveUpload } from "#stores/uploads.ts";
@@ -11,7 +12,7 @@ import { readResults } from "../batches/read-results.ts";
 
 interface Route {
   readonly maxBytes: number;
-  answer(store: ArtifactStore, request: never): Promise<object>;
+  answer(store: ArtifactStore, request: never, clock: Clock): Promise<object>;
 }
 
 const routes: ReadonlyMap<string | undefined, Route> = new Map([
@@ -23,12 +24,17 @@ const routes: ReadonlyMap<string | undefined, Route> = new Map([
  * Serves the requests of the Upload API and the Results API that the run-extension-api has authorized and validated.
  * @returns false for any other request
  */
-export function answerStoreRequest(request: IncomingMessage, response: ServerResponse, store: ArtifactStore): boolean {
+export function answerStoreRequest(
+  request: IncomingMessage,
+  response: ServerResponse,
+  store: ArtifactStore,
+  clock: Clock,
+): boolean {
   const route = routes.get(request.url);
   if (request.method !== "POST" || route === undefined) return false;
   const send = (code: number, body: object) =>
     response.writeHead(code, { "content-type": "application/json" }).end(JSON.stringify(body));
-  receive(request, route, store).then(
+  receive(request, route, store, clock).then(
     (answer) => send(200, answer),
     (error: unknown) => {
       const status = statusOf(error);
@@ -38,11 +44,16 @@ export function answerStoreRequest(request: IncomingMessage, response: ServerRes
   return true;
 }
 
-async function receive(request: IncomingMessage, { maxBytes, answer }: Route, store: ArtifactStore): Promise<object> {
+async function receive(
+  request: IncomingMessage,
+  { maxBytes, answer }: Route,
+  store: ArtifactStore,
+  clock: Clock,
+): Promise<object> {
   if (!(Number(request.headers["content-length"]) <= maxBytes)) {
     throw new ArtifactInvalidError(`the request must have a Content-Length of at most ${maxBytes}`);
   }
-  return answer(store, JSON.parse((await readAll(request)).toString()) as never);
+  return answer(store, JSON.parse((await readAll(request)).toString()) as never, clock);
 }
 
 function statusOf(error: unknown): ApiStatus {

@@ -72,7 +72,7 @@ async function resultsOf({ metadata, spec, status }: Batch, order: "index" | "fi
   };
   const results: ItemResult[] = [];
   for (let query: ResultsQuery = { order }; ; ) {
-    const page = await readResults(store, { ...batch, hasEnded: true, query });
+    const page = await readResults(store, { ...batch, hasEnded: true, query }, { monotonic: () => 0 });
     results.push(...linesOf(page.results).map((line) => JSON.parse(line)));
     if (page.done) return results;
     query = { order, cursor: page.cursor };
