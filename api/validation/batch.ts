@@ -1,6 +1,7 @@
 import { maxInlineItemsBytes, maxItemBytes } from "../batch-limits.ts";
 import { completionsOf, controllingBatch, linesOf } from "../batches.ts";
 import type { FieldError } from "../field-error.ts";
+import { isJson } from "../item-text.ts";
 import type { Batch } from "../kinds/batch.ts";
 import type { Run } from "../kinds/run.ts";
 import { checkDuration } from "./duration.ts";
@@ -49,15 +50,6 @@ function inlineItems({ spec }: Batch): FieldError[] {
     }
   }
   return [];
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 export const runChunk: Rule<Run> = (run) =>

@@ -117,22 +117,27 @@ export async function followBatch(
   return wasInterrupted ? exitCodes.interrupted : exitCodes.failed;
 }
 
-function summary(
-  { name, phase, completions, succeeded, failed, failedIndexes, message }: BatchInfo,
-  failures: readonly ItemResult[],
-  { hasResults }: { readonly hasResults: boolean },
-  { invokedAs: krt }: Environment,
-): string {
+/** Returns the counts of a Batch that has ended and, if some items did not finish, the cause. */
+export function outcomeLines({ name, completions, succeeded, failed, message }: BatchInfo): string[] {
   const notRun = completions - succeeded - failed;
   const counts = [
     `${count(succeeded)} succeeded`,
     failed > 0 && `${count(failed)} failed`,
     notRun > 0 && `${count(notRun)} did not finish`,
   ];
+  return [`Batch ${name}: ${counts.filter(Boolean).join(", ")}.`, ...(notRun > 0 ? [`  ${message}`] : [])];
+}
+
+function summary(
+  batch: BatchInfo,
+  failures: readonly ItemResult[],
+  { hasResults }: { readonly hasResults: boolean },
+  { invokedAs: krt }: Environment,
+): string {
+  const { name, phase, failed, failedIndexes } = batch;
   const unlisted = failed - failures.length;
   const lines = [
-    `Batch ${name}: ${counts.filter(Boolean).join(", ")}.`,
-    notRun > 0 && `  ${message}`,
+    ...outcomeLines(batch),
     ...failures.map((result) => `  ${failureLine(result)}`),
     unlisted > 0 && hasResults && `  and ${count(unlisted)} more; see \`${krt} batch results ${name} --failed\``,
     unlisted > 0 && !hasResults && `  failed indexes: ${failedIndexes}`,

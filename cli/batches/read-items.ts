@@ -1,7 +1,8 @@
+import { isBrokenJsonArray, isJson, isJsonArray, itemLines, unixLines } from "#api/item-text.ts";
 import { maxUploadBytes } from "#api/upload-api.ts";
 import { decodeText } from "#kube/text-file.ts";
 import { countItems, type ItemList } from "#sdk/batches/items.ts";
-import type { Environment } from "../environment.ts";
+import type { Environment, Output } from "../environment.ts";
 import { CliError } from "../errors.ts";
 
 export interface ItemFlags {
@@ -10,7 +11,7 @@ export interface ItemFlags {
 }
 
 /** Reads the items from standard input. @throws CliError if they are invalid or exceed a limit */
-export async function readItems(flags: ItemFlags, { input, interrupted }: Environment): Promise<ItemList> {
+export async function readItems(flags: ItemFlags, { input, interrupted, err }: Environment): Promise<ItemList> {
   if (input.isTerminal) {
     throw new CliError("no items specified", { advice: "Pipe one item per line to this command, or use --count." });
   }
@@ -29,7 +30,7 @@ export async function readItems(flags: ItemFlags, { input, interrupted }: Enviro
     close();
     interrupted.throwIfAborted();
   }
-  const list = listOf(Buffer.concat(parts), flags);
+  const list = listOf(Buffer.concat(parts), flags, err);
   try {
     countItems(list);
   } catch (error) {
@@ -38,13 +39,13 @@ export async function readItems(flags: ItemFlags, { input, interrupted }: Enviro
   return list;
 }
 
-function listOf(input: Buffer, flags: ItemFlags): ItemList {
+function listOf(input: Buffer, flags: ItemFlags, err: Output): ItemList {
   const text = decodeText(input);
   if (text === undefined) {
     const line = input
       .toString()
       .split("\uFFFD", 1)[0]
-      ?.split(flags.null ? "\0" : "\n").length;
+      ?.split(flags.null ? "\0" : /\r\n?|\n/).length;
     throw new CliError(`${flags.null ? "item" : "line"} ${line} of the input is not valid UTF-8`, {
       advice: "Convert the input with iconv.",
     });
@@ -59,23 +60,24 @@ function listOf(input: Buffer, flags: ItemFlags): ItemList {
         "If NUL bytes separate the items, use --null. If the input is UTF-16 without a byte order mark, convert it to UTF-8 with iconv.",
     });
   }
-  const lines = `${text}\n`.replaceAll("\r\n", "\n");
-  if (flags.json) checkJson(lines);
-  // As in xargs, an empty line is not an item. A command such as `rm -r dir/{}` must not run for it.
-  const bytes = Buffer.from(lines.replace(/\n\n+/g, "\n").replace(/^\n/, ""));
-  return { bytes, format: flags.json ? "JSON" : "Lines" };
+  if (flags.json) checkJson(`${unixLines(text)}\n`);
+  // A line with an array is a valid item, so the array cannot be split without changing the meaning of such lists.
+  if (isJsonArray(text) || isBrokenJsonArray(text)) {
+    err.write(`Warning: the input looks like one JSON array, but each line is one item. ${arrayAdvice}\n`);
+  }
+  return { bytes: Buffer.from(itemLines(text)), format: flags.json ? "JSON" : "Lines" };
 }
 
+const arrayAdvice = "To use the elements of an array as the items, pipe it through jq -c '.[]' and use --json.";
+
 function checkJson(lines: string): void {
-  for (let [start, line] = [0, 1]; start < lines.length; line++) {
-    const end = lines.indexOf("\n", start);
-    try {
-      if (end > start) JSON.parse(lines.slice(start, end));
-    } catch {
-      throw new CliError(`line ${line} is not valid JSON`, {
-        advice: "Write one JSON value on each line, as jq -c does.",
+  for (let [start, number] = [0, 1]; start < lines.length; number++) {
+    const line = lines.slice(start, lines.indexOf("\n", start));
+    if (/[^ \t]/.test(line) && !isJson(line)) {
+      throw new CliError(`line ${number} is not valid JSON`, {
+        advice: isJsonArray(lines) ? arrayAdvice : "Write one JSON value on each line, as jq -c does.",
       });
     }
-    start = end + 1;
+    start += line.length + 1;
   }
 }

@@ -1,10 +1,11 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { isBatchDone } from "#api/batches.ts";
 import { parseSelection } from "#api/index-set.ts";
+import type { Batch } from "#api/kinds/batch.ts";
 import { batches } from "#api/resources.ts";
 import { batchInfoOf, changeBatch, retryBatch } from "#sdk/batches/batches.ts";
 import { resultPages } from "#sdk/batches/results.ts";
-import { failureLine, printPage } from "../batches/follow.ts";
+import { failureLine, outcomeLines, printPage } from "../batches/follow.ts";
 import { Progress } from "../batches/progress.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { forEachName } from "../cluster/for-each-name.ts";
@@ -108,7 +109,7 @@ export const addBatch: AddCommand = (parent, env, end) => {
     .argument("<NAME>", "name of the Batch")
     .option("--indexes <ranges>", "only show these items, e.g. 0-4,7", indexes)
     .option("--failed", "only show the items that failed")
-    .option("-f, --follow", "wait for more results until the Batch ends")
+    .option("-f, --follow", "wait for more results until the Batch ends, and exit with code 1 unless it succeeded")
     .option("--unordered", "print the results as they finished, without waiting for earlier items")
     .addOption(outputOption())
     .action(async (name: string, flags: Flags) => {
@@ -142,11 +143,19 @@ async function printResults(name: string, flags: Flags, cluster: ClusterContext)
   const options = { indexes, failed, follow, json, ordered: !flags.unordered, signal: env.interrupted };
   const progress = new Progress(env);
   let code: ExitCode = exitCodes.succeeded;
-  for await (const page of resultPages(batch, options, cluster, (next) => progress.reportWaiting(batchInfoOf(next)))) {
+  let latest = batchInfoOf(batch);
+  const onChange = (next: Batch) => {
+    latest = batchInfoOf(next);
+    progress.reportWaiting(latest);
+  };
+  for await (const page of resultPages(batch, options, cluster, onChange)) {
     const { failures, isDamaged } = printPage(page, options, env);
     if (isDamaged) code = exitCodes.failed;
     if (!json) env.err.write(failures.map((result) => `${failureLine(result)}\n`).join(""));
   }
   if (!follow && !isBatchDone(batch)) env.err.write(`Batch ${name} has not ended. To wait for it, use --follow.\n`);
-  return code;
+  if (!latest.done || latest.phase === "Succeeded") return code;
+  const isIncomplete = latest.succeeded + latest.failed < latest.completions;
+  if (follow || isIncomplete) env.err.write(`${outcomeLines(latest).join("\n")}\n`);
+  return follow ? exitCodes.failed : code;
 }

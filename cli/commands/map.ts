@@ -10,6 +10,7 @@ import { specOfWork } from "#sdk/batches/work.ts";
 import { FunctionCodeError } from "#sdk/functions/code.ts";
 import { uploadThroughApi } from "#sdk/source/upload.ts";
 import { followBatch } from "../batches/follow.ts";
+import { batchArgs, type PlaceholderFlags, placeholderWarnings } from "../batches/placeholders.ts";
 import { type ItemFlags, readItems } from "../batches/read-items.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
@@ -18,9 +19,8 @@ import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { codeReader } from "../functions/deploy.ts";
 import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
 
-interface Flags extends ClusterFlags, ItemFlags {
+interface Flags extends ClusterFlags, ItemFlags, PlaceholderFlags {
   readonly runtime?: string;
-  readonly file?: string;
   readonly handler?: string;
   readonly count?: number;
   readonly parallelism?: number;
@@ -46,7 +46,7 @@ export const addMap: AddCommand = (parent, env, end) => {
     .description(
       "Reads one item from each line of standard input, and runs a program for each item in a Batch. {} in an argument is " +
         "replaced with the item. Without {}, the item is the last argument. An item is never split or interpreted by a shell. " +
-        "The output of each item is printed in one piece. Empty lines are skipped. The exit code is 1 if any item failed, or if its output is incomplete.",
+        "The output of each item is printed in one piece. Blank lines are skipped. The exit code is 1 if any item failed, or if its output is incomplete.",
     )
     .argument("[COMMAND...]", "command and its arguments, after --; with --file, the arguments for the script")
     .option("-r, --runtime <name>", "Runtime to use (default: bash, or the Runtime for the language of the handler)")
@@ -57,6 +57,13 @@ export const addMap: AddCommand = (parent, env, end) => {
         .argParser(wholeNumber(1, maxItems))
         .conflicts(["json", "null"]),
     )
+    .addOption(
+      new Option("-I, --replace <string>", "use this placeholder for the item, instead of {}").conflicts("handler"),
+    )
+    .addOption(
+      new Option("--expand", "also replace {.}, {/}, {//}, {/.} and {#}, as GNU parallel does").conflicts("handler"),
+    )
+    .option("--no-expand", "pass the placeholders of GNU parallel unchanged, without a warning")
     .option("--json", "read each line as a JSON value")
     .addOption(new Option("-0, --null", "read items that are separated by NUL bytes").conflicts("json"))
     .option(
@@ -79,7 +86,9 @@ export const addMap: AddCommand = (parent, env, end) => {
     .passThroughOptions()
     .action(async (args: string[], flags: Flags) => {
       checkProgram(args, flags);
-      end(await inCluster(flags, env, (cluster) => map(args, flags, cluster)));
+      const translated = batchArgs(args, flags);
+      for (const warning of placeholderWarnings(args, flags)) env.err.write(`Warning: ${warning}\n`);
+      end(await inCluster(flags, env, (cluster) => map(translated, flags, cluster)));
     });
   withExamples(withClusterOptions(command), env, "map", [
     ["Run a command for each line of a file", "map -- curl -sI {} < urls.txt"],
@@ -91,14 +100,14 @@ export const addMap: AddCommand = (parent, env, end) => {
   ]);
 };
 
-function checkProgram(args: readonly string[], { file, handler }: Flags): void {
+function checkProgram(args: readonly string[], { file, handler, replace = "{}" }: Flags): void {
   if (file === "-") throw new CliError("--file cannot be -", { advice: "Standard input has the items. Use a file." });
   if (handler !== undefined && (file === undefined || args.length > 0)) {
     throw new CliError("--handler requires --file, and cannot be combined with a command");
   }
-  if (file === undefined && args.length === 1 && /\s.*\{\}/.test(args[0] ?? "")) {
+  if (file === undefined && args.length === 1 && /\s.*/s.exec(args[0] ?? "")?.[0].includes(replace)) {
     throw new CliError("the command is a single argument, but no shell interprets it", {
-      advice: `Remove the quotes. If you need a shell, pass the item as an argument: sh -c 'COMMAND "$1"' sh {}`,
+      advice: `Remove the quotes. If you need a shell, pass the item as an argument: sh -c 'COMMAND "$1"' sh ${replace}`,
     });
   }
   if (file === undefined && args.length === 0) {

@@ -1,0 +1,143 @@
+/** Translates the placeholders of `krt map` into the arguments of a Batch, which has only `{}`. */
+import { itemPlaceholder } from "#api/batches.ts";
+import { batchWork } from "#api/kinds/batch.ts";
+import { boundOf } from "#api/schema.ts";
+import { CliError } from "../errors.ts";
+
+export interface PlaceholderFlags {
+  readonly replace?: string;
+  /** Whether to expand the placeholders of GNU parallel. If this is not set, they cause a warning. */
+  readonly expand?: boolean;
+  readonly file?: string;
+}
+
+/** Shell code that computes a value from the item in `$1`. */
+interface Expansion {
+  readonly setup?: string;
+  readonly word: string;
+}
+
+const stem = (name: string, path: string): Expansion => ({
+  setup: `${name}=${path}; case \${1##*/} in *.*) ${name}=\${${name}%.*};; esac`,
+  word: `"$${name}"`,
+});
+const trimSlashes = `__krt_dir=\${__krt_dir%"\${__krt_dir##*[!/]}"}`;
+const wholeItem: Expansion = { word: '"$1"' };
+
+const expansions: Readonly<Record<string, Expansion>> = {
+  "{}": wholeItem,
+  "{.}": stem("__krt_stem", "$1"),
+  "{/}": { word: `"\${1##*/}"` },
+  "{/.}": stem("__krt_base", `\${1##*/}`),
+  "{//}": {
+    setup: [
+      `__krt_dir=$1; ${trimSlashes}`,
+      `case $__krt_dir in */*) __krt_dir=\${__krt_dir%/*}; ${trimSlashes};; *) __krt_dir=;; esac`,
+      `case $1 in /*) : "\${__krt_dir:=/}";; esac`,
+    ].join("; "),
+    word: `"\${__krt_dir:-.}"`,
+  },
+  "{#}": { word: '"$((KRUNTIME_INDEX + 1))"' },
+};
+
+/**
+ * The placeholders of GNU parallel other than `{}`, including the common ones of its `--plus` option. Shell variables such as
+ * `${1}` and regular expressions such as `[0-9]{3}` do not match.
+ */
+const gnuPlaceholder =
+  /(?<!\$)(?:\{(?:(?:-?\d+)?\+?(?:\/\/?|\/?\.{1,3})|##?|%|\d*=.*?=)\}|(?<![\])]|\\\w)\{-?[1-9]\d*\})/g;
+
+/** Programs that take code as an argument, and the option that precedes the code. */
+const interpreters: readonly (readonly [program: RegExp, option: RegExp])[] = [
+  [/(^|\/)((ba|da|a|k|z|fi)?sh|python[\d.]*)$/, /^-[a-zA-Z]*c[a-z]*$/],
+  [/(^|\/)(node|perl|ruby)$/, /^(-[a-z]*[eE]|-p|--eval|--print)$/],
+];
+
+/** Returns the interpreter that the command starts, even through a program such as `env` or `timeout`, and its code. */
+function inlineCode(args: readonly string[]): { readonly command: string; readonly code: string } | undefined {
+  for (const [at, name] of args.entries()) {
+    const [, option] = interpreters.find(([program]) => program.test(name)) ?? [];
+    if (option === undefined) continue;
+    const rest = args.slice(at + 1);
+    // `-o pipefail` is an option with a value.
+    const codeAt = rest.findIndex((arg, index) => !/^[-+]/.test(arg) && !/^[-+][a-z]*o$/.test(rest[index - 1] ?? ""));
+    const flag = rest.slice(0, Math.max(0, codeAt)).findLast((arg) => option.test(arg));
+    if (flag !== undefined) return { command: `${name} ${flag}`, code: rest[codeAt] ?? "" };
+  }
+  return undefined;
+}
+
+/** Splits an argument. Literal strings are at the even positions, and placeholders at the odd positions. */
+function partsOf(arg: string, { replace = itemPlaceholder, expand }: PlaceholderFlags): string[] {
+  const literal = replace.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+  return arg.split(new RegExp(`(${literal}${expand ? `|${gnuPlaceholder.source}` : ""})`));
+}
+
+const isPlaceholder = (_: string, position: number): boolean => position % 2 === 1;
+
+/** Returns a warning for each use of placeholders that probably does not do what the user expects. */
+export function placeholderWarnings(args: readonly string[], flags: PlaceholderFlags): string[] {
+  const { replace = itemPlaceholder, expand, file } = flags;
+  const warnings: string[] = [];
+  const unexpanded = new Set(
+    args.flatMap((arg) => arg.split(replace)).flatMap((text) => text.match(gnuPlaceholder) ?? []),
+  );
+  if (expand === undefined && unexpanded.size > 0) {
+    warnings.push(
+      `the program receives ${[...unexpanded].join(" and ")} unchanged. To expand the placeholders of GNU parallel, use --expand. To hide this warning, use --no-expand.`,
+    );
+  }
+  const { command, code = "" } = (file === undefined && inlineCode(args)) || {};
+  const inCode = partsOf(code, flags).find((part, position) => isPlaceholder(part, position) && part !== "{#}");
+  // `sh -c {}` runs a list of commands on purpose.
+  if (inCode !== undefined && code !== replace) {
+    warnings.push(
+      `${inCode} is inside the code of ${command}, so quotes and other special characters in an item run as code. Pass the item as an argument, as in: sh -c 'echo "$1"' sh ${inCode}`,
+    );
+  }
+  return warnings;
+}
+
+/** Quotes a string for the shell, and separates the braces of `{}` so that the agent does not replace them. */
+const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''").replaceAll(itemPlaceholder, "{''}")}'`;
+
+/**
+ * Returns the `args` of the Batch. If `{}` cannot express the command, a shell computes the arguments and then executes the
+ * command. This works with agents of every release, and the item is only ever a value in that shell.
+ *
+ * @throws CliError if a placeholder is not supported
+ */
+export function batchArgs(args: readonly string[], flags: PlaceholderFlags): string[] {
+  const { replace = itemPlaceholder, file } = flags;
+  if (replace === "") throw new CliError("--replace cannot be empty", { advice: "Use a string such as @@." });
+  const words = args.map((arg) => partsOf(arg, flags));
+  const used = new Set(words.flatMap((parts) => parts.filter(isPlaceholder)).map(expansionOf));
+  function expansionOf(placeholder: string): Expansion {
+    const expansion = placeholder === replace ? wholeItem : expansions[placeholder.replace(/^\{1/, "{")];
+    if (expansion !== undefined) return expansion;
+    throw new CliError(`--expand does not support ${placeholder}`, {
+      advice: "Use {.}, {/}, {//}, {/.} or {#}, or compute the value in a script.",
+    });
+  }
+  const hasLiteralBraces = words.some((parts) =>
+    parts.some((part, at) => !isPlaceholder(part, at) && part.includes(itemPlaceholder)),
+  );
+  if (!hasLiteralBraces && [...used].every((expansion) => expansion === wholeItem)) {
+    return words.map((parts) => parts.map((part, at) => (isPlaceholder(part, at) ? itemPlaceholder : part)).join(""));
+  }
+  if (file !== undefined) {
+    const what = hasLiteralBraces ? "a literal {}" : "the placeholders of GNU parallel";
+    throw new CliError(`the arguments of a --file script cannot contain ${what}`, {
+      advice: "Compute the value in the script, from the item or $KRUNTIME_INDEX, or pass it with --env.",
+    });
+  }
+  if (used.size === 0) words.push(["", replace]);
+  const command = words.map((parts) =>
+    parts.map((part, at) => (isPlaceholder(part, at) ? expansionOf(part).word : quoted(part))).join(""),
+  );
+  const script = [...[...used].flatMap(({ setup }) => setup ?? []), `exec ${command.join(" ")}`].join("\n");
+  if (script.length > boundOf(batchWork.args.items)) {
+    throw new CliError("the command is too long for --expand or --replace", { advice: "Use a script with --file." });
+  }
+  return ["/bin/sh", "-c", script, "sh", itemPlaceholder];
+}
