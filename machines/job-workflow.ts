@@ -1,5 +1,6 @@
 import { emit, type SnapshotFrom, setup } from "xstate";
 import { JobStatus } from "#api/kinds/workflow-run.ts";
+import { clip } from "#api/text.ts";
 import { type InstanceFailedReason, instanceFailedReasons } from "./job-matrix.ts";
 import * as moves from "./job-status.ts";
 import type { TransitionMeta } from "./lib/meta.ts";
@@ -13,8 +14,8 @@ import { neverBegins } from "./work/turn.ts";
 export type ChildName = { workflowRunName: string } | { batchName: string };
 
 /**
- * The workflow-run controller sends every event. All except READY, CANNOT_START, SKIP, START, RETRY and CANCEL report an
- * observation of the child. `now` is milliseconds since the epoch.
+ * The workflow-run controller sends every event. All except READY, CANNOT_START, SKIP, RUNTIME_MISSING, START, RETRY and CANCEL
+ * report an observation of the child. `now` is milliseconds since the epoch.
  */
 export type JobWorkflowEvent =
   /** The jobs in `needs` have finished, and `if` is true. */
@@ -23,6 +24,8 @@ export type JobWorkflowEvent =
   | { type: "CANNOT_START"; reason: CannotStartReason; message: string; continued?: boolean; now: number }
   /** The job will never run. */
   | { type: "SKIP"; reason: moves.JobSkipReason; message: string; now: number }
+  /** The Runtime of a job with `batch` does not exist. */
+  | { type: "RUNTIME_MISSING"; message: string }
   /** A slot is free. The event names the child to create. */
   | ({ type: "START"; now: number } & ChildName)
   /** The child exists. */
@@ -58,6 +61,11 @@ export interface JobWorkflowContext {
 /** Queues the job once everything that it needs is available. */
 function queue(fields: moves.JobFields): moves.JobFields {
   return { ...fields, attempt: fields.attempt ?? 1 };
+}
+
+/** Reports that the job is waiting for its Runtime. */
+function awaitRuntime(fields: moves.JobFields, { message }: { message: string }): moves.JobFields {
+  return { ...fields, reason: "RuntimeNotFound", message: clip(message) };
 }
 
 const nameIn = (child: ChildName): ChildName =>
@@ -119,8 +127,13 @@ export const jobWorkflowMachine = setup({
     },
     Queued: {
       description:
-        "The job is ready. It is waiting for a free slot under spec.parallelism, or for the start time of its next attempt.",
+        "The job is ready. It is waiting for a free slot under spec.parallelism, for the Runtime of its Batch, or for the start time of its next attempt.",
       on: {
+        RUNTIME_MISSING: {
+          actions: write(awaitRuntime),
+          description: "The Runtime, which determines the language of the Batch's script, does not exist yet.",
+          meta: { writer: "controller", reason: "RuntimeNotFound" },
+        },
         START: {
           target: "Running",
           actions: [write(order), "createChild"],

@@ -157,6 +157,8 @@ export interface BatchWork {
   readonly kind: "batch";
   readonly runsOn: Template;
   readonly run: string;
+  /** Whether the workflow's default shell is bash, which enables `pipefail` in a bash script. */
+  readonly pipefail: boolean;
   readonly items?: Template;
   /** The fields that are copied to the Batch. */
   readonly settings: Omit<JobBatch, "run" | "items">;

@@ -188,11 +188,17 @@ export type StepSpec = Static<typeof StepSpec>;
 const JobBatch = Type.Object(
   {
     run: Type.String({
-      description: "Script to run for each item, which is its first argument. It cannot contain expressions.",
+      description:
+        "Script to run for each item, which is its first argument. A shell script stops at the first failed command. The script cannot contain expressions.",
       minLength: 1,
       maxLength: 65536,
     }),
-    items: Type.Optional(Expression("The items, one per line. Can contain expressions.", maxInlineItemsBytes)),
+    items: Type.Optional(
+      Expression(
+        "The items, one per line or as a JSON array. Blank lines are skipped. Can contain expressions.",
+        maxInlineItemsBytes,
+      ),
+    ),
     completions: Type.Optional(
       Type.Integer({ description: "Number of indexes to use as the items.", minimum: 1, maximum: maxItems }),
     ),

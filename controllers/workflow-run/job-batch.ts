@@ -1,30 +1,58 @@
 /** The child of a job with `batch`. */
 import { hasBatchEnded } from "#api/batches.ts";
+import { elementLines, isBrokenJsonArray, isJsonArray, itemLines } from "#api/item-text.ts";
 import type { Batch } from "#api/kinds/batch.ts";
+import type { Items } from "#api/kinds/chunk.ts";
 import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { New } from "#api/meta.ts";
 import { childMeta, shareAnnotations } from "#workflows/child-meta.ts";
 import { scriptVariables } from "#workflows/env.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
+import { formatErrors } from "#workflows/field-error.ts";
 import type { batchOutputs } from "#workflows/jobs/batch.ts";
 import type { BatchWork } from "#workflows/plan.ts";
 import { runtimeName } from "#workflows/runtime-name.ts";
+import { compileScript } from "#workflows/script/compile-script.ts";
+import { languageOf, runtimeLanguage } from "#workflows/script/language.ts";
 import { envOf, headOf, type JobContext } from "./job-context.ts";
 
-type Built = { readonly ok: true; readonly batch: New<Batch> } | { readonly ok: false; readonly message: string };
+type Built =
+  | { readonly ok: true; readonly batch: New<Batch> }
+  | { readonly ok: false; readonly message: string; readonly waitsForRuntime?: true };
+
+function itemsOf(text: string): Items {
+  // The last newline is removed, so that a list within the size limit stays within it.
+  return isJsonArray(text)
+    ? { inline: elementLines(text).slice(0, -1), format: "JSON" }
+    : { inline: itemLines(text).slice(0, -1) };
+}
 
 /** Builds the Batch that a job's status names. */
 export function buildBatch(context: JobContext, work: BatchWork, { attempt = 1, batchName = "" }: JobStatus): Built {
   const values = headOf(context);
   const runtime = runtimeName(work.runsOn, values);
   if (!runtime.ok) return { ok: false, message: `runs-on: ${runtime.message}` };
-  const items = work.items && evaluateTemplate(work.items, values);
-  if (items?.ok === false) return { ok: false, message: `batch.items: ${items.message}` };
-  if (items?.value === "")
+  const list = work.items && evaluateTemplate(work.items, values);
+  if (list?.ok === false) return { ok: false, message: `batch.items: ${list.message}` };
+  if (list && isBrokenJsonArray(list.value)) {
+    const message =
+      "batch.items starts like a JSON array, but is not valid JSON; correct it, or write one item on each line";
+    return { ok: false, message };
+  }
+  const items = list && itemsOf(list.value);
+  if (items?.inline === "")
     return { ok: false, message: "batch.items is empty; use `if` to skip a job that has no items" };
   const env = envOf(context);
   const environment = env.ok ? scriptVariables({ text: "", variables: [] }, values, env.env) : env;
   if (!environment.ok) return environment;
+  const found = context.seen.runtimeOf(runtime.value);
+  const language = languageOf(work.run, found && runtimeLanguage(found.spec));
+  if (language === undefined) {
+    return { ok: false, message: `Runtime ${runtime.value} does not exist`, waitsForRuntime: true };
+  }
+  const shell = work.pipefail && language === "bash" ? language : undefined;
+  const compiled = compileScript({ text: work.run, expressions: [] }, language, "batch.run", { shell });
+  if (!compiled.ok) return { ok: false, message: formatErrors(compiled.errors) };
   const owner = context.seen.run;
   const belonging = { owner, job: context.job.id, jobAttempt: attempt, runtime: runtime.value };
   const batch = {
@@ -32,8 +60,8 @@ export function buildBatch(context: JobContext, work: BatchWork, { attempt = 1, 
     spec: {
       ...work.settings,
       runtime: runtime.value,
-      source: { inline: work.run },
-      ...(items && { items: { inline: items.value } }),
+      source: { inline: compiled.script.source },
+      ...(items && { items }),
       ...(environment.variables.length > 0 && { env: environment.variables }),
     },
   };

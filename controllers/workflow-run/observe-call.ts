@@ -31,15 +31,22 @@ export function observeCall(
       return observeWaiting(context, ending);
     case "Queued":
       if (ending !== undefined) return { type: "SKIP", ...ending, now };
-      return canStart && isTime(job, now)
-        ? { type: "START", ...nameOf(context, job, job.collision ?? 0), now }
-        : undefined;
+      return canStart && isTime(job, now) ? observeDue(context, job) : undefined;
     case "Running":
     case "Stopping":
       return observeChild(context, job, stored, ending, budget);
     default:
       return undefined;
   }
+}
+
+function observeDue(context: JobContext, job: JobStatus): JobWorkflowEvent | undefined {
+  const { work } = context.job;
+  const built = work.kind === "batch" ? buildBatch(context, work, job) : undefined;
+  if (built?.ok === false && built.waitsForRuntime) {
+    return job.reason === "RuntimeNotFound" ? undefined : { type: "RUNTIME_MISSING", message: built.message };
+  }
+  return { type: "START", ...nameOf(context, job, job.collision ?? 0), now: context.now };
 }
 
 function nameOf({ seen, job }: JobContext, { attempt = 1 }: JobStatus, collision: number): ChildName {
@@ -54,7 +61,7 @@ function observeWaiting(context: JobContext, ending: Ending | undefined): JobWor
   if (needs !== "ready") return needs.type === "SKIP" ? needs : { ...needs, ...passedOver(context) };
   const { work } = context.job;
   const given = work.kind === "batch" ? buildBatch(context, work, { phase: "Waiting" }) : inputsOf(context);
-  if (given.ok) return { type: "READY", now };
+  if (given.ok || "waitsForRuntime" in given) return { type: "READY", now };
   return { type: "CANNOT_START", reason: "ExpressionFailed", message: given.message, ...passedOver(context), now };
 }
 

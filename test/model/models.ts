@@ -233,7 +233,7 @@ const models: Readonly<Record<string, Model>> = {
     schema: JobStatus,
     minimums: {
       states: 8,
-      transitions: 18,
+      transitions: 19,
       refusals: 1,
       coveringPaths: 100,
       simplePaths: 5,

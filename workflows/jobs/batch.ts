@@ -46,8 +46,9 @@ function* compile(job: PlainJob, { id, path, scopes }: JobCompileContext): Work<
     const advice = "Set a variable in the job's env, and read the variable in the script.";
     errors.push(invalid(under(path, "batch", "run"), "the script of a batch cannot contain expressions", advice));
   }
+  const pipefail = job.defaults?.run?.shell === "bash" && !run.startsWith("#!");
   return {
-    work: { kind: "batch", runsOn: runsOn.template, run, settings, ...(items && { items: items.template }) },
+    work: { kind: "batch", runsOn: runsOn.template, run, pipefail, settings, ...(items && { items: items.template }) },
     errors,
   };
 }

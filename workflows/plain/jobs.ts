@@ -59,7 +59,7 @@ function plainJob({ steps, needs: written = [], ...job }: JobSpec, around: Norma
         : ["uses", "Set it on the jobs of the called Workflow."];
       errors.push(forbidden(at(key).path, `a job with ${kind} cannot have ${key}`, advice));
     }
-    return head;
+    return job.batch && around.defaults ? { ...head, defaults: { run: around.defaults } } : head;
   }
   if (job.github !== undefined) return { ...head, steps: githubSteps({ ...job, steps }) };
   const container = typeof job.container === "string" ? { image: job.container } : job.container;

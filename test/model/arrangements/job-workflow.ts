@@ -124,6 +124,12 @@ export const jobWorkflowArrangements = arranged<CallStage, JobWorkflowEvent>({
       follows: (_, event) => (event.type === "READY" || event.type === "RETRY" ? start : undefined),
     }),
     scene({
+      name: "a job with a batch whose Runtime does not exist",
+      spec: { jobs: { build: { "runs-on": "missing", batch: { completions: 1, run: "true" } } } },
+      events: ({ value }) => (value === "Waiting" ? [ready] : []),
+      follows: (_, event) => (event.type === "READY" ? { type: "RUNTIME_MISSING", message } : undefined),
+    }),
+    scene({
       name: "a job behind another one",
       spec: { jobs: { first, build: call() }, parallelism: 1, timeout },
       events: ({ value }) => (value === "Waiting" ? [ready] : value === "Queued" ? [skip("TimedOut")] : []),
@@ -146,6 +152,7 @@ export const jobWorkflowArrangements = arranged<CallStage, JobWorkflowEvent>({
       await stage.exists();
       await stage.fail("first", "test");
     },
+    RUNTIME_MISSING: noAction,
     START: noAction,
     CHILD_SEEN: noAction, // after a while
     CHILD_SUCCEEDED: (stage) => stage.setInner({ phase: "Succeeded" }),

@@ -62,7 +62,7 @@ export const jobWorkflowOracle: Oracle = {
   terminal: ends,
   handles: {
     Waiting: always("READY", "CANNOT_START", "SKIP"),
-    Queued: always("START", "SKIP"),
+    Queued: always("RUNTIME_MISSING", "START", "SKIP"),
     Running: {
       ...always("CHILD_SUCCEEDED", "CHILD_FAILED", "CHILD_MISSING", "NAME_TAKEN", "CHILD_REFUSED", "RETRY", "CANCEL"),
       CHILD_SEEN: (before) => !isSeen(before),
@@ -74,6 +74,7 @@ export const jobWorkflowOracle: Oracle = {
     CANNOT_START: ["Failed"],
     SKIP: ["Skipped"],
     START: ["Running"],
+    RUNTIME_MISSING: ["stays"],
     CHILD_SEEN: ["stays"],
     CHILD_SUCCEEDED: ["Succeeded"],
     CHILD_FAILED: ["Failed"],
@@ -90,6 +91,8 @@ export const jobWorkflowOracle: Oracle = {
     const { before, after, effects, event } = move;
     return claims({
       ...group(move),
+      "a job without its Runtime reports why it waits":
+        event.type !== "RUNTIME_MISSING" || after.reason === "RuntimeNotFound",
       "a job at work names its child": !isActive(after) || has(after, "workflowRunName"),
       "a child is ordered only of a job that is recorded as Running":
         !effects.includes("createChild") || after.phase === "Running",

@@ -10,6 +10,7 @@ const samples: Samples<JobWorkflowEvent> = {
   READY: [{ type: "READY", now: at(1) }],
   CANNOT_START: [{ type: "CANNOT_START", reason: "ExpressionFailed", message, now: at(1) }],
   SKIP: [{ type: "SKIP", reason: "NeedsNotSucceeded", message, now: at(1) }],
+  RUNTIME_MISSING: [{ type: "RUNTIME_MISSING", message }],
   START: [{ type: "START", workflowRunName, now: at(2) }],
   CHILD_SEEN: [{ type: "CHILD_SEEN", startTime: "2025-07-06T12:00:03.000000Z" }],
   CHILD_SUCCEEDED: [

@@ -377,12 +377,12 @@ spec:
                           - run
                         properties:
                           run:
-                            description: Script to run for each item, which is its first argument. It cannot contain expressions.
+                            description: Script to run for each item, which is its first argument. A shell script stops at the first failed command. The script cannot contain expressions.
                             type: string
                             minLength: 1
                             maxLength: 65536
                           items:
-                            description: The items, one per line. Can contain expressions.
+                            description: The items, one per line or as a JSON array. Blank lines are skipped. Can contain expressions.
                             type: string
                             maxLength: 262144
                           completions:
