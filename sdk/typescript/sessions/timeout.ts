@@ -1,7 +1,9 @@
 /** Changes the timeout of a session. The Run's `spec.timeout` counts from the start of the session. */
+
 import { formatDuration, maxDurationMs } from "#api/duration.ts";
 import type { SessionInfo } from "#api/gateway/session-info.ts";
 import type { Run } from "#api/kinds/run.ts";
+import { hasPauseRequestFailed } from "#api/pausing.ts";
 import { runs } from "#api/resources.ts";
 import { timeoutOf } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
@@ -39,7 +41,11 @@ export function sessionTimeout(name: string, context: ClientContext): SessionTim
       if (base === undefined) return sessionInfoOf(run);
       // The resourceVersion makes concurrent extensions add up instead of overwriting each other.
       const metadata = { resourceVersion: run.metadata.resourceVersion };
-      const spec = { timeout: formatDuration(Math.ceil(base + seconds * 1000)) };
+      const spec = {
+        timeout: formatDuration(Math.ceil(base + seconds * 1000)),
+        // Any change to the spec would retry a pause that has failed.
+        ...(run.spec.paused && hasPauseRequestFailed(run) && { paused: false }),
+      };
       try {
         return sessionInfoOf(await client.of(runs).patch({ name, namespace }, { metadata, spec }));
       } catch (error) {

@@ -55,7 +55,12 @@ class AsyncSessionSnapshotMethods(AsyncSessionFeature):
         Leaving a `with` block does not close a paused session. Raises `OperationFailedError` if the files cannot be
         saved. The session then stays open, and keeps its files.
         """
-        run = await _request(self._api, await get_session_run(self._api, self.name), True)
+        run = await get_session_run(self._api, self.name)
+        require_open(run)
+        # A request that has failed is tried again only after the spec has changed.
+        if _has_failed(run):
+            await _set_paused(self._api, self.name, False)
+        run = await _outcome(self._api, await _set_paused(self._api, self.name, True))
         if run["status"]["phase"] == "Paused":
             await self._connection.close()
             return
@@ -75,26 +80,25 @@ class AsyncSessionSnapshotMethods(AsyncSessionFeature):
 async def resume_run(api: AsyncApi, name: str, opening: Opening) -> None:
     """Resumes a session if it is paused, and waits until it is Ready."""
     run = await get_session_run(api, name)
+    require_open(run)
     try:
         # A pause that has begun cannot be stopped, although the Run is still Ready.
         if run["status"]["phase"] == "Ready" and _is_requested(run) and not _has_failed(run):
-            run = await _request(api, run, True, opening)
-        session = task_of_run(await _request(api, run, False, opening))
+            run = await _outcome(api, run, opening)
+        if _is_requested(run) or _has_failed(run):
+            # A failed resume is tried again only after the spec has changed, and removing `paused: false` is such a change.
+            run = await _set_paused(api, name, None if run["spec"].get("paused") is False else False)
+        session = task_of_run(await _outcome(api, run, opening))
     except TimeoutError:
         raise opening.timeout_error(task_of_run(await get_session_run(api, name))) from None
     if session.phase != "Ready":
         raise SessionEndedError(describe_status(name, session.phase, session.reason, session.message))
 
 
-async def _request(api: AsyncApi, run: Mapping[str, Any], paused: bool, opening: Opening | None = None) -> Mapping[str, Any]:
-    """Sends a request, and returns the Run when the request has succeeded or failed."""
-    name = run["metadata"]["name"]
-    require_open(run)
-    # A request that has failed is tried again only after the spec has changed.
-    if _has_failed(run):
-        await _set_paused(api, name, not paused)
-    requested = await _set_paused(api, name, paused)
-    async with aclosing(api.watch("runs", name, opening.remaining() if opening else None, requested)) as versions:
+async def _outcome(api: AsyncApi, requested: Mapping[str, Any], opening: Opening | None = None) -> Mapping[str, Any]:
+    """Returns the Run when the request in its spec has succeeded, has failed or was withdrawn."""
+    name, paused = requested["metadata"]["name"], _is_requested(requested)
+    async with aclosing(api.watch("runs", name, opening.remaining() if opening else None, dict(requested))) as versions:
         while True:
             run = await anext(versions)
             require_open(run)
@@ -105,7 +109,7 @@ async def _request(api: AsyncApi, run: Mapping[str, Any], paused: bool, opening:
                 opening.is_ready(task_of_run(run))  # reports why the session is waiting
 
 
-async def _set_paused(api: AsyncApi, name: str, paused: bool) -> Any:
+async def _set_paused(api: AsyncApi, name: str, paused: bool | None) -> Any:
     return await api.json(json_request("PATCH", resource_path(api.namespace, "runs", name), {"spec": {"paused": paused}}))
 
 

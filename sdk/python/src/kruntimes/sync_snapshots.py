@@ -56,7 +56,12 @@ class SessionSnapshotMethods(SessionFeature):
         Leaving a `with` block does not close a paused session. Raises `OperationFailedError` if the files cannot be
         saved. The session then stays open, and keeps its files.
         """
-        run = _request(self._api, get_session_run(self._api, self.name), True)
+        run = get_session_run(self._api, self.name)
+        require_open(run)
+        # A request that has failed is tried again only after the spec has changed.
+        if _has_failed(run):
+            _set_paused(self._api, self.name, False)
+        run = _outcome(self._api, _set_paused(self._api, self.name, True))
         if run["status"]["phase"] == "Paused":
             self._connection.close()
             return
@@ -76,26 +81,25 @@ class SessionSnapshotMethods(SessionFeature):
 def resume_run(api: Api, name: str, opening: Opening) -> None:
     """Resumes a session if it is paused, and waits until it is Ready."""
     run = get_session_run(api, name)
+    require_open(run)
     try:
         # A pause that has begun cannot be stopped, although the Run is still Ready.
         if run["status"]["phase"] == "Ready" and _is_requested(run) and not _has_failed(run):
-            run = _request(api, run, True, opening)
-        session = task_of_run(_request(api, run, False, opening))
+            run = _outcome(api, run, opening)
+        if _is_requested(run) or _has_failed(run):
+            # A failed resume is tried again only after the spec has changed, and removing `paused: false` is such a change.
+            run = _set_paused(api, name, None if run["spec"].get("paused") is False else False)
+        session = task_of_run(_outcome(api, run, opening))
     except TimeoutError:
         raise opening.timeout_error(task_of_run(get_session_run(api, name))) from None
     if session.phase != "Ready":
         raise SessionEndedError(describe_status(name, session.phase, session.reason, session.message))
 
 
-def _request(api: Api, run: Mapping[str, Any], paused: bool, opening: Opening | None = None) -> Mapping[str, Any]:
-    """Sends a request, and returns the Run when the request has succeeded or failed."""
-    name = run["metadata"]["name"]
-    require_open(run)
-    # A request that has failed is tried again only after the spec has changed.
-    if _has_failed(run):
-        _set_paused(api, name, not paused)
-    requested = _set_paused(api, name, paused)
-    with closing(api.watch("runs", name, opening.remaining() if opening else None, requested)) as versions:
+def _outcome(api: Api, requested: Mapping[str, Any], opening: Opening | None = None) -> Mapping[str, Any]:
+    """Returns the Run when the request in its spec has succeeded, has failed or was withdrawn."""
+    name, paused = requested["metadata"]["name"], _is_requested(requested)
+    with closing(api.watch("runs", name, opening.remaining() if opening else None, dict(requested))) as versions:
         while True:
             run = next(versions)
             require_open(run)
@@ -106,7 +110,7 @@ def _request(api: Api, run: Mapping[str, Any], paused: bool, opening: Opening | 
                 opening.is_ready(task_of_run(run))  # reports why the session is waiting
 
 
-def _set_paused(api: Api, name: str, paused: bool) -> Any:
+def _set_paused(api: Api, name: str, paused: bool | None) -> Any:
     return api.json(json_request("PATCH", resource_path(api.namespace, "runs", name), {"spec": {"paused": paused}}))
 
 

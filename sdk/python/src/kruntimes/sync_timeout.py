@@ -53,7 +53,12 @@ class TimeoutMethods(Feature):
                 return session_info_of(run)
             # The resourceVersion makes concurrent extensions add up instead of overwriting each other.
             metadata = {"resourceVersion": run["metadata"]["resourceVersion"]}
-            patch = {"metadata": metadata, "spec": {"timeout": arguments.duration_of("seconds", base + seconds)}}
+            spec: dict[str, Any] = {"timeout": arguments.duration_of("seconds", base + seconds)}
+            status = run.get("status", {})
+            # Any change to the spec would retry a pause that has failed.
+            if status.get("reason") == "PauseFailed" and status.get("observedGeneration") == run["metadata"]["generation"]:
+                spec["paused"] = False
+            patch = {"metadata": metadata, "spec": spec}
             try:
                 return session_info_of(self._api.json(json_request("PATCH", path, patch)))
             except StatusError as error:
