@@ -38,6 +38,14 @@ export const podPaths = {
   artifactStore: "/artifacts",
 } as const;
 
+/** Agent frameworks empty `/workspace`, so a dedicated Pod keeps the directories of kruntimes out of it. */
+export const dedicatedPaths = {
+  /** The mount path of the workspace volume. It is short, because the paths of sockets in TMPDIR begin with it. */
+  volume: "/krt-data",
+  /** The directory of that volume that is mounted at `/workspace`. */
+  userWorkspace: "workspace",
+} as const;
+
 /** A kind of object that Runs may refer to if their Runtime lists the object. */
 export type ReferenceKind = "Secret" | "ConfigMap";
 

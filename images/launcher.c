@@ -1,5 +1,6 @@
 // Starts our Node with its own loader and libraries, so that the image around it may have any libc or none. Linked
 // statically; a shell script would drop variables whose names no shell takes, such as spring.profiles.active.
+#include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
@@ -7,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/sendfile.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -89,6 +91,12 @@ static int inject_in_background(const char *here, const char *target) {
   return 1;
 }
 
+// The kubelet would create a missing subPath as root, and Git and tar need a directory that belongs to the user.
+static void create_user_workspace(void) {
+  const char *path = getenv("KRUNTIMES_USER_WORKSPACE");
+  if (path != NULL && mkdir(path, 0755) != 0 && errno != EEXIST) fail(path);
+}
+
 int main(int count, char **arguments) {
   char self[PATH_MAX + 1];
   ssize_t length = readlink("/proc/self/exe", self, PATH_MAX);
@@ -113,6 +121,7 @@ int main(int count, char **arguments) {
   command[next++] = joined(here, is_step ? "/app/github-step/main.cjs" : "/app/kruntimes.mjs");
   for (int i = 1; i < count; i++) command[next++] = arguments[i];
   int is_inject = count == 3 && strcmp(arguments[1], "inject") == 0 && strncmp(arguments[2], "--target=", 9) == 0;
+  if (is_inject) create_user_workspace();
   if (is_inject && inject_in_background(here, arguments[2] + 9)) command[next++] = "--part=rest";
 
   set_aside();

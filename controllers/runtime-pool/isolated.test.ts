@@ -68,11 +68,16 @@ test("an isolated Pod keeps the other volumes of its template", () => {
   expect(isolatedTemplate({ spec: { containers: [], volumes: [volume] } }).spec.volumes).toContainEqual(volume);
 });
 
-test("mountHome gives only the runtime container a /home on the workspace volume", () => {
-  const pool = { spec: { containers: [{ name: "runtime" }, { name: "proxy" }] } };
+test("the runtime container gets a directory of the workspace volume as /workspace, and with mountHome as /home", () => {
+  const whole = { name: "workspace", mountPath: "/workspace" };
+  const pool = { spec: { containers: [{ name: "runtime", volumeMounts: [whole] }, { name: "proxy" }] } };
+  const mounts = [
+    { ...whole, mountPath: "/krt-data" },
+    { ...whole, subPath: "workspace" },
+  ];
+  expect(isolatedTemplate(pool).spec.containers[0]?.volumeMounts).toEqual(mounts);
   expect(isolatedTemplate(pool, true).spec.containers).toEqual([
-    { name: "runtime", volumeMounts: [{ name: "workspace", mountPath: "/home", subPath: "home" }] },
+    { name: "runtime", volumeMounts: [...mounts, { name: "workspace", mountPath: "/home", subPath: "home" }] },
     { name: "proxy" },
   ]);
-  expect(isolatedTemplate(pool).spec.containers).toEqual(pool.spec.containers);
 });

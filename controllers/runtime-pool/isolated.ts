@@ -3,10 +3,17 @@
  * ReplicaSet would choose which Pod to delete, and would pick a starting Pod instead of the used one.
  */
 import { annotations, labels } from "#api/labels.ts";
-import { podContainers, podVolumes } from "#api/pod-layout.ts";
+import { dedicatedPaths, podContainers, podPaths, podVolumes } from "#api/pod-layout.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded, isDeleting, isReady } from "#controllers/pods.ts";
-import { conditionOf, type Pod, type PodTemplateSpec, type ReplicaSet } from "#kube/builtin.ts";
+import {
+  type Container,
+  conditionOf,
+  type Pod,
+  type PodTemplateSpec,
+  type ReplicaSet,
+  type VolumeMount,
+} from "#kube/builtin.ts";
 import type { Plan, PoolChange, PoolPod } from "./observe.ts";
 
 /** How long a finished Pod is kept for log readers and for an assignment in flight, in milliseconds. */
@@ -76,9 +83,12 @@ function unreadySince(pod: Pod): number | undefined {
 
 const stateDirectory = "/agent-state";
 
+const withMovedVolume = ({ volumeMounts = [] }: Container): VolumeMount[] =>
+  volumeMounts.map((one) => (one.name === podVolumes.workspace ? { ...one, mountPath: dedicatedPaths.volume } : one));
+
 /**
  * Returns the pool's template without the parts that Pods or their programs would share: a workspace volume that outlives them,
- * and the artifact port.
+ * and the artifact port. `/workspace` becomes a directory for the user.
  */
 export function isolatedTemplate({ metadata, spec }: PodTemplateSpec, mountHome = false): PodTemplateSpec {
   const initContainers = (spec.initContainers ?? []).map((one) =>
@@ -87,10 +97,16 @@ export function isolatedTemplate({ metadata, spec }: PodTemplateSpec, mountHome 
       : {
           ...one,
           args: [
-            ...(one.args ?? []).filter((arg) => !arg.startsWith("--artifact-port=")),
+            ...(one.args ?? []).filter((arg) => !/^--(artifact-port|workspace-root)=/.test(arg)),
+            `--workspace-root=${dedicatedPaths.volume}`,
             `--one-run=${stateDirectory}/run`,
           ],
-          volumeMounts: [...(one.volumeMounts ?? []), { name: podVolumes.agentState, mountPath: stateDirectory }],
+          // The agent's postStart hook creates this directory before the kubelet mounts it.
+          env: [
+            ...(one.env ?? []),
+            { name: "KRUNTIMES_USER_WORKSPACE", value: `${dedicatedPaths.volume}/${dedicatedPaths.userWorkspace}` },
+          ],
+          volumeMounts: [...withMovedVolume(one), { name: podVolumes.agentState, mountPath: stateDirectory }],
         },
   );
   const volumes = (spec.volumes ?? []).map((one) =>
@@ -98,10 +114,15 @@ export function isolatedTemplate({ metadata, spec }: PodTemplateSpec, mountHome 
       ? { name: one.name, emptyDir: {} }
       : one,
   );
+  const workspace = {
+    name: podVolumes.workspace,
+    mountPath: podPaths.workspace,
+    subPath: dedicatedPaths.userWorkspace,
+  };
   const home = { name: podVolumes.workspace, mountPath: "/home", subPath: "home" };
   const containers = spec.containers.map((one) =>
-    mountHome && one.name === podContainers.runtime
-      ? { ...one, volumeMounts: [...(one.volumeMounts ?? []), home] }
+    one.name === podContainers.runtime
+      ? { ...one, volumeMounts: [...withMovedVolume(one), workspace, ...(mountHome ? [home] : [])] }
       : one,
   );
   return {

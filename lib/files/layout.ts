@@ -1,4 +1,5 @@
 import { reservedDirectory } from "#api/paths.ts";
+import { dedicatedPaths } from "#api/pod-layout.ts";
 
 /** Computes the paths of Run files on the workspace volume. This module creates no files. */
 
@@ -29,6 +30,8 @@ export interface RunLayout {
   readonly root: string;
   /** Present when the Run names a workspace. */
   readonly workspace?: WorkspaceLayout;
+  /** The directory that programs see as `/workspace`. Present for a session that has a home and a dedicated Pod. */
+  readonly userWorkspace?: string;
   /** Current directory of the process. */
   readonly workingDirectory: string;
   /** The agent's files for all attempts of this Run. */
@@ -90,6 +93,7 @@ export function runLayout(root: string, run: RunIdentity): RunLayout {
   return {
     root,
     ...(workspace && { workspace }),
+    ...(run.home && { userWorkspace: `${root}/${dedicatedPaths.userWorkspace}` }),
     workingDirectory: workspace?.directory ?? `${root}${run.home ?? `/runs/${component(run.runUid)}`}`,
     runDirectory,
     attemptDirectory,

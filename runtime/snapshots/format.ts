@@ -19,9 +19,17 @@ export interface SessionFiles {
   readonly layout: RunLayout;
 }
 
-/** Returns the saved directories by their names in the archive. */
-export const savedDirectories = ({ workingDirectory, home, artifacts }: RunLayout): ReadonlyMap<string, string> =>
-  new Map(Object.entries({ work: workingDirectory, home, artifacts }));
+/**
+ * Returns the saved directories by their names in the archive. If the working directory is also the home directory, the name
+ * `home` is free for `/workspace`. Agents of earlier releases would reject a new name.
+ */
+export const savedDirectories = ({
+  workingDirectory,
+  home,
+  userWorkspace,
+  artifacts,
+}: RunLayout): ReadonlyMap<string, string> =>
+  new Map(Object.entries({ work: workingDirectory, home: userWorkspace ?? home, artifacts }));
 
 export const outputsName = "outputs";
 

@@ -28,15 +28,21 @@ async function arrange(disk: Disk = directDisk) {
   });
   execFileSync("bash", ["-c", "mkdir volume && echo secret > secret"], { cwd: outside });
   const files = await openSystemFiles(`${outside}/volume`, disk);
-  const session = async (runUid: string) => {
-    const layout = runLayout(files.root, { runUid, attempt: 1 });
+  const session = async (runUid: string, home?: string) => {
+    const layout = runLayout(files.root, { runUid, attempt: 1, ...(home && { home }) });
     await prepareRun(files, layout);
     const env = { PATH: process.env.PATH, HOME: layout.home, OUT: layout.outputs, OUTSIDE: outside };
     const sh = (script: string) =>
       execFileSync("bash", ["-ec", script], { cwd: layout.workingDirectory, env, encoding: "latin1" });
     return { files, trees: systemTrees(files, disk), layout, sh };
   };
-  return { outside, first: await session("first"), second: await session("second"), third: await session("third") };
+  return {
+    outside,
+    session,
+    first: await session("first"),
+    second: await session("second"),
+    third: await session("third"),
+  };
 }
 
 describe.each([
@@ -98,6 +104,25 @@ test("binary data and similar paths are not rewritten", async () => {
   first.sh(`printf '\\0%s' "$PWD" > data; printf '\\xe9 %s-2 %s.bak' "$PWD" "$PWD" > similar`);
   await unpackSnapshot(third, packSnapshot(first));
   expect(third.sh("cat data similar")).toBe(first.sh("cat data similar"));
+});
+
+test("the /workspace of a dedicated Pod is restored in place, because it is mounted", async () => {
+  const sandbox = await (await arrange()).session("sandbox", "/home/user");
+  const { userWorkspace } = sandbox.layout;
+  sandbox.sh(`mkdir ${userWorkspace}; touch ${userWorkspace}/saved`);
+  const archive = await readAll(packSnapshot(sandbox));
+  sandbox.sh(`cd ${userWorkspace}; mv saved leftover; chmod 711 .`);
+  await unpackSnapshot(sandbox, only(archive));
+  expect(sandbox.sh(`cd ${userWorkspace}; ls -A; ls -ld .`)).toMatch(/^saved\ndrwx--x--x/);
+});
+
+test("a sandbox that an earlier release paused still finds its home in /workspace", async () => {
+  const sandbox = await (await arrange()).session("sandbox", "/home/user");
+  sandbox.sh("echo kept > file");
+  const archive = Buffer.from(await readAll(packSnapshot(sandbox)));
+  const withoutOrigin = archive.subarray(archive.indexOf("work\0"));
+  await unpackSnapshot(sandbox, only(withoutOrigin));
+  expect(sandbox.sh(`cat ${sandbox.layout.userWorkspace}/home/user/file`)).toBe("kept\n");
 });
 
 test("a saved directory that was replaced by a link is not followed", async () => {

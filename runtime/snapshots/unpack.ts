@@ -1,6 +1,7 @@
 import { readAll } from "#files/bytes.ts";
 import type { RunLayout } from "#files/layout.ts";
 import type { TreeEntry, TreeWriter } from "#files/trees.ts";
+import { linkIntoUserWorkspace } from "#files/user-workspace.ts";
 import { readTar, type Visit } from "#runtime/artifacts/read-tar.ts";
 import { outputReadBytes } from "#runtime/outputs/parse.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
@@ -37,6 +38,7 @@ export async function unpackSnapshot(
   const directories = savedDirectories(layout);
   let current: { readonly prefix: string; readonly writer: TreeWriter } | undefined;
   let relocate: Relocate | undefined;
+  let hasOrigin = false;
   const restore: Visit = async ({ path, type, linkPath, mode, sizeBytes, modifiedAt = 0 }, content) => {
     const isRelocated = sizeBytes <= maxRelocatedBytes && path !== outputsName;
     const relocated = isRelocated ? relocate?.(path, await readAll(content)) : undefined;
@@ -45,9 +47,10 @@ export async function unpackSnapshot(
     const directory = directories.get(path);
     if (kind === "Directory" && directory !== undefined) {
       await current?.writer.close();
-      // An earlier try may have left files behind.
-      await files.remove(directory);
+      // An earlier try may have left files behind. A directory that is mounted can only be emptied.
+      if (directory !== layout.userWorkspace) await files.remove(directory);
       await files.makeDirectory(directory);
+      for await (const name of await files.names(directory)) await files.remove(`${directory}/${name}`);
       current = { prefix: `${path}/`, writer: await trees.write(directory) };
     } else if (kind === "File" && path === outputsName && sizeBytes <= outputReadBytes) {
       await files.writeFile(layout.outputs, await readAll(content));
@@ -61,11 +64,14 @@ export async function unpackSnapshot(
   };
   try {
     await readTar(bytes, restore, (origin) => {
+      hasOrigin = true;
       relocate = relocator(origin, { files, trees, layout });
     });
   } finally {
     await current?.writer.close();
   }
+  // An earlier release saved these files in /workspace/home, and they may contain that path.
+  if (!hasOrigin && layout.userWorkspace !== undefined) await linkIntoUserWorkspace(files, ["home"]);
 }
 
 function local(target: string, layout: RunLayout): string {

@@ -1,13 +1,14 @@
 import { errorMessage } from "#api/error-message.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { withoutDotPrefix } from "#api/paths.ts";
+import { reservedDirectory, withoutDotPrefix } from "#api/paths.ts";
 import type { RunFailureReason } from "#api/reasons.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { modeOf } from "#api/runs.ts";
 import { isTree } from "#api/source.ts";
 import { type RunLayout, runLayout, type WorkspaceLayout } from "#files/layout.ts";
 import { prepareRun } from "#files/runs.ts";
+import { linkIntoUserWorkspace } from "#files/user-workspace.ts";
 import { prepareWorkspace, WorkspaceLostError } from "#files/workspaces.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { AttemptEvent } from "#machines/attempt.ts";
@@ -62,6 +63,9 @@ export async function prepare(
     variables = await programEnvironment(run.spec, lookup);
     if (layout.workspace !== undefined) await prepareShared(deps, workspaces, run, layout.workspace, signal);
     await prepareRun(deps.files, layout);
+    if (run.spec.isolation === "Pod" && layout.userWorkspace === undefined) {
+      await linkIntoUserWorkspace(deps.files, ["runs", reservedDirectory]);
+    }
     // This directory holds the request bodies for shell functions.
     if (run.spec.mode?.function !== undefined) await deps.files.makeDirectory(layout.inputs);
     signal.throwIfAborted();

@@ -1,0 +1,14 @@
+/** In a dedicated Pod, `/workspace` is a directory of the workspace volume, and not the whole volume. */
+import { dedicatedPaths } from "#api/pod-layout.ts";
+import { type Files, isFilesError } from "#files/port.ts";
+
+/** Makes directories of the volume available in `/workspace`, where programs and saved files from earlier releases expect them. */
+export async function linkIntoUserWorkspace(files: Files, names: readonly string[]): Promise<void> {
+  const directory = `${files.root}/${dedicatedPaths.userWorkspace}`;
+  await files.makeDirectory(directory);
+  for (const name of names) {
+    await files.createLink(`${directory}/${name}`, `${files.root}/${name}`).catch((error: unknown) => {
+      if (!isFilesError(error, "Exists")) throw error;
+    });
+  }
+}
