@@ -14,8 +14,8 @@ import { entryBytes, isInHome } from "./sandbox-call.ts";
 /** Marks these commands, which are not part of the sandbox's process list. */
 export const helperIdPrefix = "e2b-files-";
 
-const missingExitCode = 44;
-const requireTarget = `[ -e "$1" ] || exit ${missingExitCode}`;
+export const missingExitCode = 44;
+export const requireTarget = `[ -e "$1" ] || exit ${missingExitCode}`;
 const requireEntry = `[ -L "$1" ] || ${requireTarget}`;
 /** Prints three strings for each file: its attributes, its name and the target of a link. This needs GNU find. */
 const printFile = String.raw`-printf '%y %s %m %U %G %T@\0%f\0%l\0'`;
@@ -25,28 +25,38 @@ const maxErrorLength = 2000;
 /** The commands start in the home directory. On a local cluster, its absolute path would lead to a directory of the machine. */
 const argumentOf = (path: string): string => (isInHome(path) ? `./${posix.relative(homeDirectory, path)}` : path);
 
+/** Runs a script, and yields its standard output. @param args the first is the path that errors refer to */
+export async function* helperOutput(
+  session: SandboxSession,
+  script: string,
+  args: readonly string[],
+  input?: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  const argv = ["sh", "-c", script, "sh", ...args.map(argumentOf)];
+  const command = session.begin({ command: { argv, background: true, input: input !== undefined } }, helperIdPrefix);
+  const fed = input && command.input.feed(input);
+  // A command whose input has failed would wait forever.
+  fed?.catch((error: unknown) => command.abandon(error));
+  let stderr = "";
+  for await (const { stream, data, afterGap } of command.output()) {
+    if (afterGap) throw new OperationFailedError("Lost", "the connection to the sandbox broke; try again");
+    if (stream === "stdout") yield data;
+    else stderr = (stderr + Buffer.from(data).toString()).slice(0, maxErrorLength);
+  }
+  await fed;
+  const { exitCode, message } = await command.result;
+  if (exitCode === missingExitCode) throw new OperationFailedError("NotFound", `${args[0]}: no such file or directory`);
+  if (exitCode !== 0)
+    throw new OperationFailedError("FileFailed", stderr.trim() || message || `exit status ${exitCode}`);
+}
+
 export function commandFiles(session: SandboxSession): SandboxFiles {
   async function run(
     script: string,
     paths: readonly string[],
     { input, onData }: { input?: AsyncIterable<Uint8Array>; onData?: (data: Uint8Array) => Promise<void> } = {},
   ): Promise<void> {
-    const argv = ["sh", "-c", script, "sh", ...paths.map(argumentOf)];
-    const command = session.begin({ command: { argv, background: true, input: input !== undefined } }, helperIdPrefix);
-    let stderr = "";
-    const read = async () => {
-      for await (const { stream, data, afterGap } of command.output()) {
-        if (afterGap) throw new OperationFailedError("Lost", "the connection to the sandbox broke; try again");
-        if (stream === "stdout") await onData?.(data);
-        else stderr = (stderr + Buffer.from(data).toString()).slice(0, maxErrorLength);
-      }
-    };
-    await Promise.all([input && command.input.feed(input), read()]);
-    const { exitCode, message } = await command.result;
-    if (exitCode === missingExitCode)
-      throw new OperationFailedError("NotFound", `${paths[0]}: no such file or directory`);
-    if (exitCode !== 0)
-      throw new OperationFailedError("FileFailed", stderr.trim() || message || `exit status ${exitCode}`);
+    for await (const data of helperOutput(session, script, paths, input)) await onData?.(data);
   }
 
   async function find(script: string, path: string): Promise<SessionFile[]> {
@@ -81,6 +91,7 @@ export function commandFiles(session: SandboxSession): SandboxFiles {
 }
 
 const kinds: Readonly<Record<string, SessionFile["kind"]>> = { f: "File", d: "Directory", l: "Symlink" };
+export const kindOf = (letter: string): SessionFile["kind"] => kinds[letter] ?? "Other";
 const record = /(\w) (\d{1,15}) ([0-7]{1,4}) (\d{1,10}) (\d{1,10}) (-?\d{1,11}(?:\.\d+)?)\0([^\0]*)\0([^\0]*)\0/gy;
 
 /** The sandbox's code can replace `find`, so parsing stops at anything that is not a record. */
@@ -88,7 +99,7 @@ function parseFiles(output: string): SessionFile[] {
   const files = [...output.matchAll(record)].map(
     ([, type = "", size, mode = "", uid, gid, time, name = "", target]) => ({
       name,
-      kind: kinds[type] ?? "Other",
+      kind: kindOf(type),
       sizeBytes: Number(size),
       mode: Number.parseInt(mode, 8),
       modifiedAt: timestamp(Number(time) * 1000),

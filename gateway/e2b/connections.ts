@@ -1,4 +1,5 @@
 /** Adapter that connects to the sessions of sandboxes, and keeps idle connections for later requests. */
+import type { KeyObject } from "node:crypto";
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { WebSocket } from "ws";
@@ -12,6 +13,7 @@ import { messageSocket } from "#kube/web-socket.ts";
 import { SessionConnection } from "#sdk/sessions/connection.ts";
 import { SessionEndedError } from "#sdk/sessions/errors.ts";
 import type { RemoteOperation } from "#sdk/sessions/remote-operation.ts";
+import { decryptEnvs, type Envs } from "./envs.ts";
 import type { Exchange } from "./exchange.ts";
 import { isRunning, type Sandbox } from "./sandbox.ts";
 
@@ -22,6 +24,10 @@ const handshakeMs = 10_000;
 
 /** The session of a sandbox, for the duration of one request. */
 export interface SandboxSession {
+  /** The status of its Run may be outdated. */
+  readonly sandbox: Sandbox;
+  /** Returns the variables for the user's processes. @throws StatusError 400 */
+  envs(): Envs;
   /** Starts an operation, which is cancelled if the request ends first. */
   begin(operation: SessionOperation, idPrefix?: string): RemoteOperation;
   /** Starts a command that outlives the request. Without the command, attaches to an existing one. */
@@ -34,6 +40,9 @@ export interface SandboxConnectionsDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly link: AgentLink;
+  readonly key: KeyObject;
+  /** Resumes a sandbox that has `autoResume`, unless it is running. Returns its new state. */
+  readonly autoResume: (sandbox: Sandbox | undefined, signal: AbortSignal) => Promise<Sandbox | undefined>;
   /** Reads the current state of a sandbox. */
   readonly find: (id: string) => Promise<Sandbox | undefined>;
 }
@@ -45,6 +54,8 @@ export interface SandboxConnectionsDeps {
 export class SandboxConnections {
   readonly #deps: SandboxConnectionsDeps;
   readonly #idle = new Map<string, Map<SessionConnection, Cancel>>();
+  /** The sandboxes that have idle connections. */
+  readonly #sandboxes = new Map<string, Sandbox>();
   #idleCount = 0;
   #isClosed = false;
 
@@ -56,7 +67,9 @@ export class SandboxConnections {
   async use(id: string, exchange: Exchange, work: (session: SandboxSession) => Promise<void>): Promise<void> {
     const { signal } = exchange;
     signal.throwIfAborted();
-    const { random } = this.#deps;
+    const { random, key } = this.#deps;
+    const sandbox = await this.#runningSandbox(id, signal);
+    signal.throwIfAborted();
     const connection = this.#takeIdle(id) ?? this.#connect(id);
     const followed = new Set<string>();
     const leave = () => {
@@ -67,6 +80,8 @@ export class SandboxConnections {
     try {
       await connection.connected;
       await work({
+        sandbox,
+        envs: () => decryptEnvs(key, id, sandbox.encryptedEnvs),
         begin: (operation, idPrefix = "") => connection.begin(`${idPrefix}${random.uuid()}`, operation),
         reserve: (bytes) => exchange.reserve(bytes),
         follow(commandId, command) {
@@ -76,13 +91,30 @@ export class SandboxConnections {
       });
     } finally {
       signal.removeEventListener("abort", leave);
-      if (connection.running.length > 0 || !this.#keep(id, connection)) leave();
+      if (connection.running.length > 0 || !this.#keep(sandbox, connection)) leave();
     }
   }
 
   close(): void {
     this.#isClosed = true;
-    for (const [id, connections] of this.#idle) for (const one of connections.keys()) this.#remove(id, one).close();
+    for (const id of this.#idle.keys()) this.#closeIdle(id);
+  }
+
+  /** An open connection saves reading the Run, except with `autoResume`: the request must then wait for a pause that has begun. */
+  async #runningSandbox(id: string, signal: AbortSignal): Promise<Sandbox> {
+    const known = this.#sandboxes.get(id);
+    const isConnected = this.#idle
+      .get(id)
+      ?.keys()
+      .some(({ disconnected }) => !disconnected.aborted);
+    if (isConnected && known !== undefined && known.autoResumeSeconds === undefined) return known;
+    const sandbox = requireRunning(id, await this.#deps.autoResume(await this.#deps.find(id), signal));
+    if (sandbox.run.status?.assignmentEpoch !== known?.run.status?.assignmentEpoch) this.#closeIdle(id);
+    return sandbox;
+  }
+
+  #closeIdle(id: string): void {
+    for (const connection of this.#idle.get(id)?.keys() ?? []) this.#remove(id, connection).close();
   }
 
   #takeIdle(id: string): SessionConnection | undefined {
@@ -92,12 +124,14 @@ export class SandboxConnections {
     return undefined;
   }
 
-  #keep(id: string, connection: SessionConnection): boolean {
+  #keep(sandbox: Sandbox, connection: SessionConnection): boolean {
+    const id = sandbox.run.metadata.name;
     const idle = this.#idle.get(id) ?? new Map<SessionConnection, Cancel>();
     const isFull = idle.size >= maxIdlePerSandbox || this.#idleCount >= maxIdle;
     if (isFull || this.#isClosed || connection.disconnected.aborted) return false;
     const cancel = this.#deps.clock.after(idleMs, () => this.#remove(id, connection).close());
     this.#idle.set(id, idle.set(connection, cancel));
+    this.#sandboxes.set(id, sandbox);
     this.#idleCount++;
     return true;
   }
@@ -106,7 +140,7 @@ export class SandboxConnections {
     const idle = this.#idle.get(id);
     idle?.get(connection)?.();
     if (idle?.delete(connection)) this.#idleCount--;
-    if (idle?.size === 0) this.#idle.delete(id);
+    if (idle?.size === 0) for (const map of [this.#idle, this.#sandboxes]) map.delete(id);
     return connection;
   }
 
@@ -120,8 +154,7 @@ export class SandboxConnections {
   }
 
   async #open(id: string, signal: AbortSignal): Promise<MessageSocket> {
-    const sandbox = await this.#deps.find(id);
-    if (sandbox === undefined || !isRunning(sandbox)) throw new SessionEndedError(`sandbox ${id} is not running`);
+    const sandbox = requireRunning(id, await this.#deps.find(id));
     try {
       const stream = await this.#deps.link(sessionAgent(sandbox.run));
       const socket = new WebSocket(`ws://localhost/runs/${sandbox.run.metadata.uid}/session`, [sessionProtocol], {
@@ -143,4 +176,9 @@ export class SandboxConnections {
       throw new TransportError(`could not reach sandbox ${id}: ${errorMessage(error)}`, { cause: error });
     }
   }
+}
+
+function requireRunning(id: string, sandbox: Sandbox | undefined): Sandbox {
+  if (sandbox !== undefined && isRunning(sandbox)) return sandbox;
+  throw new SessionEndedError(`sandbox ${id} is not running`);
 }

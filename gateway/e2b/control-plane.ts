@@ -1,10 +1,9 @@
 /** E2B's control plane, which creates and manages sandboxes. It reads and writes Runs with the caller's Kubernetes token. */
 import type { KeyObject } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { Type } from "@sinclair/typebox";
 import { Closed } from "#api/contract.ts";
-import { formatDuration } from "#api/duration.ts";
 import { runs } from "#api/resources.ts";
-import { deadlineOf } from "#api/runs.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Requester } from "#kube/requester.ts";
 import { isAlreadyExists, isNotFound } from "#kube/transport.ts";
@@ -12,17 +11,17 @@ import type { ClientContext } from "#sdk/context.ts";
 import { cancelRun, createRun } from "#sdk/runs/runs.ts";
 import { apiServerSessions } from "#sdk/sessions/api-server-route.ts";
 import { SessionEndedError } from "#sdk/sessions/errors.ts";
-import { type NewSession, waitForSession } from "#sdk/sessions/opening.ts";
-import { pauseSession, resumeRun } from "#sdk/sessions/pausing.ts";
+import { pauseSession } from "#sdk/sessions/pausing.ts";
 import { sessionTimeout } from "#sdk/sessions/timeout.ts";
+import { encryptEnvs } from "./envs.ts";
 import { httpError, unsupported } from "./errors.ts";
 import type { Exchange } from "./exchange.ts";
+import { keepRunning, waitUntilReady } from "./keep-running.ts";
 import { pageOf } from "./listing.ts";
 import {
   defaultTimeoutSeconds,
   describe,
   identityOf,
-  isRunning,
   NewSandbox,
   namespaceOf,
   positive,
@@ -36,7 +35,7 @@ import {
   sandboxRun,
   stateOf,
 } from "./sandbox.ts";
-import { issueToken, sign, subjectOf } from "./tokens.ts";
+import { issueToken, readSubject, sign, subjectOf } from "./tokens.ts";
 
 /** One request to the control plane. */
 export interface ControlCall {
@@ -48,11 +47,8 @@ export interface ControlCall {
   readonly key: KeyObject;
   readonly domain: string;
   /** @throws StatusError 403 unless the user may work in the sandbox */
-  authorize(id: string): Promise<void>;
+  authorize(user: Requester, id: string): Promise<void>;
 }
-
-/** The SDKs give up after 60 seconds, and should receive the reason before that. */
-const openTimeoutMs = 55_000;
 
 const ConnectRequest = Closed({
   timeout: Type.Optional(Seconds),
@@ -94,7 +90,6 @@ export async function serveControlPlane(call: ControlCall): Promise<void> {
         return await pause(call, await find(call, id));
     }
   } catch (error) {
-    // The message explains why the session did not become ready.
     throw error instanceof SessionEndedError ? httpError(500, error.message) : error;
   }
   const [, feature = route, advice = "see the table of supported features in the manual"] =
@@ -116,8 +111,10 @@ async function create(call: ControlCall): Promise<void> {
   const request = await exchange.readJson(NewSandbox);
   const idempotencyKey = exchange.header("idempotency-key") ?? random.uuid();
   const id = sandboxId(namespace, sign(call.key, "id", namespace, user.username, idempotencyKey));
-  const run = sandboxRun(request, call.settings, { id, creator: subjectOf(user), createdAt: Math.floor(clock.now()) });
-  await call.authorize(id);
+  const creator = subjectOf(call.key, user);
+  const encryptedEnvs = encryptEnvs(call.key, id, request.envVars);
+  const run = sandboxRun(request, call.settings, { id, creator, encryptedEnvs, createdAt: Math.floor(clock.now()) });
+  await call.authorize(user, id);
   await createRun(run, context).catch((error: unknown) => {
     if (isAlreadyExists(error)) return;
     if (!isNotFound(error)) throw error;
@@ -125,33 +122,38 @@ async function create(call: ControlCall): Promise<void> {
     throw httpError(404, `template "${request.templateID}" not found: ${missing}; create it, or use another template`);
   });
   const sessions = apiServerSessions(context);
-  await waitUntilReady(call, {
-    name: id,
-    connect: (signal, onStatus) => sessions.whenReady(id, signal, onStatus),
-    cancel: (message) => sessions.cancel(id, message),
-  });
-  sendCredentials(call, 201, id, request.templateID);
+  await waitUntilReady(
+    {
+      name: id,
+      connect: (signal, onStatus) => sessions.whenReady(id, signal, onStatus),
+      cancel: (message) => sessions.cancel(id, message),
+    },
+    context,
+    exchange.signal,
+  );
+  exchange.send(201, { ...identityOf(id, request.templateID), ...credentialsOf(call, id, creator) });
 }
 
-function waitUntilReady(
-  { exchange, context }: ControlCall,
-  session: Omit<NewSession<unknown>, "cancel"> & Partial<NewSession<unknown>>,
-): Promise<unknown> {
-  return waitForSession(session, { signal: exchange.signal, openTimeoutMs, onWaiting: () => {} }, context.clock);
-}
+const credentialsOf = ({ key, domain }: ControlCall, id: string, subject: string) => ({
+  domain,
+  envdAccessToken: issueToken(key, "access", id, subject),
+  trafficAccessToken: issueToken(key, "traffic", id, subject),
+});
 
-function sendCredentials(
-  { exchange, user, key, domain }: ControlCall,
-  code: number,
-  id: string,
-  template: string,
-): void {
-  exchange.send(code, {
-    ...identityOf(id, template),
-    domain,
-    envdAccessToken: issueToken(key, "access", id, subjectOf(user)),
-    trafficAccessToken: issueToken(key, "traffic", id, subjectOf(user)),
-  });
+/**
+ * Signed URLs are verified with the creator's original token, but `extra` differs for each Kubernetes token. The creator therefore
+ * gets the original token again, for as long as its attributes are authorized.
+ */
+async function subjectFor({ key, user, authorize }: ControlCall, { creator, run }: Sandbox): Promise<string> {
+  const original = readSubject(key, creator);
+  const isCreator = original?.username === user.username && isDeepStrictEqual(original.groups, user.groups ?? []);
+  const current = subjectOf(key, user);
+  return isCreator
+    ? authorize(original, run.metadata.name).then(
+        () => creator,
+        () => current,
+      )
+    : current;
 }
 
 async function list({ exchange, context: { client, namespace } }: ControlCall): Promise<void> {
@@ -164,20 +166,13 @@ async function list({ exchange, context: { client, namespace } }: ControlCall): 
 /** Resumes a paused sandbox. The timeout of a running sandbox can only become longer. */
 async function connect(call: ControlCall, sandbox: Sandbox): Promise<void> {
   const { exchange, context } = call;
-  const { run } = sandbox;
-  const { name } = run.metadata;
+  const { name } = sandbox.run.metadata;
   const { timeout = defaultTimeoutSeconds, ...request } = await exchange.readJson(ConnectRequest);
   rejectResources(request);
-  await call.authorize(name);
-  if (!isRunning(sandbox)) {
-    // The new timeout counts from the next start, so a pause that has begun must finish first.
-    if (run.status?.phase === "Ready") await pauseSession(name, context, exchange.signal);
-    await context.client.of(runs).patch(run.metadata, { spec: { timeout: formatDuration(positive(timeout) * 1000) } });
-    await waitUntilReady(call, { name, connect: (signal, onStatus) => resumeRun(name, context, signal, onStatus) });
-  } else if (context.clock.now() + timeout * 1000 > (deadlineOf(run) ?? Number.POSITIVE_INFINITY)) {
-    await sessionTimeout(name, context).setTimeout(positive(timeout));
-  }
-  sendCredentials(call, 200, name, sandbox.template);
+  await call.authorize(call.user, name);
+  await keepRunning(name, timeout, context, exchange.signal);
+  const subject = await subjectFor(call, sandbox);
+  exchange.send(200, { ...identityOf(name, sandbox.template), ...credentialsOf(call, name, subject) });
 }
 
 async function changeTimeout({ exchange, context }: ControlCall, { run }: Sandbox): Promise<void> {

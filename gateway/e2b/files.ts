@@ -45,6 +45,15 @@ function sessionFiles(session: SandboxSession): SandboxFiles {
   };
 }
 
+/** Whether the session accepts a path, which does not have to exist. */
+export async function isSessionPath(session: SandboxSession, path: string): Promise<boolean> {
+  if (!isInHome(path)) return false;
+  return session.begin({ stat: { path, followLinks: true } }).result.then(
+    () => true,
+    (error: unknown) => !hasFailed(error, "Invalid"),
+  );
+}
+
 export function sandboxFiles(session: SandboxSession): SandboxFiles {
   const [direct, commands] = [sessionFiles(session), commandFiles(session)];
   /** The session also rejects a path in the home directory if a link leads out of it. */
@@ -57,7 +66,7 @@ export function sandboxFiles(session: SandboxSession): SandboxFiles {
     list: (path) => either([path], (files) => files.list(path)),
     read: (path, onData) => either([path], (files) => files.read(path, onData)),
     // The content can be read only once, so there is no second try.
-    write: (path, content) => (isInHome(path) ? direct : commands).write(path, content),
+    write: async (path, content) => ((await isSessionPath(session, path)) ? direct : commands).write(path, content),
     makeDirectory: (path) => either([path], (files) => files.makeDirectory(path)),
     remove: (path) => either([path], (files) => files.remove(path)),
     rename: (from, to) => either([from, to], (files) => files.rename(from, to)),

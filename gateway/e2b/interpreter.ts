@@ -1,8 +1,10 @@
 /** The HTTP API of E2B's code interpreter, on the interpreters of a session. */
+
 import { Type } from "@sinclair/typebox";
 import { errorMessage } from "#api/error-message.ts";
 import type { CodeContext, CodeEvent, CodeLanguage } from "#api/sessions/code.ts";
 import { OperationFailedError } from "#sdk/sessions/errors.ts";
+import { beginInContext, isHiddenContext } from "./contexts.ts";
 import { hasFailed, httpError, unsupported } from "./errors.ts";
 import { ResultBuilder } from "./results.ts";
 import { Variables } from "./sandbox.ts";
@@ -41,15 +43,16 @@ function lineOf(message: object | string): string {
   return `${json.replace(/[\x85\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`)}\n`;
 }
 
-const contextIn = (path: string) => ({ context: path.split("/")[2] ?? "" });
+const contextIn = (path: string) => path.split("/")[2] ?? "";
 
 /** `ID` stands for the name of a context. */
 export const interpreterRoutes: SandboxRoutes = {
   async "POST /execute"({ exchange, session, clock }) {
-    const { code: source, context_id: context, language, env_vars: env = {} } = await exchange.readJson(ExecuteRequest);
-    const runCode = { source, env, timeoutMs: longestTimeoutMs, ...languageOf(language), ...(context && { context }) };
-    const call = session.begin({ runCode });
-    if (!(await call.started)) await call.result;
+    const { code: source, context_id: name, language, env_vars: env = {} } = await exchange.readJson(ExecuteRequest);
+    const runCode = { source, env, timeoutMs: longestTimeoutMs, ...languageOf(language) };
+    const call = await beginInContext(session, name || (runCode.language ?? "python"), (context) => ({
+      runCode: { ...runCode, context },
+    }));
     exchange.begin({ "content-type": "application/x-ndjson" }, lineOf({ type: "keepalive" }));
     exchange.response.flushHeaders();
     const results = new ResultBuilder(session.reserve);
@@ -68,11 +71,11 @@ export const interpreterRoutes: SandboxRoutes = {
   },
   async "GET /contexts"({ exchange, session }) {
     const { contexts = [] } = await session.begin({ listContexts: {} }).result;
-    exchange.send(200, contexts.map(contextOf));
+    exchange.send(200, contexts.filter(({ name }) => !isHiddenContext(name)).map(contextOf));
   },
   async "POST /contexts"({ exchange, session }) {
     const { language, cwd } = await exchange.readJson(ContextRequest);
-    const createContext = { ...languageOf(language), directory: absolutePath(cwd) };
+    const createContext = { ...languageOf(language), directory: absolutePath(cwd), env: session.envs() };
     const { context } = await session.begin({ createContext }).result.catch((error: unknown) => {
       // The interpreter did not start, which the directory or the image explains.
       if (!hasFailed(error, "Lost")) throw error;
@@ -81,11 +84,11 @@ export const interpreterRoutes: SandboxRoutes = {
     exchange.send(200, contextOf(context as CodeContext));
   },
   async "DELETE /contexts/ID"({ exchange, session }) {
-    await session.begin({ removeContext: contextIn(exchange.path) }).result;
+    await beginInContext(session, contextIn(exchange.path), (context) => ({ removeContext: { context } }));
     exchange.send(200, {});
   },
   async "POST /contexts/ID/restart"({ exchange, session }) {
-    await session.begin({ restartContext: contextIn(exchange.path) }).result;
+    await beginInContext(session, contextIn(exchange.path), (context) => ({ restartContext: { context } }));
     exchange.send(200, {});
   },
 };

@@ -1,6 +1,8 @@
 /** envd's process service. Each process is a background command of the session, which the SDKs identify by its process ID. */
+
 import { Type } from "@sinclair/typebox";
 import type { Infer } from "#api/contract.ts";
+import { podPaths } from "#api/pod-layout.ts";
 import { Enum } from "#api/schema.ts";
 import type { SessionOperation, SessionResult } from "#api/session-api.ts";
 import type { ProcessInfo } from "#api/sessions/processes.ts";
@@ -9,7 +11,7 @@ import { helperIdPrefix } from "./command-files.ts";
 import { messagesOf, requestOf, sendStream } from "./connect-protocol.ts";
 import type { SandboxSession } from "./connections.ts";
 import { httpError } from "./errors.ts";
-import { Variables } from "./sandbox.ts";
+import { type Sandbox, Variables } from "./sandbox.ts";
 import { absolutePath, type SandboxCall, type SandboxRoutes } from "./sandbox-call.ts";
 
 const Terminal = Type.Object({ size: Type.Object({ cols: Type.Integer(), rows: Type.Integer() }) });
@@ -43,7 +45,10 @@ const keepalive = { event: { keepalive: {} } };
 export const processRoutes: SandboxRoutes = {
   async "POST /process.Process/Start"({ exchange, session, random }) {
     const request = await requestOf(exchange, StartRequest);
-    const command = session.follow(random.uuid(), commandOf(request, Number(exchange.header("connect-timeout-ms"))));
+    const command = session.follow(
+      random.uuid(),
+      commandOf(session, request, Number(exchange.header("connect-timeout-ms"))),
+    );
     await sendStream(exchange, eventsOf(command, request.pty !== undefined), keepalive);
   },
   async "POST /process.Process/Connect"({ exchange, session }) {
@@ -87,19 +92,33 @@ const sizeOf = ({ size }: Infer<typeof Terminal>) => ({ columns: size.cols, rows
 
 /** @param timeoutMs as in E2B, the deadline of the request also ends the process */
 function commandOf(
+  session: SandboxSession,
   { process, pty, stdin = true }: Infer<typeof StartRequest>,
   timeoutMs: number,
 ): SessionOperation["command"] {
   const directory = absolutePath(process.cwd);
+  rejectSharedWorkspace(session.sandbox, directory);
   return {
     argv: [process.cmd, ...(process.args ?? [])],
     directory,
-    env: { PWD: directory, ...process.envs },
+    env: { ...session.envs(), PWD: directory, ...process.envs },
     background: true,
     input: stdin || pty !== undefined,
     ...(pty && { terminal: sizeOf(pty) }),
     ...(timeoutMs > 0 && { timeoutMs: Math.min(timeoutMs, maxTimeoutMs) }),
   };
+}
+
+/**
+ * With its defaults, which include `autoResume`, the OpenAI Agents SDK works in /workspace and empties it. Without a dedicated Pod,
+ * that would delete the files of other Runs, or of a local cluster's machine.
+ */
+function rejectSharedWorkspace({ run, autoResumeSeconds }: Sandbox, directory: string): void {
+  if (directory !== podPaths.workspace || run.spec.isolation === "Pod" || autoResumeSeconds === undefined) return;
+  throw httpError(
+    400,
+    `cwd: ${directory} does not belong to this sandbox, because it has no dedicated Pod; use another directory, or Kubernetes with gateway.e2b.isolation: Pod`,
+  );
 }
 
 /** The session reports the arguments as one string. The SDKs pass a command to a shell as the argument after `-c`. */

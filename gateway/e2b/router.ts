@@ -3,7 +3,6 @@ import { createSecretKey, type KeyObject } from "node:crypto";
 import type { AgentLink } from "#agent-link/port.ts";
 import { decodeE2bKey, noE2bDomain } from "#api/e2b.ts";
 import { runs } from "#api/resources.ts";
-import { deadlineOf } from "#api/runs.ts";
 import { maxPort } from "#api/session-ports.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Clock, Random } from "#kube/ports.ts";
@@ -23,8 +22,9 @@ import type { Exchange } from "./exchange.ts";
 import { fileTransferRoutes } from "./file-transfer.ts";
 import { filesystemRoutes } from "./filesystem.ts";
 import { interpreterRoutes } from "./interpreter.ts";
+import { keepRunning } from "./keep-running.ts";
 import { processRoutes } from "./processes.ts";
-import { isRunning, namespaceOf, type Sandbox, type SandboxSettings, sandboxOf } from "./sandbox.ts";
+import { isAlive, isRunning, namespaceOf, type Sandbox, type SandboxSettings, sandboxOf } from "./sandbox.ts";
 import { checkSignedUrl, issueToken, type TokenKind, userOf } from "./tokens.ts";
 import { watchRoutes } from "./watches.ts";
 
@@ -85,7 +85,12 @@ export class E2bRouter {
     this.#key = createSecretKey(deps.key);
     this.#access = new AccessControl({ ...deps, transport: deps.client.transport });
     this.#callers = new Callers(deps.connectAs, deps.clock);
-    this.#sessions = new SandboxConnections({ ...deps, find: (id) => this.#find(id) });
+    this.#sessions = new SandboxConnections({
+      ...deps,
+      key: this.#key,
+      find: (id) => this.#find(id),
+      autoResume: (sandbox, signal) => this.#autoResume(sandbox, signal),
+    });
     this.#ports = new PortConnections(deps);
     this.#recent = new Memo(deps.clock, 1024);
   }
@@ -140,7 +145,7 @@ export class E2bRouter {
       serveControlPlane({
         ...{ exchange, user, settings, key: this.#key, domain: base?.host ?? noE2bDomain },
         context: { client, namespace, clock, random },
-        authorize: (id) => this.#authorize(user, id),
+        authorize: (requester, id) => this.#authorize(requester, id),
       }),
     );
   }
@@ -158,9 +163,8 @@ export class E2bRouter {
     admit(user.username);
     if (route === "GET /health") {
       const sandbox = await this.#find(id);
-      const isAlive =
-        sandbox && isRunning(sandbox) && clock.now() < (deadlineOf(sandbox.run) ?? Number.POSITIVE_INFINITY);
-      if (!isAlive) throw notRunning();
+      // The OpenAI Agents SDK replaces the files of a sandbox that is not running, so a sandbox that would resume counts as running.
+      if (!sandbox || (sandbox.autoResumeSeconds === undefined && !isAlive(sandbox, clock.now()))) throw notRunning();
       return exchange.send(204);
     }
     const handler = (port === envdPort ? envdRoutes : interpreterRoutes)[route];
@@ -182,10 +186,12 @@ export class E2bRouter {
     if (user !== undefined) await this.#authorize(user, id);
     else if (!this.#deps.settings.publicPorts) throw denied;
     const sandbox = await this.#findRecent(id, user);
-    if (sandbox === undefined || !isRunning(sandbox)) throw notRunning();
+    if (sandbox === undefined) throw notRunning();
     if (user === undefined && !sandbox.publicPorts) throw denied;
     const { namespace = "", uid } = sandbox.run.metadata;
     admit(user?.username ?? `anonymous in ${namespace}`);
+    const current = await this.#autoResume(sandbox, exchange.signal);
+    if (current === undefined || !isRunning(current)) throw notRunning();
     // The server in the sandbox may use the last two headers for its own credentials.
     const headers = {
       ...request.headers,
@@ -222,6 +228,15 @@ export class E2bRouter {
     const run = { namespace: namespaceOf(id) ?? "", name: id };
     await this.#access.demand(user, "work in", run);
     if (this.#deps.sessionsRequireCreate) await this.#access.demand(user, "connect to", run);
+  }
+
+  /** Requests to a sandbox carry no Kubernetes token, so the gateway uses its own identity. Authorize the request first. */
+  async #autoResume(sandbox: Sandbox | undefined, signal: AbortSignal): Promise<Sandbox | undefined> {
+    const { client, clock, random } = this.#deps;
+    if (sandbox?.autoResumeSeconds === undefined || isAlive(sandbox, clock.now())) return sandbox;
+    const { name, namespace = "" } = sandbox.run.metadata;
+    await keepRunning(name, sandbox.autoResumeSeconds, { client, namespace, clock, random }, signal);
+    return this.#find(name);
   }
 
   async #find(id: string): Promise<Sandbox | undefined> {

@@ -30,6 +30,8 @@ export const defaultTimeoutSeconds = 300;
 const ttlSecondsAfterFinished = 600;
 
 export const sandboxLabel = "e2b.kruntimes.io/sandbox";
+/** The chart's admission policy lets the gateway resume only Runs that have this label. */
+const autoResumeLabel = "e2b.kruntimes.io/auto-resume";
 const detailsAnnotation = "e2b.kruntimes.io/details";
 
 export const Seconds = Type.Integer({ minimum: 0, maximum: 365 * 24 * 3600 });
@@ -45,6 +47,9 @@ const Details = Type.Object({
   /** The subject of the creator's tokens, which verifies signed URLs. */
   creator: Type.String(),
   publicPorts: Type.Boolean(),
+  encryptedEnvs: Type.Optional(Type.String()),
+  /** The timeout after an automatic resume. Absent if requests do not resume the sandbox. */
+  autoResumeSeconds: Type.Optional(Seconds),
 });
 
 export interface Sandbox extends Infer<typeof Details> {
@@ -88,7 +93,6 @@ function rejectUnsupported(request: NewSandbox): void {
   rejectResources(request);
   if (request.allow_internet_access === false) throw unsupported("allowInternetAccess: false", policy);
   if (networkOption !== undefined) throw unsupported(`network.${networkOption}`, policy);
-  if (request.autoResume?.enabled) throw unsupported("autoResume", "call connect() to resume a paused sandbox");
   if (request.pausedRetentionSeconds !== undefined) throw unsupported("pausedRetention", "kill the sandbox instead");
   if (request.mcp !== undefined) throw unsupported("mcp", "start your MCP server with a command");
   if (request.iam !== undefined) throw unsupported("iam", "pass credentials in envs");
@@ -115,7 +119,11 @@ export const positive = (seconds: number): number => Math.max(seconds, 0.001);
 export function sandboxRun(
   request: NewSandbox,
   settings: SandboxSettings,
-  { id, ...origin }: { readonly id: string; readonly creator: string; readonly createdAt: number },
+  {
+    id,
+    encryptedEnvs,
+    ...origin
+  }: Pick<Sandbox, "creator" | "createdAt"> & { readonly id: string; readonly encryptedEnvs?: string | undefined },
 ): Unnamed<Run> {
   rejectUnsupported(request);
   const { templateID: template, metadata = {}, timeout = defaultTimeoutSeconds, network } = request;
@@ -127,14 +135,22 @@ export function sandboxRun(
     throw httpError(400, `metadata exceeds the limit of ${maxMetadataBytes} bytes`);
   }
   const publicPorts = network?.allowPublicTraffic ?? true;
-  const details: Infer<typeof Details> = { template, metadata, publicPorts, ...origin };
+  const autoResume = request.autoResume?.enabled;
+  const details: Infer<typeof Details> = {
+    template,
+    metadata,
+    publicPorts,
+    ...origin,
+    ...(encryptedEnvs && { encryptedEnvs }),
+    ...(autoResume && { autoResumeSeconds: Math.max(timeout, defaultTimeoutSeconds) }),
+  };
   const session = { home: homeDirectory, ...(request.autoPause && { pauseOnTimeout: true }) };
   return sessionRun({
     name: id,
-    labels: { [sandboxLabel]: "true" },
+    labels: { [sandboxLabel]: "true", ...(autoResume && { [autoResumeLabel]: "true" }) },
     annotations: { [detailsAnnotation]: JSON.stringify(details) },
     runtime,
-    env: { E2B_SANDBOX: "true", E2B_SANDBOX_ID: id, E2B_TEMPLATE_ID: template, ...request.envVars },
+    env: { E2B_SANDBOX: "true", E2B_SANDBOX_ID: id, E2B_TEMPLATE_ID: template },
     timeoutSeconds: positive(timeout),
     isolation: settings.isolation === "Pod" ? "Pod" : undefined,
     spec: { ttlSecondsAfterFinished, mode: { session } },
@@ -154,7 +170,11 @@ export function sandboxOf(run: Run | undefined): Sandbox | undefined {
 }
 
 /** Whether the sandbox accepts requests. */
-export const isRunning = ({ run }: Sandbox): boolean => run.status?.phase === "Ready" && !shouldPause(run);
+export const isRunning = ({ run }: Pick<Sandbox, "run">): boolean => run.status?.phase === "Ready" && !shouldPause(run);
+
+/** Whether the sandbox is running, and its timeout has not expired. */
+export const isAlive = (sandbox: Sandbox, now: number): boolean =>
+  isRunning(sandbox) && now < (deadlineOf(sandbox.run) ?? Number.POSITIVE_INFINITY);
 
 export const stateOf = ({ run }: Sandbox): "running" | "paused" =>
   run.status?.phase === "Paused" ? "paused" : "running";
@@ -177,7 +197,10 @@ export function describe(sandbox: Sandbox) {
     state: stateOf(sandbox),
     startedAt: timestamp(createdAt),
     endAt: timestamp(deadlineOf(run) ?? createdAt),
-    lifecycle: { onTimeout: run.spec.mode?.session?.pauseOnTimeout ? "pause" : "kill", autoResume: false },
+    lifecycle: {
+      onTimeout: run.spec.mode?.session?.pauseOnTimeout ? "pause" : "kill",
+      autoResume: sandbox.autoResumeSeconds !== undefined,
+    },
     ...{ cpuCount: 0, memoryMB: 0, diskSizeMB: 0, pausedRetentionSeconds: null, expiresAt: null },
   };
 }

@@ -2,16 +2,34 @@
  * The credentials for one sandbox. They are signed with a key that all replicas share, so no replica stores them. A token only
  * identifies its user: each request is still checked against that user's RBAC permissions.
  */
+
 import { createHmac, hash, type KeyObject, timingSafeEqual } from "node:crypto";
 import { type Requester, readRequester } from "#kube/requester.ts";
+import { decrypt, encrypt } from "./encryption.ts";
 import { httpError } from "./errors.ts";
 
 /** An `access` token opens the whole sandbox. A `traffic` token opens its ports, and manages the interpreter's contexts. */
 export type TokenKind = "access" | "traffic";
 
-/** Encodes a user. It omits what differs between two Kubernetes tokens of the user, so that a sandbox's tokens stay the same. */
-export const subjectOf = ({ username, groups = [] }: Requester): string =>
-  Buffer.from(JSON.stringify({ username, groups })).toString("base64url");
+/**
+ * Encodes a user. The authorizers of AKS and GKE need `extra`, which can contain credentials. It is encrypted, because the Run stores
+ * the subject of its creator, and users share traffic tokens.
+ */
+export function subjectOf(key: KeyObject, { username, groups = [], uid, extra }: Requester): string {
+  const attributes = (uid ?? extra) && encrypt(key, `user ${username}`, JSON.stringify({ uid, extra }));
+  return Buffer.from(JSON.stringify({ username, groups, attributes })).toString("base64url");
+}
+
+/** Returns undefined if the subject is damaged, or was encrypted with another key. */
+export function readSubject(key: KeyObject, subject: string): Requester | undefined {
+  try {
+    const { username, groups, attributes } = JSON.parse(Buffer.from(subject, "base64url").toString());
+    const json = attributes === undefined ? "{}" : decrypt(key, `user ${username}`, attributes);
+    return json === undefined ? undefined : readRequester({ ...JSON.parse(json), username, groups });
+  } catch {
+    return undefined; // anyone who can edit a Run can damage the subject of its creator
+  }
+}
 
 export const sign = (key: KeyObject, ...parts: readonly string[]): string =>
   createHmac("sha256", key)
@@ -28,7 +46,7 @@ const isSame = (one: string, other: string): boolean =>
 export function userOf(key: KeyObject, kind: TokenKind, sandboxId: string, token = ""): Requester | undefined {
   const [subject = ""] = token.split(".");
   if (!isSame(token, issueToken(key, kind, sandboxId, subject))) return undefined;
-  return readRequester(JSON.parse(Buffer.from(subject, "base64url").toString()));
+  return readSubject(key, subject);
 }
 
 /**

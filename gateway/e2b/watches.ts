@@ -4,15 +4,15 @@ import { Type } from "@sinclair/typebox";
 import type { Infer } from "#api/contract.ts";
 import type { FileEvent } from "#api/sessions/files.ts";
 import type { RemoteOperation } from "#sdk/sessions/remote-operation.ts";
+import { commandWatch } from "./command-watches.ts";
 import { requestOf, sendStream } from "./connect-protocol.ts";
 import type { SandboxSession } from "./connections.ts";
 import { Entries, unlessMissing } from "./entries.ts";
-import { httpError, unsupported } from "./errors.ts";
+import { httpError } from "./errors.ts";
 import { parseJson } from "./exchange.ts";
-import { sandboxFiles } from "./files.ts";
+import { isSessionPath, sandboxFiles } from "./files.ts";
 import { Path } from "./filesystem.ts";
-import { homeDirectory } from "./sandbox.ts";
-import { absolutePath, isInHome, type SandboxRoutes } from "./sandbox-call.ts";
+import { absolutePath, type SandboxRoutes } from "./sandbox-call.ts";
 
 const WatchRequest = Type.Object({
   path: Path,
@@ -22,62 +22,76 @@ const WatchRequest = Type.Object({
 type WatchRequest = Infer<typeof WatchRequest>;
 
 /** The ID that an SDK receives contains everything that a replica needs to know about the watcher. */
-const Watcher = Type.Object({ ...WatchRequest.properties, id: Type.String() });
+const Watcher = Type.Object({
+  ...WatchRequest.properties,
+  id: Type.String({ pattern: "^[\\w-]+$" }),
+  usesCommands: Type.Optional(Type.Boolean()),
+});
 const WatcherRequest = Type.Object({ watcherId: Type.String() });
 const watcherOf = ({ watcherId }: Infer<typeof WatcherRequest>) =>
   parseJson(Watcher, Buffer.from(watcherId, "base64url"));
 
 export const watchRoutes: SandboxRoutes = {
-  async "POST /filesystem.Filesystem/WatchDir"({ exchange, session }) {
+  async "POST /filesystem.Filesystem/WatchDir"({ exchange, session, random }) {
     const request = await requestOf(exchange, WatchRequest);
-    const watch = session.begin({ watch: targetOf(request) });
+    const watch = targetOf(request);
+    const changes = (await isSessionPath(session, watch.path))
+      ? changesOf(session.begin({ watch }))
+      : commandWatch(session, "stream", { ...watch, id: random.uuid() });
     async function* messages() {
-      if (await watch.started) yield { start: {} };
-      for await (const filesystem of eventsOf(session, watch, request)) yield { filesystem };
+      await changes.next(); // the first list is empty, and means that the watch is ready
+      yield { start: {} };
+      for await (const filesystem of eventsOf(session, changes, request)) yield { filesystem };
     }
     await sendStream(exchange, messages(), { keepalive: {} });
   },
-  async "POST /filesystem.Filesystem/CreateWatcher"({ exchange, session }) {
-    const { path, recursive, includeEntry } = await exchange.readJson(WatchRequest);
-    const { id, result } = session.begin({
-      createWatcher: targetOf({ path: path ?? "", recursive: recursive ?? false }),
-    });
-    await result;
-    exchange.send(200, { watcherId: Buffer.from(JSON.stringify({ id, path, includeEntry })).toString("base64url") });
+  async "POST /filesystem.Filesystem/CreateWatcher"({ exchange, session, random }) {
+    const request = await exchange.readJson(WatchRequest);
+    const target = targetOf(request);
+    const operation = (await isSessionPath(session, target.path))
+      ? session.begin({ createWatcher: target })
+      : undefined;
+    const id = operation?.id ?? random.uuid();
+    const watcher = { ...target, id, includeEntry: request.includeEntry, usesCommands: operation === undefined };
+    await (operation?.result ?? Array.fromAsync(commandWatch(session, "create", watcher)));
+    exchange.send(200, { watcherId: Buffer.from(JSON.stringify(watcher)).toString("base64url") });
   },
   async "POST /filesystem.Filesystem/GetWatcherEvents"({ exchange, session }) {
-    const watcher = watcherOf(await exchange.readJson(WatcherRequest));
-    const changes = session.begin({ readWatcher: { id: watcher.id } });
-    exchange.send(200, { events: await Array.fromAsync(eventsOf(session, changes, watcher)) });
+    const { id, usesCommands, ...request } = watcherOf(await exchange.readJson(WatcherRequest));
+    const changes = usesCommands
+      ? commandWatch(session, "read", { ...targetOf(request), id })
+      : changesOf(session.begin({ readWatcher: { id } }));
+    exchange.send(200, { events: await Array.fromAsync(eventsOf(session, changes, request)) });
   },
   async "POST /filesystem.Filesystem/RemoveWatcher"({ exchange, session }) {
-    const { id } = watcherOf(await exchange.readJson(WatcherRequest));
-    await session.begin({ removeWatcher: { id } }).result;
+    const { id, usesCommands, ...request } = watcherOf(await exchange.readJson(WatcherRequest));
+    if (usesCommands) await Array.fromAsync(commandWatch(session, "remove", { ...targetOf(request), id }));
+    else await session.begin({ removeWatcher: { id } }).result;
     exchange.send(200, {});
   },
 };
 
-function targetOf(request: WatchRequest): { path: string; recursive: boolean } {
-  const path = absolutePath(request.path);
-  if (!isInHome(path)) throw unsupported(`watching ${path}`, `watch a directory in ${homeDirectory}`);
-  return { path, recursive: request.recursive ?? false };
+const targetOf = ({ path, recursive = false }: WatchRequest) => ({ path: absolutePath(path), recursive });
+
+async function* changesOf(operation: RemoteOperation): AsyncGenerator<FileEvent[]> {
+  for await (const { data } of operation.output()) yield JSON.parse(Buffer.from(data).toString());
+  await operation.result;
 }
 
 async function* eventsOf(
   session: SandboxSession,
-  operation: RemoteOperation,
+  changes: AsyncIterable<FileEvent[]>,
   request: WatchRequest,
 ): AsyncGenerator<object> {
   const entries = new Entries(sandboxFiles(session));
-  for await (const { data } of operation.output()) {
-    for (const event of JSON.parse(Buffer.from(data).toString()) as FileEvent[]) {
+  for await (const events of changes) {
+    for (const event of events) {
       const path = posix.join(absolutePath(request.path), event.path);
       const entry =
         request.includeEntry && event.type !== "Removed" ? await unlessMissing(entries.at(path)) : undefined;
       for (const type of typesOf(event, path)) yield { name: event.path, type: `EVENT_TYPE_${type}`, entry };
     }
   }
-  await operation.result;
 }
 
 function typesOf({ type, kind }: FileEvent, path: string): readonly string[] {

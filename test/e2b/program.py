@@ -2,6 +2,7 @@
 
 import asyncio
 import io
+import tempfile
 import urllib.error
 import urllib.request
 
@@ -35,14 +36,14 @@ def check_commands(sandbox):
     assert terminal.wait().exit_code == 0
 
 
-def check_files(sandbox):
-    watcher = sandbox.files.watch_dir("/home/user", recursive=True)
-    sandbox.files.write("site/index.html", io.BytesIO(b"Hello"), gzip=True)
+def check_files(sandbox, directory):
+    watcher = sandbox.files.watch_dir(directory, recursive=True)
+    sandbox.files.write(f"{directory}/site/index.html", io.BytesIO(b"Hello"), gzip=True)
     created = [event.name for event in watcher.get_new_events() if event.type == FilesystemEventType.CREATE]
     assert created == ["site", "site/index.html"], created
     assert watcher.get_new_events() == []
     watcher.stop()
-    assert sandbox.files.read("/home/user/site/index.html") == "Hello"
+    assert sandbox.files.read(f"{directory}/site/index.html") == "Hello"
 
 
 def check_host_names(sandbox):
@@ -61,7 +62,9 @@ async def check_async(sandbox_id):
 
 with Sandbox.create(envs={"GREETING": "hello"}, metadata={"a key": "50% & more"}) as sandbox:
     check_commands(sandbox)
-    check_files(sandbox)
+    check_files(sandbox, "/home/user")
+    with tempfile.TemporaryDirectory() as outside:
+        check_files(sandbox, outside)
     check_host_names(sandbox)
     context = sandbox.create_code_context(cwd="site")
     assert sandbox.run_code("open('index.html').read()", context=context).text == "Hello"

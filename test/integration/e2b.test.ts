@@ -1,6 +1,8 @@
 /** E2B's published JavaScript SDKs against a local cluster, with one URL for all requests. */
+
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
+import { mkdir } from "node:fs/promises";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
@@ -123,13 +125,62 @@ describe("files", () => {
     },
   );
 
-  test("are watched", async () => {
-    const events: string[] = [];
-    await sandbox.files.makeDir("watched");
-    const watch = await sandbox.files.watchDir("watched", ({ type, name }) => void events.push(`${type} ${name}`));
-    await sandbox.commands.run("mkdir ~/watched/new");
-    await expect.poll(() => events).toEqual(["create new"]);
-    await watch.stop();
+  test.for(["inside", "outside", "linked", "reserved"] as const)(
+    "accept a path that is %s in every operation",
+    async (kind) => {
+      const { files, commands } = sandbox;
+      const outside = join(cluster.directory, kind);
+      await mkdir(outside);
+      await commands.run(`ln -s ${outside} link-${kind}`);
+      const directory = `${{ inside: "~", outside, linked: "link-linked", reserved: ".kruntimes" }[kind]}/watched`;
+      await expect(files.watchDir(directory, () => {})).rejects.toMatchObject({ name: "FileNotFoundError" });
+      await files.write(`${directory}/sub/old`, "text");
+      expect(await files.read(`${directory}/sub/old`)).toBe("text");
+      expect(await files.list(directory)).toMatchObject([{ name: "sub" }]);
+      const events: string[] = [];
+      const watch = await files.watchDir(directory, ({ type, name }) => void events.push(`${type} ${name}`), {
+        recursive: true,
+      });
+      await files.makeDir(`${directory}/new é`);
+      await expect.poll(() => events).toEqual(["create new é"]);
+      await commands.run("echo more >> sub/old", { cwd: directory });
+      await expect.poll(() => events).toContain("write sub/old");
+      await files.rename(`${directory}/sub/old`, `${directory}/moved`);
+      await expect.poll(() => events).toEqual(expect.arrayContaining(["remove sub/old", "create moved"]));
+      await watch.stop();
+      await files.remove(directory);
+      expect(await files.exists(directory)).toBe(false);
+    },
+  );
+});
+
+describe("envs", () => {
+  test("are not readable in the Run, and reach interpreters when they start, also after a pause", async () => {
+    const own = await create({ envs: { MODEL_KEY: "made-up-value", PYTHONPATH: "/made-up" } });
+    expect(JSON.stringify(await cluster.get(runs, own.sandboxId))).not.toMatch(/made-up|MODEL_KEY/);
+    const code = "import os, sys; '/made-up' in sys.path and os.environ['MODEL_KEY']";
+    const results = await Promise.all([own.runCode(code), own.runCode(code)]);
+    expect(results.map(({ text }) => text)).toEqual(["made-up-value", "made-up-value"]);
+    expect(await own.listCodeContexts()).toMatchObject([{ id: "python" }, { id: "javascript" }]);
+    await own.restartCodeContext("python");
+    expect((await own.runCode("os")).error?.name).toBe("NameError");
+    await own.pause();
+    await own.connect();
+    expect((await own.runCode(code, { context: await own.createCodeContext() })).text).toBe("made-up-value");
+  });
+
+  test("that cannot be decrypted fail commands, but not file operations", async () => {
+    await using withOtherKey = await startReplica(cluster);
+    const connected = await Sandbox.connect(sandbox.sandboxId, at(withOtherKey.port));
+    await expect(connected.commands.run("true")).rejects.toThrow("could not decrypt the envs");
+    expect(await connected.files.exists("/usr")).toBe(true);
+  });
+
+  test("cannot be copied to another sandbox", async () => {
+    const other = await create();
+    const { annotations } = (await cluster.get(runs, sandbox.sandboxId)).metadata;
+    await cluster.client.of(runs).patch({ namespace, name: other.sandboxId }, { metadata: { annotations } });
+    await expect(other.commands.run("true")).rejects.toThrow("could not decrypt the envs");
   });
 });
 
@@ -173,6 +224,52 @@ describe("a sandbox", () => {
     expect((await pausing.commands.run("cat ~/kept")).stdout).toBe("yes");
   });
 
+  test("with autoResume is resumed by concurrent requests, during and after a pause", async () => {
+    const own = await create({
+      lifecycle: { onTimeout: "pause", autoResume: true },
+      network: { allowPublicTraffic: false },
+    });
+    const name = own.sandboxId;
+    await own.files.write("kept", "yes");
+    const read = () => Promise.all([1, 2, 3].map(() => own.files.read("kept")));
+    await cluster.client.of(runs).patch({ namespace, name }, { spec: { paused: true } });
+    expect(await read()).toEqual(["yes", "yes", "yes"]);
+    await own.setTimeout(0);
+    await expect.poll(async () => (await own.getInfo()).state).toBe("paused");
+    expect(await own.isRunning()).toBe(true);
+    const headers = { "e2b-sandbox-id": name, "e2b-sandbox-port": new URL(`${process.env.E2B_API_URL}`).port };
+    expect((await fetch(`${process.env.E2B_API_URL}`, { headers })).status).toBe(403);
+    expect(await own.getInfo()).toMatchObject({ state: "paused", lifecycle: { autoResume: true } });
+    expect(await read()).toEqual(["yes", "yes", "yes"]);
+    await own.pause();
+    await fetch(`${process.env.E2B_API_URL}`, {
+      headers: { ...headers, "e2b-traffic-access-token": `${own.trafficAccessToken}` },
+    });
+    expect((await own.getInfo()).state).toBe("running");
+    await expect(own.commands.run("true", { cwd: "/workspace" })).rejects.toThrow("has no dedicated Pod");
+  });
+
+  test.for(["connect", "setTimeout"])("whose pause has failed is not paused by %s()", async (method) => {
+    const own = await create();
+    const name = own.sandboxId;
+    await own.commands.run(`mkdir -p ${"too-deep/".repeat(110)}`);
+    await cluster.client.of(runs).patch({ namespace, name }, { spec: { paused: true } });
+    await expect.poll(async () => (await cluster.get(runs, name)).status?.reason).toBe("PauseFailed");
+    await (method === "connect" ? own.connect({ timeoutMs: 900_000 }) : own.setTimeout(900_000));
+    expect((await cluster.get(runs, name)).spec.paused).toBe(false);
+  });
+
+  test("is resumed once by clients that connect during a pause, and gets their longest timeout", async () => {
+    const { sandboxId: name } = await create();
+    const before = await cluster.client.of(runs).patch({ namespace, name }, { spec: { paused: true } });
+    await Promise.all([0, 7200, 60, 60, 60].map((seconds) => Sandbox.connect(name, { timeoutMs: seconds * 1000 })));
+    const assignmentEpoch = (before.status?.assignmentEpoch ?? 0) + 1;
+    expect(await cluster.get(runs, name)).toMatchObject({
+      spec: { paused: false, timeout: expect.stringMatching(/^[12]h/) },
+      status: { phase: "Ready", assignmentEpoch },
+    });
+  });
+
   test("gets a dedicated Pod if the operator has chosen that", async () => {
     await using replica = await startReplica(cluster, {
       settings: { isolation: "Pod", publicPorts: false, templates: new Map() },
@@ -193,6 +290,8 @@ test.for<[string, () => Promise<unknown>]>([
   ['does not support the user "root"', () => sandbox.commands.run("true", { user: "root" })],
   ["does not support file metadata", () => sandbox.files.write("a", "", { metadata: { a: "b" } })],
   ['does not support the language "r"', () => sandbox.runCode("1", { language: "r" })],
+  ['envs: "HOME" is reserved', () => Sandbox.create({ envs: { HOME: "/" } })],
+  ["envs exceeds the limit", () => Sandbox.create({ envs: { LARGE: "x".repeat(200_000) } })],
   ["krt e2b env", () => Sandbox.create({ apiKey: `e2b_${"0".repeat(40)}` })],
   ["has expired", () => Sandbox.create({ apiKey: encodeE2bKey({ namespace, token: "expired" }) })],
 ])("the SDK shows the error: %s", async ([message, call]) => {
@@ -210,6 +309,7 @@ test("malformed requests are rejected, and an incomplete upload leaves no file",
   const stream = { ...own, "content-type": "application/connect+json" };
   for (const [response, message] of [
     [await post("/files", form, part), "could not read the upload"],
+    [await post(`/files?path=${cluster.directory}/cut`, form, part), "could not read the upload"],
     [await post("/files", form, "--b\r\n no header\r\n"), "could not read the upload"],
     [await post("/files", { ...own, "content-type": "multipart/form-data" }, part), "could not read the upload"],
     [await post("/files?path=cut", { ...own, "content-encoding": "gzip" }, "text"), "could not read the upload"],
@@ -297,7 +397,7 @@ describe("access", () => {
     const clock = new VirtualClock();
     await using replica = await startReplica(cluster, { client: createClient(reviewing as Transport), clock });
     const connected = await Sandbox.connect(sandbox.sandboxId, at(replica.port));
-    await connected.commands.run("true");
+    await connected.files.exists("a");
     denied.add(sandbox.sandboxId);
     await clock.elapse(5000);
     await expect(connected.commands.run("true")).rejects.toThrow("may not work in");
@@ -305,6 +405,33 @@ describe("access", () => {
     await expect(connected.runCode("1")).rejects.toThrow("may not work in");
     await expect(connected.listCodeContexts()).rejects.toThrow("may not work in");
     await expect(Sandbox.connect(sandbox.sandboxId, at(replica.port))).rejects.toThrow("may not work in");
+  });
+
+  test("is reviewed with the user's extra attributes, and a new key replaces attributes that have expired", async () => {
+    const valid = new Set(["first", "second"]);
+    const reviewing = {
+      async request(asked: ApiRequest) {
+        if (!asked.path.endsWith("/subjectaccessreviews")) return cluster.client.transport.request(asked);
+        const { uid, extra } = Object(asked.body).spec;
+        return { status: { allowed: uid === "1" && valid.has(extra?.assertion[0]) } };
+      },
+    };
+    const clock = new VirtualClock();
+    await using replica = await startReplica(cluster, {
+      clock,
+      client: createClient(reviewing as Transport),
+      authenticate: async (token) => ({ username: "ann", uid: "1", extra: { assertion: [token] } }),
+    });
+    const withKey = (token: string) => ({ ...at(replica.port), apiKey: encodeE2bKey({ namespace, token }) });
+    const own = await create(withKey("first"));
+    await own.commands.run("true");
+    expect(Buffer.from(`${own.trafficAccessToken}`, "base64url").toString()).not.toContain("first");
+    const connect = () => Sandbox.connect(own.sandboxId, withKey("second"));
+    expect(await (await connect()).downloadUrl("a")).toBe(await own.downloadUrl("a"));
+    valid.delete("first");
+    await clock.elapse(5000);
+    await expect(own.commands.run("true")).rejects.toThrow("may not work in");
+    await (await connect()).commands.run("true");
   });
 
   test("is limited to the namespace of the key, and to Runs that are sandboxes", async () => {

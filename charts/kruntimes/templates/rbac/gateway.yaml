@@ -3,6 +3,12 @@
 - apiGroups: [kruntimes.io]
   resources: [runs, functions]
   verbs: [get, list, watch]
+{{- if include "kruntimes.e2b" . }}
+# To resume E2B sandboxes, whose requests carry no Kubernetes token. gateway/e2b-policy.yaml denies every other change.
+- apiGroups: [kruntimes.io]
+  resources: [runs]
+  verbs: [patch]
+{{- end }}
 # To authenticate and authorize callers. Tasks are submitted and read with the caller's token.
 - apiGroups: [authentication.k8s.io]
   resources: [tokenreviews]
