@@ -59,9 +59,13 @@ export function printPage(page: Iterable<string>, { json }: PrintOptions, { out,
   return { failures, isDamaged };
 }
 
-function damageOf({ truncated, invalidUtf8 }: ItemResult): string | undefined {
+function damageOf({ truncated, invalidUtf8, masked, value }: ItemResult): string | undefined {
   if (truncated)
     return `was cut off at ${maxItemOutputBytes / 1024} KiB; use smaller items, or upload the output from the item`;
+  if (masked?.some((field) => field === "value" || field === "stdout"))
+    return "contained the value of a Secret, which was replaced with ***; keep values that are not secret in a ConfigMap";
+  if (typeof value === "string" && !value.isWellFormed())
+    return "is not valid Unicode, so some characters were replaced; use -o json";
   return invalidUtf8 ? "is not UTF-8, so some bytes were replaced; encode binary output with base64" : undefined;
 }
 

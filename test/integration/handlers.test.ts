@@ -7,6 +7,7 @@ import { runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims, secrets } from "#kube/builtin.ts";
 import { type BatchWork, type Cluster, connect } from "#sdk/index.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
+import { krtHere } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 let sdk: Cluster;
@@ -183,8 +184,18 @@ test("a failure in the background fails the worker's last item", async () => {
   ]);
 });
 
+const env = [{ name: "DB_USER", valueFrom: { secretKeyRef: { name: "db", key: "user" } } }];
+
+test("krt fails if masking changed the results that it prints", async () => {
+  const { name } = await sdk.submitBatch(["badminton"], { args: ["echo"], env });
+  expect(await krtHere(cluster.cluster.kubeconfig, ["batch", "results", name, "--follow"])).toMatchObject({
+    code: 1,
+    out: "b***ton\n",
+    err: expect.stringContaining("item 0 contained the value of a Secret"),
+  });
+});
+
 test("a result lists the fields that masking changed", async () => {
-  const env = [{ name: "DB_USER", valueFrom: { secretKeyRef: { name: "db", key: "user" } } }];
   const source = "export const handle = ([value, text]) => { process.stdout.write(text); return value; };";
   expect(
     await map(
@@ -202,6 +213,11 @@ test("a result lists the fields that masking changed", async () => {
     { index: 1, value: 1, stdout: "***", masked: ["stdout"] },
     { index: 2, value: exact },
   ]);
+});
+
+test("a value that is nested too deeply for clients fails only its item", async () => {
+  const source = 'export const handle = (n) => JSON.parse("[".repeat(n) + "]".repeat(n));';
+  expect(await asBatch("mjs", source, [600, 1])).toEqual([fails("512 levels"), []]);
 });
 
 test("the SDK rejects an item that JSON would change", async () => {

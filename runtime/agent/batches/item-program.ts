@@ -1,6 +1,7 @@
 /** Builds the worker of a chunk: one process that runs the items in order, so that an item costs no request to the executor. */
 import { maxItemOutputBytes } from "#api/batch-limits.ts";
 import { itemPlaceholder } from "#api/batches.ts";
+import { jsonProblem, parseJson } from "#api/json.ts";
 import type { Handler } from "../functions/handler.ts";
 import { programs } from "../handlers/gen/programs.gen.ts";
 import { programFiles } from "../handlers/program-files.ts";
@@ -26,12 +27,12 @@ const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
 /** A JSON string is passed without its quotes, and any other JSON value as it is written. */
 const argumentOf = ({ line, isJson }: Item): string => (isJson && /^\s*"/.test(line) ? JSON.parse(line) : line);
 
-function jsonProblem({ line, isJson }: Item): string | undefined {
+function syntaxProblem({ line, isJson }: Item): string | undefined {
   try {
-    if (isJson) JSON.parse(line);
+    if (isJson) parseJson(line);
     return undefined;
-  } catch {
-    return "the item is not valid JSON";
+  } catch (error) {
+    return `the item ${jsonProblem(error)}`;
   }
 }
 
@@ -63,7 +64,7 @@ export function commandProgram(fixed: readonly string[], args: readonly string[]
   // The constant parts are written once, so that the size of the script does not depend on the length of the command.
   const command = templates.map((parts) => parts.map(quoted).join('"$2"')).join(" ");
   return {
-    reject: (item) => jsonProblem(item) ?? argumentProblem(argumentOf(item)),
+    reject: (item) => syntaxProblem(item) ?? argumentProblem(argumentOf(item)),
     launch(items, { mark, prefix }) {
       const calls = Array.from(items, (item) => `__krt_run ${item.index} ${quoted(argumentOf(item))}\n`);
       const script = `${programs["items.sh"]}__krt_run() { __krt_item "$1" ${command}; }\n${calls.join("")}`;
@@ -84,7 +85,7 @@ export function handlerProgram({ program, interpreter, args, pathPrefix }: Handl
   const name = program === "worker.py" ? "items.py" : "items.mjs";
   return {
     pathPrefix,
-    reject: jsonProblem,
+    reject: syntaxProblem,
     launch(items, { mark, directory, prefix }) {
       const lines = bytesOf(items, ({ index, line, isJson }) => `${index} ${isJson ? line : JSON.stringify(line)}\n`);
       return {

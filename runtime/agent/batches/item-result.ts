@@ -2,6 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { maxItemOutputBytes } from "#api/batch-limits.ts";
 import type { ItemResult } from "#api/gateway/batches.ts";
+import { JsonDepthError, jsonProblem, parseJson } from "#api/json.ts";
 import { clip } from "#api/text.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
 import type { Item } from "./item-list.ts";
@@ -44,11 +45,14 @@ export function endOf(note: string): ItemEnd | undefined {
   }
   try {
     const json = decoded(note.slice(1));
-    const value: unknown = JSON.parse(json);
+    const value = parseJson(json);
     if (note.startsWith("v")) return { json };
     return note.startsWith("e") && typeof value === "string" ? failure("HandlerFailed", value) : undefined;
-  } catch {
-    return undefined;
+  } catch (error) {
+    // A client that cannot parse one value would lose the whole page of results.
+    return error instanceof JsonDepthError
+      ? failure("HandlerFailed", `the return value ${jsonProblem(error)}`)
+      : undefined;
   }
 }
 

@@ -4,9 +4,10 @@ import json
 import tracemalloc
 from pathlib import Path
 
+import pandas
 import pytest
 from kruntimes import connect
-from kruntimes.batches import results_in
+from kruntimes.batches import json_lines, results_in
 
 
 def page_of(outputs: list[str]) -> str:
@@ -26,6 +27,19 @@ def test_reading_a_page_needs_less_memory_than_its_text() -> None:
         assert tracemalloc.get_traced_memory()[1] < len(page)
     finally:
         tracemalloc.stop()
+
+
+def test_a_data_frame_is_rejected_with_advice_that_works() -> None:
+    frame = pandas.DataFrame({"id": [2**60 + 1]})
+    with pytest.raises(TypeError, match='to_dict."records"'):
+        json_lines(frame)
+    assert json_lines(frame.to_dict("records"))[0] == b'{"id":1152921504606846977}\n'
+    assert json_lines(frame["id"])[0] == b"1152921504606846977\n"
+
+
+def test_an_item_that_would_lose_a_key_is_rejected() -> None:
+    with pytest.raises(TypeError, match="item 1 .* distinct strings"):
+        json_lines([{1: "a"}, {1: "a", "1": "b"}])
 
 
 def test_map_yields_many_results_in_order(tmp_path: Path) -> None:

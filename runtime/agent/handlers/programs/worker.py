@@ -167,7 +167,7 @@ class Worker:
     def call(self, head, body):
         try:
             event = decode(head.get("contentType"), body)
-        except ValueError as error:
+        except (ValueError, RecursionError) as error:
             return self.fail("InvalidInput", f"the body does not match its content type: {error}")
         try:
             result = self.handler.call(event, Context(head))
