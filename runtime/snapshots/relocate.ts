@@ -43,10 +43,12 @@ export function relocator(origin: string, session: SessionFiles): Relocate | und
   const [before, after] = [parseOrigin(origin), pathsOf(session)];
   // The artifacts directory differs for each attempt, which is no reason to change the files of a resumed session.
   if (after.slice(0, 4).every((path, index) => path === before[index])) return undefined;
-  const moves = new Map<string, string>();
+  const moves = new Map<string, { readonly text: string; readonly code: string }>();
   for (const [index, to] of after.entries()) {
     const from = asLatin1(before[index] ?? "");
-    if (isSpecific(from) && !moves.has(from)) moves.set(from, asLatin1(to));
+    // Text gets the path with its links, which stays valid when the session moves again.
+    const text = asLatin1(after[index - (index % 2)] ?? to);
+    if (isSpecific(from) && !moves.has(from)) moves.set(from, { text, code: asLatin1(to) });
   }
   const sources = [...moves.keys()].sort((a, b) => b.length - a.length);
   const needles = sources.map((from) => Buffer.from(from, "latin1"));
@@ -61,7 +63,7 @@ export function relocator(origin: string, session: SessionFiles): Relocate | und
     if (!isText && !isCompiled(path, content)) return content;
     let growth = 0;
     const rewritten = content.toString("latin1").replace(isText ? inText : inCode, (from) => {
-      const to = moves.get(from) ?? from;
+      const to = moves.get(from)?.[isText ? "text" : "code"] ?? from;
       // Offsets in compiled code must not move. Python recompiles a module whose source has a new size.
       if (!isText && to.length !== from.length) return from;
       growth += to.length - from.length;
