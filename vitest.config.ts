@@ -60,7 +60,7 @@ export default defineConfig({
         },
       },
       { test: { ...common, name: "entry-points", include: entryPoints, globalSetup } },
-      { test: { ...common, name: "deep", include: deep } },
+      { test: { ...common, name: "deep", include: [...deep, "test/compatibility/*.test.ts"] } },
       { test: { ...common, name: "model", include: ["test/model/**/*.test.ts"] } },
       { test: { ...common, name: "fuzz", include: ["test/fuzz/**/*.test.ts"] } },
       {

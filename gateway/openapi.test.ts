@@ -1,27 +1,11 @@
+import { gatewayDocument } from "#test/support/served-documents.ts";
 import { readdir, readFile } from "node:fs/promises";
 import { Ajv2020 } from "ajv/dist/2020.js";
-import { Agent, request } from "undici";
-import { beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { callPath } from "#api/gateway-api.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { makeCertificate } from "#kube/testing/certificates.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
-import { expectValidOpenApi, type OpenApiDocument, operationsOf, publicOperationsOf } from "#test/support/openapi.ts";
-import { type GatewayOptions, startGateway } from "./gateway.ts";
+import { expectValidOpenApi, operationsOf, publicOperationsOf } from "#test/support/openapi.ts";
 
-let document: OpenApiDocument;
-
-// The gateway does not start if one of its routes has no schema.
-beforeAll(async () => {
-  const pair = makeCertificate("localhost");
-  const options = { port: 0, host: "127.0.0.1", pair, logger: silentLogger, clock: new VirtualClock(), client: {} };
-  const gateway = await startGateway(options as unknown as GatewayOptions);
-  const dispatcher = new Agent({ connect: { ca: pair.cert, servername: "localhost" } });
-  const { body } = await request(`https://127.0.0.1:${gateway.port}/openapi.json`, { dispatcher });
-  document = (await body.json()) as OpenApiDocument;
-  await dispatcher.close();
-  await gateway.close();
-});
+const document = await gatewayDocument();
 
 test("the document is valid OpenAPI", () => expectValidOpenApi(document));
 

@@ -1,25 +1,8 @@
-import { beforeAll, expect, test } from "vitest";
-import { silentLogger } from "#kube/silent-logger.ts";
-import { VirtualClock } from "#kube/testing/virtual-clock.ts";
-import { expectValidOpenApi, type OpenApiDocument, publicOperationsOf } from "#test/support/openapi.ts";
-import { type ConsoleOptions, serveConsole } from "./server.ts";
+import { consoleDocument } from "#test/support/served-documents.ts";
+import { expect, test } from "vitest";
+import { expectValidOpenApi, publicOperationsOf } from "#test/support/openapi.ts";
 
-let document: OpenApiDocument;
-
-// The console does not start if one of its routes has no schema.
-beforeAll(async () => {
-  const running = await serveConsole({
-    port: 0,
-    host: "127.0.0.1",
-    key: new Uint8Array(32),
-    clock: new VirtualClock(),
-    logger: silentLogger,
-    authenticator: { close() {} },
-    singleSignOn: {},
-  } as unknown as ConsoleOptions);
-  document = (await (await fetch(`http://127.0.0.1:${running.port}/api/openapi.json`)).json()) as OpenApiDocument;
-  await running.close();
-});
+const document = await consoleDocument();
 
 test("the document is valid OpenAPI", () => expectValidOpenApi(document));
 

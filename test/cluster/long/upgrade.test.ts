@@ -1,8 +1,10 @@
-/** Upgrades from the first release's chart and image to the current ones and back, with work in progress. */
-import { afterAll, beforeAll, expect, test } from "vitest";
+/** Upgrades from the chart and image of each earlier release to the current ones and back, with work in progress. */
+import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
-import { firstRelease } from "#test/support/first-release.ts";
+import { connect } from "#sdk/index.ts";
+import { checkOutRelease, releases } from "#test/support/releases.ts";
+import { expectAddOns, storeAddOns } from "#test/support/upgrade-add-ons.ts";
 import { acrossUpgrade } from "#test/support/upgrade-workflow.ts";
 import { inPod } from "../inside.ts";
 import {
@@ -21,48 +23,59 @@ import { claimOf, volumeFor } from "../volumes.ts";
 
 const waiting = ["-n", platformNamespace, "--wait"];
 
-beforeAll(async () => {
-  const first = await firstRelease();
-  script("long/first-image.sh", first);
-  await helm(["uninstall", release, ...waiting, "--ignore-not-found"]);
-  const values = ["--values", "-", "--set", "image.tag=first"];
-  const input = JSON.stringify(await platformValues());
-  await helm(["install", release, `${first}/charts/kruntimes`, ...waiting, "--create-namespace", ...values], { input });
-});
 afterAll(() => installPlatform());
 
-test.each([
-  ["an upgrade", () => installPlatform()],
-  ["a rollback", () => helm(["rollback", release, "1", ...waiting])],
-])("after %s, the old agents finish their work and the new agents read what they stored", async (_, change) => {
-  const client = adminClient();
-  await using own = await testNamespace("release");
-  const namespace = own.name;
-  await using volume = await volumeFor(namespace, "artifacts");
-  await apply([claimOf(namespace, "artifacts", volume)]);
-  const artifactStore = { driver: "Filesystem" as const, filesystem: { volumeClaimName: "artifacts" } };
-  const [pod] = await readyRuntime(client, bashRuntime(namespace, { artifactStore }));
-  const old = { namespace, name: pod?.metadata.name ?? "" };
-  const waits = "echo begun; until [ -e /tmp/go ]; do sleep 0.2; done; echo kept >$KRUNTIME_ARTIFACTS_DIR/file";
-  const running = await client.of(runs).create(bashRun(namespace, "running", waits));
-  const metadata = { namespace, name: "gated" };
-  await client.of(workflowRuns).create({ metadata, spec: acrossUpgrade });
-  await until(client, workflowRuns, metadata, ({ status }) => status?.jobs?.gated?.phase === "Suspended");
+describe.each(releases)("from $commit", ({ commit, hasAddOns }) => {
+  beforeAll(async () => {
+    const checkout = await checkOutRelease(commit);
+    script("long/release-image.sh", checkout, commit);
+    await helm(["uninstall", release, ...waiting, "--ignore-not-found"]);
+    const values = ["--values", "-", "--set-string", `image.tag=${commit}`];
+    const input = JSON.stringify(await platformValues());
+    await helm(["install", release, `${checkout}/charts/kruntimes`, ...waiting, "--create-namespace", ...values], {
+      input,
+    });
+  });
 
-  await change();
+  test.each([
+    ["an upgrade", () => installPlatform()],
+    ["a rollback", () => helm(["rollback", release, "1", ...waiting])],
+  ])("after %s, the old agents finish their work and the new agents read what they stored", async (_, change) => {
+    const client = adminClient();
+    await using own = await testNamespace("release");
+    const namespace = own.name;
+    await using volume = await volumeFor(namespace, "artifacts");
+    await apply([claimOf(namespace, "artifacts", volume)]);
+    const artifactStore = { driver: "Filesystem" as const, filesystem: { volumeClaimName: "artifacts" } };
+    const [pod] = await readyRuntime(
+      client,
+      bashRuntime(namespace, { artifactStore, capacity: { resources: { runs: 8 } } }),
+    );
+    const old = { namespace, name: pod?.metadata.name ?? "" };
+    const waits = "echo begun; until [ -e /tmp/go ]; do sleep 0.2; done; echo kept >$KRUNTIME_ARTIFACTS_DIR/file";
+    const running = await client.of(runs).create(bashRun(namespace, "running", waits));
+    const metadata = { namespace, name: "gated" };
+    await client.of(workflowRuns).create({ metadata, spec: acrossUpgrade });
+    await until(client, workflowRuns, metadata, ({ status }) => status?.jobs?.gated?.phase === "Suspended");
+    await using cluster = await connect({ kubeconfig: inject("kubeconfig"), namespace });
+    if (hasAddOns) await storeAddOns(cluster);
 
-  const log = () =>
-    kubectl(["get", "--raw", `/apis/logs.kruntimes.io/v1alpha1/namespaces/${namespace}/runs/running/log`]);
-  await expect.poll(log, { timeout: 60_000, interval: 500 }).toContain("begun");
-  await client.of(workflowActions).create({ metadata, spec: { workflowRef: { name: "gated" }, action: "Resume" } });
-  const { status } = await until(client, workflowRuns, metadata, (run) => !!run.status?.completionTime);
-  expect(status?.phase, JSON.stringify(status)).toBe("Succeeded");
-  await inPod(old, "touch /tmp/go");
-  const ended = await finished(client, running);
-  expect(ended.status).toMatchObject({ phase: "Succeeded", attempt: 1, assignedPod: old.name });
+    await change();
 
-  await untilGone(client, pods, old);
-  const artifactInputs = (ended.status?.artifactRefs ?? []).map((ref) => ({ ref, path: "file" }));
-  const next = await client.of(runs).create(bashRun(namespace, "next", "grep kept file", { artifactInputs }));
-  expect((await finished(client, next)).status).toMatchObject({ phase: "Succeeded" });
+    const log = () =>
+      kubectl(["get", "--raw", `/apis/logs.kruntimes.io/v1alpha1/namespaces/${namespace}/runs/running/log`]);
+    await expect.poll(log, { timeout: 60_000, interval: 500 }).toContain("begun");
+    await client.of(workflowActions).create({ metadata, spec: { workflowRef: { name: "gated" }, action: "Resume" } });
+    const { status } = await until(client, workflowRuns, metadata, (run) => !!run.status?.completionTime);
+    expect(status?.phase, JSON.stringify(status)).toBe("Succeeded");
+    await inPod(old, "touch /tmp/go");
+    const ended = await finished(client, running);
+    expect(ended.status).toMatchObject({ phase: "Succeeded", attempt: 1, assignedPod: old.name });
+
+    await untilGone(client, pods, old);
+    const artifactInputs = (ended.status?.artifactRefs ?? []).map((ref) => ({ ref, path: "file" }));
+    const next = await client.of(runs).create(bashRun(namespace, "next", "grep kept file", { artifactInputs }));
+    expect((await finished(client, next)).status).toMatchObject({ phase: "Succeeded" });
+    if (hasAddOns) await expectAddOns(cluster);
+  });
 });

@@ -1,47 +1,36 @@
-/** Checks compatibility with what the first release accepted and stored, using that release itself as the reference. */
-import { mkdtempDisposable, readdir, readFile } from "node:fs/promises";
+/** Checks compatibility with what earlier releases accepted and stored, using each release itself as the reference. */
+import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
-import { parse } from "yaml";
 import { runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
+import { connect } from "#sdk/index.ts";
 import { createLogs } from "#sdk/logs/logs.ts";
+import { manifestElements } from "#test/compatibility/read-surface.ts";
+import { breakingChanges } from "#test/compatibility/surface.ts";
 import { bashRun, bashRuntime, claim, namespace } from "#test/integration/support/cluster.ts";
 import { ServerProcess } from "#test/integration/support/server-process.ts";
 import { until } from "#test/integration/support/until.ts";
-import { firstRelease, hasFirstRelease } from "#test/support/first-release.ts";
+import { checkOutRelease, releases } from "#test/support/releases.ts";
+import { expectAddOns, storeAddOns } from "#test/support/upgrade-add-ons.ts";
 import { acrossUpgrade } from "#test/support/upgrade-workflow.ts";
-import { narrowings } from "./support/narrowings.ts";
 
-describe.runIf(hasFirstRelease)("compatibility with the first release", () => {
-  let first: string;
+describe.each(releases)("compatibility with $commit", ({ commit, hasAddOns }) => {
+  let checkout: string;
   beforeAll(async () => {
-    first = await firstRelease();
+    checkout = await checkOutRelease(commit);
   }, 600_000);
-  const both = (path: string) =>
-    Promise.all([first, "."].map(async (root) => parse(await readFile(join(root, path), "utf8"))));
 
-  test("every field of every kind still exists and accepts the same values", async () => {
-    const folder = "charts/kruntimes/generated/crds";
-    const files = await readdir(join(first, folder));
-    expect(files).toContain("kruntimes.io_runs.yaml");
-    for (const file of files) {
-      const [then, now] = (await both(join(folder, file))).map((crd) => crd.spec.versions[0].schema.openAPIV3Schema);
-      expect.soft(narrowings(then, now, file)).toEqual([]);
-    }
-  });
-
-  test.each(["kruntimes", "kruntimes-runtimes"])("every value of the %s chart is still accepted", async (chart) => {
-    const [then, now] = await both(`charts/${chart}/values.schema.json`);
-    expect(narrowings(then, now, chart)).toEqual([]);
+  test("every field and every chart value still exists and accepts the same values", () => {
+    expect(breakingChanges(manifestElements(checkout), manifestElements("."))).toEqual([]);
   });
 
   test("a state directory opens with its objects, logs, artifacts and a workflow that continues", async () => {
-    await using directory = await mkdtempDisposable(join(tmpdir(), "krt-first-"));
+    await using directory = await mkdtempDisposable(join(tmpdir(), "krt-old-"));
     await using cleanup = new AsyncDisposableStack();
-    let server = await ServerProcess.start(directory.path, first);
+    let server = await ServerProcess.start(directory.path, checkout);
     cleanup.defer(() => server.end("stop"));
     const ran = async (...run: Parameters<typeof bashRun>) => {
       const { metadata } = await server.client.of(runs).create(bashRun(...run));
@@ -62,6 +51,10 @@ describe.runIf(hasFirstRelease)("compatibility with the first release", () => {
     const metadata = { name: "gated", namespace };
     await server.client.of(workflowRuns).create({ metadata, spec: acrossUpgrade });
     await until(server.client, workflowRuns, metadata, (run) => run.status?.jobs?.gated?.phase === "Suspended", 60_000);
+    if (hasAddOns) {
+      await using cluster = await connect({ kubeconfig: server.kubeconfig });
+      await storeAddOns(cluster);
+    }
     await server.end("stop");
 
     server = await ServerProcess.start(directory.path);
@@ -82,5 +75,9 @@ describe.runIf(hasFirstRelease)("compatibility with the first release", () => {
       60_000,
     );
     expect(status?.phase, JSON.stringify(status)).toBe("Succeeded");
+    if (hasAddOns) {
+      await using cluster = await connect({ kubeconfig: server.kubeconfig });
+      await expectAddOns(cluster);
+    }
   });
 });

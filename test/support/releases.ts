@@ -1,17 +1,17 @@
-/** The release whose programs and data must keep working with every later release. See docs/development/compatibility.md. */
-import { execFile, spawnSync } from "node:child_process";
+/** The releases whose programs and data must keep working with every later release. See docs/development/compatibility.md. */
+import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
-const commit = "051c863";
+export const releases = [
+  { commit: "051c863", hasAddOns: false },
+  { commit: "e3f56b6", hasAddOns: true },
+] as const;
 
-/** False in a clone without history. */
-export const hasFirstRelease = spawnSync("git", ["cat-file", "-e", `${commit}^{commit}`]).status === 0;
-
-/** Returns a checkout of the release with its own packages. It is created once per machine. */
-export async function firstRelease(): Promise<string> {
+/** Returns a checkout of the release with its own packages. It is created once per machine, from the Git history. */
+export async function checkOutRelease(commit: string): Promise<string> {
   const directory = join(process.env.XDG_CACHE_HOME ?? join(homedir(), ".cache"), "kruntimes", `release-${commit}`);
   if (existsSync(join(directory, ".whole"))) return directory;
   const script = 'mkdir -p "$1"; git archive "$0" | tar -x -C "$1"; cd "$1"; npm ci --no-audit --no-fund; touch .whole';

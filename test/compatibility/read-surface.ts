@@ -1,0 +1,123 @@
+/** Reads the public surface of this checkout. Run as a program, it prints the snapshot for a release. */
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Command } from "commander";
+import { parse } from "yaml";
+import { createProgram } from "#cli/program.ts";
+import { fakeEnvironment } from "#cli/testing/fake-environment.ts";
+import { groups } from "#extension-api/groups.ts";
+import { openApiV3 } from "#extension-api/server/openapi.ts";
+import { consoleDocument, gatewayDocument } from "#test/support/served-documents.ts";
+import { sdkElements } from "./sdk-surface.ts";
+import { type Element, type Schema, schemaElements } from "./surface.ts";
+
+/** The kinds and the chart values of the checkout at `root`. */
+export function manifestElements(root: string): Element[] {
+  const read = (path: string) => parse(readFileSync(join(root, path), "utf8"));
+  const kinds = globSync("crds/*.yaml", { cwd: root })
+    .sort()
+    .flatMap((path) => {
+      const { names, versions } = read(path).spec;
+      const [{ name, schema, selectableFields = [] }] = versions;
+      const selectors = selectableFields.map(({ jsonPath }: { jsonPath: string }) => jsonPath);
+      const identifiers = [name, names.plural, ...(names.shortNames ?? []), ...selectors];
+      return [
+        [`names ${names.kind}`, { enum: identifiers }] as const,
+        ...schemaElements(names.kind, schema.openAPIV3Schema),
+      ];
+    });
+  const values = ["kruntimes", "kruntimes-runtimes"].flatMap((chart) =>
+    schemaElements(`chart ${chart}`, read(`charts/${chart}/values.schema.json`)),
+  );
+  return [...kinds, ...values];
+}
+
+function commandElements(path: string, command: Command): Element[] {
+  const flags = command.options.map(({ long, short, required, mandatory, argChoices, defaultValue }): Element[] => [
+    [
+      `${path} ${long ?? short}`,
+      {
+        type: required ? "value" : "switch",
+        required: mandatory || undefined,
+        enum: argChoices,
+        default: defaultValue,
+      },
+    ],
+    ...(short && long ? [[`${path} ${short}`, { const: long }] as const] : []),
+  ]);
+  const positionals = command.registeredArguments.map(
+    ({ required, variadic, argChoices }, index): Element => [
+      `${path} <${index}>`,
+      { required: required || undefined, maxItems: variadic ? undefined : 1, enum: argChoices },
+    ],
+  );
+  return [
+    [path, { enum: command.aliases() }],
+    ...flags.flat(),
+    ...positionals,
+    ...command.commands.flatMap((child) => commandElements(`${path} ${child.name()}`, child)),
+  ];
+}
+
+interface Body {
+  readonly content?: Record<string, { readonly schema?: Schema }>;
+}
+interface Operation {
+  readonly operationId: string;
+  readonly parameters?: readonly { name: string; in: string; required?: boolean; schema?: Schema }[];
+  readonly requestBody?: Body;
+  readonly responses: Record<string, Body>;
+}
+interface Document {
+  readonly paths: Record<string, Record<string, Operation>>;
+  readonly components: { readonly schemas: Record<string, Schema> };
+}
+
+function routeElements(server: string, document: unknown): Element[] {
+  const { paths, components } = document as Document;
+  const operations = Object.entries(paths).flatMap(([url, methods]) =>
+    Object.entries(methods).flatMap(
+      ([method, { operationId, parameters = [], requestBody = {}, responses }]): Element[] => {
+        const path = `${server} ${operationId}`;
+        return [
+          [path, { const: `${method} ${url}` }],
+          ...parameters.flatMap((each) =>
+            schemaElements(`${path} ${each.in}:${each.name}`, each.schema ?? {}, each.required),
+          ),
+          ...Object.entries({ request: requestBody, ...responses }).flatMap(([name, { content = {} }]) =>
+            Object.entries(content).flatMap(([type, { schema = {} }]) =>
+              schemaElements(`${path} ${name}:${type}`, schema),
+            ),
+          ),
+        ];
+      },
+    ),
+  );
+  return [...operations, ...schemaElements(server, { definitions: components.schemas })];
+}
+
+function aggregatedElements(): Element[] {
+  const documents = Object.values(groups).flatMap(({ discovery }) => Object.entries(discovery));
+  return documents.flatMap(([path, document]) => {
+    const { resources = [] } = document as { resources?: readonly { name: string; verbs: string[] }[] };
+    return resources.map(({ name, verbs }): Element => [`${path} ${name}`, { enum: verbs }]);
+  });
+}
+
+export async function readSurface(): Promise<Element[]> {
+  const elements = [
+    ...manifestElements("."),
+    ...["typescript", "python"].flatMap((sdk) => sdkElements(readFileSync(`docs/reference/${sdk}-sdk.md`, "utf8"))),
+    ...commandElements(
+      "krt",
+      createProgram(fakeEnvironment().env, () => {}),
+    ),
+    ...routeElements("gateway", await gatewayDocument()),
+    ...routeElements("console", await consoleDocument()),
+    ...routeElements("logs", openApiV3),
+    ...aggregatedElements(),
+  ];
+  return JSON.parse(JSON.stringify(elements));
+}
+
+if (import.meta.main) for (const element of await readSurface()) console.log(JSON.stringify(element));
