@@ -19,7 +19,7 @@ export interface GatewayOptions extends GatewayAddress, RetrySettings {
   readonly token: string | (() => string | Promise<string>);
   /** The namespace of the tasks, workflows, functions and sessions. Default: `default`. */
   readonly namespace?: string | undefined;
-  /** The same setting as `retryTimeoutSeconds`, in milliseconds. */
+  /** The timeout in milliseconds. @deprecated Use `retryTimeoutSeconds`. */
   readonly retryTimeoutMs?: number | undefined;
 }
 
@@ -28,12 +28,13 @@ export interface GatewayOptions extends GatewayAddress, RetrySettings {
  * so use `connect()` to read them.
  */
 export interface GatewayClient extends KruntimesClient {
-  /** Waits for a task, or a session that you have closed, to finish. */
+  /** Waits for a task, or a session that you have closed, to finish. @deprecated Use `waitForTask`. */
   wait(name: string, signal?: AbortSignal): Promise<Task>;
   /**
    * Downloads an artifact to `path`, replacing any existing file. The file appears only after the download is verified.
    *
    * @throws ArtifactDamagedError if the size or digest does not match
+   * @deprecated Use `downloadTaskArtifact`.
    */
   download(task: Pick<Task, "name" | "artifacts">, artifact: string, path: string): Promise<void>;
 }

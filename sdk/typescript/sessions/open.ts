@@ -29,7 +29,7 @@ export interface OpenSessionOptions extends CreateOptions, OpeningOptions {
   readonly leaseTimeoutSeconds?: number | undefined;
   /** Ends the session after this many seconds, even if it is in use. You can change the timeout later. Default: no limit. */
   readonly timeoutSeconds?: number | undefined;
-  /** The same setting as `timeoutSeconds`, in milliseconds. */
+  /** The timeout in milliseconds. @deprecated Use `timeoutSeconds`. */
   readonly timeoutMs?: number | undefined;
   /** Set this to `Pod` to run the session on a dedicated Pod, which is deleted when the session ends. */
   readonly isolation?: "Pod" | undefined;

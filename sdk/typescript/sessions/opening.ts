@@ -19,7 +19,7 @@ export interface OpeningOptions {
   readonly signal?: AbortSignal | undefined;
   /** How many seconds to wait for the session to become ready. Default: no limit. */
   readonly openTimeoutSeconds?: number | undefined;
-  /** The same setting as `openTimeoutSeconds`, in milliseconds. */
+  /** The timeout in milliseconds. @deprecated Use `openTimeoutSeconds`. */
   readonly openTimeoutMs?: number | undefined;
   /** Called when the session has to wait, and whenever the reason changes. Default: print a warning to standard error. */
   readonly onWaiting?: ((waiting: SessionWaiting) => void) | undefined;

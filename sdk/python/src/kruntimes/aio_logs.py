@@ -13,6 +13,7 @@ from .aio_api import AsyncApi, AsyncFeature
 from .aio_concurrency import sleep
 from .aio_functions import perform
 from .aio_responses import lines_of
+from .deprecation import deprecated
 from .errors import KruntimesError, NoClusterError, StatusError
 from .functions import ApiServerFunctions
 from .models import LogLine
@@ -49,6 +50,7 @@ class AsyncLogMethods(AsyncFeature):
             await sleep(0.5)
             lines = await perform(self._api, functions.read_logs(name, cursors))
 
+    @deprecated("Use task_logs.")
     async def logs(self, name: str, *, follow: bool = True) -> AsyncIterator[LogLine]:
         """An earlier form of `task_logs` and `function_logs`, which accepts the name of either."""
         has_begun = False

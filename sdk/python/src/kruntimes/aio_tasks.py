@@ -12,6 +12,7 @@ from .aio_concurrency import uninterrupted
 from .aio_objects import list_all
 from .aio_runs import abandon_run, cancel_run, create_run, follow_run, get_run
 from .arguments import duration_of, seconds
+from .deprecation import deprecated
 from .errors import TaskFailedError, WaitTimeoutError
 from .models import Task
 from .runs import digest_of, name_for_key, task_of_run, task_spec
@@ -99,6 +100,7 @@ class AsyncTaskMethods(AsyncFeature):
         """Requests cancellation of a task, without waiting for it to stop. This has no effect on a finished task."""
         return await cancel_run(self._api, name, message)
 
+    @deprecated("Use run_task.")
     async def run(
         self,
         runtime: str,
@@ -112,6 +114,7 @@ class AsyncTaskMethods(AsyncFeature):
         """An earlier form of `run_task` with `check=True`. `timeout` is a duration such as `"5m"`."""
         return await self._run_task(task_spec(runtime, script, args, env, timeout), key, True)
 
+    @deprecated("Use submit_task.")
     async def submit(
         self,
         runtime: str,
@@ -125,14 +128,17 @@ class AsyncTaskMethods(AsyncFeature):
         """An earlier form of `submit_task`. `timeout` is a duration such as `"5m"`."""
         return await create_run(self._api, "task", task_spec(runtime, script, args, env, timeout), key or uuid.uuid4().hex)
 
+    @deprecated("Use get_task.")
     async def task(self, name: str) -> Task:
         """An earlier name for `get_task`."""
         return await self.get_task(name)
 
+    @deprecated("Use wait_for_task.")
     async def wait(self, name: str) -> Task:
         """An earlier name for `wait_for_task`."""
         return await self.wait_for_task(name)
 
+    @deprecated("Use cancel_task.")
     async def cancel(self, name: str) -> Task:
         """An earlier name for `cancel_task`."""
         return await self.cancel_task(name)

@@ -26,7 +26,7 @@ class TransportError(KruntimesError):
 
 
 UnreachableError = TransportError
-"""Another name for `TransportError`."""
+"""A deprecated name for `TransportError`."""
 
 
 class WaitTimeoutError(KruntimesError, TimeoutError):
@@ -45,7 +45,7 @@ class StatusError(KruntimesError):
         self.retry_after_seconds: float | None = retry_after
         """The number of seconds to wait before you retry, if the server specified one."""
         self.retry_after = retry_after
-        """Another name for `retry_after_seconds`."""
+        """A deprecated name for `retry_after_seconds`."""
 
 
 class CallError(StatusError):
