@@ -1,3 +1,4 @@
+import { exponentialDelay } from "./backoff.ts";
 import { parseDuration } from "./duration.ts";
 import type { Run, RunPhase, RunSpec, RunStatus } from "./kinds/run.ts";
 import { type Amounts, wholeNumbers } from "./quantity.ts";
@@ -106,7 +107,7 @@ export function deadlineOf({ spec, status }: Pick<Run, "spec" | "status">): numb
 
 /** Returns the delay in milliseconds after the given attempt (counted from 1) fails. The delay doubles each time, up to 60 s. */
 export function backoffAfter(retry: Retry, attempt: number): number {
-  return Math.min(maxBackoffMs, retry.backoffMs * 2 ** Math.max(0, attempt - 1));
+  return exponentialDelay(attempt, retry.backoffMs, maxBackoffMs);
 }
 
 /** An agent is considered lost if it has not ended an attempt this many milliseconds after the deadline. */

@@ -1,3 +1,4 @@
+import { exponentialDelay } from "#api/backoff.ts";
 import type { Random } from "#kube/ports.ts";
 
 /**
@@ -5,6 +6,6 @@ import type { Random } from "#kube/ports.ts";
  * that clients that failed together do not retry together.
  */
 export function backoff(failures: number, base: number, max: number, random: Random): number {
-  const full = Math.min(max, base * 2 ** Math.min(Math.max(0, failures - 1), 40));
+  const full = exponentialDelay(failures, base, max);
   return full * (0.5 + random.next());
 }

@@ -1,5 +1,6 @@
 import type { New } from "#api/meta.ts";
 import { timestamp } from "#api/time.ts";
+import { backoff } from "#kube/backoff.ts";
 import { type Event, events } from "#kube/builtin.ts";
 import { type Clock, type Logger, type Random, type Recorder, sleep } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
@@ -100,7 +101,7 @@ export function createRecorder(options: RecorderOptions): EventRecorder {
           return;
         }
         const pause = error instanceof StatusError ? (error.retryAfterMs ?? 0) : 0;
-        await sleep(clock, Math.max(pause, 1000 * 2 ** (tries - 1) * (0.5 + random.next())), stopping.signal);
+        await sleep(clock, Math.max(pause, backoff(tries, 1000, 2000, random)), stopping.signal);
       }
     }
   }

@@ -1,4 +1,5 @@
 import { createSecureContext, type SecureContext, type SecureVersion } from "node:tls";
+import { BoundedMap } from "#api/bounded-map.ts";
 
 export interface ContextOptions {
   readonly ca?: string | undefined;
@@ -12,13 +13,11 @@ export interface ContextOptions {
  * parse the same keys and certificates again.
  */
 export function secureContextCache(limit: number): (options: ContextOptions) => SecureContext {
-  const contexts = new Map<string, SecureContext>();
+  const contexts = new BoundedMap<string, SecureContext>(limit);
   return (options) => {
     const key = JSON.stringify(options);
     const context = contexts.get(key) ?? createSecureContext(options);
-    contexts.delete(key);
     contexts.set(key, context);
-    if (contexts.size > limit) contexts.delete(contexts.keys().next().value ?? "");
     return context;
   };
 }

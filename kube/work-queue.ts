@@ -1,3 +1,4 @@
+import { exponentialDelay } from "#api/backoff.ts";
 import { Heap } from "#kube/heap.ts";
 import type { Cancel, Clock, Random } from "#kube/ports.ts";
 
@@ -124,7 +125,7 @@ export class WorkQueue {
     this.#retries++;
     const failures = this.#failures.get(key) ?? 0;
     if (!this.#closed) this.#failures.set(key, failures + 1);
-    const full = Math.min(this.#maxDelayMs, this.#baseDelayMs * 2 ** Math.min(failures, 40));
+    const full = exponentialDelay(failures + 1, this.#baseDelayMs, this.#maxDelayMs);
     // Jitter of 75 to 125% keeps keys that failed together from being retried together.
     const delay = full * (0.75 + this.#random.next() / 2);
     this.add(key, { afterMs: delay });

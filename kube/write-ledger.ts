@@ -1,3 +1,4 @@
+import { BoundedMap } from "#api/bounded-map.ts";
 import type { KubeObject } from "#api/meta.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
 
@@ -52,7 +53,7 @@ export class WriteLedger<T extends KubeObject> {
   readonly #pending = new Map<string, Pending<T>>();
   /** Uids of objects whose deletion was accepted, by key. */
   readonly #deleting = new Map<string, string | undefined>();
-  readonly #passed = new Set<string>();
+  readonly #passed = new BoundedMap<string, true>(PASSED_LIMIT);
   readonly #clock: Clock;
   readonly #adopt: (key: string, object: T | undefined) => void;
   #position: WritePosition = 0;
@@ -213,12 +214,6 @@ export class WriteLedger<T extends KubeObject> {
   #pass(key: string, object: T): void {
     const version = object.metadata.resourceVersion;
     if (version === undefined) return;
-    this.#passed.add(`${key} ${version}`);
-    if (this.#passed.size > PASSED_LIMIT) {
-      for (const oldest of this.#passed) {
-        this.#passed.delete(oldest);
-        break;
-      }
-    }
+    this.#passed.set(`${key} ${version}`, true);
   }
 }

@@ -1,6 +1,6 @@
-import { consoleDocument } from "#test/support/served-documents.ts";
 import { expect, test } from "vitest";
 import { expectValidOpenApi, publicOperationsOf } from "#test/support/openapi.ts";
+import { consoleDocument } from "#test/support/served-documents.ts";
 
 const document = await consoleDocument();
 

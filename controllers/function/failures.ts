@@ -1,4 +1,5 @@
 /** Tracks the failures of each revision, which determine the back-off and the `Degraded` condition. */
+import { exponentialDelay } from "#api/backoff.ts";
 import type { FunctionRevision, FunctionStatus } from "#api/kinds/function.ts";
 import { replicaIndex } from "#api/names.ts";
 import type { Reason } from "#api/reasons.ts";
@@ -32,7 +33,7 @@ export const hasFailed = ({ run: { metadata, spec, status }, state }: Replica): 
 export const retryTime = ({ failure }: FunctionRevision): number =>
   failure === undefined
     ? 0
-    : (parseTime(failure.time) ?? 0) + Math.min(maxBackoffMs, firstBackoffMs * 2 ** (failure.count - 1));
+    : (parseTime(failure.time) ?? 0) + exponentialDelay(failure.count, firstBackoffMs, maxBackoffMs);
 
 /** Whether a replica of the revision failed, and nothing shows that the revision works again. */
 export function isFailing(seen: Seen, { hash, failure }: FunctionRevision): boolean {

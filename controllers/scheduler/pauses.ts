@@ -1,3 +1,5 @@
+import { exponentialDelay } from "#api/backoff.ts";
+
 /** How long to wait for the newer version of a Run after a conflict, in case its event does not come. */
 const staleMs = 1000;
 
@@ -38,7 +40,7 @@ export class Pauses {
   failed(uid: string, now: number): void {
     const failures = (this.#failures.get(uid) ?? 0) + 1;
     this.#failures.set(uid, failures);
-    this.pause(uid, now + Math.min(failureMaxMs, failureBaseMs * 2 ** Math.min(failures - 1, 20)));
+    this.pause(uid, now + exponentialDelay(failures, failureBaseMs, failureMaxMs));
   }
 
   succeeded(uid: string): void {

@@ -1,3 +1,4 @@
+import { exponentialDelay } from "#api/backoff.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { withStatus } from "#api/status.ts";
@@ -89,7 +90,7 @@ async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): 
       const outcome = await findOut(run, task, deps);
       if (outcome !== "unchanged") return outcome;
       if (!unanswered) return { kind: "failed" };
-      await sleep(clock, Math.min(againMs.most, againMs.first * 2 ** repeats++), signal);
+      await sleep(clock, exponentialDelay(++repeats, againMs.first, againMs.most), signal);
       if (signal.aborted) return { kind: "failed" };
     }
   }

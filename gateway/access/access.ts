@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { BoundedMap } from "#api/bounded-map.ts";
 import { group, version } from "#api/labels.ts";
 import { sessionsGroup, sessionsVersion } from "#api/session-api.ts";
 import { reviewAccess } from "#kube/access-review.ts";
@@ -40,7 +41,7 @@ export class AccessControl {
   readonly #users: Memo<Requester | undefined>;
   readonly #permissions: Memo<string | undefined>;
   /** Hashes of the tokens that passed their last review, oldest first. */
-  readonly #accepted = new Set<string>();
+  readonly #accepted = new BoundedMap<string, true>(maxEntries);
   readonly #newTokenReviews = new ConnectionLimiter("reviews of new tokens", maxNewTokenReviews, maxNewTokenReviews);
 
   /** Without `authenticate`, no token is valid. The extension API omits it, because the API server authenticates its callers. */
@@ -69,10 +70,8 @@ export class AccessControl {
   async #review(key: string, token: string): Promise<Requester | undefined> {
     const release = this.#accepted.has(key) ? undefined : this.#newTokenReviews.take(undefined);
     const user = await this.#authenticate(token).finally(release);
-    this.#accepted.delete(key);
-    if (user !== undefined) this.#accepted.add(key);
-    const [oldest = ""] = this.#accepted;
-    if (this.#accepted.size > maxEntries) this.#accepted.delete(oldest);
+    if (user === undefined) this.#accepted.delete(key);
+    else this.#accepted.set(key, true);
     return user;
   }
 

@@ -1,6 +1,8 @@
 /** Adapter that relays session WebSockets to agents byte for byte, which preserves backpressure. */
+
 import { type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
 import type { Duplex } from "node:stream";
+import { BoundedMap } from "#api/bounded-map.ts";
 import { errorMessage } from "#api/error-message.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
@@ -31,7 +33,7 @@ export class SessionRelay {
   readonly #client: Client;
   readonly #link: AgentLink;
   /** The recently used Pods by UID, oldest first. A Run has no endpoint until it is Ready, so the Pod's last one is tried. */
-  readonly #knownPods = new Map<string, AgentPod>();
+  readonly #knownPods = new BoundedMap<string, AgentPod>(maxKnownPods);
   readonly #limiter: ConnectionLimiter;
   readonly #open = new Set<() => void>();
 
@@ -94,7 +96,7 @@ export class SessionRelay {
       run = await followOpening(this.#client, run, deadline, () => false);
     }
     const pod = sessionAgent(run);
-    this.#remember(pod);
+    this.#knownPods.set(pod.uid, pod);
     try {
       return await connect(pod, run);
     } catch (error) {
@@ -109,12 +111,6 @@ export class SessionRelay {
     if (spec.mode?.session === undefined || spec.termination !== undefined || status?.phase !== "Running") return;
     const pod = this.#knownPods.get(status.assignedPodUID ?? "");
     return pod?.namespace === metadata.namespace ? pod : undefined;
-  }
-
-  #remember(pod: AgentPod): void {
-    this.#knownPods.delete(pod.uid);
-    this.#knownPods.set(pod.uid, pod);
-    if (this.#knownPods.size > maxKnownPods) this.#knownPods.delete(this.#knownPods.keys().next().value ?? "");
   }
 }
 

@@ -1,3 +1,4 @@
+import { exponentialDelay } from "#api/backoff.ts";
 import { timestamp } from "#api/time.ts";
 import type { ContainerStatus } from "#kube/builtin.ts";
 import { asError } from "#kube/outcome.ts";
@@ -6,7 +7,7 @@ import type { ContainerPlan } from "./pod-plan.ts";
 import type { Process, Processes, StartRequest } from "./processes.ts";
 
 /** The restart backoff: immediate at first, then doubling from 1 s to 30 s (the kubelet starts at 10 s). */
-const restartBackOffMs = (failures: number) => (failures === 0 ? 0 : Math.min(30_000, 1000 * 2 ** (failures - 1)));
+const restartBackOffMs = (failures: number) => (failures === 0 ? 0 : exponentialDelay(failures, 1000, 30_000));
 
 /** The backoff resets after a process has run for ten minutes, as in the kubelet. */
 const soundMs = 600_000;

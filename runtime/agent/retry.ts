@@ -1,3 +1,4 @@
+import { exponentialDelay } from "#api/backoff.ts";
 import { type Clock, type Random, sleep } from "#kube/ports.ts";
 
 export interface RetryDeps {
@@ -26,7 +27,7 @@ export async function retryTransient<T>(work: () => Promise<T>, deps: RetryDeps)
     } catch (error) {
       signal.throwIfAborted();
       if (!isTransient(error) || clock.now() >= until) throw error;
-      const delay = Math.min(maxMs, baseMs * 2 ** tries) * (0.5 + random.next() / 2);
+      const delay = exponentialDelay(tries + 1, baseMs, maxMs) * (0.5 + random.next() / 2);
       await sleep(clock, Math.min(delay, Math.max(0, until - clock.now())), signal);
     }
   }

@@ -1,13 +1,10 @@
 import { createGzip } from "node:zlib";
-import { Header, Pax } from "tar";
 import type { Files } from "#files/port.ts";
+import { blockBytes, tarHeader } from "#files/tar-header.ts";
 import type { TreeEntry } from "#runtime/artifacts/walk.ts";
 import { blameArtifact } from "#stores/errors.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { through } from "#stores/streams.ts";
-
-const blockBytes = 512;
-const maxPlainNameBytes = 100;
 
 /**
  * Packs a directory as tar.gz. The same tree always gives the same bytes, because entries are in walk order and have no owners
@@ -30,7 +27,7 @@ async function* tarStream(
   what: string,
 ): AsyncGenerator<Uint8Array> {
   for await (const { path, type, info } of entries) {
-    if (type === "Directory") yield header({ path: `${path}/`, type, mode: 0o755, size: 0, modifiedAt: 0 });
+    if (type === "Directory") yield tarHeader({ path: `${path}/`, type, mode: 0o755, size: 0, modifiedAt: 0 });
     else yield* fileEntry(files, `${directory}/${path}`, path, (info.mode & 0o111) !== 0, `${what}: "${path}"`);
   }
   yield Buffer.alloc(2 * blockBytes);
@@ -46,7 +43,7 @@ async function* fileEntry(
   const file = await blameArtifact(what, () => files.openFile(source));
   try {
     const { sizeBytes: size, modifiedAt } = file.info;
-    yield header({ path, type: "File", mode: executable ? 0o755 : 0o644, size, modifiedAt });
+    yield tarHeader({ path, type: "File", mode: executable ? 0o755 : 0o644, size, modifiedAt });
     let sent = 0;
     const content = file.read(0, size)[Symbol.asyncIterator]();
     for (;;) {
@@ -61,28 +58,4 @@ async function* fileEntry(
   } finally {
     await file.close();
   }
-}
-
-interface Described {
-  readonly path: string;
-  readonly type: "File" | "Directory" | "SymbolicLink";
-  readonly linkpath?: string | undefined;
-  readonly mode: number;
-  readonly size: number;
-  readonly modifiedAt: number;
-}
-
-/** The last second that fits in a header's eleven octal digits. A later time means that a clock is wrong. */
-const latest = (8 ** 11 - 1) * 1000;
-
-/** Returns the header blocks of one entry of a tar archive. */
-export function header({ path, type, linkpath, mode, size, modifiedAt }: Described): Buffer {
-  const mtime = new Date(Math.min(Math.max(0, modifiedAt), latest));
-  const fields = { type, mode, size, uid: 0, gid: 0, mtime };
-  // Names of 100 bytes or more always use an extended header, because programs disagree on how the plain header splits them.
-  const short = Buffer.byteLength(path) < maxPlainNameBytes;
-  const plain = new Header({ ...fields, path: short ? path : "long-name", ...(linkpath && { linkpath: "long-name" }) });
-  const extended = plain.encode() || !short || linkpath !== undefined;
-  const block = plain.block ?? Buffer.alloc(0);
-  return extended ? Buffer.concat([new Pax({ path, size, ...(linkpath && { linkpath }) }).encode(), block]) : block;
 }

@@ -1,4 +1,5 @@
 /** Remembers which attempts must not start (again). Pure; used by the executor and its simulated double. */
+import { BoundedMap } from "#api/bounded-map.ts";
 import { type ExecutionId, executionKey } from "#runtime/executor-client.ts";
 
 /**
@@ -7,8 +8,8 @@ import { type ExecutionId, executionKey } from "#runtime/executor-client.ts";
  * cancellation. Session operations have unordered names, so the most recent ones are remembered individually.
  */
 export class OverAttempts {
-  readonly #highest = new Map<string, number>();
-  readonly #operations = new Map<string, Set<string>>();
+  readonly #highest: BoundedMap<string, number>;
+  readonly #operations = new Map<string, BoundedMap<string, true>>();
   readonly #limit: number;
 
   /**
@@ -17,6 +18,7 @@ export class OverAttempts {
    */
   constructor(limit = 10_000) {
     this.#limit = limit;
+    this.#highest = new BoundedMap(limit);
   }
 
   /** Records that this attempt and all earlier attempts have ended. */
@@ -29,13 +31,7 @@ export class OverAttempts {
     }
     this.#operations.delete(attempt);
     const highest = Math.max(id.attempt, this.#highest.get(id.runUid) ?? 0);
-    this.#highest.delete(id.runUid); // moves it to the end of the insertion order
     this.#highest.set(id.runUid, highest);
-    if (this.#highest.size <= this.#limit) return;
-    for (const oldest of this.#highest.keys()) {
-      this.#highest.delete(oldest);
-      return;
-    }
   }
 
   has(id: ExecutionId): boolean {
@@ -45,12 +41,7 @@ export class OverAttempts {
   }
 
   #addOperation(attempt: string, operation: string): void {
-    const known = this.#operations.get(attempt) ?? new Set();
-    this.#operations.set(attempt, known.add(operation));
-    if (known.size <= this.#limit) return;
-    for (const oldest of known) {
-      known.delete(oldest);
-      return;
-    }
+    const known = this.#operations.get(attempt) ?? new BoundedMap(this.#limit);
+    this.#operations.set(attempt, known.set(operation, true));
   }
 }

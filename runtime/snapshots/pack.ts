@@ -1,5 +1,6 @@
 import { Pax } from "tar";
 import { readOutputsFile } from "#files/runs.ts";
+import { blockBytes, tarHeader } from "#files/tar-header.ts";
 import type { FoundEntry } from "#files/trees.ts";
 import { outputReadBytes } from "#runtime/outputs/parse.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
@@ -13,7 +14,6 @@ import {
   snapshotLimits,
 } from "./format.ts";
 import { originOf } from "./relocate.ts";
-import { blockBytes, tarHeader } from "./tar-header.ts";
 
 /** Files are read straight into chunks of this size, so that the store handles few chunks. */
 const chunkBytes = 1024 * 1024;
@@ -29,9 +29,10 @@ export async function* packSnapshot(session: SessionFiles, limits = snapshotLimi
     return full;
   };
   for await (const entry of entriesOf(session)) {
-    const { path, sizeBytes: size, target, read } = entry;
+    const { path, kind, mode, modifiedAt, sizeBytes: size, target, read } = entry;
     count(path, size);
-    const head = tarHeader(entry, target && portable(target, session));
+    const type = kind === "Symlink" ? "SymbolicLink" : kind;
+    const head = tarHeader({ path, type, mode, size, modifiedAt, linkpath: target && portable(target, session) });
     if (used + head.length > chunkBytes) yield take();
     used += head.copy(chunk, used);
     for (let position = 0; position < size; ) {

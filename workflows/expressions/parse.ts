@@ -1,6 +1,7 @@
 import { type Expr, ExpressionError, Lexer, Parser } from "@actions/expressions";
 import type { Token } from "@actions/expressions/lexer";
 import { TokenType } from "@actions/expressions/lexer";
+import { BoundedMap } from "#api/bounded-map.ts";
 import { errorMessage } from "#api/error-message.ts";
 import { listOf } from "../field-error.ts";
 import { foreignNames } from "./foreign.ts";
@@ -26,7 +27,6 @@ export function parseExpression(source: string, scope: Scope): ParseResult {
   if (source.length > maxKnownLength) return parse(source, scope);
   const key = `${scope.place}\n${[...scope.contexts.keys()]}\n${source}`;
   const result = known.get(key) ?? parse(source, scope);
-  if (known.size >= maxKnown) known.clear();
   known.set(key, result);
   return result;
 }
@@ -35,9 +35,8 @@ export function parseExpression(source: string, scope: Scope): ParseResult {
  * Caches parse results. Workflows repeat expressions, and each workflow is compiled at admission, for its status, and for each
  * run.
  */
-const known = new Map<string, ParseResult>();
-/** These limits on the number and length of entries keep the cache to a few megabytes. */
-const maxKnown = 2000;
+const known = new BoundedMap<string, ParseResult>(2000);
+/** Limiting the length of entries keeps the cache to a few megabytes. */
 const maxKnownLength = 200;
 
 function parse(source: string, scope: Scope): ParseResult {

@@ -1,4 +1,5 @@
 import { signal } from "@preact/signals";
+import { exponentialDelay } from "#api/backoff.ts";
 import {
   type Ask,
   heartbeatId,
@@ -132,7 +133,7 @@ function connect(): void {
     reportOutage("console");
     // If the server rejects the connection, the login may no longer be valid.
     if (!wasOpen) void checkSession();
-    const pauseMs = Math.min(longestPauseMs, firstPauseMs * 2 ** (failures - 1));
+    const pauseMs = exponentialDelay(failures, firstPauseMs, longestPauseMs);
     after(pauseMs, () => socket === undefined && topics.size > 0 && connect());
   };
 }

@@ -1,3 +1,4 @@
+import { exponentialDelay } from "#api/backoff.ts";
 import type { ClientMessage, ServerMessage, TerminalSize } from "#api/session-api.ts";
 import type { TerminalFrame, TerminalNotice } from "#console/protocol.ts";
 import { RemoteOperation } from "#sdk/sessions/remote-operation.ts";
@@ -109,7 +110,7 @@ export class Shell {
     }
     // The server also closes the connection when the token expires, and the next connection needs the refreshed token.
     void checkSession();
-    const pauseMs = Math.min(longestPauseMs, firstPauseMs * 2 ** (this.#failures - 1));
+    const pauseMs = exponentialDelay(this.#failures, firstPauseMs, longestPauseMs);
     this.#disconnect = after(pauseMs, () => this.#connect());
   }
 }

@@ -1,3 +1,4 @@
+import { exponentialDelay } from "#api/backoff.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
 
 const base = 250;
@@ -10,5 +11,5 @@ const longest = 15_000;
  */
 export function bounceDelay(status: RunStatus | undefined): number {
   const bounces = (status?.assignmentEpoch ?? 0) - (status?.attempt ?? 0);
-  return bounces < 2 ? 0 : Math.min(longest, base * 2 ** Math.min(bounces - 2, 16));
+  return bounces < 2 ? 0 : exponentialDelay(bounces - 1, base, longest);
 }

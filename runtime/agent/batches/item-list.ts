@@ -1,6 +1,8 @@
 /** Finds the items of a chunk. */
+
 import { maxItemBytes } from "#api/batch-limits.ts";
 import { linesOf } from "#api/batches.ts";
+import { BoundedMap } from "#api/bounded-map.ts";
 import { has, type IndexSet, indexesOf, rangesOf, setOf, sizeOf } from "#api/index-set.ts";
 import type { Items } from "#api/kinds/chunk.ts";
 import type { UploadRef } from "#api/upload-api.ts";
@@ -56,7 +58,7 @@ export class ItemList implements Iterable<Item> {
 /** The position of every 256th line of an upload is remembered, so that a chunk reads only its part of the list. */
 const blockLines = 256;
 const maxRememberedLists = 32;
-const blockOffsets = new Map<string, readonly number[]>();
+const blockOffsets = new BoundedMap<string, readonly number[]>(maxRememberedLists);
 
 /** Returns the items of a chunk whose list is inline, or that has no list. */
 export function inlineItems(indexes: IndexSet, list: Items | undefined): ItemList {
@@ -76,8 +78,6 @@ export async function uploadedItems(
   try {
     const offsets = blockOffsets.get(upload.digest) ?? (await findBlocks(opened));
     blockOffsets.set(upload.digest, offsets);
-    const [oldest = ""] = blockOffsets.keys();
-    if (blockOffsets.size > maxRememberedLists) blockOffsets.delete(oldest);
     const items: string[] = [];
     const blocks = setOf(new Set(indexesOf(indexes).map((index) => Math.floor(index / blockLines))));
     for (const [first, end] of rangesOf(blocks)) {

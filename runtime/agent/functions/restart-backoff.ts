@@ -1,3 +1,4 @@
+import { exponentialDelay } from "#api/backoff.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
 
 /** A crash can be an accident, so the first restarts are immediate. */
@@ -31,7 +32,7 @@ export class RestartBackoff {
     if (now - this.#lastCrashAt > stableMs) this.reset();
     this.#lastCrashAt = now;
     if (++this.#crashes <= immediateRestarts) return 0;
-    const delayMs = Math.min(maxDelayMs, firstDelayMs * 2 ** (this.#crashes - immediateRestarts - 1));
+    const delayMs = exponentialDelay(this.#crashes - immediateRestarts, firstDelayMs, maxDelayMs);
     this.cancel();
     this.#cancelTimer = this.#clock.after(delayMs, () => {
       this.#cancelTimer = undefined;

@@ -1,8 +1,9 @@
 /** Adapter: packs a folder into the archive of a source. */
+
 import { readFile } from "node:fs/promises";
 import { Gzip } from "fflate";
-import { Header, Pax } from "tar";
 import { maxUploadBytes } from "#api/upload-api.ts";
+import { blockBytes, tarHeader } from "#files/tar-header.ts";
 import { type LeftOut, listFolder, type SourceFile, SourceFolderError, trimAdvice } from "./list-folder.ts";
 
 export { SourceFolderError } from "./list-folder.ts";
@@ -15,7 +16,6 @@ export interface PackedFolder {
   readonly leftOut: readonly LeftOut[];
 }
 
-const blockBytes = 512;
 const compressBytes = 1024 * 1024;
 
 /**
@@ -72,14 +72,8 @@ async function archiveOf(directory: string, files: readonly SourceFile[]): Promi
   return Buffer.concat(chunks);
 }
 
-function headerOf(path: string, size: number, isExecutable: boolean): Buffer {
-  const block = Buffer.alloc(blockBytes);
-  const mode = isExecutable ? 0o755 : 0o644;
-  const needsExtendedHeader = new Header({ path, type: "File", mode, size, uid: 0, gid: 0, mtime: new Date(0) }).encode(
-    block,
-  );
-  return needsExtendedHeader ? Buffer.concat([new Pax({ path }).encode(), block]) : block;
-}
+const headerOf = (path: string, size: number, isExecutable: boolean): Buffer =>
+  tarHeader({ path, type: "File", mode: isExecutable ? 0o755 : 0o644, size, modifiedAt: 0 });
 
 function tooLarge(directory: string, files: readonly SourceFile[]): SourceFolderError {
   const largest = files.toSorted((a, b) => b.sizeBytes - a.sizeBytes).slice(0, 3);
