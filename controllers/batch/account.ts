@@ -1,4 +1,5 @@
 /** Records in the ledger what the chunks have reported. Recording the same report again changes nothing. */
+import { exponentialDelay } from "#api/backoff.ts";
 import { type Chunk, type Ledger, resultStoreOf } from "#api/batch-ledger.ts";
 import { firstSegmentOf } from "#api/batches.ts";
 import { intersect, sizeOf, span, subtract, unite } from "#api/index-set.ts";
@@ -79,7 +80,7 @@ function record(ledger: Ledger, chunk: Chunk, report: ChunkReport): [Ledger, Chu
 function backOff(ledger: Ledger, chunk: Chunk, problem: string, now: number): Ledger {
   const { failures = 0 } = ledger;
   if ((chunk.failures ?? 0) < failures) return ledger;
-  const delayMs = failures === 0 ? 0 : Math.min(maxBackoffMs, 500 * 2 ** failures);
+  const delayMs = failures === 0 ? 0 : exponentialDelay(failures, 1000, maxBackoffMs);
   return { ...ledger, failures: failures + 1, retryTime: timestamp(now + delayMs), problem };
 }
 

@@ -13,12 +13,13 @@ import { type ExecutionId, type ExecutionSummary, executionKey } from "#runtime/
 import type { ArtifactStore } from "#stores/port.ts";
 import { AttemptRunner, type RunnerContext } from "./attempts/attempt-runner.ts";
 import { fits } from "./attempts/capacity.ts";
-import { forgetAttempt, killAttempt } from "./attempts/execute.ts";
+import { killAttempt } from "./attempts/execute.ts";
 import type { AgentDeps } from "./deps.ts";
+import { ExecutorCalls } from "./executor-calls.ts";
 import { createRemovalCheck } from "./removal-check.ts";
+import { type RunModeDeps, runModes } from "./run-modes.ts";
 import { Semaphore } from "./semaphore.ts";
 import type { Service } from "./services/service.ts";
-import { isService } from "./services/services.ts";
 import { removeStrayFiles } from "./storage/stray-files.ts";
 import { runSweeper } from "./storage/sweeper.ts";
 import { runWorkspaceSweeper } from "./storage/workspace-sweep.ts";
@@ -71,7 +72,7 @@ export interface Agent {
  *
  * @param onReady called when readiness changes
  */
-export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void = () => {}): Agent {
+export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: boolean) => void = () => {}): Agent {
   const { client, clock, random, logger, self, executor, store, keeper } = deps;
   const life = new AbortController();
   const runners = new Map<string, AttemptRunner>();
@@ -101,6 +102,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       // A Run that no longer matches the selector is removed by its watch event. Recording it here would keep it in the cache.
       if (run.status?.assignedPod === self.pod && !isTerminal(run.status.phase)) runInformer.noteWrite(run, basis);
     },
+    createMode: runModes(deps),
     onDone: (runner) => {
       runners.delete(runner.runUid);
       keeper?.keep(runner.id, life.signal);
@@ -223,7 +225,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     // The capacity that the stray programs requested is no longer known.
     if (endingStrays !== undefined) await endingStrays;
     // `close()` does not wait, so the next session can arrive in another slot while the previous one still holds its ports.
-    if (isService(runner.run)) await Promise.all(runners.values().map(({ ending }) => ending));
+    if (runner.mode.isService) await Promise.all(runners.values().map(({ ending }) => ending));
     try {
       // Autoscaling never removes an isolated Pod, or a Pod that has a workspace.
       if (deps.oneRun === undefined && runner.workspace === undefined && (await isBeingRemoved())) {
@@ -267,11 +269,10 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
 
   /** Resumes a Run that a previous agent process claimed. */
   function resume(run: Run, summary: ExecutionSummary | undefined, boot: { bootId: string; bootTime: number }): void {
-    // The unreported results of a chunk were in the previous agent's memory, so its attempt is lost.
-    const bootTime = run.spec.mode?.task?.chunk === undefined ? boot.bootTime : Number.POSITIVE_INFINITY;
+    const runner = new AttemptRunner(run, context);
+    const bootTime = runner.mode.isResumable ? boot.bootTime : Number.POSITIVE_INFINITY;
     const event = run.status && resumption(run.status, summary !== undefined, bootTime);
     if (event === undefined) return;
-    const runner = new AttemptRunner(run, context);
     runners.set(runner.runUid, runner);
     // An attempt that never started may not have been prepared. It makes this check itself when it is prepared.
     const hasBegun = event.type === "RESUME" && event.execution !== "NeverStarted";
@@ -324,7 +325,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
   async function endStray(id: { runUid: string; attempt: number }): Promise<void> {
     try {
       await killAttempt(deps, id, "cancelled", life.signal);
-      await forgetAttempt(deps, id, life.signal);
+      await new ExecutorCalls(deps, life.signal).forget(id);
     } catch (error) {
       if (!life.signal.aborted)
         logger.warn("could not stop a program that no longer belongs to a Run", { ...id, error });

@@ -11,7 +11,6 @@ import type { LogSink } from "#runtime/logs/sink.ts";
 import type { References } from "#runtime/references/port.ts";
 import type { GitFetcher } from "#runtime/source/port.ts";
 import type { ArtifactStore } from "#stores/port.ts";
-import type { WorkerPort } from "./functions/worker-port.ts";
 import type { LogKeeper } from "./logs/log-keeper.ts";
 import type { Semaphore } from "./semaphore.ts";
 
@@ -64,8 +63,6 @@ export interface AgentDeps {
   readonly self: AgentIdentity;
   /** The endpoint of sessions and functions. Absent if the agent has no port for them. */
   readonly serviceEndpoint?: Promise<RunEndpoint>;
-  /** The port that function workers connect to. Absent if `serviceEndpoint` is absent. */
-  readonly workers?: Promise<WorkerPort>;
   readonly logLimits: LogLimits;
   readonly artifactLimits: ArtifactLimits;
   /** Milliseconds between two sweeps of the store; see `sweeper.ts`. */

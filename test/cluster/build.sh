@@ -139,7 +139,7 @@ if needs network-policies; then
     -require "k8s.io/client-go@v$staging_version"
   program network-policies .
 fi
-# Built only on request, for `npm run bench:scale`.
+# Built only on request, for `npm run bench -- scale`.
 if needs kwok; then
   module kwokbuild
   quiet "$go" get -tool sigs.k8s.io/kwok/cmd/kwok@v0.7.0

@@ -48,7 +48,8 @@ function isCompatible(keyword: string, before: unknown, after: unknown): boolean
   if (isDeepStrictEqual(before, after)) return true;
   if (keyword === "default" || keyword === "position") return before === undefined;
   if (after === undefined) return keyword !== "open";
-  if (keyword === "enum" || keyword === "type") return [before].flat().every((each) => [after].flat().some((kept) => kept === each));
+  if (keyword === "enum" || keyword === "type")
+    return [before].flat().every((each) => [after].flat().some((kept) => kept === each));
   if (/^(max|exclusiveMax)/.test(keyword)) return Number(after) >= Number(before);
   if (/^(min|exclusiveMin)/.test(keyword)) return Number(after) <= Number(before);
   // A further alternative, or an optional `./` at the start, only accepts more.

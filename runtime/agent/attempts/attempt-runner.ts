@@ -16,24 +16,21 @@ import { step } from "#machines/lib/settle.ts";
 import type { ExecutionId } from "#runtime/executor-client.ts";
 import { maskedLogger } from "#runtime/logs/text-mask.ts";
 import { collect, stage, upload } from "../artifacts/transfer.ts";
-import { isChunk, runChunk } from "../batches/run-chunk.ts";
 import { killGraceMs } from "../deps.ts";
+import { ExecutorCalls } from "../executor-calls.ts";
 import type { Service } from "../services/service.ts";
-import { isService } from "../services/services.ts";
-import { withHome } from "../sessions/home.ts";
-import { restoreSession } from "../sessions/snapshots.ts";
 import { Attempt, type AttemptContext } from "./attempt.ts";
-import { AttemptService } from "./attempt-service.ts";
 import { reportOutcome, writeClaim } from "./attempt-status.ts";
-import { executeRequest, forgetAttempt, killAttempt, start } from "./execute.ts";
-import { followTask } from "./follow-task.ts";
+import { killAttempt } from "./execute.ts";
 import { type Prepared, prepare } from "./prepare.ts";
+import type { CreateRunMode, RunMode } from "./run-mode.ts";
 import { isAssignedHere } from "./run-status-writer.ts";
 
 /** Enough to end the running commands of a session and then its background processes, even if all of them ignore SIGTERM. */
 const endingTimeoutMs = 2 * killGraceMs + 1000;
 
 export interface RunnerContext extends AttemptContext {
+  readonly createMode: CreateRunMode;
   /** Called when the runner has nothing left to do for this assignment of the Run. */
   readonly onDone: (runner: AttemptRunner) => void;
 }
@@ -48,7 +45,7 @@ export class AttemptRunner {
   readonly requests: Amounts;
   readonly #context: RunnerContext;
   readonly #attempt: Attempt;
-  readonly #service: AttemptService;
+  readonly mode: RunMode;
   #snapshot: AttemptSnapshot = newAttempt();
   /** Set by the `prepare` effect, which always precedes the `start` effect in the same agent process. */
   #prepared: Prepared | undefined;
@@ -79,7 +76,7 @@ export class AttemptRunner {
     this.#attempt = new Attempt(run, deps);
     const logger = maskedLogger(deps.logger, this.#attempt.log.mask);
     this.#context = { ...context, deps: { ...deps, logger } };
-    this.#service = new AttemptService(this.#context, this.#attempt);
+    this.mode = context.createMode(this.#context, this.#attempt);
   }
 
   get id(): ExecutionId {
@@ -116,7 +113,7 @@ export class AttemptRunner {
   }
 
   #noteEnding(): void {
-    if (!isService(this.run)) return;
+    if (!this.mode.isService) return;
     this.#ending ??= sleep(this.#context.deps.clock, endingTimeoutMs, this.#processesExited.signal);
   }
 
@@ -156,14 +153,14 @@ export class AttemptRunner {
     if (run.spec.timeout !== this.#timeout && run.status?.startTime !== undefined) this.#armTimeout();
     const { termination } = run.spec;
     if (termination === undefined) {
-      this.#service.host?.noteChange();
+      this.mode.host?.noteChange();
       return;
     }
     this.#noteEnding();
     // After an agent restart, a service has no host until it is open again; it then observes the Run once more.
-    const isServing = this.#service.host !== undefined || (isService(run) && this.#snapshot.value === "Executing");
+    const isServing = this.mode.host !== undefined || (this.mode.isService && this.#snapshot.value === "Executing");
     if (termination.mode === "Drain" && isServing) {
-      this.#service.host?.drain(termination.message ?? "a drain was requested");
+      this.mode.host?.drain(termination.message ?? "a drain was requested");
       return;
     }
     this.#termination = termination.message ?? "cancelled by user";
@@ -191,7 +188,7 @@ export class AttemptRunner {
     if (event.type === "STARTED") this.#followProgram();
     if (event.type === "STARTED" || this.done) this.#opened.resolve();
     if (next.changed && this.done) {
-      this.#service.host?.close("the session has ended");
+      this.mode.host?.close("the session has ended");
       this.#cancelTimeout?.();
       this.#processesExited.abort("gone");
       // The next attempt of the Run uses the same directories.
@@ -214,20 +211,12 @@ export class AttemptRunner {
         return;
       case "stage":
         this.#runEffect(async (signal) => {
-          const failed = await restoreSession(this.#context, this.run, this.#attempt.layout, signal);
+          const failed = await this.mode.stage?.(signal);
           return failed ?? stage(this.#context, this.run, this.#attempt.layout, signal);
         });
         return;
       case "start":
-        this.#runEffect(async (signal) => {
-          // A chunk starts its workers itself.
-          if (isChunk(this.run)) return { type: "STARTED" };
-          const request = executeRequest(deps, this.#attempt, this.#prepared ?? {});
-          if (!isService(this.run)) return start(deps, request, signal);
-          const base = await withHome(deps, this.run, request, signal);
-          signal.throwIfAborted();
-          return this.#service.open(base);
-        });
+        this.#runEffect((signal) => this.mode.start(this.#prepared ?? {}, signal));
         return;
       case "collect":
         this.#runEffect(() => collect(deps, this.#attempt.layout, this.#attempt.log));
@@ -252,7 +241,7 @@ export class AttemptRunner {
         return;
       case "forget":
         void this.#background("could not remove the attempt from the executor", () =>
-          forgetAttempt(deps, this.id, life),
+          new ExecutorCalls(deps, life).forget(this.id),
         );
         return;
       default:
@@ -313,7 +302,7 @@ export class AttemptRunner {
 
   /** The session or function that serves the Run's requests. Undefined while the Run accepts no requests. */
   get service(): Service | undefined {
-    return this.#service.host?.service;
+    return this.mode.host?.service;
   }
 
   /** Resolves when a session or function has opened or ended. Undefined once the Run is Ready. */
@@ -324,32 +313,20 @@ export class AttemptRunner {
 
   /** Handles the executor's current boot ID. If the executor has restarted, a service has lost its processes. */
   noteExecutor(bootId: string): void {
-    if (this.#service.host === undefined || bootId === this.#attempt.bootId) return;
+    if (this.mode.host === undefined || bootId === this.#attempt.bootId) return;
     this.#send({ type: "FAILED", reason: "AttemptLost", message: "the Runtime container restarted" });
   }
 
   #followProgram(): void {
-    const { life, onDone } = this.#context;
-    const send = (event: AttemptEvent) => this.#send(event);
-    if (isChunk(this.run)) {
-      this.#runEffect((signal) => runChunk(this.#context, this.#attempt, this.#prepared, signal));
-      return;
-    }
-    if (isService(this.run)) {
-      const onReopened = () => this.observe(this.run);
-      const onProcessesExited = () => this.#processesExited.abort("gone");
-      this.#service.follow({ send, onReopened, onProcessesExited }).catch((thrown) => {
-        if (!life.aborted) send({ type: "FAILED", reason: "AttemptLost", message: asError(thrown).message });
-      });
-      return;
-    }
-    this.#track(() =>
-      followTask(this.#context, this.#attempt, {
-        send,
-        onKilled: (cause) => (cause === "cancelled" ? this.#cancel() : this.#timeOut()),
-        onAbandoned: () => onDone(this),
-      }),
-    );
+    this.mode.follow({
+      send: (event) => this.#send(event),
+      runEffect: (effect) => this.#runEffect(effect),
+      track: (work) => this.#track(work),
+      onKilled: (cause) => (cause === "cancelled" ? this.#cancel() : this.#timeOut()),
+      onAbandoned: () => this.#context.onDone(this),
+      onReopened: () => this.observe(this.run),
+      onProcessesExited: () => this.#processesExited.abort("gone"),
+    });
   }
 
   /** Aborts the running effect and kills the program. Sends GONE when both have finished. */
@@ -358,7 +335,7 @@ export class AttemptRunner {
     this.#noteEnding();
     const ended =
       this.#killCause === "timed-out" ? "the session has ended, because it timed out" : "the session has ended";
-    this.#service.host?.close(this.#termination ?? (this.#isPaused ? "the session was paused" : ended));
+    this.mode.host?.close(this.#termination ?? (this.#isPaused ? "the session was paused" : ended));
     this.#work.abort(new Error("the attempt was stopped"));
     this.#work = new AbortController();
     const pending = [...this.#pending];

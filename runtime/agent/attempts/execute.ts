@@ -15,18 +15,15 @@ import {
   type ExecutionId,
   ExecutionNotFoundError,
   type ExecutorClient,
-  ExecutorUnavailableError,
   InvalidExecuteRequestError,
 } from "#runtime/executor-client.ts";
 import { Printed } from "#runtime/logs/printed.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import { type AgentDeps, killGraceMs } from "../deps.ts";
-import { retryTransient } from "../retry.ts";
+import { ExecutorCalls } from "../executor-calls.ts";
 import type { Attempt } from "./attempt.ts";
 import { lastTermination } from "./last-end.ts";
 import type { Prepared } from "./prepare.ts";
-
-const isUnavailable = (error: unknown) => error instanceof ExecutorUnavailableError;
 
 /** Builds the request that starts an attempt's program. */
 export function executeRequest(
@@ -62,7 +59,7 @@ export function executeRequest(
 /** Starts the program. The call is idempotent, so it is retried while the executor is unavailable. */
 export async function start(deps: AgentDeps, request: ExecuteRequest, signal: AbortSignal): Promise<AttemptEvent> {
   try {
-    await callExecutor(deps, signal, () => deps.executor.execute(request));
+    await new ExecutorCalls(deps, signal).execute(request);
     return { type: "STARTED" };
   } catch (error) {
     signal.throwIfAborted();
@@ -85,17 +82,10 @@ export async function follow(
   const printed = new Printed(log);
   let exit: ExecutionExit | undefined;
   try {
-    await callExecutor(deps, signal, () =>
-      deps.executor.watch(
-        id,
-        printed.upTo + 1,
-        (event, hasNext) => {
-          if (event.kind === "exited") exit = event.exit;
-          return printed.take(event, hasNext);
-        },
-        signal,
-        () => printed.upTo,
-      ),
+    exit = await new ExecutorCalls(deps, signal).watch(
+      id,
+      (event, hasNext) => printed.take(event, hasNext),
+      () => printed.upTo,
     );
   } catch (error) {
     signal.throwIfAborted();
@@ -106,7 +96,7 @@ export async function follow(
   }
   signal.throwIfAborted();
   // A previous agent may have acknowledged the exit event. Acknowledged events are not sent again, but List still reports the exit.
-  exit ??= await callExecutor(deps, signal, () => exitOf(deps.executor, id));
+  exit ??= await new ExecutorCalls(deps, signal).retry((executor) => exitOf(executor, id));
   return exit === undefined ? { lost: "the executor has no record of how the program exited" } : { exit };
 }
 
@@ -146,8 +136,8 @@ export async function killAttempt(
   cause: "cancelled" | "timed-out",
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  await callExecutor(deps, signal, () => deps.executor.cancel(id, killGraceMs, cause));
-  return howKilled(await callExecutor(deps, signal, () => exitOf(deps.executor, id)));
+  await new ExecutorCalls(deps, signal).cancel(id, killGraceMs, cause);
+  return howKilled(await new ExecutorCalls(deps, signal).retry((executor) => exitOf(executor, id)));
 }
 
 function howKilled(exit: ExecutionExit | undefined): string | undefined {
@@ -157,16 +147,6 @@ function howKilled(exit: ExecutionExit | undefined): string | undefined {
   return `the program exited with code ${exit.exitCode} after SIGTERM`;
 }
 
-/** Removes a finished attempt from the executor. The call is retried until the executor responds. */
-export async function forgetAttempt(deps: AgentDeps, id: ExecutionId, signal: AbortSignal): Promise<void> {
-  await callExecutor(deps, signal, () => deps.executor.forget(id));
-}
-
-function callExecutor<T>(deps: AgentDeps, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
-  const { clock, random } = deps;
-  return retryTransient(work, { clock, random, signal, isTransient: isUnavailable, baseMs: 20, maxMs: 1000 });
-}
-
 /** Returns the event for an attempt that was lost with its executor. After an OOM kill, it reports whether this Run used the most memory. */
 export async function lossEvent(
   deps: AgentDeps,
@@ -174,7 +154,9 @@ export async function lossEvent(
   message: string,
   signal: AbortSignal,
 ): Promise<AttemptEvent> {
-  const { oomGroup, largestBefore } = await callExecutor(deps, signal, () => deps.executor.health(signal));
+  const { oomGroup, largestBefore } = await new ExecutorCalls(deps, signal).retry((executor) =>
+    executor.health(signal),
+  );
   const end = oomGroup
     ? await lastTermination(deps, podContainers.runtime, parseTime(run.status?.startTime) ?? 0)
     : undefined;

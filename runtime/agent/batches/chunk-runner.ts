@@ -1,3 +1,4 @@
+import { exponentialDelay } from "#api/backoff.ts";
 import { type IndexSet, setOf, unite } from "#api/index-set.ts";
 import type { ChunkReport, ChunkSpec } from "#api/kinds/chunk.ts";
 import { packIndexes } from "#api/packed-indexes.ts";
@@ -62,7 +63,7 @@ export class ChunkRunner {
     const work = async () => {
       await this.#runRound(items);
       while (this.#retrying.size > 0) {
-        await sleep(deps.clock, Math.min(maxRetryMs, firstRetryMs * 2 ** this.#round++), signal);
+        await sleep(deps.clock, exponentialDelay(++this.#round, firstRetryMs, maxRetryMs), signal);
         await this.#runRound(items.filter(({ index }) => this.#retrying.has(index)));
         if (this.#isOverfull) this.#retrying.clear();
       }

@@ -2,15 +2,10 @@ import { maxItemOutputBytes } from "#api/batch-limits.ts";
 import { formatDuration } from "#api/duration.ts";
 import { isFilesError } from "#files/port.ts";
 import type { Cancel } from "#kube/ports.ts";
-import {
-  type ExecuteRequest,
-  type ExecutionEvent,
-  type ExecutionExit,
-  ExecutorUnavailableError,
-} from "#runtime/executor-client.ts";
+import type { ExecuteRequest, ExecutionEvent, ExecutionExit } from "#runtime/executor-client.ts";
 import { outputReadBytes, parseOutputs } from "#runtime/outputs/parse.ts";
 import { type AgentDeps, killGraceMs } from "../deps.ts";
-import { retryTransient } from "../retry.ts";
+import { ExecutorCalls } from "../executor-calls.ts";
 import type { Item, ItemList } from "./item-list.ts";
 import type { ItemProgram } from "./item-program.ts";
 import { endOf, failure, type ItemEnd, type Secrets, textOf } from "./item-result.ts";
@@ -51,6 +46,7 @@ const maxUnpairedBytes = 8 * 1024 * 1024;
 /** One process that runs items in order. It ends early if it is asked to stop, or if an item kills it or times out. */
 export class ItemWorker {
   readonly #context: WorkerContext;
+  readonly #calls: ExecutorCalls;
   readonly #items: ItemList;
   readonly #operation: string;
   readonly #mark: string;
@@ -68,6 +64,7 @@ export class ItemWorker {
   constructor(items: ItemList, context: WorkerContext) {
     const id = context.deps.random.uuid();
     this.#context = context;
+    this.#calls = new ExecutorCalls(context.deps, context.signal);
     this.#items = items;
     this.#operation = `items-${id}`;
     this.#mark = `\x1e${id.slice(-12)}:`;
@@ -106,22 +103,16 @@ export class ItemWorker {
     await Promise.all(Object.entries(files).map(([path, bytes]) => deps.files.writeFile(path, bytes)));
     const { pathPrefix } = program;
     const request = { ...base, ...this.#id, args, readIntervalMs, ...(pathPrefix && { pathPrefix }) };
-    await this.#call(() => deps.executor.execute(request));
-    let [seq, exit]: [number, ExecutionExit | undefined] = [0, undefined];
+    await this.#calls.execute(request);
     const onEvent = (event: ExecutionEvent) => {
-      if (event.seq <= seq) return undefined;
-      seq = event.seq;
-      if (event.kind === "exited") exit = event.exit;
       if (event.kind !== "output" || this.#verdict !== undefined) return undefined;
       this.#unpaired[event.stream] = this.#unpaired[event.stream].concat(this.#streams[event.stream].push(event.bytes));
       return this.#pair();
     };
     this.#watchTime();
-    await this.#call(() => deps.executor.watch(this.#id, seq + 1, onEvent, signal)).finally(() =>
-      this.#cancelTimer?.(),
-    );
+    const exit = await this.#calls.watch(this.#id, onEvent).finally(() => this.#cancelTimer?.());
     signal.throwIfAborted();
-    void this.#call(() => deps.executor.forget(this.#id)).catch(() => {}); // the attempt's end also removes it
+    void this.#calls.forget(this.#id).catch(() => {}); // the attempt's end also removes it
     this.#finishCurrent(exit);
     return this.#items.slice(this.#finished);
   }
@@ -136,8 +127,7 @@ export class ItemWorker {
   kill(verdict: ItemEnd): void {
     if (this.#verdict !== undefined) return;
     this.#verdict = verdict;
-    const cancel = () => this.#context.deps.executor.cancel(this.#id, killGraceMs, "timed-out");
-    void this.#call(cancel).catch(() => {}); // the attempt's end also kills it
+    void this.#calls.cancel(this.#id, killGraceMs, "timed-out").catch(() => {}); // the attempt's end also kills it
   }
 
   /** Reports the items that are complete on both streams. */
@@ -230,11 +220,5 @@ export class ItemWorker {
     if (!this.#hasEnded) this.#progressAt = this.#context.deps.clock.monotonic();
     this.#finished++;
     onItem(item, { ...(this.#verdict ?? returned ?? crash), stdout, stderr });
-  }
-
-  #call<T>(work: () => Promise<T>): Promise<T> {
-    const { deps, signal } = this.#context;
-    const isTransient = (error: unknown) => error instanceof ExecutorUnavailableError;
-    return retryTransient(work, { ...deps, signal, isTransient, baseMs: 20, maxMs: 1000 });
   }
 }

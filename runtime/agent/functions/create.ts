@@ -4,18 +4,19 @@ import type { Run } from "#api/kinds/run.ts";
 import { wholeNumber } from "#api/quantity.ts";
 import type { RunFailureReason } from "#api/reasons.ts";
 import { isTree } from "#api/source.ts";
-import type { RunLayout } from "#files/layout.ts";
 import { sourceDirectory } from "#runtime/agent/attempts/prepare.ts";
 import type { AgentDeps } from "#runtime/agent/deps.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { AttemptOverError, BootIdChangedError } from "#runtime/executor-client.ts";
-import type { RunLog } from "#runtime/logs/run-log.ts";
-import type { TextMask } from "#runtime/logs/text-mask.ts";
+import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import type { RunMode } from "../attempts/run-mode.ts";
 import { InstallFailedError } from "../dependencies/plan.ts";
+import { ServiceMode } from "../services/service-mode.ts";
 import { CallFailedError } from "./call.ts";
 import { FunctionService } from "./function.ts";
 import { HandlerNotFoundError } from "./handler.ts";
+import type { WorkerPort } from "./worker-port.ts";
 
 /** The maximum size of a response, or of one chunk, in bytes. */
 export const maxAnswerBytes = 1024 * 1024;
@@ -25,22 +26,28 @@ export const defaultInstallMs = 600_000;
 
 type FunctionMode = NonNullable<NonNullable<Run["spec"]["mode"]>["function"]>;
 
-/** The function of a Run, from its spec. */
-export function createFunction(
-  deps: AgentDeps,
-  run: Run,
+export const functionMode = (
+  context: AttemptContext,
+  attempt: Attempt,
   mode: FunctionMode,
-  context: {
-    readonly base: ExecuteRequest;
-    readonly layout: RunLayout;
-    readonly log: () => RunLog;
-    readonly mask: TextMask;
-    readonly changed: () => void;
-  },
+  workers: Promise<WorkerPort>,
+): RunMode =>
+  new ServiceMode(context, attempt, {
+    timeouts: mode,
+    // Calls end with the agent, and the executor may already reject new workers for the attempt.
+    reopensToDrain: false,
+    create: (base, changed) => createFunction({ ...context.deps, workers }, attempt, mode, base, changed),
+    failureOf: loadFailure,
+  });
+
+function createFunction(
+  deps: AgentDeps & { readonly workers: Promise<WorkerPort> },
+  { run, layout, log, id }: Attempt,
+  mode: FunctionMode,
+  base: ExecuteRequest,
+  changed: () => void,
 ): FunctionService {
   const { clock, random, logger, executor, files, workers } = deps;
-  const { base, layout, log, mask, changed } = context;
-  if (workers === undefined) throw new Error("this Pod's agent does not serve functions; restart the Pod");
   const { script: _, ...started } = base;
   const maxMemoryBytes = mode.workerMemory === undefined ? undefined : wholeNumber(mode.workerMemory);
   const { source, env, artifactInputs } = run.spec;
@@ -59,8 +66,8 @@ export function createFunction(
     base: started,
     programs: layout.attemptDirectory,
     inputs: layout.inputs,
-    log: log(),
-    mask,
+    log: log.open(id),
+    mask: log.mask,
     directory: sourceDirectory(run.spec, layout),
     handler: mode.handler,
     maxAnswerBytes,

@@ -1,16 +1,16 @@
 import { errorMessage } from "#api/error-message.ts";
 import type { Files } from "#files/port.ts";
-import { type Clock, type Random, sleep } from "#kube/ports.ts";
+import type { Clock, Random } from "#kube/ports.ts";
 import {
   type ExecuteRequest,
   type ExecutionExit,
   ExecutionNotFoundError,
   type ExecutorClient,
-  ExecutorUnavailableError,
   type OutputStream,
 } from "#runtime/executor-client.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import { Tail } from "#runtime/logs/tail.ts";
+import { ExecutorCalls } from "../executor-calls.ts";
 import { programFiles } from "../handlers/program-files.ts";
 import { CallFailedError } from "./call.ts";
 import type { Handler } from "./handler.ts";
@@ -52,17 +52,18 @@ const commandTailBytes = 2048;
 const flushMs = 8000;
 /** The time between SIGTERM and SIGKILL. */
 const endGraceMs = 1000;
-const retryMs = 50;
 
 /** Starts the workers of one function. They are operations of its attempt, so the executor tracks and stops their processes. */
 export class WorkerStarter {
   readonly #deps: StarterDeps;
+  readonly #calls: ExecutorCalls;
   readonly #offset: number;
   /** The operations whose output is still being logged. */
   readonly #followed = new Map<string, Promise<unknown>>();
 
   constructor(deps: StarterDeps) {
     this.#deps = deps;
+    this.#calls = new ExecutorCalls(deps, deps.signal, { outlivesSignal: true });
     // This exceeds what an earlier agent can have logged at half a megabyte per second, and fits in the 15 digits of a log
     // cursor.
     this.#offset = Math.floor(deps.clock.now() / 1000) * 500_000;
@@ -71,7 +72,7 @@ export class WorkerStarter {
   /** Stops the workers that an earlier agent left, and installs the program. */
   async prepare({ program }: Handler): Promise<void> {
     const { executor, files, base, programs } = this.#deps;
-    for (const { runUid, attempt, operation } of await this.#patiently(() => executor.list())) {
+    for (const { runUid, attempt, operation } of await this.#calls.retry(() => executor.list())) {
       if (runUid !== base.runUid || attempt !== base.attempt || operation === undefined) continue;
       await this.#end(operation);
     }
@@ -101,12 +102,12 @@ export class WorkerStarter {
     signal: AbortSignal,
     { quiet = false } = {},
   ): Promise<CommandResult> {
-    const { executor, base, random, log } = this.#deps;
+    const { base, random, log } = this.#deps;
     const operation = `command-${random.uuid()}`;
     const tail = new Tail(commandTailBytes);
     const maskers = { stdout: log.createMasker(), stderr: log.createMasker() };
     const kill = () => void this.#end(operation).catch(() => {}); // the attempt's end also kills it
-    await this.#patiently(() => executor.execute({ ...base, operation, workingDir, args }));
+    await this.#calls.execute({ ...base, operation, workingDir, args });
     signal.addEventListener("abort", kill);
     try {
       if (signal.aborted) kill();
@@ -114,7 +115,7 @@ export class WorkerStarter {
         tail.push(maskers[stream].push(bytes)),
       );
       for (const masker of Object.values(maskers)) tail.push(masker.end());
-      return { isSuccess: exit?.exitCode === 0, how: wordsOf(exit), output: tail.text() };
+      return { isSuccess: exit?.exitCode === 0, how: describeExit(exit), output: tail.text() };
     } finally {
       signal.removeEventListener("abort", kill);
       await this.#end(operation);
@@ -143,8 +144,8 @@ export class WorkerStarter {
       const exit = this.#follow(operation);
       const link = await Promise.race([expected.connected, exit]);
       if (link === undefined || !("ready" in link))
-        throw new CallFailedError("HandlerFailed", `the worker did not start: ${wordsOf(link)}`);
-      void exit.then((end) => link.close(`the worker ended: ${wordsOf(end)}`));
+        throw new CallFailedError("HandlerFailed", `the worker did not start: ${describeExit(link)}`);
+      void exit.then((end) => link.close(`the worker ended: ${describeExit(end)}`));
       return link;
     } finally {
       expected.forget();
@@ -160,9 +161,9 @@ export class WorkerStarter {
         write: (data) => {
           const at = offset;
           offset += data.byteLength;
-          this.#patiently(() => executor.input({ ...id, offset: at, data })).catch((error: unknown) =>
-            link.close(`the worker is not accepting calls: ${errorMessage(error)}`),
-          );
+          this.#calls
+            .retry(() => executor.input({ ...id, offset: at, data }))
+            .catch((error: unknown) => link.close(`the worker is not accepting calls: ${errorMessage(error)}`));
         },
         destroy: () => void executor.input({ ...id, offset, data: new Uint8Array(), end: true }).catch(() => {}), // the worker has already exited
       },
@@ -176,7 +177,7 @@ export class WorkerStarter {
     });
     await this.#execute(handler, operation, handler.args, {}, true);
     void this.#follow(operation, (bytes) => link.receive(Buffer.from(bytes))).then((end) =>
-      link.close(`the worker ended: ${wordsOf(end)}`),
+      link.close(`the worker ended: ${describeExit(end)}`),
     );
     return link;
   }
@@ -188,7 +189,7 @@ export class WorkerStarter {
     platformEnv: Readonly<Record<string, string>>,
     input = false,
   ): Promise<void> {
-    const { executor, base, programs } = this.#deps;
+    const { base, programs } = this.#deps;
     const request: ExecuteRequest = {
       ...base,
       operation,
@@ -199,45 +200,36 @@ export class WorkerStarter {
       ...(input && { input }),
       ...(pathPrefix !== undefined && { pathPrefix }),
     };
-    await this.#patiently(() => executor.execute(request));
+    await this.#calls.execute(request);
   }
 
   /**
    * Logs a worker's output until it exits.
-   * @param answers receives the standard output instead of the log
+   * @param onStdout receives the standard output instead of the log
    * @param copy receives the output in addition to the log
    */
   #follow(
     operation: string,
-    answers?: (bytes: Uint8Array) => void,
+    onStdout?: (bytes: Uint8Array) => void,
     copy?: (stream: OutputStream, bytes: Uint8Array) => void,
   ): Promise<ExecutionExit | undefined> {
-    const { executor, base, log, signal } = this.#deps;
+    const { base, log } = this.#deps;
     const output = new WorkerOutput(log, this.#offset);
-    let seen = 0;
-    let exit: ExecutionExit | undefined;
-    const following = this.#patiently(() =>
-      executor.watch(
-        { runUid: base.runUid, attempt: base.attempt, operation },
-        seen + 1,
-        async (event) => {
-          if (event.seq <= seen) return;
-          if (event.kind === "exited") exit = event.exit;
-          else if (event.kind === "output") {
-            copy?.(event.stream, event.bytes);
-            if (answers !== undefined && event.stream === "stdout") answers(event.bytes);
-            else await output.write(event.stream, event.bytes, event.time);
-          }
-          seen = event.seq;
-        },
-        signal,
-      ),
-    )
-      .catch((error: unknown) => {
-        if (!(error instanceof ExecutionNotFoundError)) throw error;
+    const following = this.#calls
+      .watch({ runUid: base.runUid, attempt: base.attempt, operation }, async (event) => {
+        if (event.kind !== "output") return;
+        copy?.(event.stream, event.bytes);
+        if (onStdout !== undefined && event.stream === "stdout") onStdout(event.bytes);
+        else await output.write(event.stream, event.bytes, event.time);
       })
-      .then(() => output.end())
-      .then(() => exit);
+      .catch((error: unknown) => {
+        if (error instanceof ExecutionNotFoundError) return undefined;
+        throw error;
+      })
+      .then(async (exit) => {
+        await output.end();
+        return exit;
+      });
     const tracked = following.catch(() => {}).finally(() => this.#followed.delete(operation));
     this.#followed.set(operation, tracked);
     return following;
@@ -251,28 +243,16 @@ export class WorkerStarter {
   }
 
   async #end(operation: string): Promise<void> {
-    const { executor, base } = this.#deps;
+    const { base } = this.#deps;
     const id = { runUid: base.runUid, attempt: base.attempt, operation };
-    await this.#patiently(() => executor.cancel(id, endGraceMs));
+    await this.#calls.cancel(id, endGraceMs);
     // Forgetting discards unread output, and the last lines often explain why a worker ended.
     await this.#followed.get(operation);
-    await this.#patiently(() => executor.forget(id));
-  }
-
-  /** Retries while the executor does not respond. Every call is idempotent. */
-  async #patiently<T>(call: () => Promise<T>): Promise<T> {
-    for (;;) {
-      try {
-        return await call();
-      } catch (error) {
-        if (!(error instanceof ExecutorUnavailableError) || this.#deps.signal.aborted) throw error;
-        await sleep(this.#deps.clock, retryMs, this.#deps.signal);
-      }
-    }
+    await this.#calls.forget(id);
   }
 }
 
-function wordsOf(exit: ExecutionExit | undefined): string {
+function describeExit(exit: ExecutionExit | undefined): string {
   if (exit === undefined) return "the container of the Runtime restarted";
   const how = exit.signal ?? `exit code ${exit.exitCode}`;
   return [exit.outOfMemory ? `${how} (OOMKilled)` : how, exit.message].filter(Boolean).join(": ");

@@ -1,16 +1,15 @@
 import { hash } from "node:crypto";
 import { errorMessage } from "#api/error-message.ts";
 import type { CodeEvent, CodeLanguage } from "#api/sessions/code.ts";
-import { type Clock, sleep } from "#kube/ports.ts";
-import {
-  type ExecuteRequest,
-  type ExecutionEvent,
-  type ExecutionExit,
-  type ExecutionId,
-  type ExecutorClient,
-  ExecutorUnavailableError,
-  type OutputStream,
+import type { Clock } from "#kube/ports.ts";
+import type {
+  ExecuteRequest,
+  ExecutionExit,
+  ExecutionId,
+  ExecutorClient,
+  OutputStream,
 } from "#runtime/executor-client.ts";
+import { ExecutorCalls } from "../executor-calls.ts";
 import { launchOf } from "./launch.ts";
 import { type InterpreterMessage, type InterpreterRequest, MessageReader, ProtocolError } from "./protocol.ts";
 
@@ -43,7 +42,6 @@ const discardedResult: CodeEvent = {
   stream: "stderr",
   text: "kruntimes: a result was discarded, because it was displayed between two calls\n",
 };
-const retryMs = 50;
 /** An executor that does not answer for this long has lost its interpreters. */
 const executorTimeoutMs = 60_000;
 
@@ -53,6 +51,8 @@ export class Interpreter {
   readonly ready: Promise<void>;
   readonly #deps: InterpreterDeps;
   readonly #id: ExecutionId & { readonly operation: string };
+  readonly #executor: ExecutorCalls;
+  readonly #killed = new AbortController();
   readonly #language: CodeLanguage;
   readonly #readers: Record<OutputStream, MessageReader>;
   readonly #ready = Promise.withResolvers<void>();
@@ -76,7 +76,10 @@ export class Interpreter {
     const marker = hash("sha256", runUid + operation).slice(0, 16);
     this.#readers = { stdout: new MessageReader("stdout", marker), stderr: new MessageReader("stderr", marker) };
     const { args, program } = launchOf(language, marker);
-    this.#sent = this.#retry(() => deps.executor.execute({ ...request, args, input: true }));
+    this.#executor = new ExecutorCalls(deps, AbortSignal.any([deps.closed, this.#killed.signal]), {
+      timeoutMs: executorTimeoutMs,
+    });
+    this.#sent = this.#executor.execute({ ...request, args, input: true });
     this.#sent.then(() => this.#watch()).catch((error: unknown) => this.kill(`was lost: ${errorMessage(error)}`));
     this.#write(program);
   }
@@ -129,6 +132,7 @@ export class Interpreter {
     this.#ready.resolve();
     this.#call?.done.resolve();
     this.#call = undefined;
+    this.#killed.abort();
     // The end of a session kills all its processes. If only the agent stops, the next agent must find the interpreter.
     if (!this.#deps.closed.aborted) await discard(this.#deps.executor, this.#id);
   }
@@ -145,19 +149,14 @@ export class Interpreter {
 
   /** Errors are ignored: the watch reports a lost process, and a timeout kills an interpreter that does not react. */
   #send(call: () => Promise<unknown>): void {
-    this.#sent = this.#sent.then(() => this.#retry(call)).catch(() => {});
+    this.#sent = this.#sent.then(() => this.#executor.retry(call)).catch(() => {});
   }
 
   async #watch(): Promise<void> {
-    const { executor, closed } = this.#deps;
-    let seen = 0;
-    const onEvent = async (event: ExecutionEvent) => {
-      if (event.seq <= seen) return;
-      seen = event.seq;
+    await this.#executor.watch(this.#id, async (event) => {
       if (event.kind === "output") await this.#read(event.stream, event.bytes);
       if (event.kind === "exited") void this.kill(this.#describe(event.exit));
-    };
-    await this.#retry(() => executor.watch(this.#id, seen + 1, onEvent, closed));
+    });
     await this.kill("was stopped, because the session ended");
   }
 
@@ -227,20 +226,6 @@ export class Interpreter {
   /** Whether the interpreter ever accepted code. */
   get hasStarted(): boolean {
     return this.#isReady;
-  }
-
-  /** Repeats a call while the executor is unavailable. Every call to the executor is idempotent. */
-  async #retry<T>(call: () => Promise<T>): Promise<T> {
-    const { clock, closed } = this.#deps;
-    for (let waitedMs = 0; ; waitedMs += retryMs) {
-      try {
-        return await call();
-      } catch (error) {
-        const isOver = closed.aborted || this.#end !== undefined || waitedMs >= executorTimeoutMs;
-        if (isOver || !(error instanceof ExecutorUnavailableError)) throw error;
-        await sleep(clock, retryMs, closed);
-      }
-    }
   }
 }
 

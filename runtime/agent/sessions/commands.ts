@@ -1,6 +1,6 @@
 import { errorMessage } from "#api/error-message.ts";
 import type { CommandOperation, TerminalSize } from "#api/session-api.ts";
-import { type Clock, sleep } from "#kube/ports.ts";
+import type { Clock } from "#kube/ports.ts";
 import type { StopCause } from "#machines/session-operation.ts";
 import {
   type ExecuteRequest,
@@ -12,6 +12,7 @@ import {
   ExecutorUnavailableError,
   executionKey,
 } from "#runtime/executor-client.ts";
+import { ExecutorCalls } from "../executor-calls.ts";
 import { lastEventOf, startFailureOf } from "./command-result.ts";
 import type { Operation, OperationEvent } from "./operation.ts";
 import type { SessionPaths } from "./paths.ts";
@@ -35,13 +36,13 @@ export interface CommandInput {
 const killGraceMs = 2000;
 /** Keeps a list of all commands below the size limit of a message. */
 const maxDescriptionLength = 500;
-const retryMs = 50;
 /** An executor that does not answer for this long has lost its commands. */
 const executorTimeoutMs = 60_000;
 
 /** Makes the calls to the executor for the commands of one session. */
 export class Commands {
   readonly #deps: CommandDeps;
+  readonly #calls: ExecutorCalls;
   readonly #paths: SessionPaths;
   readonly #closed: AbortSignal;
   /** Resolves when the executor has accepted or rejected the command. */
@@ -52,6 +53,7 @@ export class Commands {
   /** @param closed aborted when the session closes */
   constructor(deps: CommandDeps, paths: SessionPaths, closed: AbortSignal) {
     this.#deps = deps;
+    this.#calls = new ExecutorCalls(deps, closed, { timeoutMs: executorTimeoutMs, outlivesSignal: true });
     this.#paths = paths;
     this.#closed = closed;
   }
@@ -74,7 +76,7 @@ export class Commands {
     const isWaiting = (error: unknown) =>
       operation.state !== "Done" &&
       (error instanceof ExecutionNotFoundError || error instanceof ExecutorUnavailableError);
-    return this.#retry(() => this.#deps.executor.input({ ...this.#id(operation), ...input }), isWaiting);
+    return this.#calls.retry((executor) => executor.input({ ...this.#id(operation), ...input }), isWaiting);
   }
 
   /**
@@ -83,7 +85,7 @@ export class Commands {
    */
   append(operation: Operation, input: Omit<CommandInput, "offset">): Promise<unknown> {
     const call = (fields: CommandInput) =>
-      this.#retry(() => this.#deps.executor.input({ ...this.#id(operation), ...fields }));
+      this.#calls.retry((executor) => executor.input({ ...this.#id(operation), ...fields }));
     const appending = Promise.allSettled([this.#starts.get(operation), this.#appends.get(operation)]).then(async () =>
       call({ ...input, offset: await call({ offset: 0, data: Buffer.alloc(0) }) }),
     );
@@ -94,7 +96,7 @@ export class Commands {
   /** Returns those of the commands whose process is running, each with its record at the executor. */
   async running(commands: readonly Operation[]): Promise<[Operation, ExecutionSummary][]> {
     await Promise.allSettled(commands.map((command) => this.#starts.get(command)));
-    const summaries = await this.#retry(() => this.#deps.executor.list());
+    const summaries = await this.#calls.retry((executor) => executor.list());
     const byKey = new Map(summaries.map((summary) => [executionKey(summary), summary]));
     return commands.flatMap((command) => {
       const summary = byKey.get(executionKey(this.#id(command)));
@@ -104,13 +106,13 @@ export class Commands {
 
   async signal(operation: Operation, signal: string, requestId: string): Promise<void> {
     await Promise.allSettled([this.#starts.get(operation)]);
-    await this.#retry(() => this.#deps.executor.signal({ ...this.#id(operation), signal, requestId }));
+    await this.#calls.retry((executor) => executor.signal({ ...this.#id(operation), signal, requestId }));
   }
 
   /** Lets the executor discard the output that the client has received. */
   acknowledge(operation: Operation): void {
     const call = () => this.#deps.executor.acknowledge(this.#id(operation), operation.acknowledged);
-    this.#retry(call).catch(() => {}); // the command's watch reports a lost executor
+    this.#calls.retry(call).catch(() => {}); // the command's watch reports a lost executor
   }
 
   forget(operation: Operation): void {
@@ -119,12 +121,12 @@ export class Commands {
 
   /** If the executor cannot be reached, the end of the session kills the command. */
   kill(operation: Operation, cause: StopCause): void {
-    this.#retry(() => this.#deps.executor.cancel(this.#id(operation), killGraceMs, cause)).catch(() => {});
+    this.#calls.cancel(this.#id(operation), killGraceMs, cause).catch(() => {});
   }
 
   /** Sends STARTED to the operation when the executor has accepted the command, or ends the operation with a failure. */
   async execute(operation: Operation, command: CommandOperation): Promise<void> {
-    const { base, executor } = this.#deps;
+    const { base } = this.#deps;
     const { directory, terminal, input } = command;
     try {
       const request: ExecuteRequest = {
@@ -137,7 +139,7 @@ export class Commands {
         ...(input && { input }),
         ...(terminal && { terminal }),
       };
-      const start = this.#retry(() => executor.execute(request));
+      const start = this.#calls.execute(request);
       this.#starts.set(operation, start);
       await start;
       operation.send({ type: "STARTED" });
@@ -148,8 +150,6 @@ export class Commands {
 
   /** Passes the events of a running command to its operation until the command ends. */
   async watch(operation: Operation): Promise<void> {
-    const { executor } = this.#deps;
-    const id = this.#id(operation);
     let seen = operation.acknowledged;
     const onEvent = (event: ExecutionEvent) => {
       if (event.seq <= seen) return;
@@ -157,9 +157,7 @@ export class Commands {
       operation.add(operationEventOf(event));
     };
     try {
-      await this.#retry(() =>
-        executor.watch(id, operation.acknowledged + 1, onEvent, this.#closed, () => operation.acknowledged),
-      );
+      await this.#calls.watch(this.#id(operation), onEvent, () => operation.acknowledged);
     } catch (error) {
       if (this.#closed.aborted) return;
       const message = errorMessage(error);
@@ -170,24 +168,6 @@ export class Commands {
   #id({ id, digest }: Operation): ExecutionId & { readonly operation: string } {
     const { runUid, attempt } = this.#deps.base;
     return { runUid, attempt, operation: `${id}.${digest}` };
-  }
-
-  /**
-   * Repeats a call while the executor is unavailable. Every call to the executor is idempotent.
-   * @param isWaiting selects errors that are retried without a deadline
-   */
-  async #retry<T>(call: () => Promise<T>, isWaiting = (_error: unknown) => false): Promise<T> {
-    const { clock } = this.#deps;
-    const deadline = clock.monotonic() + executorTimeoutMs;
-    for (;;) {
-      try {
-        return await call();
-      } catch (error) {
-        const isRetryable = error instanceof ExecutorUnavailableError && clock.monotonic() <= deadline;
-        if (this.#closed.aborted || !(isRetryable || isWaiting(error))) throw error;
-        await sleep(clock, retryMs, this.#closed);
-      }
-    }
   }
 }
 

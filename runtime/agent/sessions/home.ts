@@ -1,8 +1,9 @@
 /** Gives a session with `spec.mode.session.home` one directory as its home and its working directory. */
+
 import type { Run } from "#api/kinds/run.ts";
-import { type ExecuteRequest, ExecutorUnavailableError } from "#runtime/executor-client.ts";
+import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import type { AgentDeps } from "../deps.ts";
-import { retryTransient } from "../retry.ts";
+import { ExecutorCalls } from "../executor-calls.ts";
 
 /**
  * Creates a link unless the path is mounted, and succeeds if the path leads to the working directory. The kubelet sets the variable in every container.
@@ -19,25 +20,15 @@ export async function withHome(
 ): Promise<ExecuteRequest> {
   const path = spec.mode?.session?.home;
   if (path === undefined) return base;
-  const { clock, random, executor, logger } = deps;
+  const { random, logger } = deps;
   const id = { runUid: base.runUid, attempt: base.attempt, operation: `home:${random.uuid()}` };
   let isLinked = false;
-  const link = async () => {
-    await executor.execute({ ...base, ...id, env: {}, args: ["sh", "-c", linkScript, "sh", path] });
-    await executor.watch(
-      id,
-      1,
-      (event) => {
-        if (event.kind === "exited") isLinked = event.exit.exitCode === 0;
-      },
-      signal,
-    );
-    await executor.forget(id);
-  };
   // Sessions on a shared Pod cannot all have the same path.
   if (spec.isolation === "Pod") {
-    const isTransient = (error: unknown) => error instanceof ExecutorUnavailableError;
-    await retryTransient(link, { clock, random, signal, isTransient });
+    const calls = new ExecutorCalls(deps, signal);
+    await calls.execute({ ...base, ...id, env: {}, args: ["sh", "-c", linkScript, "sh", path] });
+    isLinked = (await calls.watch(id))?.exitCode === 0;
+    await calls.forget(id);
     if (!isLinked) logger.warn("could not link a session's home directory", { run: metadata.name, path });
   }
   const HOME = isLinked ? path : base.workingDir;

@@ -1,18 +1,18 @@
 import { asError } from "#kube/outcome.ts";
-import type { AttemptEvent } from "#machines/attempt.ts";
-import type { Attempt, AttemptContext } from "./attempt.ts";
-import { exitEvent, follow, lossEvent, nextExecutor } from "./execute.ts";
+import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import { executeRequest, exitEvent, follow, lossEvent, nextExecutor, start } from "../attempts/execute.ts";
+import type { AttemptControl, CreateRunMode } from "../attempts/run-mode.ts";
 
-export interface TaskListener {
-  send(event: AttemptEvent): void;
-  /** Called before the exit is sent. After an agent restart, only the executor knows why the program was killed. */
-  onKilled(cause: "cancelled" | "timed-out"): void;
-  /** The program ended with its Pod, so the agent must not report a result. */
-  onAbandoned(): void;
-}
+/** Runs one program to its end. */
+export const taskMode: CreateRunMode = (context, attempt) => ({
+  isResumable: true,
+  isService: false,
+  start: (prepared, signal) => start(context.deps, executeRequest(context.deps, attempt, prepared), signal),
+  follow: (control) => control.track(() => followTask(context, attempt, control)),
+});
 
 /** Logs a task's output and reports its exit. This continues while the program is being killed, so its last output is logged. */
-export async function followTask(context: AttemptContext, attempt: Attempt, listener: TaskListener): Promise<void> {
+async function followTask(context: AttemptContext, attempt: Attempt, control: AttemptControl): Promise<void> {
   const { deps, life } = context;
   try {
     const log = await attempt.log.openFor(attempt.run, attempt.id);
@@ -28,14 +28,14 @@ export async function followTask(context: AttemptContext, attempt: Attempt, list
     }
     // The agent does not know whether the Pod was evicted, deleted or lost. As after an agent crash, the status stays unchanged
     // until the controller has seen what happened to the Pod.
-    if (context.isLeaving() && ("lost" in end || end.exit.cause === "executor-stopped")) return listener.onAbandoned();
-    if ("lost" in end) return listener.send(await lossEvent(deps, attempt.run, end.lost, life));
-    if (end.exit.cause === "cancelled" || end.exit.cause === "timed-out") listener.onKilled(end.exit.cause);
-    listener.send(exitEvent(end.exit, log));
+    if (context.isLeaving() && ("lost" in end || end.exit.cause === "executor-stopped")) return control.onAbandoned();
+    if ("lost" in end) return control.send(await lossEvent(deps, attempt.run, end.lost, life));
+    if (end.exit.cause === "cancelled" || end.exit.cause === "timed-out") control.onKilled(end.exit.cause);
+    control.send(exitEvent(end.exit, log));
   } catch (thrown) {
     if (life.aborted) return;
     const error = asError(thrown);
     deps.logger.error("attempt: could not follow the program's output", { ...attempt.logFields, error });
-    listener.send({ type: "FAILED", reason: "AttemptLost", message: error.message });
+    control.send({ type: "FAILED", reason: "AttemptLost", message: error.message });
   }
 }

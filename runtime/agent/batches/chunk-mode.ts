@@ -1,4 +1,5 @@
 /** Connects the runner of a chunk to its attempt. The agent knows the chunk's items, but nothing about the rest of the Batch. */
+
 import { controllingBatch, firstSegmentOf } from "#api/batches.ts";
 import { parseDuration } from "#api/duration.ts";
 import { errorMessage } from "#api/error-message.ts";
@@ -17,22 +18,39 @@ import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { writeStatus } from "../attempts/attempt-status.ts";
 import { executeRequest, killAttempt } from "../attempts/execute.ts";
 import { type Prepared, sourceDirectory } from "../attempts/prepare.ts";
+import type { RunMode } from "../attempts/run-mode.ts";
 import { installDependencies } from "../dependencies/install.ts";
 import { defaultInstallMs, loadFailure, maxAnswerBytes } from "../functions/create.ts";
 import { findHandler } from "../functions/handler.ts";
+import type { WorkerPort } from "../functions/worker-port.ts";
 import { WorkerStarter } from "../functions/worker-starter.ts";
 import { ChunkRunner } from "./chunk-runner.ts";
 import { type ItemList, inlineItems, uploadedItems } from "./item-list.ts";
 import { commandProgram, handlerProgram, type ItemProgram } from "./item-program.ts";
 import { WorkerLostError, WorkerStartError } from "./item-worker.ts";
 
-export const isChunk = ({ spec }: Run): boolean => spec.mode?.task?.chunk !== undefined;
+type ChunkModeContext = AttemptContext & { readonly workers: Promise<WorkerPort> };
+
+export const chunkMode = (context: ChunkModeContext, attempt: Attempt): RunMode => {
+  let inputs: Omit<Prepared, "event"> = {};
+  return {
+    // The results that are not reported yet exist only in the agent's memory.
+    isResumable: false,
+    isService: false,
+    // A chunk starts its workers as it needs them.
+    async start(prepared) {
+      inputs = prepared;
+      return { type: "STARTED" };
+    },
+    follow: (control) => control.runEffect((signal) => runChunk(context, attempt, inputs, signal)),
+  };
+};
 
 /** Runs the items of a chunk, and leaves its report in `attempt.chunk`. Items that fail do not fail the Run. */
-export async function runChunk(
-  context: AttemptContext,
+async function runChunk(
+  context: ChunkModeContext,
   attempt: Attempt,
-  prepared: Prepared | undefined,
+  prepared: Omit<Prepared, "event">,
   signal: AbortSignal,
 ): Promise<AttemptEvent> {
   const { deps } = context;
@@ -41,7 +59,7 @@ export async function runChunk(
   if (spec === undefined || batchUid === undefined) {
     return { type: "FAILED", reason: "StartFailed", message: "only the Runs of a Batch can have a chunk" };
   }
-  const { script, ...base } = executeRequest(deps, attempt, prepared ?? {});
+  const { script, ...base } = executeRequest(deps, attempt, prepared);
   const store = (position: number, segment: Segment) =>
     withStore(context, attempt.run, signal, async (opened) => {
       if (opened) await putSegment(opened, batchUid, firstSegmentOf(spec.number) + position, segment, signal);
@@ -109,13 +127,13 @@ async function itemsOf(context: AttemptContext, run: Run, spec: ChunkSpec, signa
 }
 
 async function programOf(
-  { deps }: AttemptContext,
+  { deps, workers: port }: ChunkModeContext,
   { run, layout, log, id }: Attempt,
   { handler, interpreter = [] }: ChunkSpec,
   { base, script }: { readonly base: ExecuteRequest; readonly script: string | undefined },
   signal: AbortSignal,
 ): Promise<ItemProgram> {
-  const { files, workers: port } = deps;
+  const { files } = deps;
   if (handler === undefined) {
     if (script === undefined) return commandProgram([], base.args);
     const [info, head] = await Promise.all([files.stat(script), files.readFile(script, 2)]).catch(() => []); // a link
@@ -125,7 +143,7 @@ async function programOf(
   const directory = sourceDirectory(run.spec, layout);
   const found = await findHandler(files, directory, handler);
   const { source, env, artifactInputs } = run.spec;
-  if (!isTree(source) || port === undefined) return handlerProgram(found);
+  if (!isTree(source)) return handlerProgram(found);
   const { attemptDirectory: programs, inputs } = layout;
   const starter = new WorkerStarter({
     ...deps,

@@ -1,0 +1,129 @@
+import type { Run } from "#api/kinds/run.ts";
+import { shouldPause } from "#api/pausing.ts";
+import type { RunFailureReason } from "#api/reasons.ts";
+import { asError } from "#kube/outcome.ts";
+import type { AttemptEvent } from "#machines/attempt.ts";
+import type { RunEvent } from "#machines/run.ts";
+import type { ExecuteRequest } from "#runtime/executor-client.ts";
+import { programEnvironment } from "#runtime/references/environment.ts";
+import { Lookup } from "#runtime/references/lookup.ts";
+import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import { writeStatus } from "../attempts/attempt-status.ts";
+import { executeRequest, killAttempt } from "../attempts/execute.ts";
+import type { Prepared } from "../attempts/prepare.ts";
+import type { AttemptControl, RunMode } from "../attempts/run-mode.ts";
+import type { Service } from "./service.ts";
+import { ServiceHost, type ServiceHostDeps } from "./service-host.ts";
+
+/** What distinguishes one kind of service from another. */
+export interface ServiceDefinition extends Pick<RunMode, "stage">, Partial<Pick<ServiceHostDeps, "save">> {
+  readonly timeouts: { readonly leaseTimeoutSeconds?: number; readonly idleTimeoutSeconds?: number };
+  /** Whether requests survive an agent restart, so that a draining service must be opened again. */
+  readonly reopensToDrain: boolean;
+  /** Adjusts the settings with which the service's processes start. */
+  configure?(base: ExecuteRequest, signal: AbortSignal): Promise<ExecuteRequest>;
+  create(base: ExecuteRequest, changed: () => void): Service;
+  /** Explains an expected error from opening the service. */
+  failureOf?(error: unknown): { reason: RunFailureReason; message: string } | undefined;
+}
+
+/** Opens the service of an attempt, and follows it to its end. */
+export class ServiceMode implements RunMode {
+  readonly isResumable = true;
+  readonly isService = true;
+  host: ServiceHost | undefined;
+  readonly #context: AttemptContext;
+  readonly #attempt: Attempt;
+  readonly #definition: ServiceDefinition;
+
+  constructor(context: AttemptContext, attempt: Attempt, definition: ServiceDefinition) {
+    this.#context = context;
+    this.#attempt = attempt;
+    this.#definition = definition;
+  }
+
+  async stage(signal: AbortSignal): Promise<AttemptEvent | undefined> {
+    return this.#definition.stage?.(signal);
+  }
+
+  async start(prepared: Omit<Prepared, "event">, signal: AbortSignal): Promise<AttemptEvent> {
+    const request = executeRequest(this.#context.deps, this.#attempt, prepared);
+    const base = (await this.#definition.configure?.(request, signal)) ?? request;
+    signal.throwIfAborted();
+    this.host = this.#createHost(base);
+    try {
+      return (await this.host.open()) ? { type: "STARTED" } : { type: "FENCED" };
+    } catch (error) {
+      const failure = this.#definition.failureOf?.(error);
+      if (failure === undefined) throw error;
+      this.host.close(failure.message);
+      return { type: "FAILED", ...failure };
+    }
+  }
+
+  #createHost(base: ExecuteRequest): ServiceHost {
+    const { clock, serviceEndpoint } = this.#context.deps;
+    const { create, timeouts, save = async () => undefined } = this.#definition;
+    const { leaseTimeoutSeconds: lease, idleTimeoutSeconds: idle } = timeouts;
+    const attempt = this.#attempt;
+    const { run } = attempt;
+    const write = async (eventAt: (now: number) => RunEvent, isDone: (live: Run) => boolean) => {
+      if (isDone(run)) return true;
+      const written = await writeStatus(this.#context, attempt, eventAt, isDone);
+      if (written.kind === "written") attempt.run = written.run;
+      return written.kind === "written";
+    };
+    return new ServiceHost((changed) => create(base, changed), {
+      clock,
+      limits: {
+        ...(lease !== undefined && { leaseMs: lease * 1000 }),
+        ...(idle !== undefined && { idleMs: idle * 1000 }),
+      },
+      shouldPause: () => shouldPause(attempt.run),
+      save,
+      async announce() {
+        const endpoint = await serviceEndpoint;
+        if (endpoint === undefined) throw new Error("the agent of this Pod has no port for sessions and functions");
+        const isServed = ({ status }: Run) =>
+          status?.phase === "Ready" &&
+          status.endpoint?.url === endpoint.url &&
+          status.endpoint.caBundle === endpoint.caBundle;
+        return write(
+          (now) => ({ type: "SERVE", endpoint, now }),
+          (live) => isFinalizing(live) || isServed(live),
+        );
+      },
+      finalize: (message) => write((now) => ({ type: "FINALIZE", message, now }), isFinalizing),
+    });
+  }
+
+  follow(control: AttemptControl): void {
+    this.#follow(control).catch((thrown) =>
+      control.send({ type: "FAILED", reason: "AttemptLost", message: asError(thrown).message }),
+    );
+  }
+
+  /** Waits until the service has drained, expired or been saved for a pause. After an agent restart, this opens the service again first. */
+  async #follow(control: AttemptControl): Promise<void> {
+    const { deps, life } = this.#context;
+    const attempt = this.#attempt;
+    if (this.host === undefined && isFinalizing(attempt.run) && !this.#definition.reopensToDrain) {
+      await (await attempt.log.openFor(attempt.run, attempt.id)).end();
+    } else if (this.host === undefined) {
+      const variables = await programEnvironment(attempt.run.spec, new Lookup(deps.references, deps.self.runtime));
+      attempt.log.keepSecret(variables.secrets);
+      const event = await this.start({ variables }, life);
+      if (event.type !== "STARTED") return control.send(event);
+      control.onReopened();
+    }
+    const end = await this.host?.ended;
+    if (end?.kind === "expired") return control.send({ type: "TIMEOUT", message: end.message });
+    if (end?.kind === "saved") return control.send({ type: "SAVED", snapshot: end.snapshot });
+    // Background processes must exit before artifacts are collected and the slot is reused.
+    await killAttempt(deps, attempt.id, "cancelled", life);
+    control.onProcessesExited();
+    control.send({ type: "EXIT", exitCode: 0 });
+  }
+}
+
+const isFinalizing = ({ status }: Run): boolean => status?.phase === "Finalizing";
