@@ -1,19 +1,21 @@
+import type { FastifyInstance } from "fastify";
 import type { AgentLink } from "#agent-link/port.ts";
 import type { PortSite } from "#agent-link/port-urls.ts";
 import { SessionRelay } from "#agent-link/session-relay.ts";
+import { failureHeader } from "#api/gateway-api.ts";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import type { KeyPair } from "#process/http-server.ts";
+import { serveOpenApi } from "#process/openapi.ts";
 import { AccessControl, type Authenticate } from "./access/access.ts";
 import { credentialsOf } from "./access/credentials.ts";
 import { addFunctionManagementRoutes } from "./function-management/routes.ts";
 import type { FunctionRouter } from "./functions/router.ts";
 import { addFunctionRoutes } from "./functions/routes.ts";
 import type { GatewayLimits } from "./limits.ts";
-import { addOpenApiRoute } from "./openapi.ts";
 import { addPortRoutes } from "./ports/routes.ts";
 import { addResourceRoutes } from "./resources/routes.ts";
-import { type GatewayServer, serveGateway } from "./server.ts";
+import { type GatewayServer, healthRoute, serveGateway } from "./server.ts";
 import { addSessionRoutes } from "./sessions/routes.ts";
 import { Callers, type ConnectAs } from "./tasks/callers.ts";
 import { addTaskRoutes } from "./tasks/routes.ts";
@@ -85,4 +87,18 @@ export async function startGateway(options: GatewayOptions): Promise<GatewayServ
       await callers.close();
     },
   };
+}
+
+/** Serves the gateway's OpenAPI document. Call this before adding any other route. */
+function addOpenApiRoute(gateway: FastifyInstance): void {
+  serveOpenApi(gateway, {
+    url: "/openapi.json",
+    info: {
+      title: "kruntimes Runtime Gateway",
+      version: "v1",
+      description: `Call functions, open sessions and run tasks on warm Pods. Errors that come from kruntimes instead of a handler have the header ${failureHeader}.`,
+    },
+    security: ["token", { type: "http", scheme: "bearer", description: "A Kubernetes bearer token." }],
+    otherRoutes: [{ ...healthRoute, isPublic: true }],
+  });
 }

@@ -3,8 +3,9 @@ import { CliError } from "../errors.ts";
 import type { GithubOptions } from "../github/options.ts";
 import { isGithubFile } from "../github/recognize.ts";
 import type { Target } from "./github.ts";
-import { objectsOf } from "./list.ts";
 import { duplicates, type Manifest, toManifest } from "./manifest.ts";
+import { member } from "./members.ts";
+import type { ParsedDocument } from "./parse.ts";
 import { parseManifests } from "./parse.ts";
 import { formatProblems, ManifestError, type Problem } from "./problem.ts";
 import { encodingAdvice, readPath } from "./read-text.ts";
@@ -101,4 +102,20 @@ export async function parseFiles(
     manifests.find((one) => one.file === file)?.line(number) ??
     "";
   return { manifests, problems, warnings, fileCount, line };
+}
+
+/** Returns the items of a `kind: List`, which `kubectl get a b -o yaml` prints, or else the document itself. */
+function objectsOf(document: ParsedDocument): readonly ParsedDocument[] {
+  const { value, at, scalar } = document;
+  const items = member(value, "items");
+  if (member(value, "kind") !== "List" || !Array.isArray(items)) return [document];
+  return items.flatMap((item: unknown, index) => {
+    const inList = (path: string) => (path === "" ? `items[${index}]` : `items[${index}].${path}`);
+    return objectsOf({
+      ...document,
+      value: item,
+      at: (path, inText) => at(inList(path), inText),
+      scalar: (path) => scalar(inList(path)),
+    });
+  });
 }

@@ -1,10 +1,11 @@
 import type { Run } from "#api/kinds/run.ts";
+import type { StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { paint } from "#sdk/text.ts";
 import { renderRun, renderTree } from "#sdk/workflows/tree.ts";
+import { noneUsed, usedBy } from "#sdk/workflows/used-runs.ts";
 import type { OrderOf } from "../progress/frame.ts";
 import type { Tails } from "../progress/tails.ts";
 import { isMany, type View } from "../progress/view.ts";
-import { continuedRuns } from "./continued.ts";
 import { failureLines } from "./failures.ts";
 
 export interface SummaryOptions {
@@ -34,4 +35,22 @@ export function summaryLines(
     ...view.runs.flatMap((run) => renderRun(run, { now, color })),
     ...(failures.length === 0 ? [] : ["", ...failures.map((line) => (color ? paint(line, "red") : line))]),
   ];
+}
+
+/** Returns the names of the Runs whose failures are tolerated by `continue-on-error` on their step, their job or a calling job. */
+function continuedRuns({ workflowRuns, used = noneUsed }: View): Set<string> {
+  const inRun = (run: WorkflowRun, level: number, isInherited: boolean): string[] =>
+    Object.values(run.status?.jobs ?? {}).flatMap((job) => {
+      const isContinued = isInherited || job.continued === true;
+      const called = usedBy(job, used, level);
+      return [...inSteps(job.steps, isContinued), ...(called ? inRun(called, level + 1, isContinued) : [])];
+    });
+  return new Set(workflowRuns.flatMap((run) => inRun(run, 1, false)));
+}
+
+function inSteps(steps: readonly StepStatus[] | undefined, isInherited: boolean): string[] {
+  return (steps ?? []).flatMap(({ continued, runName, steps: inner }) => {
+    const isContinued = isInherited || continued === true;
+    return [...(isContinued && runName !== undefined ? [runName] : []), ...inSteps(inner, isContinued)];
+  });
 }

@@ -1,14 +1,14 @@
+import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { basename } from "node:path";
+import type { ReadStream } from "node:tty";
 import { fileURLToPath } from "node:url";
 import { systemClock } from "#kube/system-clock.ts";
 import { systemRandom } from "#kube/system-random.ts";
 import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
 import { systemCopies } from "#sdk/sessions/copy-files.ts";
-import type { Environment } from "../environment.ts";
+import type { Environment, Input } from "../environment.ts";
 import { ask } from "./ask.ts";
-import { openInBrowser } from "./browser.ts";
-import { systemInput } from "./input.ts";
 import { systemFiles } from "./input-files.ts";
 import type { Interrupts } from "./interrupts.ts";
 import { systemMachine } from "./machine.ts";
@@ -51,5 +51,33 @@ export function systemEnvironment(interrupts: Interrupts): Environment {
     machine: systemMachine(fileURLToPath(new URL("bin/krt.mjs", root))),
     version,
     entry: [process.execPath, fileURLToPath(new URL("bin/kruntimes.mjs", root))],
+  };
+}
+
+/** Opens a URL in the desktop's browser. Does nothing without a desktop, because the caller also prints the URL. */
+function openInBrowser(url: string): void {
+  const { DISPLAY, WAYLAND_DISPLAY, SSH_CONNECTION } = process.env;
+  const isMac = process.platform === "darwin";
+  if (SSH_CONNECTION || !(isMac || DISPLAY || WAYLAND_DISPLAY)) return;
+  const child = spawn(isMac ? "open" : "xdg-open", [url], { detached: true, stdio: "ignore" });
+  child.on("error", () => {});
+  child.unref();
+}
+
+/** Standard input of this process. */
+function systemInput(stream: ReadStream): Input {
+  const isTerminal = stream.isTTY === true;
+  return {
+    isTerminal,
+    open(raw) {
+      if (raw && isTerminal) stream.setRawMode(true);
+      return {
+        bytes: stream,
+        close() {
+          if (raw && isTerminal) stream.setRawMode(false);
+          stream.destroy();
+        },
+      };
+    },
   };
 }

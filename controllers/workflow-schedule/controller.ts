@@ -1,11 +1,12 @@
 import { findCondition } from "#api/conditions.ts";
 import { jsonEqual } from "#api/json.ts";
-import type { Workflow, WorkflowStatus } from "#api/kinds/workflow.ts";
+import type { Workflow, WorkflowSpec, WorkflowStatus } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { keyOf } from "#api/meta.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
+import { clip } from "#api/text.ts";
 import { timestamp } from "#api/time.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
@@ -13,10 +14,10 @@ import { type Controller, createController } from "#kube/controller.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, asError, done, type Outcome } from "#kube/outcome.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
-import { plainTriggers } from "#workflows/plain/triggers.ts";
+import { plainTriggers, type Schedule } from "#workflows/plain/triggers.ts";
 import { nextTime } from "#workflows/schedule.ts";
+import { upcomingTimes } from "#workflows/upcoming.ts";
 import { decide } from "./decide.ts";
-import { scheduleStatus } from "./status.ts";
 
 /** Timers do not follow the wall clock when the clock is set or the machine sleeps. */
 const longestWaitMs = 600_000;
@@ -89,4 +90,21 @@ function validityOf({ metadata, status }: Workflow): string | undefined {
   const valid = findCondition(status?.conditions, "Valid");
   const isCurrent = metadata.deletionTimestamp === undefined && valid?.observedGeneration === metadata.generation;
   return isCurrent ? valid?.status : undefined;
+}
+
+/** Returns the status fields that show the schedule of a valid Workflow. `now` is in milliseconds since the epoch. */
+function scheduleStatus(spec: WorkflowSpec, now: number): Pick<WorkflowStatus, "schedule" | "nextScheduleTime"> {
+  const entries = plainTriggers(spec).schedule;
+  if (entries.length === 0) return {};
+  const [next] = upcomingTimes(spec, now, 1);
+  return {
+    schedule: clip(entries.map(describeEntry).join("; "), 1024),
+    // kubectl prints this value unchanged, and scheduled times are whole minutes.
+    ...(next !== undefined && { nextScheduleTime: new Date(next).toISOString().replace(".000Z", "Z") }),
+  };
+}
+
+function describeEntry({ cron, timezone, timeZone = timezone, suspend }: Schedule): string {
+  const notes = [...(timeZone === undefined ? [] : [timeZone]), ...(suspend ? ["suspended"] : [])];
+  return notes.length === 0 ? cron : `${cron} (${notes.join(", ")})`;
 }

@@ -1,3 +1,4 @@
+import { stringify } from "yaml";
 import { bearerCheck } from "#apiserver/http/bearer.ts";
 import type { HttpListener, ListenOptions } from "#apiserver/http/listener.ts";
 import { listen } from "#apiserver/http/listener.ts";
@@ -11,7 +12,6 @@ import type { Clock, Random } from "#kube/ports.ts";
 import { type Credentials, credentialsOf } from "./credentials.ts";
 import { readEndpoint, writeEndpoint } from "./endpoint.ts";
 import { writePrivate } from "./files.ts";
-import { kubeconfigText } from "./kubeconfig.ts";
 import { type StateLayout, stateLayout } from "./layout.ts";
 
 /** Where objects are stored: in memory, or in a file in the state directory. */
@@ -109,4 +109,24 @@ async function listenAt(port: number | undefined, handler: HttpHandler, options:
     }
   }
   return listen(handler, options);
+}
+
+/** Name of context, cluster and user. */
+const contextName = "krt-local";
+
+/** A kubeconfig for the cluster at an address, with the namespace `default`. */
+function kubeconfigText(server: string, { cert, token }: Pick<Credentials, "cert" | "token">): string {
+  return stringify({
+    apiVersion: "v1",
+    kind: "Config",
+    "current-context": contextName,
+    contexts: [{ name: contextName, context: { cluster: contextName, user: contextName, namespace: "default" } }],
+    clusters: [
+      {
+        name: contextName,
+        cluster: { server, "certificate-authority-data": Buffer.from(cert).toString("base64") },
+      },
+    ],
+    users: [{ name: contextName, user: { token } }],
+  });
 }

@@ -1,15 +1,16 @@
 import { hash } from "node:crypto";
-import type { SessionFailure, SessionOperation } from "#api/session-api.ts";
+import { errorMessage } from "#api/error-message.ts";
+import type { SessionFailure, SessionOperation, SessionResult } from "#api/session-api.ts";
 import type { Cancel } from "#kube/ports.ts";
 import type { SessionOperationEffect } from "#machines/session-operation.ts";
 import { Interpreters, isCodeOperation } from "#runtime/agent/interpreters/interpreters.ts";
+import { ArtifactInvalidError } from "#stores/port.ts";
 import { checkOperation } from "./check-message.ts";
 import { dequeuedEvent } from "./command-result.ts";
 import { type CommandDeps, Commands } from "./commands.ts";
 import { FileOperations, type FileOperationsDeps } from "./file-operations.ts";
 import { Operation, type OperationIdentity } from "./operation.ts";
 import { isProcessRequest, performProcessRequest } from "./processes.ts";
-import { type SnapshotDeps, takeSnapshot } from "./snapshot-operation.ts";
 
 export interface OperationsDeps extends CommandDeps, SnapshotDeps, Pick<FileOperationsDeps, "files" | "home"> {
   readonly parallelism: number;
@@ -224,5 +225,21 @@ export class Operations {
       operation,
       this.#deps.clock.after(ms, () => operation.send({ type: "STOP", cause: "timed-out" })),
     );
+  }
+}
+
+interface SnapshotDeps {
+  /** Stores the session's files. */
+  readonly snapshot: (signal: AbortSignal) => Promise<SessionResult>;
+}
+
+/** Performs the operation `snapshot`, and adds its result to the operation. */
+async function takeSnapshot(deps: SnapshotDeps, operation: Operation, signal: AbortSignal): Promise<void> {
+  try {
+    operation.add({ type: "completed", seq: 1, result: await deps.snapshot(signal) });
+  } catch (error) {
+    const reason = signal.aborted ? "Cancelled" : error instanceof ArtifactInvalidError ? "Invalid" : "FileFailed";
+    const why = signal.aborted ? "the operation was cancelled" : errorMessage(error);
+    operation.add({ type: "failed", seq: 1, reason, message: `could not save the session's files: ${why}` });
   }
 }

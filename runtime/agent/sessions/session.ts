@@ -13,7 +13,6 @@ import { killGraceMs } from "#runtime/agent/deps.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
 import { checkMessage } from "./check-message.ts";
-import { maskMessage } from "./mask-message.ts";
 import type { Operation } from "./operation.ts";
 import { Operations, type OperationsDeps } from "./operations.ts";
 
@@ -244,4 +243,11 @@ export class Session implements Service {
     const offset = await this.#operations.commands.input(operation, input);
     if (message.type === "input") await reply({ type: "taken", id, offset });
   }
+}
+
+/** Masks the text that the platform writes. Output, file contents and file names are the client's data, and stay unchanged. */
+function maskMessage(message: ServerMessage, mask: TextMask): ServerMessage {
+  if (message.type === "failed") return { ...message, message: mask(message.message) };
+  if (message.type !== "completed" || message.result.message === undefined) return message;
+  return { ...message, result: { ...message.result, message: mask(message.result.message) } };
 }

@@ -1,8 +1,7 @@
 import { isObject, type JsonObject } from "#apiserver/json.ts";
 import { setOwn } from "#kube/json.ts";
-import { MalformedMessageError } from "#kube/wire-reader.ts";
+import { MalformedMessageError, WireReader } from "#kube/wire-reader.ts";
 import { messages } from "./messages.ts";
-import { readFields, type WireField } from "./wire.ts";
 
 /** The prefix that Kubernetes puts before a protobuf object. */
 const magic = Buffer.from("k8s\0");
@@ -132,4 +131,24 @@ function asBytes(value: WireField["value"]): Buffer {
 function asNumber(value: WireField["value"]): bigint {
   if (typeof value !== "bigint") throw new MalformedMessageError("expected a number, but found bytes");
   return value;
+}
+
+/** One field of a protobuf message as it is on the wire: a number, or bytes. */
+interface WireField {
+  readonly number: number;
+  readonly value: bigint | Buffer;
+}
+
+/**
+ * Yields the fields of a message in wire order. The served kinds have no fixed-size numbers.
+ *
+ * @throws MalformedMessageError
+ */
+function* readFields(bytes: Buffer): Iterable<WireField> {
+  for (const reader = new WireReader(bytes); !reader.done; ) {
+    const { number, wireType } = reader.tag();
+    if (wireType === 0) yield { number, value: reader.bigint() };
+    else if (wireType === 2) yield { number, value: reader.bytes() };
+    else reader.skip(wireType);
+  }
 }

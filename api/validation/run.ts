@@ -1,0 +1,82 @@
+import { isReservedVariable } from "../environment.ts";
+import type { FieldError } from "../field-error.ts";
+import type { Run } from "../kinds/run.ts";
+import { checkRelativePath, pathsOverlap, withoutDotPrefix } from "../paths.ts";
+import { maxBackoffMs } from "../runs.ts";
+import { checkAmounts } from "./amounts.ts";
+import { checkDuration } from "./duration.ts";
+import type { Rule } from "./rule.ts";
+import { duplicate, forbidden, invalid, required } from "./rule.ts";
+
+/** The delay before a retry never exceeds a minute, so a longer first delay would not be honoured. */
+export const runDurations: Rule<Run> = ({ spec }) => [
+  ...checkDuration("spec.timeout", spec.timeout),
+  ...checkDuration("spec.retryPolicy.backoff", spec.retryPolicy?.backoff, { minMs: 0, maxMs: maxBackoffMs }),
+];
+
+/** kruntimes would silently overwrite a user's value for a reserved variable. */
+export const runEnvironment: Rule<Run> = ({ spec }) =>
+  (spec.env ?? []).flatMap(({ name }, index) =>
+    isReservedVariable(name)
+      ? [
+          forbidden(
+            `spec.env[${index}].name`,
+            `${name} is reserved for kruntimes`,
+            "Choose another name. HOME, TMPDIR and names that begin with KRUNTIME_ are reserved.",
+          ),
+        ]
+      : [],
+  );
+
+/** A Run with a dedicated Pod cannot share anything with other Runs. */
+export const runIsolation: Rule<Run> = ({ spec }) =>
+  (["workspace", "affinity"] as const)
+    .filter((field) => spec.isolation === "Pod" && spec[field] !== undefined)
+    .map((field) =>
+      forbidden(
+        "spec.isolation",
+        `an isolated Run cannot use spec.${field}, because that field is for Runs that share Pods`,
+        "Remove one of the two fields. Use artifacts to pass files to and from an isolated Run.",
+      ),
+    );
+
+/** Paths must stay inside the working directory and outside the reserved directory. Artifact paths must not overlap. */
+export const runPaths: Rule<Run> = ({ spec }) => {
+  const inputs = spec.artifactInputs ?? [];
+  return [
+    ...checkPath("spec.source.inlinePath", spec.source?.inlinePath),
+    ...checkPath("spec.mode.task.entrypoint", spec.mode?.task?.entrypoint),
+    ...inputs.flatMap(({ path }, index) => checkPath(`spec.artifactInputs[${index}].path`, path)),
+    ...inputs.flatMap(({ path }, index) => {
+      const twin = inputs.findIndex((other) => pathsOverlap(other.path, path));
+      if (twin === index) return [];
+      return [
+        duplicate(
+          `spec.artifactInputs[${index}].path`,
+          `"${path}" overlaps with "${inputs[twin]?.path}" in artifactInputs[${twin}]`,
+          "Give each artifact a separate path.",
+        ),
+      ];
+    }),
+  ];
+};
+
+function checkPath(field: string, path: string | undefined): FieldError[] {
+  const violation = path === undefined ? undefined : checkRelativePath(withoutDotPrefix(path));
+  return violation === undefined ? [] : [invalid(field, violation.message, violation.advice)];
+}
+
+export const runResources: Rule<Run> = ({ spec }) =>
+  checkAmounts(["spec", "resources", "requests"], spec.resources?.requests);
+
+/** The state that Runs share is stored next to their workspace. */
+export const runSharing: Rule<Run> = ({ spec }) =>
+  spec.mode?.task?.shared === undefined || spec.workspace !== undefined
+    ? []
+    : [
+        required(
+          "spec.workspace",
+          "mode.task.shared requires a workspace",
+          "Set spec.workspace, or remove mode.task.shared.",
+        ),
+      ];
