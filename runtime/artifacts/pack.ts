@@ -59,3 +59,5 @@ async function* fileEntry(
     await file.close();
   }
 }
+
+export { tarHeader as header };

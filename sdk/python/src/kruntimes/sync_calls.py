@@ -11,6 +11,7 @@ import httpx
 from . import requests
 from .sync_api import Feature
 from .sync_responses import items_of, unframed
+from .deprecation import deprecated
 from .errors import FunctionAnswerError
 
 
@@ -43,11 +44,13 @@ class CallMethods(Feature):
             for item in items_of(unframed(response)):
                 yield item
 
+    @deprecated("Use call_function.")
     def call(self, function: str, value: Any = None, *, content_type: str | None = None) -> Any:
         """An earlier form of `call_function`, which returns the handler's response whatever its status."""
         with self._api.stream(requests.call(self.namespace, function, value, content_type)) as response:
             return _value_of(response)
 
+    @deprecated("Use stream_function.")
     def stream(self, function: str, value: Any = None, *, content_type: str | None = None) -> Iterator[Any]:
         """An earlier form of `stream_function`, which yields the handler's response whatever its status."""
         with self._api.stream(requests.call(self.namespace, function, value, content_type)) as response:

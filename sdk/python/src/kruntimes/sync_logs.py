@@ -14,6 +14,7 @@ from .sync_api import Api, Feature
 from .sync_concurrency import sleep
 from .sync_functions import perform
 from .sync_responses import lines_of
+from .deprecation import deprecated
 from .errors import KruntimesError, NoClusterError, StatusError
 from .functions import ApiServerFunctions
 from .models import LogLine
@@ -50,6 +51,7 @@ class LogMethods(Feature):
             sleep(0.5)
             lines = perform(self._api, functions.read_logs(name, cursors))
 
+    @deprecated("Use task_logs.")
     def logs(self, name: str, *, follow: bool = True) -> Iterator[LogLine]:
         """An earlier form of `task_logs` and `function_logs`, which accepts the name of either."""
         has_begun = False

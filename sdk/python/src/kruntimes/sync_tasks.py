@@ -13,6 +13,7 @@ from .sync_concurrency import uninterrupted
 from .sync_objects import list_all
 from .sync_runs import abandon_run, cancel_run, create_run, follow_run, get_run
 from .arguments import duration_of, seconds
+from .deprecation import deprecated
 from .errors import TaskFailedError, WaitTimeoutError
 from .models import Task
 from .runs import digest_of, name_for_key, task_of_run, task_spec
@@ -100,6 +101,7 @@ class TaskMethods(Feature):
         """Requests cancellation of a task, without waiting for it to stop. This has no effect on a finished task."""
         return cancel_run(self._api, name, message)
 
+    @deprecated("Use run_task.")
     def run(
         self,
         runtime: str,
@@ -113,6 +115,7 @@ class TaskMethods(Feature):
         """An earlier form of `run_task` with `check=True`. `timeout` is a duration such as `"5m"`."""
         return self._run_task(task_spec(runtime, script, args, env, timeout), key, True)
 
+    @deprecated("Use submit_task.")
     def submit(
         self,
         runtime: str,
@@ -126,14 +129,17 @@ class TaskMethods(Feature):
         """An earlier form of `submit_task`. `timeout` is a duration such as `"5m"`."""
         return create_run(self._api, "task", task_spec(runtime, script, args, env, timeout), key or uuid.uuid4().hex)
 
+    @deprecated("Use get_task.")
     def task(self, name: str) -> Task:
         """An earlier name for `get_task`."""
         return self.get_task(name)
 
+    @deprecated("Use wait_for_task.")
     def wait(self, name: str) -> Task:
         """An earlier name for `wait_for_task`."""
         return self.wait_for_task(name)
 
+    @deprecated("Use cancel_task.")
     def cancel(self, name: str) -> Task:
         """An earlier name for `cancel_task`."""
         return self.cancel_task(name)
