@@ -82,7 +82,8 @@ export class WorkerStarter {
   async start(handler: Handler): Promise<StartedWorker> {
     const operation = `worker-${this.#deps.random.uuid()}`;
     const end = async (mayFlush = false) => {
-      if (mayFlush) await this.#waitForExit(operation);
+      // A shell has no buffers to flush.
+      if (mayFlush && handler.program !== "worker.sh") await this.#waitForExit(operation);
       await this.#end(operation);
     };
     const worker =
