@@ -23,6 +23,9 @@ export const controllingBatch = ({ metadata }: KubeObject): OwnerReference | und
     (owner) => owner.controller === true && owner.kind === batches.kind && owner.apiVersion === apiVersion,
   );
 
+/** Returns the entry of the artifact store that holds the results of a Batch. */
+export const batchEntry = (batchUid: string): string => `batch-${batchUid}`;
+
 /** A chunk stores its results in at most two segments: one if a slow item holds it up, and one when it ends. */
 export const segmentsPerChunk = 2;
 

@@ -23,7 +23,7 @@ export type {
   WorkflowOutline,
 } from "./schemas.ts";
 export type { Ask, LogTopic, Selection, TerminalNotice } from "./socket-schemas.ts";
-export { type Watchable, watchable } from "./watchable.ts";
+export type { Watchable } from "./watchable.ts";
 
 /** A message to the page with a batch of changes to objects of one kind. */
 export interface ServerMessage<T extends KubeObject = KubeObject> extends Changes {

@@ -1,11 +1,5 @@
-import type { Batch } from "#api/kinds/batch.ts";
-import type { FunctionResource } from "#api/kinds/function.ts";
-import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
-import type { Runtime } from "#api/kinds/runtime.ts";
-import type { SessionSnapshot } from "#api/kinds/session-snapshot.ts";
-import type { Action, Workflow } from "#api/kinds/workflow.ts";
-import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
+import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
@@ -23,7 +17,7 @@ import {
 } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
-import { createInformer, type Informer } from "#kube/informer.ts";
+import { createInformer } from "#kube/informer.ts";
 import type { Clock, Logger, Random, Recorder } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { usedBy } from "#workflows/collect-templates.ts";
@@ -42,22 +36,7 @@ export interface ControllerDeps {
 }
 
 /** The caches that the controllers of one process share. Index values are `namespace/name`, except for owners, which are UIDs. */
-export interface Informers {
-  /** The `pod` and `workspace` indexes contain only unfinished Runs, because there can be very many finished Runs. */
-  readonly runs: Informer<Run, "pod" | "workspace" | "owner" | "awaitsPod">;
-  readonly runtimes: Informer<Runtime>;
-  readonly functions: Informer<FunctionResource, "uid" | "runtime">;
-  readonly batches: Informer<Batch, "runtime" | "owner">;
-  readonly workspaces: Informer<PersistentWorkspace, "pod" | "owner" | "runtime">;
-  readonly workflowRuns: Informer<WorkflowRun, "owner" | "workflow" | "group">;
-  /** The `uses` index prefixes the name with the kind: `Action/namespace/name`. */
-  readonly workflows: Informer<Workflow, "uses">;
-  readonly workflowActions: Informer<WorkflowAction, "target">;
-  readonly actions: Informer<Action>;
-  readonly sessionSnapshots: Informer<SessionSnapshot>;
-  readonly pods: Informer<Pod, "runtime" | "owner">;
-  readonly replicaSets: Informer<ReplicaSet, "runtime" | "owner">;
-}
+export type Informers = Readonly<ReturnType<typeof createInformers>>;
 
 /** Returns the UID of the controller owner, as a list of at most one item. */
 export const controllerOf = (object: KubeObject): string[] =>
@@ -78,11 +57,12 @@ function usesOf(workflow: Workflow): string[] {
 }
 
 /** Creates the caches. They do not list or watch until {@link startInformers} is called. */
-export function createInformers(deps: ControllerDeps): Informers {
+export function createInformers(deps: ControllerDeps) {
   const { client } = deps;
   const runtime = (object: KubeObject) => inNamespace(object, object.metadata.labels?.[labels.runtime]);
   const ofPools = { ...deps, labelSelector: labels.runtime, indexes: { runtime, owner: controllerOf } };
   return {
+    /** The `pod` and `workspace` indexes contain only unfinished Runs, because there can be very many finished Runs. */
     runs: createInformer(client, runs, {
       ...deps,
       transform: withoutProgram,
@@ -121,6 +101,7 @@ export function createInformers(deps: ControllerDeps): Informers {
         group: groupsOf,
       },
     }),
+    /** The `uses` index prefixes the name with the kind: `Action/namespace/name`. */
     workflows: createInformer(client, workflows, { ...deps, indexes: { uses: usesOf } }),
     workflowActions: createInformer(client, workflowActions, {
       ...deps,

@@ -1,10 +1,12 @@
+import { isKind } from "#api/crd/kinds.ts";
 import { formatFieldError } from "#api/field-error.ts";
 import type { KubeObject } from "#api/meta.ts";
 import type { AdmissionRequest, AdmissionRule, UserInfo, Violation } from "#apiserver/index.ts";
 import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
+import type { Review } from "#webhook/check.ts";
 import { liveLookups } from "#webhook/lookups.ts";
-import { isOwnKind, type Review, review } from "#webhook/review.ts";
+import { review } from "#webhook/review.ts";
 import type { Verdict } from "#webhook/verdict.ts";
 import { controllerUser, systemUser } from "./identities.ts";
 
@@ -24,13 +26,13 @@ export function localAdmission(
   return (request) => {
     const { operation, kind, subresource, namespace, object, oldObject, userInfo } = request;
     // Avoid a promise when there is nothing to check, because most writes are status updates.
-    if (operation === "DELETE" || subresource !== undefined || object === undefined || !isOwnKind(kind)) return;
+    if (operation === "DELETE" || subresource !== undefined || object === undefined || !isKind(kind)) return;
     const requester = identify(userInfo);
     const asked = { operation, kind, namespace, object: object as KubeObject, requester };
-    return judge(request, { ...asked, ...(oldObject && { oldObject }) });
+    return decide(request, { ...asked, ...(oldObject && { oldObject }) });
   };
 
-  async function judge({ warn }: AdmissionRequest, asked: Review): Promise<readonly Violation[]> {
+  async function decide({ warn }: AdmissionRequest, asked: Review): Promise<readonly Violation[]> {
     const verdict = await review(asked, deps);
     if (verdict.kind !== "admitted") return violationsOf(verdict);
     for (const text of verdict.warnings) warn(text);

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { answerTo, readReview } from "./admission-review.ts";
+import { readReview, responseTo } from "./admission-review.ts";
 
-const question = readReview(
+const parsed = readReview(
   JSON.stringify({
     apiVersion: "admission.k8s.io/v1",
     kind: "AdmissionReview",
@@ -17,10 +17,10 @@ const question = readReview(
 );
 
 const answer = (warnings: readonly string[]) =>
-  JSON.parse(answerTo(question, { kind: "admitted", warnings })).response as { warnings?: string[] };
+  JSON.parse(responseTo(parsed, { kind: "admitted", warnings })).response as { warnings?: string[] };
 
 test("the requester is parsed with the request", () => {
-  expect(question.review?.requester).toEqual({ username: "ann", groups: ["devs"] });
+  expect(parsed.review?.requester).toEqual({ username: "ann", groups: ["devs"] });
 });
 
 test("an allowed response includes warnings only if there are any", () => {

@@ -1,13 +1,13 @@
-import { kinds } from "#api/crd/kinds.ts";
+import { isKind, kinds } from "#api/crd/kinds.ts";
 import { type FieldError, formatFieldError } from "#api/field-error.ts";
 import { group } from "#api/labels.ts";
 import type { ApiStatus, KubeObject } from "#api/meta.ts";
 import { clip } from "#api/text.ts";
 import { readRequester } from "#kube/requester.ts";
 import { failure } from "#kube/transport.ts";
+import type { Review } from "./check.ts";
 import { schemaError } from "./form.ts";
 import { hasMoreValues } from "./json-values.ts";
-import { isOwnKind, type Review } from "./review.ts";
 import type { Verdict } from "./verdict.ts";
 
 /** The API server's length limits for one warning and for all warnings. */
@@ -40,7 +40,7 @@ export const otherSubject: Subject = { operation: "other", kind: "other" };
 const operations = ["CREATE", "UPDATE", "DELETE", "CONNECT"];
 
 /** A parsed admission request. `review` is absent if no kruntimes rule applies to the request. */
-export interface Question {
+export interface ParsedReview {
   readonly uid: string;
   /** A label for logs, such as `CREATE Run`. It contains at most one line of caller input. */
   readonly title: string;
@@ -70,19 +70,19 @@ export class MalformedReviewError extends Error {
  *
  * @throws MalformedReviewError if it is malformed, or is an update without the old object, which immutability checks need
  */
-export function readReview(body: string): Question {
+export function readReview(body: string): ParsedReview {
   const request = requestIn(body);
   const { uid, kind, operation = "", subResource, namespace = "", object, oldObject } = request;
   const name = kind?.kind ?? "";
   // A copy of a CRD in a subgroup gets the same rules, so that a benchmark can compare with it.
-  const isKruntimesKind = `.${kind?.group}`.endsWith(`.${group}`) && isOwnKind(name);
+  const isKruntimesKind = `.${kind?.group}`.endsWith(`.${group}`) && isKind(name);
   const about = {
     operation: operations.includes(operation) ? operation : otherSubject.operation,
     kind: isKruntimesKind ? name : otherSubject.kind,
   };
-  const question = { uid, title: clip(`${operation} ${name}`, longestTitle), about };
+  const parsed = { uid, title: clip(`${operation} ${name}`, longestTitle), about };
   const isMainResource = isKruntimesKind && (subResource ?? "") === "";
-  if (!isMainResource || (operation !== "CREATE" && operation !== "UPDATE")) return { ...question, review: undefined };
+  if (!isMainResource || (operation !== "CREATE" && operation !== "UPDATE")) return { ...parsed, review: undefined };
   if (!object) throw new MalformedReviewError(`the ${operation} of a ${name} has no object`);
   if (operation === "UPDATE" && !oldObject) throw new MalformedReviewError(`the UPDATE of a ${name} has no oldObject`);
   const requester = readRequester(request.userInfo);
@@ -97,7 +97,7 @@ export function readReview(body: string): Question {
   // Rules assume bounded list lengths, and may report many errors per item.
   const problem = hasMoreValues(body, usualValues) ? schemaError(review) : undefined;
   if (problem !== undefined) throw new MalformedReviewError(problem);
-  return { ...question, review };
+  return { ...parsed, review };
 }
 
 function requestIn(body: string): AdmissionRequest {
@@ -130,7 +130,7 @@ const shown = (value: unknown): string =>
   typeof value === "string" ? clip(value, longestWarning) : Array.isArray(value) ? "list" : typeof value;
 
 /** Builds the admission response: allowed with optional warnings, or denied with a reason. */
-export function answerTo({ uid, review }: Question, verdict: Verdict): string {
+export function responseTo({ uid, review }: ParsedReview, verdict: Verdict): string {
   const response =
     review === undefined || verdict.kind === "admitted"
       ? { uid, allowed: true, ...warningsOf(verdict) }
@@ -139,7 +139,7 @@ export function answerTo({ uid, review }: Question, verdict: Verdict): string {
 }
 
 /** Builds a response that admits the object with a JSON Patch. */
-export function patchingAnswer({ uid }: Question, patch: readonly object[], warnings: readonly string[]): string {
+export function patchResponse({ uid }: ParsedReview, patch: readonly object[], warnings: readonly string[]): string {
   const change = patch.length > 0 && {
     patchType: "JSONPatch",
     patch: Buffer.from(JSON.stringify(patch)).toString("base64"),

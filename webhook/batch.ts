@@ -2,23 +2,21 @@
 import { controllingBatch } from "#api/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batchAsRun, inBatch } from "#api/validation/batch.ts";
-import { judgePermission, type Write } from "./function.ts";
-import type { Lookups } from "./lookups.ts";
+import { type Check, checkCreatePermission, type Review } from "./check.ts";
 import { runtimeErrors } from "./run-runtime.ts";
 import { admitted, type Verdict, verdictOf } from "./verdict.ts";
 
 /** The controller creates the chunks, so a new Batch is reviewed as if its author created the Runs. Its program is immutable. */
-export async function judgeBatch(request: Write, lookups: Lookups): Promise<Verdict> {
-  if (request.oldObject !== undefined) return admitted;
+export const checkBatch: Check<Batch> = async (request, { lookups }) => {
   const [permission, errors] = await Promise.all([
-    judgePermission("a Batch", request, lookups),
-    runtimeErrors(batchAsRun(request.object as Batch), request.namespace, lookups),
+    checkCreatePermission("a Batch", "runs", request, lookups),
+    runtimeErrors(batchAsRun(request.object), request.namespace, lookups),
   ]);
   return permission.kind === "admitted" ? verdictOf(errors.map(inBatch)) : permission;
-}
+};
 
 /** The Runs of a Batch write its results, so only the controller may create such a Run. */
-export function judgeChunk({ object, oldObject, requester }: Write, controller: string): Verdict {
+export function checkChunkOwner({ object, oldObject, requester }: Review, controller: string): Verdict {
   const owner = controllingBatch(object);
   const isNew = owner !== undefined && owner.uid !== (oldObject && controllingBatch(oldObject)?.uid);
   if (!isNew || requester?.username === controller) return admitted;

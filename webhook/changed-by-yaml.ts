@@ -1,6 +1,8 @@
+import { isObject } from "#kube/json.ts";
 import { under } from "#workflows/field-error.ts";
-import { isMap, membersOf } from "#workflows/github/model.ts";
 import { truthWords } from "#workflows/yaml-words.ts";
+
+const membersOf = (value: unknown) => (isObject(value) ? Object.entries(value) : []);
 
 /**
  * Returns warnings for values that kubectl may have changed before sending a workflow. YAML 1.1 turns `1.10` into `1.1`, rounds
@@ -10,10 +12,10 @@ import { truthWords } from "#workflows/yaml-words.ts";
  * @param spec the spec of a Workflow, WorkflowRun or Action
  */
 export function changedByYaml(spec: unknown): string[] {
-  if (!isMap(spec)) return [];
+  if (!isObject(spec)) return [];
   const inputs = membersOf(spec.inputs).flatMap(([name, input]) => {
     const path = under("spec.inputs", name);
-    if (!isMap(input)) return inText(input, path);
+    if (!isObject(input)) return inText(input, path);
     return input.type === "number" ? [] : inText(input.default, under(path, "default"));
   });
   const jobs = membersOf(spec.jobs).flatMap(([id, job]) => {
@@ -28,7 +30,7 @@ export function changedByYaml(spec: unknown): string[] {
 
 /** Checks the variables and inputs of an object and of its steps. */
 function inWork(work: unknown, path: string): string[] {
-  if (!isMap(work)) return [];
+  if (!isObject(work)) return [];
   const own = ["env", "with"].flatMap((field) =>
     membersOf(work[field]).flatMap(([name, value]) => inText(value, under(path, field, name))),
   );

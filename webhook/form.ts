@@ -1,7 +1,7 @@
 import { Ajv, type ValidateFunction } from "ajv";
 import { type Kind, kinds } from "#api/crd/kinds.ts";
 import { isDeeper } from "#api/json.ts";
-import type { Review } from "./review.ts";
+import type { Review } from "./check.ts";
 
 const text = { type: "string" };
 const texts = { type: "object", additionalProperties: text };

@@ -3,8 +3,9 @@ import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { KubeObject } from "#api/meta.ts";
+import type { Review } from "./check.ts";
 import type { Lookups } from "./lookups.ts";
-import { type Review, review } from "./review.ts";
+import { review } from "./review.ts";
 import { lookups } from "./testing/objects.ts";
 
 const metadata = { uid: "uid", name: "greet" };
@@ -25,7 +26,7 @@ const runtime: Runtime = {
 const denied: Lookups["mayStart"] = async (_user, _namespace, resource) =>
   resource === "runs" ? { allowed: false, why: "" } : { allowed: true };
 
-function judge(object: KubeObject, given: Partial<Lookups> = {}, request: Partial<Review> = {}) {
+function decide(object: KubeObject, given: Partial<Lookups> = {}, request: Partial<Review> = {}) {
   const defaults: Partial<Lookups> = {
     mayStart: async () => ({ allowed: true }),
     run: async () => undefined,
@@ -42,13 +43,13 @@ function judge(object: KubeObject, given: Partial<Lookups> = {}, request: Partia
 test("setting a template requires permission to create Runs, and scaling does not", async () => {
   const oldObject = functionWith();
   const scaled = { ...oldObject, spec: { ...oldObject.spec, replicas: 3 } };
-  expect(await judge(oldObject)).toEqual({ kind: "admitted", warnings: [] });
-  expect(await judge(oldObject, { mayStart: denied })).toMatchObject({ kind: "forbidden" });
-  expect(await judge(functionWith({ priority: 5 }), { mayStart: denied }, { oldObject })).toMatchObject({
+  expect(await decide(oldObject)).toEqual({ kind: "admitted", warnings: [] });
+  expect(await decide(oldObject, { mayStart: denied })).toMatchObject({ kind: "forbidden" });
+  expect(await decide(functionWith({ priority: 5 }), { mayStart: denied }, { oldObject })).toMatchObject({
     kind: "forbidden",
   });
-  expect(await judge(scaled, { mayStart: denied }, { oldObject })).toMatchObject({ kind: "admitted" });
-  expect(await judge(oldObject, { mayStart: () => Promise.reject(new Error("away")) })).toMatchObject({
+  expect(await decide(scaled, { mayStart: denied }, { oldObject })).toMatchObject({ kind: "admitted" });
+  expect(await decide(oldObject, { mayStart: () => Promise.reject(new Error("away")) })).toMatchObject({
     kind: "undecided",
   });
 });
@@ -88,19 +89,19 @@ test.each<[string, FunctionResource, string]>([
   ],
 ])("a template with %s is rejected, when it is created and when it is changed", async (_, object, path) => {
   const rejected = { kind: "invalid", errors: [{ path: expect.stringContaining(path) }] };
-  expect(await judge(object)).toMatchObject(rejected);
-  expect(await judge(object, {}, { oldObject: functionWith() })).toMatchObject(rejected);
+  expect(await decide(object)).toMatchObject(rejected);
+  expect(await decide(object, {}, { oldObject: functionWith() })).toMatchObject(rejected);
 });
 
 test("a Function with the name of a function Run is admitted with a warning", async () => {
-  expect(await judge(functionWith(), { run: async () => functionRun })).toMatchObject({
+  expect(await decide(functionWith(), { run: async () => functionRun })).toMatchObject({
     kind: "admitted",
     warnings: [expect.stringContaining('the function Run "greet" receives the calls')],
   });
 });
 
 test("a Run can have the name of a Function only if it would not take over the calls", async () => {
-  const create = (run: Run) => judge(run, { function: async () => functionWith() }, { kind: "Run" });
+  const create = (run: Run) => decide(run, { function: async () => functionWith() }, { kind: "Run" });
   expect(await create(functionRun)).toMatchObject({ kind: "invalid", errors: [{ path: "metadata.name" }] });
   expect(await create({ metadata, spec: { ...program, termination: { mode: "Immediate" } } })).toMatchObject({
     kind: "admitted",
@@ -115,8 +116,8 @@ test("only the controller can make a Run a replica, but anyone can cancel one", 
   const replica: Run = { metadata: { ...metadata, ownerReferences: [owner] }, spec: program };
   const cancelled: Run = { ...replica, spec: { ...program, termination: { mode: "Immediate" } } };
   const requester = { username: "controller", groups: [] };
-  expect(await judge(replica, {}, { kind: "Run" })).toMatchObject({ kind: "forbidden" });
-  expect(await judge(replica, {}, { kind: "Run", oldObject: functionRun })).toMatchObject({ kind: "forbidden" });
-  expect(await judge(replica, {}, { kind: "Run", requester })).toMatchObject({ kind: "admitted" });
-  expect(await judge(cancelled, {}, { kind: "Run", oldObject: replica })).toMatchObject({ kind: "admitted" });
+  expect(await decide(replica, {}, { kind: "Run" })).toMatchObject({ kind: "forbidden" });
+  expect(await decide(replica, {}, { kind: "Run", oldObject: functionRun })).toMatchObject({ kind: "forbidden" });
+  expect(await decide(replica, {}, { kind: "Run", requester })).toMatchObject({ kind: "admitted" });
+  expect(await decide(cancelled, {}, { kind: "Run", oldObject: replica })).toMatchObject({ kind: "admitted" });
 });

@@ -3,15 +3,16 @@ import type { Clock, Logger } from "#kube/ports.ts";
 import type { HttpAnswer, HttpRequest } from "#process/http-server.ts";
 import type { Metric } from "#process/metrics.ts";
 import {
-  answerTo,
   MalformedReviewError,
   otherSubject,
-  type Question,
+  type ParsedReview,
   readReview,
+  responseTo,
   type Subject,
 } from "./admission-review.ts";
+import type { ReviewDeps } from "./check.ts";
 import { schemaError } from "./form.ts";
-import { type ReviewDeps, review } from "./review.ts";
+import { review } from "./review.ts";
 import { admitted, type Verdict } from "./verdict.ts";
 
 export interface HandlerDeps extends ReviewDeps {
@@ -50,26 +51,25 @@ export function createHandler({ clock, logger, ...deps }: HandlerDeps): Handler 
     counts.set(key, entry);
   }
 
-  async function judge(question: Question): Promise<HttpAnswer> {
-    const verdict = question.review === undefined ? admitted : await review(question.review, deps);
-    count(question.about, results[verdict.kind]);
-    if (verdict.kind === "undecided")
-      logger.error("could not check a permission", logFields(question, verdict.message));
-    else if (verdict.kind === "forbidden") logger.info("permission denied", logFields(question, verdict.message));
-    return { status: 200, type: "application/json", body: answerTo(question, verdict) };
+  async function decide(parsed: ParsedReview): Promise<HttpAnswer> {
+    const verdict = parsed.review === undefined ? admitted : await review(parsed.review, deps);
+    count(parsed.about, results[verdict.kind]);
+    if (verdict.kind === "undecided") logger.error("could not check a permission", logFields(parsed, verdict.message));
+    else if (verdict.kind === "forbidden") logger.info("permission denied", logFields(parsed, verdict.message));
+    return { status: 200, type: "application/json", body: responseTo(parsed, verdict) };
   }
 
   return {
     async handle({ body }) {
       const begun = clock.monotonic();
-      let question: Question | undefined;
+      let parsed: ParsedReview | undefined;
       try {
-        question = readReview(body);
-        return await judge(question);
+        parsed = readReview(body);
+        return await decide(parsed);
       } catch (error) {
-        count(question?.about ?? otherSubject, "failed");
-        logger.error("an admission review failed", { review: question?.title, error });
-        const clientError = clientErrorOf(error, question);
+        count(parsed?.about ?? otherSubject, "failed");
+        logger.error("an admission review failed", { review: parsed?.title, error });
+        const clientError = clientErrorOf(error, parsed);
         const message = clientError ?? errorMessage(error);
         return { status: clientError === undefined ? 500 : 400, body: `${message}\n` };
       } finally {
@@ -94,14 +94,14 @@ export function createHandler({ clock, logger, ...deps }: HandlerDeps): Handler 
 }
 
 /** Returns the caller's mistake, if that is why a review failed. */
-function clientErrorOf(error: unknown, question: Question | undefined): string | undefined {
+function clientErrorOf(error: unknown, parsed: ParsedReview | undefined): string | undefined {
   if (error instanceof MalformedReviewError) return error.message;
   // JavaScript throws these errors for a missing value or unbounded recursion.
   const isOfForm = error instanceof TypeError || error instanceof RangeError;
-  return isOfForm && question?.review !== undefined ? schemaError(question.review) : undefined;
+  return isOfForm && parsed?.review !== undefined ? schemaError(parsed.review) : undefined;
 }
 
-const logFields = ({ title, review: asked }: Question, message: string) => ({
+const logFields = ({ title, review: asked }: ParsedReview, message: string) => ({
   review: title,
   object: `${asked?.namespace}/${asked?.object.metadata.name ?? ""}`,
   message,

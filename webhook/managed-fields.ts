@@ -3,7 +3,7 @@
  * it is applied (SkipNonAppliedManager in k8s.io/apimachinery). For a short Run, managedFields are half of the object and a
  * quarter of the cost of its status writes.
  */
-import type { Review } from "./review.ts";
+import type { Review } from "./check.ts";
 
 /** Returns the JSON Patch operations that remove the record. */
 export function trimManagedFields(review: Review): readonly object[] {

@@ -1,7 +1,7 @@
 import type { HttpAnswer, HttpRequest } from "#process/http-server.ts";
-import { MalformedReviewError, patchingAnswer, readReview } from "./admission-review.ts";
+import { MalformedReviewError, patchResponse, readReview } from "./admission-review.ts";
+import type { Review } from "./check.ts";
 import { trimManagedFields } from "./managed-fields.ts";
-import type { Review } from "./review.ts";
 import { type Mutation, recordSubmitter } from "./submitter.ts";
 
 type Route = (request: Pick<HttpRequest, "body">) => HttpAnswer;
@@ -25,9 +25,9 @@ export function mutatingRoutes(controller: string): Record<"POST /submitter" | "
 function route(mutate: (review: Review) => Mutation): Route {
   return ({ body }) => {
     try {
-      const question = readReview(body);
-      const { patch, warnings } = question.review ? mutate(question.review) : { patch: [], warnings: [] };
-      return { status: 200, type: "application/json", body: patchingAnswer(question, patch, warnings) };
+      const parsed = readReview(body);
+      const { patch, warnings } = parsed.review ? mutate(parsed.review) : { patch: [], warnings: [] };
+      return { status: 200, type: "application/json", body: patchResponse(parsed, patch, warnings) };
     } catch (error) {
       if (error instanceof MalformedReviewError) return { status: 400, body: `${error.message}\n` };
       throw error;

@@ -3,7 +3,8 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Action, Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { type Review, review } from "./review.ts";
+import type { Review } from "./check.ts";
+import { review } from "./review.ts";
 import { controller, lookups } from "./testing/objects.ts";
 
 const deps = { lookups: lookups({}), controller };

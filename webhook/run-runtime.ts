@@ -4,7 +4,9 @@ import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { isListed, listedIn, referencesOf } from "#api/references.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { unreadable } from "#workflows/artifacts.ts";
+import type { Check } from "./check.ts";
 import type { Lookups } from "./lookups.ts";
+import { verdictOf } from "./verdict.ts";
 
 /**
  * Returns errors for everything that a Run references and its Runtime does not provide. A Runtime that does not exist
@@ -61,3 +63,6 @@ function artifactErrors({ spec }: Run, runtime: RuntimeSpec): FieldError[] {
     ];
   });
 }
+
+export const checkRuntime: Check<Run> = async ({ object, namespace }, { lookups }) =>
+  verdictOf(await runtimeErrors(object, namespace, lookups));

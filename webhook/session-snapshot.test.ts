@@ -15,7 +15,7 @@ const runtimeWith = (volumeClaimName?: string) => async () =>
     spec: { artifactStore: volumeClaimName && { driver: "Filesystem", filesystem: { volumeClaimName } } },
   }) as Runtime;
 
-async function judge(session: object, given: Partial<Lookups>): Promise<string> {
+async function decide(session: object, given: Partial<Lookups>): Promise<string> {
   const object = { metadata, spec: { runtime: "bash", mode: { session } } } as Run;
   const found = lookups({
     mayRestore: async () => ({ allowed: true }),
@@ -47,12 +47,12 @@ test.each<[string, Partial<Lookups>, RegExp]>([
   ],
   ["needs the snapshot's store", { runtime: runtimeWith("other") }, /invalid.*Use Runtime bash/],
 ])("a session that starts from a snapshot %s", async (_, given, verdict) => {
-  expect(await judge({ snapshot: "base" }, given)).toMatch(verdict);
+  expect(await decide({ snapshot: "base" }, given)).toMatch(verdict);
 });
 
 test.each(["pauseOnDrain", "pauseOnTimeout"])("%s requires an artifact store", async (field) => {
-  expect(await judge({ [field]: true }, {})).toMatch(/admitted/);
-  expect(await judge({ [field]: true }, { runtime: runtimeWith() })).toMatch(
+  expect(await decide({ [field]: true }, {})).toMatch(/admitted/);
+  expect(await decide({ [field]: true }, { runtime: runtimeWith() })).toMatch(
     new RegExp(`${field}.*has no artifactStore`),
   );
 });

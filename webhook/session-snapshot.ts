@@ -1,21 +1,15 @@
 import { errorMessage } from "#api/error-message.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { invalid } from "#api/validation/rule.ts";
-import type { Requester } from "#kube/requester.ts";
 import { unreadable } from "#workflows/artifacts.ts";
-import type { Lookups } from "./lookups.ts";
+import type { Check } from "./check.ts";
 import { admitted, type Verdict, verdictOf } from "./verdict.ts";
 
 /**
  * Decides whether a new session may start from its snapshot. The session reveals the files, so its creator must be allowed to get
  * the snapshot. Only admission knows the requester, so agents trust this decision.
  */
-export async function judgeSnapshot(
-  { spec }: Run,
-  namespace: string,
-  requester: Requester | undefined,
-  lookups: Lookups,
-): Promise<Verdict> {
+export const checkSnapshot: Check<Run> = async ({ object: { spec }, namespace, requester }, { lookups }) => {
   const name = spec.mode?.session?.snapshot;
   if (name === undefined) return admitted;
   if (requester === undefined) return undecided("the request does not identify the user");
@@ -31,26 +25,26 @@ export async function judgeSnapshot(
       return { kind: "forbidden", message };
     }
     if (snapshot === undefined) {
-      return wrong(
+      return invalidSnapshot(
         `there is no SessionSnapshot ${name} in namespace ${namespace}`,
         "Check the name and the namespace.",
       );
     }
     const problem = runtime && unreadable(snapshot.spec.ref, { name: spec.runtime, spec: runtime.spec });
     if (problem === undefined) return admitted;
-    return wrong(
+    return invalidSnapshot(
       `snapshot ${name} cannot be read: ${problem}`,
       `Use Runtime ${snapshot.spec.runtime}, or another Runtime with the same artifactStore.`,
     );
   } catch (error) {
     return undecided(errorMessage(error));
   }
-}
+};
 
 const undecided = (why: string): Verdict => ({
   kind: "undecided",
   message: `could not check permission to use the snapshot: ${why}`,
 });
 
-const wrong = (message: string, advice: string): Verdict =>
+const invalidSnapshot = (message: string, advice: string): Verdict =>
   verdictOf([invalid("spec.mode.session.snapshot", message, advice)]);

@@ -1,11 +1,12 @@
 /**
- * Records who created a Run, a Batch or a WorkflowRun, or last changed the spec of a Function, so that the scheduler can share slots fairly.
+ * Records the submitter of each object that leads to Runs, so that the scheduler can share slots fairly.
  * This webhook may be skipped when it is unavailable, so it is the chart's submitter policy that rejects forged values.
  */
+import { kinds } from "#api/crd/kinds.ts";
 import { jsonEqual } from "#api/json.ts";
 import { annotations } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
-import type { Review } from "./review.ts";
+import type { Review } from "./check.ts";
 
 /** Changes to an object, as the operations of a JSON Patch, and warnings for the client. */
 export interface Mutation {
@@ -41,9 +42,10 @@ function wantedAnnotations(
   { kind, object, oldObject, requester }: Review,
   controller: string,
 ): Annotations | undefined {
-  if (kind !== "Run" && kind !== "WorkflowRun" && kind !== "Function" && kind !== "Batch") return undefined;
-  // Otherwise, a user could run code in the share of the user who created the Function.
-  const hasNewAuthor = kind === "Function" && !jsonEqual(Object(object).spec, Object(oldObject).spec);
+  const { submitter } = kinds[kind];
+  if (submitter === undefined) return undefined;
+  // Otherwise, a user could run code in the share of the user who created the object.
+  const hasNewAuthor = submitter === "lastAuthor" && !jsonEqual(Object(object).spec, Object(oldObject).spec);
   // Restoring the old values lets `kubectl replace` work with a manifest that does not have them.
   if (oldObject !== undefined && !hasNewAuthor) return annotationsOf(oldObject) ?? {};
   // The controller copies the annotations from a WorkflowRun to its children.

@@ -1,11 +1,22 @@
 import type { FieldError } from "#api/field-error.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { invalid } from "#api/validation/rule.ts";
+import { findingErrors } from "#workflows/compile-workflow.ts";
 import { formatErrors } from "#workflows/field-error.ts";
 import { inputValues } from "#workflows/inputs.ts";
+import { changedByYaml } from "./changed-by-yaml.ts";
+import type { Check } from "./check.ts";
 import { compileLive } from "./live-templates.ts";
 import type { Lookups } from "./lookups.ts";
 import { controllingWorkflowRun } from "./ownership.ts";
+import { verdictOf } from "./verdict.ts";
+
+export const checkWorkflowRun: Check<WorkflowRun> = async ({ object, namespace }, { lookups }) => {
+  const { jobs } = object.spec;
+  const errors = jobs === undefined ? [] : await lookups.inSlices(findingErrors({ jobs }));
+  if (errors.length > 0) return verdictOf(errors);
+  return verdictOf(await workflowRunErrors(object, namespace, lookups), changedByYaml(object.spec));
+};
 
 /**
  * Validates the templates that a new WorkflowRun references. They must exist and be valid now, because they are

@@ -5,7 +5,7 @@ import type { Requester } from "#kube/requester.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
 import type { Lookups } from "./lookups.ts";
 import { childMeta, controller, lookups, owner, run, workspace } from "./testing/objects.ts";
-import { judgeUse } from "./workspace-permission.ts";
+import { authorizeUse } from "./workspace-permission.ts";
 
 const plain = { name: "shared", namespace: "n" };
 const ann: Requester = { username: "ann", groups: ["devs"] };
@@ -188,7 +188,7 @@ const cases: Record<string, Case> = {
 test.each(Object.entries(cases))("%s", async (_, given) => {
   const requester = "requester" in given ? given.requester : ann;
   const use = { namespace: "n", run: given.run ?? run(plain), requester };
-  const verdict = await judgeUse(use, lookups(given.given), controller);
+  const verdict = await authorizeUse(use, lookups(given.given), controller);
   expect(verdict.kind, JSON.stringify(verdict)).toBe(given.want);
   if (given.message !== undefined) expect(JSON.stringify(verdict).replaceAll('\\"', '"')).toContain(given.message);
 });
@@ -207,7 +207,7 @@ test.each(Object.entries(states))(
   async (_, change) => {
     for (const more of [{}, { deletionTimestamp: "2026-01-01T00:00:00Z" }]) {
       const found = lookups({ workspace: async () => workspace({ ...plain, ...more }, change), mayUse: allowed });
-      expect(await judgeUse({ namespace: "n", run: run(plain), requester: ann }, found, controller)).toMatchObject({
+      expect(await authorizeUse({ namespace: "n", run: run(plain), requester: ann }, found, controller)).toMatchObject({
         kind: "admitted",
       });
     }
@@ -226,7 +226,7 @@ test("the request's namespace is used, not the namespace in the Run", async () =
       return { allowed: true };
     },
   });
-  await judgeUse(
+  await authorizeUse(
     { namespace: "n", run: run({ name: "r", namespace: "elsewhere" }), requester: ann },
     found,
     controller,

@@ -5,6 +5,7 @@ import type { Run } from "#api/kinds/run.ts";
 import { invalid } from "#api/validation/rule.ts";
 import type { Requester } from "#kube/requester.ts";
 import { useOfWorkspace } from "./access-review.ts";
+import type { Check } from "./check.ts";
 import type { Lookups } from "./lookups.ts";
 import { controllingWorkflowRun, missingProof } from "./ownership.ts";
 import { admitted, type Verdict } from "./verdict.ts";
@@ -16,6 +17,9 @@ export interface UseOfWorkspace {
   /** Undefined if the request does not identify the user. */
   readonly requester: Requester | undefined;
 }
+
+export const checkWorkspace: Check<Run> = async ({ object: run, namespace, requester }, { lookups, controller }) =>
+  run.spec.workspace === undefined ? admitted : authorizeUse({ namespace, run, requester }, lookups, controller);
 
 /**
  * Decides whether a new Run may use its workspace. Only admission knows the requester, so the scheduler and agents trust this
@@ -36,7 +40,7 @@ export interface UseOfWorkspace {
  *
  * @param controller the controller's user name, which is the only identity that P4 and P5 apply to
  */
-export async function judgeUse(use: UseOfWorkspace, lookups: Lookups, controller: string): Promise<Verdict> {
+export async function authorizeUse(use: UseOfWorkspace, lookups: Lookups, controller: string): Promise<Verdict> {
   const { requester } = use;
   if (requester === undefined) return undecided("the request does not identify the user");
   try {
@@ -53,14 +57,14 @@ async function decide(
   controller: string,
 ): Promise<Verdict> {
   const { namespace, run, requester } = use;
-  if (requester.username === controller) return judgeController(use, lookups);
+  if (requester.username === controller) return authorizeController(use, lookups);
   const name = nameOf(run);
   const workspace = await lookups.workspace(namespace, name);
   if (workspace === undefined) return absent(namespace, name);
-  const unfit = misfit(workspace, run);
-  if (unfit !== undefined) return unfit;
+  const mismatch = runtimeMismatch(workspace, run);
+  if (mismatch !== undefined) return mismatch;
   const access = await lookups.mayUse(requester, namespace, name);
-  return access.allowed ? admitted : refused(requester, namespace, name, access.why);
+  return access.allowed ? admitted : denied(requester, namespace, name, access.why);
 }
 
 /**
@@ -69,15 +73,15 @@ async function decide(
  * reviews. A Run of a just-deleted WorkflowRun is deleted with it. The cache can only admit a request. Any mismatch is rechecked
  * against storage.
  */
-async function judgeController(
+async function authorizeController(
   use: UseOfWorkspace & { readonly requester: Requester },
   lookups: Lookups,
 ): Promise<Verdict> {
-  const recent = await judgeProof(use, lookups.recentWorkspace, lookups.recentWorkflowRun);
-  return recent.kind === "admitted" ? recent : judgeProof(use, lookups.workspace, lookups.workflowRun);
+  const recent = await checkOwnership(use, lookups.recentWorkspace, lookups.recentWorkflowRun);
+  return recent.kind === "admitted" ? recent : checkOwnership(use, lookups.workspace, lookups.workflowRun);
 }
 
-async function judgeProof(
+async function checkOwnership(
   { namespace, run, requester }: UseOfWorkspace & { readonly requester: Requester },
   workspaceOf: Lookups["workspace"],
   workflowRunOf: Lookups["recentWorkflowRun"],
@@ -89,10 +93,10 @@ async function judgeProof(
     owner === undefined ? undefined : workflowRunOf(namespace, owner),
   ]);
   if (workspace === undefined) return absent(namespace, name);
-  const unfit = misfit(workspace, run);
-  if (unfit !== undefined) return unfit;
+  const mismatch = runtimeMismatch(workspace, run);
+  if (mismatch !== undefined) return mismatch;
   const missing = missingProof(run, workspace, workflowRun);
-  return missing === undefined ? admitted : refused(requester, namespace, name, missing);
+  return missing === undefined ? admitted : denied(requester, namespace, name, missing);
 }
 
 const nameOf = ({ spec }: Run): string => spec.workspace?.name ?? "";
@@ -101,13 +105,13 @@ const absent = (namespace: string, name: string): Verdict =>
   wrong(`there is no PersistentWorkspace ${name} in namespace ${namespace}`, "Create it before the Run.");
 
 /** A Run cannot use another Runtime's workspace, whoever creates it. */
-function misfit({ metadata, spec }: PersistentWorkspace, run: Run): Verdict | undefined {
+function runtimeMismatch({ metadata, spec }: PersistentWorkspace, run: Run): Verdict | undefined {
   if (spec.runtime === run.spec.runtime) return undefined;
   const message = `workspace ${metadata.name} belongs to Runtime ${spec.runtime}, but the Run specifies Runtime ${run.spec.runtime}`;
   return wrong(message, "Use the Runtime of the workspace, or another workspace.");
 }
 
-function refused({ username }: Requester, namespace: string, name: string, why: string): Verdict {
+function denied({ username }: Requester, namespace: string, name: string, why: string): Verdict {
   const { verb, resource, subresource } = useOfWorkspace;
   const permission = `the verb "${verb}" on ${resource}/${subresource}`;
   const message = `user "${username}" may not use PersistentWorkspace ${name} in namespace ${namespace}; this requires ${permission}`;

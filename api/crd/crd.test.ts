@@ -14,9 +14,9 @@ test.each(every)("the schema of %s is structural and bounded, and describes ever
   const schema = schemaOf(kind);
   const { spec = {}, status } = schema.properties ?? {};
   expect(schemaViolations(spec)).toEqual([]);
-  if (kind !== "SessionSnapshot") expect(schemaViolations(status ?? {})).toEqual([]);
+  if (kinds[kind].status) expect(schemaViolations(status ?? {})).toEqual([]);
   expect(schema.required).toEqual(["spec"]);
-  expect(walk(schema).length).toBeGreaterThan(15);
+  expect(walk(schema).length).toBeGreaterThan(walk(spec).length);
 });
 
 test.each(every)("every CEL rule of %s uses only cheap operations and fields that the server can see", (kind) => {

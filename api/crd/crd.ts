@@ -1,7 +1,8 @@
+import type { Column } from "../kind-records.ts";
 import { apiVersion, group, labels, version } from "../labels.ts";
 import type { CelRule } from "../schema.ts";
 import { withGoFields } from "../unsupported/go-fields.ts";
-import type { Column, KindEntry } from "./kinds.ts";
+import type { KindEntry } from "./kinds.ts";
 import { type Structural, structural } from "./structural.ts";
 
 /** The parts of an apiextensions.k8s.io/v1 CustomResourceDefinition that kruntimes uses. */

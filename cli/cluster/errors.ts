@@ -155,7 +155,7 @@ export async function nameAdvice(
   // As in `kubectl get runs`.
   const asked = kindCalled(name);
   if (asked !== undefined)
-    return `To list ${asked}s, run \`krt ${lists[asked]}\`. To select a single object, specify its name without the kind.`;
+    return `To list ${asked}s, run \`krt ${lists[asked] ?? `get ${name}`}\`. To select a single object, specify its name without the kind.`;
   try {
     // A user who cannot read other kinds still gets the advice for this kind.
     const other = await namesake(resource, name, { client, namespace }).catch(() => undefined);

@@ -1,11 +1,12 @@
 import type { KubeList, KubeObject } from "#api/meta.ts";
 import { reasons } from "#api/reasons.ts";
-import { batches, functions, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { runs, workflowRuns } from "#api/resources.ts";
 import { runPhases } from "#api/run-phases.ts";
 import { workflowRunPhases } from "#api/workflow-phases.ts";
 import { namespaces, pods } from "#kube/builtin.ts";
 import { pathOf, type ResourceType } from "#kube/resource.ts";
 import { inCluster } from "../cluster/context.ts";
+import { resourceCalled } from "../cluster/object-name.ts";
 import type { Environment } from "../environment.ts";
 import { kubeconfigOf, stateDirectory } from "../local/state-directory.ts";
 import type { Next, WordKind } from "./next.ts";
@@ -20,15 +21,10 @@ const maxNames = 500;
 /** Requests only metadata, not full objects. */
 const accept = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
 
+/** The resources to list for the words that are not the name of a kruntimes kind. */
 const objects: Partial<Record<WordKind, readonly ResourceType<KubeObject>[]>> = {
-  run: [runs],
   session: [runs],
-  function: [functions],
-  batch: [batches],
-  workflow: [workflows],
-  workflowRun: [workflowRuns],
   runOrWorkflowRun: [runs, workflowRuns],
-  runtime: [runtimes],
   pod: [pods],
   namespace: [namespaces],
 };
@@ -52,7 +48,8 @@ export async function candidates({ words, kind, taken, cluster }: Next, env: Env
 
 async function namesOf(kind: WordKind, cluster: Next["cluster"], env: Environment): Promise<readonly string[]> {
   if (kind === "context") return env.contexts(cluster.kubeconfig);
-  const resources = objects[kind];
+  const own = resourceCalled(kind);
+  const resources = own === undefined ? objects[kind] : [own];
   if (resources === undefined) return fixed[kind] ?? [];
   const flags =
     kind === "pod" ? { kubeconfig: kubeconfigOf(stateDirectory(cluster.stateDir, env.variables)) } : cluster;

@@ -1,16 +1,12 @@
 import type { Command } from "commander";
+import type { Kind } from "#api/crd/kinds.ts";
 import type { ClusterFlags } from "../cluster/options.ts";
 
 /** The kinds of word that can be completed. The shell completes `file`, and `free` has no completions. */
 export type WordKind =
-  | "run"
+  | Uncapitalize<Kind>
   | "session"
-  | "function"
-  | "batch"
-  | "workflow"
-  | "workflowRun"
   | "runOrWorkflowRun"
-  | "runtime"
   | "pod"
   | "namespace"
   | "context"

@@ -1,4 +1,4 @@
-import type { Column } from "#api/crd/kinds.ts";
+import { type Column, kindRecords } from "#api/kind-records.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { apiVersionOf } from "#kube/builtin.ts";
 import { age } from "#kube/human-duration.ts";
@@ -52,7 +52,7 @@ export async function show(objects: readonly KubeObject[], options: ShowOptions)
   const { format, resource } = options;
   switch (format.as) {
     case "table":
-      return lines(await table(objects, options, format.wide));
+      return lines(table(objects, options, format.wide));
     case "name":
       return lines(objects.map(({ metadata }) => `${resource.kind.toLowerCase()}.${resource.group}/${metadata.name}`));
     case "json":
@@ -73,14 +73,12 @@ function data(objects: readonly KubeObject[], { resource, list }: ShowOptions): 
 }
 
 /** Formats a table with the columns of `kubectl get`. */
-async function table(
+function table(
   objects: readonly KubeObject[],
   { resource, now, allNamespaces = false, width }: ShowOptions,
   wide: boolean,
-): Promise<string[]> {
-  // Loaded lazily, because the columns are defined with the schemas, which need a large library.
-  const { kinds } = await import("#api/crd/kinds.ts");
-  const kind = Object.values(kinds).find((entry) => entry.resource.plural === resource.plural);
+): string[] {
+  const kind = Object.values(kindRecords).find((entry) => entry.resource.plural === resource.plural);
   const columns = (kind?.columns ?? []).filter(({ priority }) => wide || priority === undefined).map(readerOf);
   const headers = [...(allNamespaces ? ["NAMESPACE"] : []), "NAME", ...columns.map(({ header }) => header)];
   const rows = objects.map((object) => [

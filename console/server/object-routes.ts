@@ -7,11 +7,10 @@ import { failure, StatusError } from "#kube/transport.ts";
 import { lifecycles } from "#machines/index.ts";
 import { type ChartModel, describe } from "#machines/lib/describe.ts";
 import { addRoute } from "#process/routes.ts";
-import { type Watchable, watchable } from "../protocol.ts";
 import { PlannedJob } from "../schemas.ts";
+import { resourceOf, type Watchable, watchable } from "../watchable.ts";
 import type { CallerOf } from "./authentication.ts";
 import { plannedJobs, runInputs } from "./planned-jobs.ts";
-import { resourceOf } from "./resources.ts";
 
 /** Adds the routes for one-time reads: the plan of a workflow, an object as YAML, and the statecharts. */
 export function addObjectRoutes(app: FastifyInstance, callerOf: CallerOf): void {

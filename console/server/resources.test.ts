@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { shown } from "./resources.ts";
+import { trimForList } from "./resources.ts";
 
 const run = (jobs: NonNullable<WorkflowRunStatus["jobs"]>): WorkflowRun => ({
   metadata: { uid: "uid", name: "a", namespace: "b", annotations: { long: "text" } },
@@ -9,7 +9,9 @@ const run = (jobs: NonNullable<WorkflowRunStatus["jobs"]>): WorkflowRun => ({
 });
 
 test("lists omit the jobs and outputs of a run", () => {
-  expect(shown("workflowruns", run({ one: { phase: "Running", steps: [{ name: "x", phase: "Running" }] } }))).toEqual({
+  expect(
+    trimForList("workflowruns", run({ one: { phase: "Running", steps: [{ name: "x", phase: "Running" }] } })),
+  ).toEqual({
     metadata: { uid: "uid", name: "a", namespace: "b" },
     spec: {},
     status: { phase: "Running" },
@@ -21,7 +23,9 @@ test("lists keep waiting gates, so that users can find them", () => {
     { name: "before", phase: "Succeeded" as const, outputs: { a: "b" } },
     { name: "ask", phase: "Suspended" as const, message: "Go on?", startTime: "2026-01-01T00:00:00Z" },
   ];
-  expect(shown("workflowruns", run({ one: { phase: "Suspended", steps }, two: { phase: "Waiting" } }))).toMatchObject({
+  expect(
+    trimForList("workflowruns", run({ one: { phase: "Suspended", steps }, two: { phase: "Waiting" } })),
+  ).toMatchObject({
     status: { jobs: { one: { phase: "Suspended", steps: [{ name: "ask", phase: "Suspended", message: "Go on?" }] } } },
   });
 });

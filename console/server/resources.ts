@@ -3,35 +3,9 @@ import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
-import {
-  batches,
-  functions,
-  persistentWorkspaces,
-  runs,
-  runtimes,
-  workflowActions,
-  workflowRuns,
-  workflows,
-} from "#api/resources.ts";
-import { events, pods } from "#kube/builtin.ts";
-import type { ResourceType } from "#kube/resource.ts";
 import type { Selection, Watchable } from "../protocol.ts";
+import { resourceOf } from "../watchable.ts";
 import type { ResourceAttributes } from "./permissions.ts";
-
-const resources: Readonly<Record<Watchable, ResourceType<KubeObject>>> = {
-  workflowruns: workflowRuns,
-  workflowactions: workflowActions,
-  workflows,
-  runs,
-  functions,
-  batches,
-  runtimes,
-  persistentworkspaces: persistentWorkspaces,
-  pods,
-  events,
-};
-
-export const resourceOf = (name: Watchable): ResourceType<KubeObject> => resources[name];
 
 /** Returns the permissions that a user needs to watch a selection. */
 export function permissionsFor({ resource, namespace, name }: Selection): ResourceAttributes[] {
@@ -44,7 +18,7 @@ export function permissionsFor({ resource, namespace, name }: Selection): Resour
  * Trims an object to the fields that lists show. Jobs, scripts and outputs make up most of its size, and lists do not
  * use them.
  */
-export function shown(resource: Watchable, object: KubeObject): KubeObject {
+export function trimForList(resource: Watchable, object: KubeObject): KubeObject {
   const { annotations: _, ...metadata } = object.metadata;
   if (resource === "workflowruns") {
     const { spec, status } = object as WorkflowRun;

@@ -5,9 +5,10 @@ import type { Cancel, Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import type { StatusError } from "#kube/transport.ts";
 import type { Selection, ServerMessage } from "../protocol.ts";
+import { resourceOf } from "../watchable.ts";
 import { requirePermissions, reviewPeriodically } from "./permissions.ts";
 import { type Holder, Relay } from "./relay.ts";
-import { permissionsFor, resourceOf, shown } from "./resources.ts";
+import { permissionsFor, trimForList } from "./resources.ts";
 
 /** Changes within this many milliseconds are sent together. */
 const gatherMs = 50;
@@ -93,7 +94,7 @@ class SharedWatch {
       namespace,
       labelSelector,
       fieldSelector: fields || undefined,
-      transform: (object) => (name === undefined && detail !== "full" ? shown(resource, object) : object),
+      transform: (object) => (name === undefined && detail !== "full" ? trimForList(resource, object) : object),
     });
   }
 

@@ -2,21 +2,14 @@
  * Passes a fixed list of the API server's paths through, so that a client needs one implementation for both servers. Each request
  * uses only the caller's token, and the gateway builds its path and query from validated parts.
  */
+
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { Closed, Count, Flag, PassedOn } from "#api/contract.ts";
 import { ResultsPage, ResultsQuery } from "#api/gateway/batches.ts";
+import { type KindRecord, kindRecords, type Verb } from "#api/kind-records.ts";
 import { apiVersion } from "#api/labels.ts";
-import {
-  batches,
-  functions,
-  runs,
-  runtimes,
-  sessionSnapshots,
-  workflowActions,
-  workflowRuns,
-  workflows,
-} from "#api/resources.ts";
+import { batches } from "#api/resources.ts";
 import { resultsPath } from "#api/results-api.ts";
 import { Enum } from "#api/schema.ts";
 import type { ApiRequest } from "#kube/transport.ts";
@@ -26,20 +19,6 @@ import { tokenOf } from "../access/access.ts";
 import { authorizationOf } from "../access/credentials.ts";
 import type { TaskRouteDeps } from "../tasks/routes.ts";
 import { relay } from "./relay.ts";
-
-type Verb = "get" | "list" | "create" | "patch" | "delete";
-
-/** The verb `list` includes `watch`. */
-const served: readonly (readonly [{ readonly kind: string; readonly plural: string }, ...Verb[]])[] = [
-  [runs, "get", "list", "create", "patch"],
-  [workflowRuns, "get", "list", "create", "delete"],
-  [workflowActions, "get", "list", "create"],
-  [sessionSnapshots, "get", "list", "create", "delete"],
-  [functions, "get", "list"],
-  [batches, "get", "list", "create", "patch", "delete"],
-  [workflows, "get"],
-  [runtimes, "get"],
-];
 
 /** A name can never be `..` or contain a slash, so it cannot lead to another path. */
 const Name = (description: string) =>
@@ -71,7 +50,7 @@ const mergePatch = "application/merge-patch+json";
 const Json = (description: string) => PassedOn(Type.Object({}, { description }));
 const returning = (code: number, description: string) => ({ [code]: { description, schema: Json(description) } });
 
-function routeOf({ kind, plural }: (typeof served)[number][0], verb: Verb): Route {
+function routeOf({ kind, plural }: KindRecord["resource"], verb: Verb): Route {
   const all = { url: `/apis/${apiVersion}/namespaces/:namespace/${plural}`, params: inNamespace };
   const one = { url: `${all.url}/:name`, params: named };
   const object = `The ${kind}, as the Kubernetes API represents it.`;
@@ -145,7 +124,7 @@ function upstreamOf(route: Route, { method, params, query, body }: FastifyReques
   };
 }
 
-/** Adds the routes for workflows and their actions, for Batches, and for the Runs behind tasks and sessions. */
+/** Adds the routes for the `gatewayVerbs` of each kind, and for the results of Batches. */
 export function addResourceRoutes(gateway: FastifyInstance, deps: Omit<TaskRouteDeps, "random">): void {
   addRoute(gateway, resultsRoute, ({ params: { namespace, name }, query, raw }) =>
     deps.callers.as(tokenOf(authorizationOf(raw)), async (client) => {
@@ -155,7 +134,9 @@ export function addResourceRoutes(gateway: FastifyInstance, deps: Omit<TaskRoute
       return requestFromStore<ResultsPage>({ client, clock: deps.clock, namespace }, spec.runtime, request);
     }),
   );
-  const routes = served.flatMap(([resource, ...verbs]) => verbs.map((verb) => routeOf(resource, verb)));
+  const routes = Object.values(kindRecords).flatMap(({ resource, gatewayVerbs }) =>
+    gatewayVerbs.map((verb) => routeOf(resource, verb)),
+  );
   for (const route of [...routes, selfReviewRoute]) {
     addRoute(gateway, route, (request: FastifyRequest, reply: FastifyReply) =>
       deps.callers.as(tokenOf(authorizationOf(request.raw)), async ({ transport }) => {

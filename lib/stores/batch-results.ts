@@ -2,6 +2,7 @@
  * Keeps the results of a Batch in an artifact store, as the artifacts of a Run whose UID is derived from the Batch's UID. Each
  * artifact is a segment: a line with its indexes, followed by one line for each result, in the order of the indexes.
  */
+import { batchEntry } from "#api/batches.ts";
 import { type IndexSet, indexesOf, intersect, rangesOf, unite } from "#api/index-set.ts";
 import { packIndexes, unpackIndexes } from "#api/packed-indexes.ts";
 import type { ArtifactStore, ArtifactTarget } from "#stores/port.ts";
@@ -17,8 +18,6 @@ export interface Segment extends SegmentHeader {
   /** One line for each index, in ascending order. Each line ends with a newline. */
   readonly lines: Buffer;
 }
-
-export const batchEntry = (batchUid: string): string => `batch-${batchUid}`;
 
 const targetOf = (batchUid: string, number: number): ArtifactTarget => ({
   runUid: batchEntry(batchUid),

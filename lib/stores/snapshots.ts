@@ -5,6 +5,3 @@
 import type { ArtifactTarget } from "#stores/port.ts";
 
 export const snapshotTarget = (uuid: string): ArtifactTarget => ({ runUid: `snapshot-${uuid}`, name: "files.tar" });
-
-/** Whether an entry of a store's list is a snapshot instead of a Run. */
-export const isSnapshotEntry = (runUid: string): boolean => runUid.startsWith("snapshot-");

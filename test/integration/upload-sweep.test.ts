@@ -1,10 +1,11 @@
 import { expect, test } from "vitest";
 import { sha256 } from "#api/hash.ts";
-import { functions, runs } from "#api/resources.ts";
+import { batches, functions, runs } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
 import { uploadPartBytes } from "#api/upload-api.ts";
 import { silentLogger as logger } from "#kube/silent-logger.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
+import { putSegment } from "#stores/batch-results.ts";
 import { receiveUpload, uploadTarget } from "#stores/uploads.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 
@@ -38,4 +39,25 @@ test("an upload is kept while a Run or a revision of a Function refers to it, an
   await client.of(functions).delete({ name: "f", namespace });
   clock.advance(2 * hour);
   expect(await leftAfterSweep()).toEqual(new Set());
+});
+
+test("a Batch keeps its code, items and results until it is deleted", async () => {
+  const { client, clock, store } = new AgentWorld();
+  const sweep = () => sweepArtifacts({ client, clock, store, namespace, logger }, 0, new AbortController().signal);
+  for (const text of ["code", "items"])
+    await receiveUpload(store, { ...refOf(text), part: { offset: 0, data: btoa(text) } });
+  const { metadata } = await client.of(batches).create({
+    metadata: { name: "b", namespace },
+    spec: {
+      runtime: "bash",
+      completions: 1,
+      source: { upload: refOf("code") },
+      items: { upload: refOf("items") },
+      handler: "a.b",
+    },
+  });
+  await putSegment(store, metadata.uid, 0, { attempt: 1, succeeded: [], failed: [], lines: Buffer.from("\n") });
+  expect(await sweep()).toEqual([]);
+  await client.of(batches).delete(metadata);
+  expect(await sweep()).toHaveLength(3);
 });

@@ -1,6 +1,6 @@
+import { batchEntry } from "#api/batches.ts";
 import { batches, runs, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
-import { batchEntry } from "#stores/batch-results.ts";
 import { runUidOf } from "#stores/location.ts";
 import type { World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";

@@ -22,7 +22,9 @@ validating webhooks, so with a client CA the operator has to opt in.
 {{- join " && " $checks }}
 {{- end }}
 
-{{- /* A CEL expression that is true if an update changes the spec of a Function, which makes the requester its submitter. */}}
+{{- /* A CEL expression that is true if an update makes the requester the submitter, such as a change to the spec of a Function. */}}
 {{- define "kruntimes.hasNewAuthor" -}}
-(request.resource.resource == 'functions' && object.spec != oldObject.spec)
+{{- range $index, $plural := (.Files.Get "generated/policies/resources.yaml" | fromYaml).lastAuthor }}{{ if $index }} || {{ end -}}
+(request.resource.resource == '{{ $plural }}' && object.spec != oldObject.spec)
+{{- end }}
 {{- end }}

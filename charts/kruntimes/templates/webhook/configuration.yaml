@@ -42,26 +42,24 @@ webhooks:
 {{- $changed := dict "name" "spec-changed" "expression" "request.operation == 'CREATE' || object.spec != oldObject.spec" }}
 {{- $inWorkspace := "request.resource.resource == 'runs' && has(object.spec.workspace)" }}
 {{- $fromSnapshot := "request.resource.resource == 'runs' && has(object.spec.mode) && has(object.spec.mode.session) && has(object.spec.mode.session.snapshot)" }}
-{{- /* The controller validates these again, so they can be admitted while the webhook is unavailable. */}}
-{{- $revalidated := list "workflows" "actions" "workflowruns" "workflowactions" }}
-{{- $others := include "kruntimes.resources" . | splitList ", " }}
-{{- range concat $revalidated (list "functions" "batches") }}{{ $others = without $others . }}{{ end }}
+{{- $resources := .Files.Get "generated/policies/resources.yaml" | fromYaml }}
 {{- $webhooks := list
   (dict "name" "run-in-workspace.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "runs")
     "matchConditions" (list (dict "name" "in-a-workspace" "expression" $inWorkspace)))
   (dict "name" "run-from-snapshot.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "runs")
     "matchConditions" (list (dict "name" "from-a-snapshot" "expression" $fromSnapshot)))
   (dict "name" "objects.kruntimes.io" "failurePolicy" .Values.webhook.failurePolicy "operations" (list "CREATE" "UPDATE")
-    "resources" $others
-    "matchConditions" (list $changed (dict "name" "not-asked-already" "expression" (printf "request.operation == 'UPDATE' || !(%s || %s)" $inWorkspace $fromSnapshot))))
-  (dict "name" "functions.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "functions")
-    "matchConditions" (list $changed))
-  (dict "name" "batches.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "batches")
-    "matchConditions" (list $changed))
+    "resources" $resources.configurable
+    "matchConditions" (list $changed (dict "name" "not-asked-already" "expression" (printf "request.operation == 'UPDATE' || !(%s || %s)" $inWorkspace $fromSnapshot)))) }}
+{{- range $resources.required }}
+{{- $webhooks = append $webhooks (dict "name" (printf "%s.kruntimes.io" .) "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE")
+  "resources" (list .) "matchConditions" (list $changed)) }}
+{{- end }}
+{{- $webhooks = concat $webhooks (list
   (dict "name" "schedules.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "workflows")
     "matchConditions" (list $changed (dict "name" "has-triggers" "expression" "'on' in object.spec || 'true' in object.spec")))
   (dict "name" "workflows.kruntimes.io" "failurePolicy" "Ignore" "operations" (list "CREATE" "UPDATE")
-    "resources" $revalidated "matchConditions" (list $changed)) }}
+    "resources" $resources.revalidated "matchConditions" (list $changed))) }}
 {{- range $webhooks }}
   - name: {{ .name }}
     admissionReviewVersions: [v1]
@@ -112,7 +110,7 @@ webhooks:
         apiVersions: [v1alpha1]
         scope: Namespaced
         operations: [CREATE, UPDATE]
-        resources: [runs, functions, batches, workflowruns]
+        resources: [{{ join ", " $resources.submitter }}]
     matchConditions:
       - name: needs-recording
         expression: >-

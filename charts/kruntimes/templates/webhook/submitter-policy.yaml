@@ -4,6 +4,7 @@
 {{- $submitter := include "kruntimes.celAnnotation" (list "object" "kruntimes.io/submitter") }}
 {{- $group := include "kruntimes.celAnnotation" (list "object" "kruntimes.io/share-group") }}
 {{- $controller := include "kruntimes.username" (dict "root" . "component" "controller") }}
+{{- $resources := .Files.Get "generated/policies/resources.yaml" | fromYaml }}
 {{- /* If no webhook records submitters, users who named themselves would get a second share. */}}
 {{- $allowed := ternary "['', request.userInfo.username]" "['']" (not (empty (include "kruntimes.webhook.mutates" .))) }}
 # The scheduler shares slots by these annotations. This policy prevents forged values even while the webhook is unavailable.
@@ -20,7 +21,7 @@ spec:
       - apiGroups: [kruntimes.io]
         apiVersions: [v1alpha1]
         operations: [CREATE, UPDATE]
-        resources: [runs, functions, batches, workflowruns]
+        resources: [{{ join ", " $resources.submitter }}]
   variables:
     - name: isNew
       expression: request.operation == 'CREATE' || {{ include "kruntimes.hasNewAuthor" . }}

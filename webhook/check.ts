@@ -1,0 +1,56 @@
+import type { Kind } from "#api/crd/kinds.ts";
+import type { KubeObject } from "#api/meta.ts";
+import { asError } from "#kube/outcome.ts";
+import type { Requester } from "#kube/requester.ts";
+import type { Lookups } from "./lookups.ts";
+import { admitted, type Verdict, verdictOf } from "./verdict.ts";
+
+/** A request to write a kruntimes object that has passed schema validation. */
+export interface Review<T extends KubeObject = KubeObject> {
+  readonly operation: "CREATE" | "UPDATE";
+  readonly kind: Kind;
+  readonly namespace: string;
+  readonly object: T;
+  /** Present for UPDATE. */
+  readonly oldObject?: T;
+  /** Absent if the request does not identify the user. */
+  readonly requester?: Requester;
+}
+
+/** The dependencies of a decision. */
+export interface ReviewDeps {
+  readonly lookups: Lookups;
+  /** User name of the controller, whose child Runs use the workspaces of their jobs without a review. */
+  readonly controller: string;
+}
+
+/** An admission rule that needs the requester, other objects or the workflow compiler. */
+export type Check<T extends KubeObject> = (request: Review<T>, deps: ReviewDeps) => Promise<Verdict>;
+
+/** Runs checks concurrently on a new object. A denial hides the other errors, which could reveal objects to the requester. */
+export function onCreate<T extends KubeObject>(...checks: readonly Check<T>[]): Check<T> {
+  return async (request, deps) => {
+    if (request.operation === "UPDATE") return admitted;
+    const verdicts = await Promise.all(checks.map((check) => check(request, deps)));
+    const errors = verdicts.flatMap((verdict) => (verdict.kind === "invalid" ? verdict.errors : []));
+    const warnings = verdicts.flatMap((verdict) => (verdict.kind === "admitted" ? verdict.warnings : []));
+    return verdicts.find(({ kind }) => kind !== "admitted" && kind !== "invalid") ?? verdictOf(errors, warnings);
+  };
+}
+
+/** Checks that the requester may create the objects that the controller will create for `subject`. */
+export async function checkCreatePermission(
+  subject: string,
+  resource: "runs" | "workflowruns",
+  { namespace, requester }: Review,
+  lookups: Lookups,
+): Promise<Verdict> {
+  const needs = `${subject} requires permission to create ${resource} in namespace ${namespace}`;
+  try {
+    if (requester !== undefined && (await lookups.mayStart(requester, namespace, resource)).allowed) return admitted;
+    return { kind: "forbidden", message: `${needs}; ask your administrator for that permission` };
+  } catch (error) {
+    const message = `${needs}, but the permission could not be checked: ${asError(error).message}`;
+    return { kind: "undecided", message };
+  }
+}

@@ -1,0 +1,44 @@
+/** The admission rules for Workflows and Actions. */
+import type { FieldError } from "#api/field-error.ts";
+import { jsonEqual } from "#api/json.ts";
+import type { Action, Workflow } from "#api/kinds/workflow.ts";
+import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
+import { plainTriggers } from "#workflows/plain/triggers.ts";
+import { changedByYaml } from "./changed-by-yaml.ts";
+import { type Check, checkCreatePermission, type Review } from "./check.ts";
+import { usageWarnings } from "./live-templates.ts";
+import { admitted, verdictOf } from "./verdict.ts";
+
+export const checkWorkflow: Check<Workflow> = async (request, { lookups }) => {
+  const { spec } = request.object;
+  if (jsonEqual(request.oldObject?.spec, spec)) return admitted;
+  const errors = await newErrors(request, (workflow) => lookups.inSlices(findingErrors(workflow.spec)));
+  if (errors.length > 0) return verdictOf(errors);
+  if (plainTriggers(spec).schedule.length > 0) {
+    const verdict = await checkCreatePermission("spec.on.schedule", "workflowruns", request, lookups);
+    if (verdict.kind === "forbidden") return { ...verdict, message: `${verdict.message}, or remove the schedule` };
+    if (verdict.kind !== "admitted") return verdict;
+  }
+  return verdictOf([], [...changedByYaml(spec), ...(await usageWarnings(spec, request.namespace, lookups))]);
+};
+
+export const checkAction: Check<Action> = async (request, { lookups }) => {
+  const { operation, object, oldObject } = request;
+  if (jsonEqual(oldObject?.spec, object.spec)) return admitted;
+  const errors = await newErrors(request, async ({ spec }) => {
+    const compiled = await lookups.inSlices(compilingAction(spec));
+    return compiled.ok ? [] : compiled.errors;
+  });
+  return verdictOf(errors, operation === "CREATE" ? changedByYaml(object.spec) : []);
+};
+
+/** Returns the compiler errors that a request introduces. Existing errors are ignored. */
+async function newErrors<T extends Workflow | Action>(
+  { object, oldObject }: Review<T>,
+  compile: (template: T) => Promise<readonly FieldError[]>,
+): Promise<readonly FieldError[]> {
+  const before = oldObject === undefined ? [] : await compile(oldObject);
+  // Ignore the messages, because they list alternatives that the update may change.
+  const isOld = ({ path, type }: FieldError) => before.some((was) => was.path === path && was.type === type);
+  return (await compile(object)).filter((error) => !isOld(error));
+}
