@@ -12,6 +12,8 @@ export const agentVersions = {
   services: 2,
   /** Adds Batches, archives, uploads, dependencies and snapshots. */
   batches: 3,
+  /** Rewrites the paths in a restored snapshot, so that a copy cannot modify its original. */
+  relocation: 4,
   current: 4,
 } as const;
 
@@ -48,9 +50,10 @@ export function agentVersionOf(pod: AgentPod): number {
 export function requiredAgentVersion({ spec: { source, mode, paused }, status }: Pick<Run, "spec" | "status">): number {
   const { task, session, function: handler } = mode ?? {};
   const isAnySet = (...fields: readonly unknown[]) => fields.some((field) => field !== undefined && field !== false);
+  if (isAnySet(status?.snapshot, session?.snapshot)) return agentVersions.relocation;
   if (
     isAnySet(task?.chunk, source?.archive, source?.upload, handler?.installDependencies) ||
-    isAnySet(paused, status?.snapshot, session?.snapshot, session?.pauseOnDrain, session?.pauseOnTimeout, session?.home)
+    isAnySet(paused, session?.pauseOnDrain, session?.pauseOnTimeout, session?.home)
   ) {
     return agentVersions.batches;
   }
