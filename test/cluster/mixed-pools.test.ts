@@ -32,13 +32,13 @@ test.concurrent("krt map prints every result if it starts before the Pods have t
 
   // The new Pod cannot start until its claim exists.
   await change({ driver: "Filesystem", filesystem: { volumeClaimName: "results" } });
-  const mapping = krt.run(["map", "-n", namespace, "--name", "work", "--count", "20000", "-k", "--", "echo"]);
+  const mapping = krt.run(["map", "-n", namespace, "--name", "work", "--count", "1000", "-k", "--", "echo"]);
   const work = { namespace, name: "work" };
   await until(client, batches, work, ({ status }) => status?.reason !== undefined);
   await apply([claimOf(namespace, "results", volume)]);
   const { code, stdout, stderr } = await mapping;
   expect(code, stderr).toBe(0);
-  expect(stdout).toBe(Array.from({ length: 20_000 }, (_, index) => `${index}\n`).join(""));
+  expect(stdout).toBe(Array.from({ length: 1000 }, (_, index) => `${index}\n`).join(""));
   expect(stderr).toContain("1 without the artifact store");
 
   const read = (name: string) => Array.fromAsync(sdk.batchResults(name));

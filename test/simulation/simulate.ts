@@ -6,7 +6,6 @@ import type { FaultKind } from "./faults.ts";
 import { BatchWorkload } from "./people/batches.ts";
 import { FunctionWorkload } from "./people/functions.ts";
 import { Operations } from "./people/operations.ts";
-import { claimName } from "./people/pools.ts";
 import { Workload } from "./people/workload.ts";
 import { actionRules } from "./rules/actions.ts";
 import { artifactRules } from "./rules/artifacts.ts";
@@ -116,7 +115,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     await operations.end();
     await settle(world, async () =>
       options.batches
-        ? unsettledBatches(world, node.storeOf(system.metadata.uid, claimName))
+        ? unsettledBatches(world, (claim) => node.storeOf(system.metadata.uid, claim))
         : options.functions
           ? unsettledFunctions(world)
           : unsettled(world, [...node.pods.values()]),

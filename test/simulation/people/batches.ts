@@ -1,7 +1,7 @@
 import { batches, runs, runtimes } from "#api/resources.ts";
 import type { World } from "../world.ts";
 import { Person } from "./person.ts";
-import { changePool, createClaim, createPool, scalePool } from "./pools.ts";
+import { changePool, changeStore, createClaim, createPool, otherClaimName, scalePool } from "./pools.ts";
 
 const runtime = "large";
 const meanPauseMs = 4000;
@@ -16,6 +16,7 @@ const deeds = {
   delete: 0.5,
   deleteChunk: 2,
   changePool: 1,
+  changeStore: 1.5,
   scalePool: 1,
 } as const;
 
@@ -33,6 +34,7 @@ export class BatchWorkload {
 
   async begin(): Promise<void> {
     await createClaim(this.#person);
+    await createClaim(this.#person, otherClaimName);
     await createPool(this.#person, runtime);
     await this.#submit();
     this.#next();
@@ -78,6 +80,9 @@ export class BatchWorkload {
       }
       case "changePool":
         return changePool(person);
+      case "changeStore":
+        await changeStore(person, runtime);
+        return this.#submit();
       case "scalePool":
         return scalePool(person);
       default:

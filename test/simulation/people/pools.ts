@@ -12,7 +12,8 @@ export const pools = {
 export type PoolName = keyof typeof pools;
 export const poolNames = Object.keys(pools) as PoolName[];
 
-export const claimName = "artifacts";
+const claimName = "artifacts";
+export const otherClaimName = "other-artifacts";
 
 export const storeIn = (volumeClaimName: string) =>
   ({ driver: "Filesystem", filesystem: { volumeClaimName } }) as const;
@@ -57,6 +58,12 @@ export async function changePool(person: Person): Promise<void> {
   if (runtime === undefined) return;
   const container = { name: "runtime", image: `bash:${person.name("5")}` };
   await person.patch(runtimes, runtime.metadata.name, { spec: { template: { spec: { containers: [container] } } } });
+}
+
+/** Adds, changes or removes the artifact store, so that the Pods have different stores until the rollout ends. */
+export async function changeStore(person: Person, name: PoolName): Promise<void> {
+  const artifactStore = person.dice.pick([storeIn(claimName), storeIn(otherClaimName), null]);
+  await person.patch(runtimes, name, { spec: { artifactStore } });
 }
 
 /** Changes the capacity of each Pod, which replaces all Pods. */

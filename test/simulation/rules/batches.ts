@@ -3,7 +3,8 @@ import { completionsOf, hasBatchEnded, isBatchDone, linesOf } from "#api/batches
 import type { ItemResult, ResultsQuery } from "#api/gateway/batches.ts";
 import { indexesOf, sizeOf, span, subtract } from "#api/index-set.ts";
 import type { Batch } from "#api/kinds/batch.ts";
-import { batches, runs } from "#api/resources.ts";
+import { batches, runs, runtimes } from "#api/resources.ts";
+import { conditionOf } from "#kube/builtin.ts";
 import { readResults } from "#runtime/agent/batches/read-results.ts";
 import type { ArtifactStore } from "#stores/port.ts";
 import { failsAlways } from "../item-worker.ts";
@@ -39,7 +40,7 @@ export function batchRules(report: Report): Rule {
 }
 
 /** Returns what is still in progress. When nothing is, it also checks that each finished index has exactly one, correct result. */
-export async function unsettledBatches(world: World, store: ArtifactStore): Promise<string[]> {
+export async function unsettledBatches(world: World, storeIn: (claim: string) => ArtifactStore): Promise<string[]> {
   const open = [...world.objects(batches).filter((batch) => !isBatchDone(batch)), ...world.objects(runs)];
   if (open.length > 0) return open.map(({ kind, metadata, status }) => `${kind} ${metadata.name} is ${status?.phase}`);
   for (const batch of world.objects(batches)) {
@@ -51,6 +52,14 @@ export async function unsettledBatches(world: World, store: ArtifactStore): Prom
     if (failed.join() !== [...indexesOf(ledger.failed)].join()) {
       world.report("the status lists the items that failed", `Batch ${batch.metadata.name}`, failed.join());
     }
+    const claim = /^claim (.+)/.exec(ledger.store ?? "")?.[1];
+    const current = world.object(runtimes, batch.spec.runtime)?.spec.artifactStore?.filesystem?.volumeClaimName;
+    const isKept = conditionOf(batch.status?.conditions, "ResultsKept")?.status === "True";
+    if (isKept !== (claim !== undefined && claim === current)) {
+      return [`ResultsKept of Batch ${batch.metadata.name} is ${isKept}, but its store is ${ledger.store}`];
+    }
+    if (claim === undefined) continue;
+    const store = storeIn(claim);
     for (const order of ["index", "finished"] as const) {
       const results = await resultsOf(batch, order, store);
       if (order === "finished") results.sort((a, b) => a.index - b.index);
