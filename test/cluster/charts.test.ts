@@ -229,7 +229,7 @@ test.each([
   [{ url: "https://e2b.example.net" }, { "e2b.url": "https://e2b.example.net" }, "e2b.example.net"],
   [{ domain: "e2b.example.net:8445" }, { "e2b.domain": "e2b.example.net:8445" }, "api.e2b.example.net"],
 ])(
-  "the E2B-compatible API with %j is published with a matching certificate, and adds no permissions",
+  "the E2B-compatible API with %j is published with a matching certificate, and adds only the permission to resume",
   async (values, published, host) => {
     const objectsWith = async (e2b: object) => {
       const { stdout } = await render("kruntimes", {
@@ -257,6 +257,9 @@ test.each([
         "--e2b-templates=base=python,code-interpreter-v1=python-data",
       ]),
     );
+    const [added] = named("ClusterRole", "gateway").rules.splice(1, 1);
+    expect(added).toEqual({ apiGroups: ["kruntimes.io"], resources: ["runs"], verbs: ["patch"] });
+    expect(named("ValidatingAdmissionPolicyBinding", "gateway-resume").spec.validationActions).toEqual(["Deny"]);
     const isRbac = (object: { kind?: string } | null) => /Role/.test(object?.kind ?? "");
     expect(objects.filter(isRbac)).toEqual((await objectsWith({})).filter(isRbac));
   },
