@@ -1,11 +1,14 @@
-import { execFileSync } from "node:child_process";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { execFile, execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { secrets } from "#kube/builtin.ts";
 import { type Cluster, connect } from "#sdk/index.ts";
 import { packFolder } from "#sdk/source/pack-folder.ts";
+import { cachedPython } from "../support/data-python.ts";
 import { folderOf } from "../support/folders.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
 import { type GitServer, startGitServer } from "./support/git-server.ts";
@@ -50,11 +53,13 @@ const install = { installDependencies: true };
 
 async function create(
   name: string,
-  files: Record<string, string>,
+  files: Record<string, string> | string,
   settings: Settings = install,
   env: RunSpec["env"] = [],
 ) {
-  const archive = Buffer.from((await packFolder(await folderOf(files))).archive).toString("base64");
+  const archive = Buffer.from(
+    (await packFolder(typeof files === "string" ? files : await folderOf(files))).archive,
+  ).toString("base64");
   const mode = { function: { handler: "app.handle", ...settings } };
   const spec = { runtime: "bash", source: { archive }, mode, env: [...index.env, ...env] };
   await server.create(runs, { metadata: { name, namespace }, spec });
@@ -212,4 +217,77 @@ test("an installation ends at its time limit, or when the Run is cancelled", asy
   expect((await server.finished("cancelled")).status?.phase).toBe("Cancelled");
   const status = await load("late", files, { ...install, installTimeout: "200ms" });
   expect(status).toMatchObject({ reason: "InstallFailed", message: expect.stringContaining("took longer than 200ms") });
+});
+
+test("a prepare script can use a development dependency, which is removed afterwards", async () => {
+  const files = {
+    "app.mjs":
+      'import fs from "node:fs";\nexport const handle = () => ["greeting/built", "builder"].map((path) => fs.existsSync("node_modules/" + path));',
+    "package.json": JSON.stringify({
+      scripts: { prepare: "build" },
+      dependencies: { greeting: "*" },
+      devDependencies: { builder: "file:builder" },
+    }),
+    "builder/package.json": '{"name": "builder", "version": "1.0.0", "bin": {"build": "build.sh"}}',
+    "builder/build.sh": "#!/bin/sh\ntouch node_modules/greeting/built",
+  };
+  expect(await result("prepared", files)).toEqual([true, false]);
+});
+
+describe("a private package is not replaced by the public package of the same name", () => {
+  let own: typeof index;
+  let PATH: string;
+  let count = 0;
+  beforeAll(async () => {
+    own = await startPackageIndex("private ");
+    PATH = `${await cachedPython("uv", join(import.meta.dirname, "support/uv-requirements.txt"), ["uv"])}:${process.env.PATH}`;
+    return () => own.close();
+  }, 300_000);
+
+  const project = '[project]\nname = "app"\nversion = "0"\nrequires-python = ">=3.9,<4"\ndependencies = ["greeting"]\n';
+  const app = { ...python, "pyproject.toml": project };
+  const setting = 'index-url = "URL/simple"';
+  const lock = "uv lock --default-index URL/simple --resolution lowest";
+  const husky = JSON.stringify({
+    type: "module",
+    dependencies: { greeting: "*" },
+    scripts: { prepare: "husky install" },
+  });
+
+  test.each<[string, Record<string, string>, string, number]>([
+    ["uv.toml", { ...app, "uv.toml": setting }, "", 2],
+    [
+      "tool.uv.index-url and requirements.txt",
+      { ...app, "pyproject.toml": `${project}[tool.uv]\n${setting}` },
+      "echo greeting > requirements.txt",
+      2,
+    ],
+    ["uv.lock", app, lock, 1],
+    ["uv export", app, `${lock}; uv export --frozen -o requirements.txt`, 1],
+    ["uv export --no-hashes", app, `${lock}; uv export --frozen --no-hashes -o requirements.txt`, 1],
+    ["pylock.toml", app, `${lock}; uv export --frozen -o pylock.toml; rm uv.lock`, 1],
+    [".npmrc", { ...node, ".npmrc": "registry=URL" }, "", 2],
+    [
+      "package-lock.json, with a script for Git hooks",
+      { ...node, "package.json": husky },
+      "npm install greeting@1 --registry URL --package-lock-only --ignore-scripts --no-audit --no-update-notifier --omit-lockfile-registry-resolved=false",
+      1,
+    ],
+  ])("with %s", async (_, files, script, major) => {
+    const withUrl = (text: string) => text.replaceAll("URL", own.url);
+    const cwd = await folderOf(Object.fromEntries(Object.entries(files).map(([path, text]) => [path, withUrl(text)])));
+    await promisify(execFile)("sh", ["-ec", withUrl(script)], { cwd, env: { PATH, HOME: await folderOf({}) } });
+    const name = `private-${++count}`;
+    const env = [
+      { name: "PATH", value: PATH },
+      { name: "UV_DEFAULT_INDEX", value: `${index.url}/simple` },
+    ];
+    expect(await result(name, cwd, install, env)).toBe(`private ${major}.0.0`);
+    await cluster.deleteFunction(name);
+  });
+
+  test("pip still installs a project whose only index is the one that pip uses", async () => {
+    expect(await result("mirror", { ...app, "uv.toml": setting.replace("URL", index.url) })).toBe("2.0.0");
+    expect(await logAfterEnd("mirror")).toContain("Successfully installed greeting");
+  });
 });

@@ -14,8 +14,8 @@ import {
   type InstallPlan,
   type Language,
   packagesIn,
-  planInstall,
-} from "./plan.ts";
+} from "./files.ts";
+import { planInstall } from "./plan.ts";
 
 export interface InstallSettings {
   readonly timeoutMs: number;
@@ -92,13 +92,14 @@ async function ensureInstalled(language: Language, deps: InstallDeps): Promise<s
   const directory = installationDirectory(files, key);
   const plan = planInstall(language, found satisfies DependencyFiles, directory);
   if (plan === undefined) return undefined;
-  const existed = await installOnce(files, { key, runUid }, () => install(language, plan, directory, deps), signal);
+  const existed = await installOnce(files, { key, runUid }, () => install(plan, directory, deps), signal);
   if (existed) await starter.note(`The dependencies in ${plan.from} are already installed on this Pod.`);
   return packagesIn(language, directory);
 }
 
-async function install(language: Language, plan: InstallPlan, directory: string, deps: InstallDeps): Promise<void> {
+async function install(preferred: InstallPlan, directory: string, deps: InstallDeps): Promise<void> {
   const { clock, files, starter, timeoutMs } = deps;
+  let plan = preferred;
   const failed = (problem: string, { output }: CommandResult) =>
     new InstallFailedError(`could not install the dependencies in ${plan.from}: ${problem}${output && `\n${output}`}`);
   const late = new AbortController();
@@ -115,22 +116,33 @@ async function install(language: Language, plan: InstallPlan, directory: string,
     throw failed(`the installation took longer than ${formatDuration(timeoutMs)}; ${advice}`, result);
   }
   try {
+    const { precondition } = preferred;
+    if (precondition && !(await run(precondition.command, directory, { quiet: true })).isSuccess)
+      plan = precondition.otherwise();
     await starter.note(`Installing the dependencies in ${plan.from}.`);
-    for (const [name, text] of Object.entries(plan.write))
-      await files.writeFile(`${directory}/${name}`, Buffer.from(text));
-    // npm installs into the project, and may link to its files, so it gets a copy that outlives this Run.
-    const project = language === "node" ? `${directory}/project` : deps.directory;
+    const project = plan.needsCopy ? `${directory}/project` : deps.directory;
     if (project !== deps.directory) {
       const copy = await run(["cp", "-RP", deps.directory, project], directory);
       if (!copy.isSuccess) throw failed(`could not copy the source (${copy.how})`, copy);
     }
-    const result = await run([...plan.tool, ...plan.args], project);
+    for (const [name, text] of Object.entries(plan.write)) {
+      await files.remove(`${directory}/${name}`);
+      await files.writeFile(`${directory}/${name}`, Buffer.from(text));
+    }
+    let result = await run([...plan.tool, ...plan.args], project);
+    if (!result.isSuccess && plan.retry !== undefined) {
+      await starter.note(plan.retry.note);
+      for (const args of plan.retry.steps) {
+        result = await run([...plan.tool, ...args], project);
+        if (!result.isSuccess) break;
+      }
+    }
     if (result.isSuccess) return;
     // The log must end with the installer's error, not with its version.
     const probe = await run([...plan.tool, "--version"], directory, { quiet: true });
     if (!probe.isSuccess) throw failed(plan.withoutTool, result);
     const advice = "check the names and versions of the packages, and that the Pod can reach the package index";
-    throw failed(`${plan.tool.at(-1)} failed with ${result.how}; ${advice}`, result);
+    throw failed(`${plan.name} failed with ${result.how}; ${advice}`, result);
   } finally {
     cancel();
   }

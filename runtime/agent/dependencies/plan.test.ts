@@ -46,13 +46,58 @@ test.each<[Language, DependencyFiles, string]>([
   ["python", { "pyproject.toml": "[project" }, "pyproject.toml is not valid"],
   ["python", { "pyproject.toml": '[project]\ndependencies = "a"' }, "must be a list"],
   ["python", { "pyproject.toml": '[project]\ndependencies = ["a\\n--no-deps"]' }, "must be a list"],
-  ["python", { "pyproject.toml": '[project]\ndynamic = ["dependencies"]' }, "uv export"],
-  ["python", { "pyproject.toml": `${project}[tool.uv.sources]\na = { path = "a" }` }, "sets tool.uv.sources"],
-  ["python", { "pyproject.toml": '[tool.poetry.dependencies]\na = "^1"' }, "poetry export"],
+  [
+    "python",
+    { "pyproject.toml": project, "pdm.lock": '[[package]]\nname = "c"' },
+    "pdm.lock does not match pyproject.toml for a",
+  ],
+  ["python", { "requirements.txt": "a", "uv.toml": "[" }, "uv.toml is not valid"],
+  ["node", { "package.json": manifest, ".yarnrc.yml": "npmRegistryServer: x" }, "create a package-lock.json"],
   ["python", { "pyproject.toml": project, "uv.lock": '[[package]]\nname = "-e"\nversion = "1"' }, "invalid entry"],
+  ["node", { "package.json": manifest, "pnpm-workspace.yaml": "registry: x" }, "include pnpm-lock.yaml"],
   ["node", { "package.json": "{" }, "package.json is not valid"],
   ["node", { "package.json": manifest, "yarn.lock": "__metadata:\n" }, "create a package-lock.json"],
 ])("%s rejects %j", (language, files, why) => {
   expect(() => planInstall(language, files, "/d")).toThrow(InstallFailedError);
   expect(() => planInstall(language, files, "/d")).toThrow(why);
+});
+
+const url = "https://packages.example.com/simple";
+const locked = '[[package]]\nname = "A"\nversion = "1.0"\n';
+const uvLock = `${locked}source = { registry = "${url}" }`;
+/** Returns the plan for a container whose pip uses PyPI. */
+function onPyPI(files: DependencyFiles) {
+  const plan = planInstall("python", { "pyproject.toml": project, ...files }, "/d");
+  return plan?.precondition?.command.at(-1)?.includes(url) ? plan.precondition.otherwise() : plan;
+}
+
+test.each<[string, DependencyFiles]>([
+  ["pip", { "uv.lock": `${locked}source = { registry = "https://pypi.org/simple" }` }],
+  ["pip", { "uv.lock": uvLock, "requirements.txt": "a==1 \\\n  --hash=sha256:0" }],
+  ["uv", { "uv.lock": uvLock, "requirements.txt": "a==1" }],
+  ["uv", { "uv.lock": `${locked}source = { git = "${url}" }` }],
+  ["uv", { "uv.toml": `[pip]\nextra-index-url = ["${url}"]` }],
+  ["uv", { "uv.toml": 'find-links = ["wheels"]' }],
+  ["uv", { "pyproject.toml": `${project}[tool.uv.sources]\na = { path = "a" }` }],
+  ["uv", { "pylock.toml": `[[packages]]\nname = "a"\nwheels = [{ url = "${url}/a.whl" }]` }],
+  ["poetry", { "poetry.lock": `${locked}source = { type = "legacy", url = "${url}" }` }],
+  ["poetry", { "pyproject.toml": '[tool.poetry.dependencies]\na = "^1"' }],
+  ["pdm", { "pdm.lock": locked }],
+  ["pipenv", { "Pipfile.lock": '{"default": {"a": {"version": "==1"}}}' }],
+])("%s installs %j", (name, files) => {
+  expect(onPyPI(files)?.name).toBe(name);
+});
+
+test.each<[DependencyFiles, string]>([
+  [{ "uv.lock": uvLock }, "uv.lock does not match requirements.txt for a"],
+  [{ Pipfile: `[[source]]\nurl = "${url}"` }, "pip would ignore"],
+])("requirements.txt without hashes is rejected beside %j", (files, why) => {
+  expect(() => onPyPI({ ...files, "requirements.txt": "a==2" })).toThrow(why);
+});
+
+test.each<DependencyFiles>([
+  { "pyproject.toml": `${project}[[tool.pdm.source]]\nurl = "${url}"` },
+  { "pdm.toml": `[pypi.own]\nurl = "${url}"` },
+])("PDM needs a lock file for %j", (files) => {
+  expect(() => onPyPI(files)).toThrow("include pdm.lock");
 });

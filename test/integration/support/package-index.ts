@@ -7,28 +7,32 @@ import { tarGz } from "#runtime/artifacts/testing/archives.ts";
 
 const versions = ["1.0.0", "2.0.0"];
 
-export function wheel(version: string): Uint8Array {
+export function wheel(version: string, label = ""): Uint8Array {
   const info = `greeting-${version}.dist-info`;
   const files = {
-    "greeting.py": `version = "${version}"\n`,
+    "greeting.py": `version = "${label}${version}"\n`,
     [`${info}/METADATA`]: `Metadata-Version: 2.1\nName: greeting\nVersion: ${version}\n`,
     [`${info}/WHEEL`]: "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
     [`${info}/RECORD`]: "",
   };
-  return zipSync(Object.fromEntries(Object.entries(files).map(([path, text]) => [path, Buffer.from(text)])));
+  return zipSync(Object.fromEntries(Object.entries(files).map(([path, text]) => [path, Buffer.from(text)])), {
+    mtime: "2020-01-01",
+  });
 }
 
-const tarball = (version: string): Buffer =>
+const tarball = (version: string, label: string): Buffer =>
   tarGz(
     { path: "package/package.json", content: JSON.stringify({ name: "greeting", version }) },
-    { path: "package/index.js", content: `exports.version = "${version}";` },
+    { path: "package/index.js", content: `exports.version = "${label}${version}";` },
   );
 
 /**
  * Starts an index for pip and a registry for npm. Both have versions 1.0.0 and 2.0.0 of the package `greeting`, which exports
  * `version`. A request for the package `slow` gets no response.
+ *
+ * @param label a prefix for the exported version, which shows the index that a package came from
  */
-export async function startPackageIndex() {
+export async function startPackageIndex(label = "") {
   const requests: string[] = [];
   const pages = new Map<string, readonly [type: string, body: string | Uint8Array]>();
   const server = createServer(({ url = "" }, response) => {
@@ -42,13 +46,16 @@ export async function startPackageIndex() {
   const wheelPath = (version: string) => `/greeting-${version}-py3-none-any.whl`;
   const distOf = (version: string) => ({
     tarball: `${url}/greeting/-/greeting-${version}.tgz`,
-    integrity: `sha512-${createHash("sha512").update(tarball(version)).digest("base64")}`,
+    integrity: `sha512-${createHash("sha512").update(tarball(version, label)).digest("base64")}`,
   });
   for (const version of versions) {
-    pages.set(wheelPath(version), ["application/octet-stream", wheel(version)]);
-    pages.set(new URL(distOf(version).tarball).pathname, ["application/octet-stream", tarball(version)]);
+    pages.set(wheelPath(version), ["application/octet-stream", wheel(version, label)]);
+    pages.set(new URL(distOf(version).tarball).pathname, ["application/octet-stream", tarball(version, label)]);
   }
-  const links = versions.map((version) => `<a href="${wheelPath(version)}">${wheelPath(version).slice(1)}</a>`);
+  const hashOf = (version: string) => createHash("sha256").update(wheel(version, label)).digest("hex");
+  const links = versions.map(
+    (version) => `<a href="${wheelPath(version)}#sha256=${hashOf(version)}">${wheelPath(version).slice(1)}</a>`,
+  );
   pages.set("/simple/greeting/", ["text/html", `<!DOCTYPE html>${links.join("")}`]);
   const published = versions.map((version) => [version, { name: "greeting", version, dist: distOf(version) }]);
   const document = { name: "greeting", "dist-tags": { latest: "2.0.0" }, versions: Object.fromEntries(published) };
@@ -63,6 +70,7 @@ export async function startPackageIndex() {
     NO_PROXY: "127.0.0.1",
   };
   return {
+    url,
     requests,
     distOf,
     /** The variables of a Run that uses only this index. */
