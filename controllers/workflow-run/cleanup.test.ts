@@ -203,6 +203,16 @@ test("the steps of an Action also clean up, and a cleanup Action runs in full", 
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
 });
 
+test("the steps of an Action clean up when their job times out", async () => {
+  await world.plane.create(actions, { metadata: { name: "locked", namespace }, spec: { steps: all } });
+  await world.run("ci", { a: jobOf([{ name: "first", uses: "locked" }], { timeout: "1m" }) });
+  await world.finishInner("ci", "a", "first", "work");
+  await world.plane.elapse(61_000);
+  await world.finishInner("ci", "a", "first", "more", "Cancelled");
+  for (const name of ["always", "cancelled", "failure"]) await world.finishInner("ci", "a", "first", name);
+  expect(await jobStatus()).toMatchObject({ phase: "Failed", reason: "Timeout" });
+});
+
 test("a job whose condition only checks for success is stopped like any other", async () => {
   await world.run("ci", { a: jobOf([step("work")], { if: "success() && run.name != 'y'" }) });
   await world.ask("ci", "Stop");

@@ -68,6 +68,8 @@ export interface AvailableArtifact {
 export interface StepRequest {
   readonly version: 1;
   readonly task: StepTask;
+  /** The step that was cancelled just before. If it was running a composite action, the action's cleanup steps run before `task`. */
+  readonly interrupted?: { readonly key: string; readonly step: GithubStep };
   /** The runner adds `env`, `steps`, `job`, `runner`, `secrets`, and the members of `github` that only the Pod knows. */
   readonly contexts: {
     readonly github: JsonObject;
@@ -87,7 +89,7 @@ export interface StepRequest {
   readonly jobStatus: "success" | "failure" | "cancelled";
   /** The results of the earlier steps that have an `id`. The runner keeps their outputs. */
   readonly steps: Readonly<Record<string, { readonly outcome: StepOutcome; readonly conclusion: StepOutcome }>>;
-  /** Only the secrets that the task, `env` or `defaults` refer to. */
+  /** Only the secrets that the task, `interrupted`, `env` or `defaults` refer to. */
   readonly secrets: SecretSources;
   /** The repository and ref of the workflow file, if it is in another repository. `uses: $/path` is relative to them. */
   readonly origin?: { readonly repository: string; readonly ref: string };

@@ -60,7 +60,9 @@ export function githubCall({
     strategy: object(values.strategy),
   };
   const scope = { contexts };
-  const { task, ...rest } = taskOf(step, form, scope);
+  const cancelled = cancelledBefore(step, stepsOf(job), statuses);
+  const interrupted = cancelled && { key: cancelled.key, step: cancelled.form.step };
+  const { task, ...rest } = taskOf(step, form, scope, cancelled !== undefined);
   const env = [escaped(settings.env), plan.workflow.env, containerEnv(form, scope), form.env].filter(
     (layer) => layer !== undefined,
   );
@@ -68,10 +70,15 @@ export function githubCall({
   // As on GitHub, the default shell in a container is sh.
   const defaults = { ...(image !== "" && { shell: "sh" }), ...plan.workflow.defaults?.run, ...form.defaults?.run };
   const shared = { github: contexts.github, vars: contexts.vars };
-  const { sources: secrets, keys } = traceSecrets(secretsIn([task, env, defaults], scope), run.secrets, shared);
+  const { sources: secrets, keys } = traceSecrets(
+    secretsIn([task, interrupted, env, defaults], scope),
+    run.secrets,
+    shared,
+  );
   const request: StepRequest = {
     version: 1,
     task,
+    ...(interrupted && { interrupted }),
     contexts,
     literal: writtenValues(job, contexts.matrix, run.literalInputs),
     env,
@@ -82,13 +89,30 @@ export function githubCall({
     ...(plan.origin !== undefined && { origin: plan.origin }),
     labels,
   };
-  return { request, secretKeys: keys, ...rest };
+  return { request, secretKeys: keys, ...rest, ...(cancelled?.form.downloads && { downloads: {} }) };
+}
+
+/**
+ * Returns the last step that ran, if it was cancelled and may be a composite action. A cancelled Run is killed within seconds, so
+ * the action cleans up in the job's next Run. A job with such a step always has a next Run, which is at least its last step.
+ */
+function cancelledBefore({ name }: ListedStep, plans: readonly StepPlan[], statuses: readonly StepStatus[]) {
+  const earlier = statuses.slice(
+    0,
+    plans.findIndex((plan) => plan.name === name),
+  );
+  const index = earlier.findLastIndex(({ runName }) => runName !== undefined);
+  const work = earlier[index]?.phase === "Cancelled" ? plans[index]?.work : undefined;
+  if (work?.kind !== "github" || work.step.phase !== "main") return undefined;
+  const { uses } = work.step.form.step;
+  return uses !== undefined && builtinInfo(uses) === undefined ? work.step : undefined;
 }
 
 function taskOf(
   listed: ListedStep,
   { services, outputs = {} }: JobForm,
   scope: EvaluationScope,
+  cleansUpFirst: boolean,
 ): { task: StepTask } & Pick<RunnerCall, "timeout" | "downloads"> {
   if (!("form" in listed)) {
     if (listed.phase === "complete") return { task: { phase: "complete", outputs } };
@@ -96,7 +120,8 @@ function taskOf(
   }
   const { phase, key, form } = listed;
   const { "timeout-minutes": limit, ...withoutLimit } = form.step;
-  const timeout = minutes(evaluateEarly(limit, scope));
+  // The cleanup of another step must not count towards this step's limit, so the runner enforces the limit instead.
+  const timeout = cleansUpFirst ? undefined : minutes(evaluateEarly(limit, scope));
   const task = { phase, key, step: timeout === undefined ? form.step : withoutLimit };
   return { task, timeout, ...(phase === "main" && form.downloads && { downloads: downloadsOf(form.step, scope) }) };
 }

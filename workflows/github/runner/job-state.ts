@@ -13,6 +13,8 @@ export interface StepRecord {
   /** The content of `$GITHUB_STATE`. */
   saved: Record<string, string>;
   hasRunPre?: boolean;
+  /** The main stage has started and has not ended. This stays set if the Run is cancelled. */
+  isUnfinished?: boolean;
   /** Whether the step's action, or an action inside it, has a post script that has not run yet. */
   needsPost?: boolean;
 }
@@ -30,6 +32,8 @@ export interface JobState {
   services: JsonObject;
   /** The values from `::add-mask::`, and the secrets that steps have themselves written to the job's files. */
   masks: string[];
+  /** The warnings of a cleanup that ran with a skipped step, which cannot report them. */
+  warnings?: string[];
 }
 
 export const emptyJobState = (): JobState => ({ env: {}, path: [], steps: {}, actions: [], services: {}, masks: [] });

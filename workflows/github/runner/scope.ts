@@ -35,6 +35,8 @@ export interface Composite {
   readonly env: Readonly<Record<string, Text>>;
   /** Whether one of the action's steps has failed. It is not set in pre and post steps, whose conditions refer to the job. */
   readonly hasFailed?: boolean;
+  /** Whether the action was cancelled while it ran, and is now running its remaining steps. */
+  readonly isCancelled?: boolean;
 }
 
 /** The position of an expression within the job. */
@@ -71,6 +73,7 @@ function scopeWith(job: JobFacts, position: StepPosition, env: Readonly<Record<s
     event_path: eventPath(directories),
     ...(composite && { action_path: composite.location.directory, ...repositoryMembers(composite.location) }),
     ...(composite?.hasFailed !== undefined && { action_status: composite.hasFailed ? "failure" : "success" }),
+    ...(composite?.isCancelled && { action_status: "cancelled" }),
     ...position.github,
   };
   const records = recordsIn(state, composite?.path).filter(
@@ -104,7 +107,9 @@ function scopeWith(job: JobFacts, position: StepPosition, env: Readonly<Record<s
       runner: job.runner,
       secrets,
     },
-    progress: { success: !failure && (!cancelled || composite?.hasFailed !== undefined), failure, cancelled },
+    progress: composite?.isCancelled
+      ? { success: false, failure: request.jobStatus === "failure", cancelled: true }
+      : { success: !failure && (!cancelled || composite?.hasFailed !== undefined), failure, cancelled },
     hashFiles: job.hashFiles,
     originOf([context, name, ...rest]) {
       const isListed = (names: readonly string[], all: object | null) =>

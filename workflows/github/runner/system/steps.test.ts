@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { readdirSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import type { GithubStep } from "../../contract.ts";
 import { type TestJob, type TestRun, testJob, writeFiles } from "../testing/job.ts";
@@ -183,4 +183,38 @@ describe("finding actions", () => {
     expect((await job.step({ uses, if: "false" })).code).toBe(0);
     expect(await job.step({ uses })).toMatchObject({ code: 1, result: { error: expect.stringContaining(message) } });
   });
+});
+
+test("the next Run finishes the cleanup of nested composite actions that were cancelled, and repeats no step", async () => {
+  const when = (condition: string): GithubStep => ({ if: condition, run: `echo '${condition}'` });
+  const inner = [
+    { id: "lock", if: "always()", run: "echo locked; echo id=7 >> $GITHUB_OUTPUT" },
+    { id: "work", name: "work", if: "always()", run: "touch started; exec sleep 60" },
+    ...["true", "failure()", "!cancelled()", "cancelled()"].map(when),
+    { if: "always()", run: "exit 3" },
+    { if: "always()", run: "echo unlock ${{ steps.lock.outputs.id }} ${{ steps.work.outcome }} $OUTER" },
+  ];
+  const files = {
+    "inner/action.yml": composite(inner),
+    "outer/action.yml": composite([{ uses: "./inner" }, { uses: "./tidy" }, { if: "always()", uses: "./tidy" }]),
+    "tidy/action.yml": composite([{ run: "echo tidy" }]),
+  };
+  const job = testJob({ files });
+  const interrupted = { key: "a", step: { uses: "./outer", env: { OUTER: "env" } } };
+  const stop = new AbortController();
+  const running = job.task({ phase: "main", ...interrupted }, {}, stop.signal);
+  await expect.poll(() => existsSync(`${job.workspace}/started`), { timeout: 10_000 }).toBe(true);
+  stop.abort();
+  await running;
+  const next = () => job.step(when("always()"), { interrupted, jobStatus: "cancelled" });
+  const run = await next();
+  expect(printed(run).filter((line) => !line.startsWith("::"))).toEqual([
+    "cancelled()",
+    "unlock 7 cancelled env",
+    "tidy",
+    "always()",
+  ]);
+  const warnings = [expect.stringContaining('"work" was cancelled'), expect.stringMatching(/"exit 3" .* failed/)];
+  expect(run).toMatchObject({ code: 0, result: { warnings } });
+  expect(printed(await next())).toEqual(["always()"]);
 });

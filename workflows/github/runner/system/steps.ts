@@ -40,6 +40,11 @@ export function runStep(stage: Stage, step: GithubStep, path: string, context: S
   return new StepRun(step, path, context).run(stage);
 }
 
+/** Continues a step whose Run was cancelled. In a composite action, the remaining steps run if their `if` is still true. */
+export function resumeStep(step: GithubStep, path: string, context: StepContext): Promise<void> {
+  return new StepRun(step, path, context).resume();
+}
+
 /** Reports why a step failed. An unexpected error is a bug or a problem of the machine, so its stack is logged too. */
 export function reportFailure(job: Job, error: unknown): void {
   const isExpected = error instanceof StepError || error instanceof GithubExpressionError;
@@ -76,8 +81,35 @@ class StepRun {
     const code = (exit === "skipped" ? 0 : exit) || Number(isStopped);
     const outcome = outer.aborted ? "cancelled" : code !== 0 ? "failure" : exit === "skipped" ? "skipped" : "success";
     const conclusion = code !== 0 && this.#continuesOnError() ? "success" : outcome;
-    if (stage === "main") Object.assign(this.#record, { outcome, conclusion });
+    if (stage === "main")
+      Object.assign(this.#record, { outcome, conclusion, isUnfinished: this.#record.isUnfinished && outer.aborted });
     return { outcome, conclusion, code };
+  }
+
+  async resume(): Promise<void> {
+    const [job, step, record] = [this.#job, this.#step, this.#record];
+    const isInner = this.#context.composite !== undefined;
+    if (!record.isUnfinished) {
+      if (!isInner || record.outcome !== undefined) return;
+      const { conclusion } = await this.run("main");
+      if (conclusion === "failure") job.warn(`The cleanup step "${this.#title()}" of a cancelled action failed.`);
+      return;
+    }
+    Object.assign(record, { outcome: "cancelled", conclusion: "cancelled", isUnfinished: false });
+    this.#evaluateEnv();
+    const action = step.uses === undefined ? undefined : await this.#load(step.uses);
+    if (action?.kind !== "composite") {
+      // The step may not be safe to run twice.
+      if (isInner && evaluateIf(step.if, this.#scope()))
+        job.warn(`The step "${this.#title()}" was cancelled with its action. On GitHub, it would have finished.`);
+      return;
+    }
+    const composite = { ...this.#composite("main", action), isCancelled: true };
+    for (const [index, inner] of action.steps.entries()) {
+      if (this.#context.deadline.signal.aborted) return;
+      await resumeStep(inner, `${this.#path}/${index}`, { ...this.#context, composite });
+    }
+    record.outputs = mapValues(action.outputs, (value) => evaluateText(value, scopeOf(job, { composite })));
   }
 
   #scope(): StepScope {
@@ -95,7 +127,12 @@ class StepRun {
     if (stage === "main" && !evaluateIf(step.if, this.#scope())) return "skipped";
     if (envError !== undefined) throw envError;
     this.#startTimeout();
-    if (composite !== undefined && stage === "main") this.#job.log(`Run ${this.#title()}`);
+    if (stage === "main") this.#record.isUnfinished = true;
+    if (composite !== undefined && stage === "main") {
+      // If the runner is killed, the next Run must know which steps have started.
+      this.#job.save();
+      this.#job.log(`Run ${this.#title()}`);
+    }
     if (step.uses !== undefined) return this.#runAction(stage, await this.#load(step.uses));
     const defaults = composite === undefined ? this.#job.request.defaults : {};
     return this.#invoke((invocation) => runScript(this.#job, invocation, { ...defaults, ...step }, this.#scope()));
@@ -212,7 +249,7 @@ class StepRun {
   }
 
   async #runComposite(stage: Stage, action: Action & { readonly kind: "composite" }): Promise<Exit> {
-    const { budget, deadline, composite: outer } = this.#context;
+    const { budget, deadline } = this.#context;
     budget.steps -= action.steps.length;
     const limit =
       this.#path.split("/").length > compositeLimits.depth
@@ -224,12 +261,7 @@ class StepRun {
       budget.steps = -1;
       throw new StepError(limit);
     }
-    const base = {
-      path: this.#path,
-      location: action.location,
-      inputs: this.#compositeInputs(stage, action),
-      env: { ...outer?.env, ...this.#env },
-    };
+    const base = this.#composite(stage, action);
     let exit: Exit = stage === "main" ? 0 : "skipped";
     const hasFailed = () => exit !== 0 && exit !== "skipped";
     const current = (): Composite => (stage === "main" ? { ...base, hasFailed: hasFailed() } : base);
@@ -244,6 +276,15 @@ class StepRun {
       this.#record.outputs = mapValues(action.outputs, (value) => evaluateText(value, scope));
     }
     return exit;
+  }
+
+  #composite(stage: Stage, action: Action & { readonly kind: "composite" }): Composite {
+    return {
+      path: this.#path,
+      location: action.location,
+      inputs: this.#compositeInputs(stage, action),
+      env: { ...this.#context.composite?.env, ...this.#env },
+    };
   }
 
   /** Before the job's first step, an input such as `fromJSON(steps.a.outputs.b)` cannot be evaluated yet. */

@@ -12,7 +12,7 @@ import { finishArtifacts, prepareArtifacts } from "./artifacts.ts";
 import { Job, type Output } from "./job.ts";
 import type { Stage } from "./run-action.ts";
 import { createShortDirectory } from "./short-directory.ts";
-import { compositeLimits, reportFailure, runStep, type StepEnd } from "./steps.ts";
+import { compositeLimits, reportFailure, resumeStep, runStep, type StepContext, type StepEnd } from "./steps.ts";
 import { createPython } from "./toolchains.ts";
 
 interface TaskEnd {
@@ -37,12 +37,16 @@ export async function runTask(
   let end: TaskEnd;
   try {
     prepareArtifacts(job);
+    await cleanUpInterrupted(job, signal);
     end = await perform(job, request.task, signal);
   } catch (error) {
     reportFailure(job, error);
     end = { code: 1 };
   }
   finishArtifacts(job, end.code === 0 && !end.result?.skipped);
+  job.warnings.unshift(...(job.state.warnings ?? []));
+  if (!end.result?.skipped) delete job.state.warnings;
+  else if (request.interrupted) job.state.warnings = job.warnings;
   job.save();
   const { code, outputs = [] } = end;
   const result = {
@@ -55,13 +59,26 @@ export async function runTask(
   return code;
 }
 
+const contextOf = (job: Job, signal: AbortSignal): StepContext => ({
+  job,
+  deadline: { signal, hasTimeout: false },
+  budget: { steps: compositeLimits.steps },
+});
+
+/** The cleanup belongs to another step, so its failure is only a warning for this task. */
+async function cleanUpInterrupted(job: Job, signal: AbortSignal): Promise<void> {
+  if (job.request.interrupted === undefined) return;
+  const { key, step } = job.request.interrupted;
+  await resumeStep(step, encodeURIComponent(key), contextOf(job, signal)).catch((error: unknown) => {
+    reportFailure(job, error);
+    job.warn(`The cancelled step "${key}" could not clean up.`);
+  });
+  job.error = undefined;
+}
+
 async function perform(job: Job, task: StepTask, signal: AbortSignal): Promise<TaskEnd> {
   const run = (stage: Stage, key: string, step: GithubStep): Promise<StepEnd> =>
-    runStep(stage, step, encodeURIComponent(key), {
-      job,
-      deadline: { signal, hasTimeout: false },
-      budget: { steps: compositeLimits.steps },
-    });
+    runStep(stage, step, encodeURIComponent(key), contextOf(job, signal));
   switch (task.phase) {
     case "setup": {
       if (!job.request.native) {
