@@ -28,7 +28,7 @@ import { keepsReplicas, type Replica, replicaOf } from "./replicas.ts";
 import { report } from "./report.ts";
 import { pruneRevisions, saveRevision, templateHash } from "./revisions.ts";
 import { isRuntimeStuck, openPods } from "./runtime-slots.ts";
-import { latestRevision, type Rejection, type Seen } from "./seen.ts";
+import { deployedRevision, latestRevision, type Rejection, type Seen } from "./seen.ts";
 
 type Effect = FunctionEffect | ReplicaChange | { readonly type: "pruneRevisions"; readonly status: FunctionStatus };
 
@@ -56,6 +56,8 @@ export function createFunctionController(
   /** These maps are keyed by the Function's UID. */
   const needs = new Map<string, Needs>();
   const rejections = new Map<string, Rejection>();
+  /** The Functions that were loading their only replicas in the previous pass. */
+  const waking = new Set<string>();
   /** The unfinished replicas that have left the cache. */
   const vanished = new Map<string, Set<KubeObject>>();
 
@@ -63,6 +65,7 @@ export function createFunctionController(
     if (next !== undefined) controller.enqueue(keyOf(next));
     if (old === undefined || old.metadata.uid === next?.metadata.uid) return;
     needs.delete(old.metadata.uid);
+    waking.delete(old.metadata.uid);
     rejections.delete(old.metadata.uid);
     vanished.delete(old.metadata.uid);
   });
@@ -149,15 +152,27 @@ export function createFunctionController(
     const now = clock.now();
     const scaling = scalingOf(spec);
     const calls = callsInFlight(demand.get(keyOf({ metadata: reports }))?.data, now).get(uid) ?? 0;
-    // The replica that a rollout has loaded stays for the idle timeout, because the first call usually follows soon.
-    const hasJustLoaded =
-      status?.phase !== "Deployed" && replicas.some((replica) => replica.hash === hash && replica.state === "ready");
-    const needed = Math.max(Math.ceil(calls / scaling.targetCalls), Number(hasJustLoaded));
+    const ready = replicas.filter(({ state }) => state === "ready");
+    const deployed = status && deployedRevision(status);
+    // A replica that is loading is not idle, even if the call that woke the Function has stopped waiting.
+    const isWaking =
+      ready.length === 0 && replicas.some((one) => one.state === "starting" && one.hash === deployed?.hash);
+    const hasWoken = waking.delete(uid) && ready.length > 0;
+    if (isWaking) waking.add(uid);
+    // A replica that has just loaded stays for the idle timeout, because a call usually follows soon.
+    const hasJustLoaded = hasWoken || (status?.phase !== "Deployed" && ready.some((replica) => replica.hash === hash));
+    const needed = Math.ceil(calls / scaling.targetCalls);
     const before = needs.get(uid) ?? { current: status?.desiredReplicas ?? 0, earlier: new Map() };
-    const scaled = autoscale(before, needed, scaling, now);
+    const scaled = autoscale(
+      { ...before, current: Math.max(before.current, Number(hasJustLoaded)) },
+      needed,
+      scaling,
+      now,
+    );
     needs.set(uid, scaled.needs);
+    const desired = Math.max(scaled.desired, Math.min(Number(isWaking), scaling.maxReplicas));
     // The report of a router that has crashed expires without an event.
-    return { desired: scaled.desired, deadlines: [...scaled.deadlines, ...(calls > 0 ? [now + demandValidMs] : [])] };
+    return { desired, deadlines: [...scaled.deadlines, ...(calls > 0 ? [now + demandValidMs] : [])] };
   }
 
   function step(seen: Seen, now: number): Step<FunctionStatus, Effect> {

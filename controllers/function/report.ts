@@ -41,12 +41,16 @@ export function report(seen: Seen, status: FunctionStatus, now: number): Functio
   };
 }
 
-/** The latest and the deployed revision are always kept, because replicas are created from them. */
-function keptRevisions(status: FunctionStatus, limit: number): FunctionRevision[] {
-  const { revisions = [] } = status;
-  return revisions.filter(
-    ({ number }, position) => position >= revisions.length - 1 - limit || number === status.deployedRevision,
-  );
+/**
+ * The latest and the deployed revision are always kept, because replicas are created from them. A revision that was never deployed
+ * is dropped first, so that failed deployments do not remove the targets of a rollback.
+ */
+function keptRevisions({ revisions = [], deployedRevision }: FunctionStatus, limit: number): FunctionRevision[] {
+  const old = revisions.slice(0, -1).filter(({ number }) => number !== deployedRevision);
+  const dropped = old
+    .toSorted((a, b) => Number(a.deployed === true) - Number(b.deployed === true))
+    .slice(0, Math.max(0, old.length - limit));
+  return revisions.filter((revision) => !dropped.includes(revision));
 }
 
 function ready(seen: Seen, status: FunctionStatus): Verdict {

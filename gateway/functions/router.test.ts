@@ -144,6 +144,13 @@ test("neither a Run with copied labels nor a retiring replica gets a call, and t
   expect(world.received).toEqual([]);
 });
 
+test("a call waits for a loading replica until its callTimeout", async () => {
+  const world = await FunctionWorld.start();
+  const spec = { runtime: "python", mode: { function: { handler: "main.handle", callTimeout: "80ms" } } };
+  await world.function({ template: { spec } }, { phase: "Deployed", replicas: 1 });
+  expect(await (await serve(world, { waitMs: 1 })).call()).toContain("within 80ms: a replica is still loading");
+});
+
 test("a call to a Function that is scaled to 0 without autoscaling fails at once", async () => {
   const world = await FunctionWorld.start();
   await world.function({ replicas: 0 });

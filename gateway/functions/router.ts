@@ -1,7 +1,8 @@
 import type { FastifyReply } from "fastify";
 import type { AgentLink, Installation } from "#agent-link/port.ts";
 import { causes } from "#api/causes.ts";
-import { formatDuration } from "#api/duration.ts";
+import { findCondition } from "#api/conditions.ts";
+import { formatDuration, parseDuration } from "#api/duration.ts";
 import { noReplicaReady } from "#api/function-api.ts";
 import { demandRef, localInstallation } from "#api/function-demand.ts";
 import { scalingOf } from "#api/functions.ts";
@@ -20,7 +21,7 @@ export interface RouterDeps extends EndpointDeps, ReportDeps {
   readonly link: AgentLink;
   /** Absent in a local cluster. */
   readonly installation?: Installation | undefined;
-  /** How long a call waits for a replica, in milliseconds. Defaults to 30 seconds. */
+  /** How long a call waits for a replica, in milliseconds. Defaults to 30 seconds. A longer `callTimeout` applies while a replica loads. */
   readonly waitMs?: number;
 }
 
@@ -118,7 +119,7 @@ export class FunctionRouter {
   /** Tries each replica, and then waits for a change. Returns the reason of a failure that the agent responded with. */
   async #route(call: RoutedCall, reply: FastifyReply, first: CallTarget): Promise<string | undefined> {
     const { namespace, name } = call;
-    const deadline = this.#clock.monotonic() + this.#waitMs;
+    const start = this.#clock.monotonic();
     const tried = new Map<string, NotStarted>();
     let isCounted = false;
     for (let target = first; !reply.raw.destroyed; target = await this.endpoints.find(namespace, name)) {
@@ -138,9 +139,14 @@ export class FunctionRouter {
         tried.set(endpoint.runUid, delivery);
         continue;
       }
-      const leftMs = deadline - this.#clock.monotonic();
+      const callTimeout =
+        target.kind === "Function" && isLoading(target)
+          ? target.owner.spec.template.spec.mode?.function?.callTimeout
+          : undefined;
+      const waitMs = Math.max(this.#waitMs, parseDuration(callTimeout) ?? 0);
+      const leftMs = start + waitMs - this.#clock.monotonic();
       const outcomes = target.endpoints.flatMap(({ runUid }) => tried.get(runUid) ?? []);
-      const error = finalError(name, target, outcomes, leftMs > 0 ? undefined : this.#waitMs);
+      const error = finalError(name, target, outcomes, leftMs > 0 ? undefined : waitMs);
       if (error !== undefined) throw error;
       if (target.kind === "Function") this.#demand.hurry(target.owner.metadata.uid);
       await this.#change(`${namespace}/${name}`, Math.min(leftMs, tried.size > 0 ? retryMs : 10 * retryMs));
@@ -176,6 +182,12 @@ export class FunctionRouter {
   }
 }
 
+/** Whether a Function has no ready replica, but has started one and reports no problem. */
+function isLoading(target: CallTarget): boolean {
+  const status = target.kind === "Function" && target.endpoints.length === 0 ? target.owner.status : undefined;
+  return (status?.replicas ?? 0) > 0 && findCondition(status?.conditions, "Degraded")?.status !== "True";
+}
+
 const isBusy = (delivery: Delivery): boolean =>
   delivery.kind === "rejected" && delivery.status.reason === "TooManyCalls";
 
@@ -206,8 +218,10 @@ function finalError(
     return notStartedError(name, outcome);
   }
   if (waitedMs === undefined) return undefined;
-  const why =
-    outcome?.kind === "unreachable" ? `its Pods cannot be reached (${outcome.error.message})` : stateOf(target.owner);
+  const state = isLoading(target)
+    ? "a replica is still loading, so call again or increase callTimeout"
+    : stateOf(target.owner);
+  const why = outcome?.kind === "unreachable" ? `its Pods cannot be reached (${outcome.error.message})` : state;
   const message = `no replica of function ${name} accepted the call within ${formatDuration(waitedMs)}: ${why}; the call did not start`;
   return new StatusError(failure(503, noReplicaReady, message));
 }

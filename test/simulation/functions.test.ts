@@ -207,6 +207,29 @@ test("autoscaling follows the calls from zero to the maximum, and does not shrin
   expect(fn.ready()).toEqual([]);
 });
 
+test("a replica that loads for longer than the idle timeout wakes the Function, and is idle only after it has loaded", async () => {
+  const autoscaling = { minReplicas: 0, maxReplicas: 1, idleTimeout: "10s" };
+  using fn = await deployed({ autoscaling, template: templateOf("bash", "slow", 25_000) });
+  await fn.elapse(45_000);
+  expect(fn.counts).toEqual([0, 1, 0]);
+  await fn.calls(1);
+  await fn.elapse(1000);
+  await fn.calls(0);
+  await fn.elapse(30_000);
+  expect(fn.ready()).toHaveLength(1);
+  await fn.elapse(10_000);
+  expect(fn.counts).toEqual([0, 1, 0, 1, 0]);
+});
+
+test("failed revisions do not push working revisions out of the history", async () => {
+  using fn = await deployed({ replicas: 1, revisionHistoryLimit: 1 });
+  for (const template of [working("two"), broken, templateOf("bash", "still broken")]) {
+    await fn.change({ template });
+    await fn.elapse(5000);
+  }
+  expect(fn.status()?.revisions?.map(({ number }) => number)).toEqual([1, 2, 4]);
+});
+
 test("a revision that was never loaded does not replace the deployed one while the Function is scaled to zero", async () => {
   using fn = await deployed();
   const scale = (replicas: number) =>
