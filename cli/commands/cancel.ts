@@ -17,14 +17,17 @@ export const addCancel: AddCommand = (parent, env, end) => {
     .command("cancel")
     .summary("cancel Runs")
     .description(
-      "Cancels Runs. A pending Run never starts, and a running Run is stopped. You cannot undo a cancellation.",
+      "Cancels Runs. A pending Run never starts, and a running Run is stopped. You cannot undo a cancellation. " +
+        "If NAME is a Function, it is deleted with all of its revisions.",
     )
     .argument("<NAME...>", "names of Runs")
     .option("--message <text>", "reason for the cancellation, recorded in the Run")
     .action(async (names: string[], flags: Flags) => {
       const cancelOne = (cluster: ClusterContext) => async (name: string) => {
         const run = await cancelRun(name, flags.message, cluster).catch(async (error: unknown) =>
-          cancelFunction(await functionInsteadOfRun(name, error, cluster), flags.message, cluster),
+          cancelFunction(await functionInsteadOfRun(name, error, cluster), flags.message, cluster, (text) =>
+            env.err.write(`Warning: ${text}\n`),
+          ),
         );
         if (run === undefined) return void env.out.write(`Function ${name} deleted\n`);
         env.out.write(

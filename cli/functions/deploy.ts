@@ -33,7 +33,8 @@ export const addDeploy: AddCommand = (parent, env, end) => {
     .description(
       "Loads a function from a file (.py, .mjs, .js, .ts or .sh), a folder or a Git repository into warm Pods, and waits until it " +
         "receives all calls. The previous revision serves until then, and keeps serving if the new code fails to load. The " +
-        "function keeps its number of replicas unless you set it. A new function has one replica.",
+        "function keeps its number of replicas unless you set it. A new function has one replica. Repeat all other flags, " +
+        "such as --env, in every deployment.",
     )
     .argument("<FILE|DIR|URL>", "file, folder or Git repository that contains the handler")
     .option(
@@ -54,7 +55,7 @@ export const addDeploy: AddCommand = (parent, env, end) => {
     .option("--call-timeout <duration>", "time limit for each call (default: 30s)", duration)
     .option(
       "--idle-timeout <duration>",
-      "deploy a single Run that ends after this long without a call; to scale to zero instead, use --min-replicas 0",
+      "deploy a single Run that ends after this long without a call, and delete a Function of the same name; to scale to zero instead, use --min-replicas 0",
       duration,
     )
     .action(async (from: string, flags: Flags) => {
@@ -85,7 +86,12 @@ async function deploy(from: string, flags: Flags, cluster: ClusterContext): Prom
   const spec = await specOf(from, flags, cluster);
   const name = flags.name ?? defaultName(from, spec);
   const deployed = await followRollout(name, flags, cluster, (options) =>
-    deployFunction(name, spec, { ...flags, ...options }, cluster),
+    deployFunction(
+      name,
+      spec,
+      { ...flags, ...options, onWarning: (text) => env.err.write(`Warning: ${text}\n`) },
+      cluster,
+    ),
   );
   if ("function" in deployed) {
     if (deployed.replacedRun) env.err.write(`Deleted Run ${name}, which the Function replaces.\n`);

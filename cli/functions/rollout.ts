@@ -3,8 +3,8 @@ import { type Command, Option } from "commander";
 import { formatDuration } from "#api/duration.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import { DeletedError } from "#kube/watch-object.ts";
-import type { RolloutOptions } from "#sdk/functions/manage.ts";
-import { FunctionNotReadyError } from "#sdk/functions/rollout.ts";
+import { findFunction, type RolloutOptions } from "#sdk/functions/manage.ts";
+import { FunctionNotReadyError, isSettled } from "#sdk/functions/rollout.ts";
 import { LineReader } from "#sdk/logs/line-reader.ts";
 import { createLogs } from "#sdk/logs/logs.ts";
 import { printable } from "#sdk/text.ts";
@@ -77,7 +77,12 @@ export async function followRollout<T>(
     if (!late.signal.aborted) throw error;
     throw new CliError(`function ${name} was not ready within ${formatDuration(timeout ?? 0)}`, {
       details: waitingFor ? [waitingFor] : [],
-      advice: `The rollout continues. To see what it is waiting for, run \`${env.invokedAs} explain function ${name}\`.`,
+      advice: (await findFunction(name, cluster).then(
+        (found) => found && !isSettled(found),
+        () => true,
+      ))
+        ? `The rollout continues. To see what it is waiting for, run \`${env.invokedAs} explain function ${name}\`.`
+        : `To see which code is serving, run \`${env.invokedAs} describe ${name}\`.`,
       exitCode: exitCodes.timeout,
     });
   } finally {
@@ -93,7 +98,7 @@ async function notReady(name: string, error: FunctionNotReadyError, cluster: Clu
   const serving = servingRevision === undefined ? "" : `Revision ${servingRevision} is still serving calls. `;
   const next =
     run === undefined
-      ? `To see its state, run \`${cluster.env.invokedAs} describe function/${name}\`.`
+      ? `To see its state, run \`${cluster.env.invokedAs} describe ${name}\`.`
       : "Correct the code and deploy it again.";
   return new CliError(`function ${name} is not ready: ${first}`, {
     details: details.map(printable),

@@ -1,5 +1,6 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply } from "fastify";
+import { findCondition } from "#api/conditions.ts";
 import { Flag, Resource } from "#api/contract.ts";
 import { DeployRequest, RollbackRequest, ScaleRequest } from "#api/gateway/functions.ts";
 import { WaitQuery } from "#api/gateway/tasks.ts";
@@ -11,6 +12,7 @@ import { failure, StatusError } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import {
+  type AppliedFunction,
   applyFunction,
   awaitSettled,
   deleteFunction,
@@ -47,12 +49,13 @@ export function addFunctionManagementRoutes(gateway: FastifyInstance, deps: Task
   const waiting = (
     request: InNamespace & { readonly query: { readonly wait?: string } },
     reply: FastifyReply,
-    work: Work<FunctionResource>,
+    work: Work<AppliedFunction>,
   ) =>
     asCaller(request, reply, async (context, gone) => {
       const waitMs = waitOf(request.query.wait);
       let latest = await work(context, gone);
       if (waitMs === 0) return latest;
+      const { warnings } = latest;
       const late = new AbortController();
       const cancel = context.clock.after(waitMs, () => late.abort());
       const onChange = (current: FunctionResource) => {
@@ -62,7 +65,7 @@ export function addFunctionManagementRoutes(gateway: FastifyInstance, deps: Task
         signal: AbortSignal.any([late.signal, gone, deps.ending]),
         onChange,
       }).finally(cancel);
-      return latest;
+      return { ...latest, ...(warnings && { warnings }) };
     });
 
   addRoute(
@@ -92,6 +95,13 @@ export function addFunctionManagementRoutes(gateway: FastifyInstance, deps: Task
       operationId: "deployFunction",
       summary: "Creates a Function, or rolls out a new revision",
       body: DeployRequest,
+      responses: {
+        200: {
+          description:
+            "The current state of the Function. If the request removes earlier settings, the additional list `warnings` names them.",
+          schema: FunctionObject,
+        },
+      },
     },
     (request, reply) => {
       const { spec, ...scaling } = request.body;
@@ -141,7 +151,8 @@ export function addFunctionManagementRoutes(gateway: FastifyInstance, deps: Task
     ({ params }, reply) =>
       asCaller({ params }, reply, async (context, gone) => {
         const { status } = await context.client.of(functions).get(params);
-        if (status?.deployedRevision) return { replaced: await removeFunctionRun(params.name, context, gone) };
+        const works = ["Ready", "Available"].some((type) => findCondition(status?.conditions, type)?.status === "True");
+        if (status?.deployedRevision && works) return { replaced: await removeFunctionRun(params.name, context, gone) };
         throw new StatusError(
           failure(409, "Conflict", `function ${params.name} has not been rolled out yet; wait for its rollout first`),
         );

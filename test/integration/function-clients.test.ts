@@ -101,6 +101,18 @@ describe.each([
     await client.deleteFunction(name);
   });
 
+  test("a deployment warns about the settings that it removes, also after a failed deployment", async () => {
+    const [client, name] = [clientOf(), `${prefix}-staged`];
+    const warnings: string[] = [];
+    const deploy = (spec: RunSpec) => client.deployFunction(name, spec, { onWarning: (text) => warnings.push(text) });
+    const mode = { function: { handler: "v.handle", callTimeout: "5m" } };
+    await deploy({ ...specOf(returning(1)), mode, env: [{ name: "STAGE", value: "prod" }] });
+    await expect(deploy(specOf(typo))).rejects.toThrow("SyntaxError");
+    for (const version of [2, 3]) await deploy(specOf(returning(version)));
+    expect(warnings).toEqual(Array(2).fill(expect.stringContaining("settings: variable STAGE, callTimeout. ")));
+    await client.deleteFunction(name);
+  });
+
   test("a large folder is deployed, scaled, listed and deleted", async () => {
     const [client, name] = [clientOf(), `${prefix}-folder`];
     await save(`${name}/data.bin`, randomBytes(300_000));
@@ -180,6 +192,23 @@ describe("krt", () => {
     }
     expect((await krt("function scale greet --replicas 1")).out).toBe("Function greet has 1 replica.\n");
     expect((await krt("function delete greet")).out).toBe("Function greet deleted\n");
+  });
+
+  test("--idle-timeout replaces a Function or a Run only with code that loads, and reports what it deletes", async () => {
+    const deploy = async (code: string, flags = "--idle-timeout 1h") =>
+      krt(`function deploy ${await save("idle.py", code)} ${flags}`);
+    const fail = async () => {
+      expect(await deploy(typo)).toMatchObject({ code: 1, err: expect.stringContaining("SyntaxError") });
+      expect((await deploy("import time; time.sleep(600)", "--idle-timeout 1h --timeout 200ms")).code).toBe(3);
+    };
+    await deploy(returning(1), "--env STAGE=prod");
+    const { uid } = (await server.get(functions, "idle")).metadata;
+    expect(await responsesDuring(cluster, "idle", fail, 1)).toEqual([1]);
+    expect((await server.get(functions, "idle")).metadata.uid).toBe(uid);
+    expect((await deploy(returning(2))).err).toMatch(/variable STAGE.*deleted Function idle .* history of 1 revision/s);
+    expect(await responsesDuring(cluster, "idle", fail, 1)).toEqual([2]);
+    expect((await deploy(returning(3), "--replicas 1")).err).toContain("settings: idleTimeoutSeconds. ");
+    expect((await krt("cancel idle")).err).toMatch(/deleted Function idle .* history of 1 revision/);
   });
 
   test("a first revision that fails is explained once, with the correct handler and without a rollback", async () => {
@@ -269,6 +298,32 @@ describe("programs from before the Function kind", () => {
     const deploy = () => cluster.deployFunction("tight", { ...specOf(returning(2)), runtime: "tiny" });
     expect(await responsesDuring(cluster, "tight", deploy, 1)).toEqual([1, 2]);
   });
+
+  const kinds = { run: { timeout: "1h" }, function: {} };
+
+  test.concurrent.each([
+    ["run", "function"],
+    ["run", "run"],
+    ["function", "run"],
+  ] as const)("a %s that gave the only slot to a broken %s is restored", async (before, after) => {
+    const runtime = `${before}-${after}`;
+    await server.create(runtimes, bashRuntime({ capacity: { resources: { runs: 1 } } }, runtime));
+    await cluster.deployFunction(runtime, { ...specOf(returning(1)), runtime, ...kinds[before] });
+    const broken = { ...specOf(typo), runtime, ...kinds[after] };
+    await expect(cluster.deployFunction(runtime, broken, { onWarning() {} })).rejects.toThrow("SyntaxError");
+    expect(await cluster.callFunction(runtime)).toBe(1);
+  });
+
+  test.concurrent.each(["run", "function"] as const)(
+    "a %s is restored if the new code loads only once",
+    async (kind) => {
+      const name = `once-${kind}`;
+      await cluster.deployFunction(name, { ...specOf(returning(1)), ...kinds[kind] });
+      const once = { ...specOf(`open("${join(server.directory, name)}", "x")\n${returning(2)}`), ...kinds.run };
+      await expect(cluster.deployFunction(name, once, { onWarning() {} })).rejects.toThrow("FileExistsError");
+      expect(await cluster.callFunction(name)).toBe(1);
+    },
+  );
 
   test("a spec that only a Run supports is deployed as a Run, also over a Function", async () => {
     await cluster.deployFunction("limited", specOf(returning(1)));

@@ -44,6 +44,15 @@ def test_a_function_is_updated_rolled_back_scaled_and_deleted(cluster: Cluster, 
         cluster.delete_function("life")
 
 
+def test_a_deployment_warns_about_the_settings_that_it_removes(cluster: Cluster, tmp_path: Path) -> None:
+    cluster.deploy_function("staged", handler(tmp_path, ": return 1"), env={"STAGE": "prod"}, parallelism=2)
+    with pytest.warns(UserWarning, match="variable STAGE, parallelism"), pytest.raises(FunctionNotReadyError):
+        cluster.deploy_function("staged", handler(tmp_path, " return 2"))
+    with pytest.warns(UserWarning, match=r"settings: variable STAGE\. "):
+        cluster.deploy_function("staged", handler(tmp_path, ": return 2"), parallelism=3)
+    cluster.delete_function("staged")
+
+
 def test_a_folder_replaces_a_function_run(cluster: Cluster, tmp_path: Path) -> None:
     source = {"inlinePath": "a.py", "inline": "def handle(event): return 'run'"}
     spec = {"runtime": "python", "source": source, "mode": {"function": {"handler": "a.handle"}}}

@@ -54,13 +54,16 @@ test.each([
   expect(await deployed).toContain(why);
 });
 
-test("aborting the wait does not interrupt the previous function's calls", async () => {
+test("an abort neither interrupts the previous function's calls nor leaves the name without a function", async () => {
   const leaving = new AbortController();
   const deployed = deploy({}, leaving.signal);
   await plane.settle();
   leaving.abort(new Error("enough"));
-  expect(await deployed).toBe("enough");
+  await plane.settle();
   expect((await current())?.metadata.uid).toBe(before.metadata.uid);
+  await move("Finalizing", "Succeeded");
+  expect(await deployed).toBe("enough");
+  expect((await current())?.status?.phase).toBe("Pending");
 });
 
 test.each([

@@ -10,7 +10,7 @@ import type { ClientContext } from "#sdk/context.ts";
 import { createRun } from "#sdk/runs/runs.ts";
 
 /** Waits until a function accepts calls or has ended. @throws DeletedError */
-async function functionReady(
+export async function functionReady(
   name: string,
   { client, namespace, clock, random }: ClientContext,
   signal?: AbortSignal,
@@ -35,6 +35,7 @@ export function requireFunctionRun(run: Run): void {
  * Deploys a function as a single Run, and waits until it accepts calls. An existing Run with the same name finishes its calls first, and
  * no calls are served in between. The existing function is kept if the cluster would reject the new one.
  *
+ * @param signal ends only the wait for the new Run, because an earlier end would leave no function at all
  * @returns the Run, which is Ready, or has ended because its handler cannot be loaded
  * @throws StatusError 409 if a Run with that name exists and is not a function
  */
@@ -47,7 +48,7 @@ export async function deployFunctionRun(run: New<Run>, context: ClientContext, s
       // The name and the quota are checked last, and deleting the old function frees both.
       if (!isAlreadyExists(error) && !isOverQuota(error)) throw error;
     });
-    await endFunctionRun(before, context, signal);
+    await endFunctionRun(before, context);
   }
   await createRun(run, context);
   return functionReady(name, context, signal);
@@ -55,7 +56,7 @@ export async function deployFunctionRun(run: New<Run>, context: ClientContext, s
 
 /** Lets a function Run finish its calls, and deletes it. @throws the signal's reason, in which case the calls continue */
 export async function endFunctionRun(
-  { metadata, status }: Run,
+  { metadata, status }: Pick<Run, "metadata" | "status">,
   context: ClientContext,
   signal?: AbortSignal,
 ): Promise<void> {

@@ -1,6 +1,6 @@
 /** Changes Functions through the API server. The CLI, the SDK, the console and the gateway share these operations. */
 import { rollbackTarget } from "#api/functions.ts";
-import type { FunctionResource, FunctionSpec } from "#api/kinds/function.ts";
+import type { FunctionResource, FunctionSpec, FunctionTemplate } from "#api/kinds/function.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { functions, runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
@@ -14,6 +14,7 @@ import { withTimeout } from "#sdk/cluster/wait.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { requireRuntime } from "#sdk/runs/runs.ts";
 import { endFunctionRun, isFunction, requireFunctionRun } from "./function-runs.ts";
+import { removalWarnings } from "./removals.ts";
 import { isSettled, isSuperseded, requireRolledOut, rolloutTimedOut } from "./rollout.ts";
 import { hasScaling, type Scaling, scaled } from "./scaling.ts";
 import { revisionNumber } from "./summary.ts";
@@ -37,8 +38,20 @@ export const ifVisible = <T>(reading: Promise<T>): Promise<T | undefined> =>
 export const findFunction = (name: string, { client, namespace }: Scope): Promise<FunctionResource | undefined> =>
   ifVisible(client.of(functions).get({ name, namespace }));
 
-const findRun = (name: string, { client, namespace }: Scope): Promise<Run | undefined> =>
+export const findRun = (name: string, { client, namespace }: Scope): Promise<Run | undefined> =>
   ifVisible(client.of(runs).get({ name, namespace }));
+
+/** Returns the spec of the deployed revision, which differs from the template after a failed rollout. */
+export async function deployedSpec({ spec, status }: FunctionResource, { client, namespace }: Scope): Promise<RunSpec> {
+  const older = status?.revisions?.find(
+    ({ number }) => number === status.deployedRevision && number !== status.revision,
+  );
+  const stored = older && (await ifVisible(client.of(controllerRevisions).get({ name: older.name, namespace })));
+  return ((stored?.data as FunctionTemplate | undefined) ?? spec.template).spec;
+}
+
+/** A Function that was just stored, with warnings about the settings that its new template removes. */
+export type AppliedFunction = FunctionResource & { readonly warnings?: readonly string[] };
 
 /**
  * Creates or updates a Function, without waiting for the rollout.
@@ -51,14 +64,16 @@ export async function applyFunction(
   scaling: Scaling,
   context: ClientContext,
   signal?: AbortSignal,
-): Promise<FunctionResource> {
+): Promise<AppliedFunction> {
   const { client, namespace } = context;
   const [run] = await Promise.all([findRun(name, context), requireRuntime(spec.runtime, context)]);
   if (run !== undefined) requireFunctionRun(run);
+  let previous = isTerminal(run?.status?.phase) ? undefined : run?.spec;
   async function write(): Promise<FunctionResource> {
     const before = await orNothing(client.of(functions).get({ name, namespace }));
     signal?.throwIfAborted();
     if (before !== undefined && before.metadata.deletionTimestamp === undefined) {
+      previous ??= await deployedSpec(before, context);
       return patchSpec(
         before,
         [{ op: "add", path: "/spec/template/spec", value: spec }, ...scalingPatch(before.spec, scaling)],
@@ -72,7 +87,8 @@ export async function applyFunction(
   const applied = await write().catch((error: unknown) => (isAlreadyExists(error) ? write() : Promise.reject(error)));
   // A finished Run would hide the Function from `krt logs NAME`.
   if (run !== undefined && isTerminal(run.status?.phase)) await endFunctionRun(run, context, signal);
-  return applied;
+  const warnings = removalWarnings(previous, applied.spec.template.spec);
+  return { ...applied, ...(warnings.length > 0 && { warnings }) };
 }
 
 /** Changes the number of replicas, without waiting for them. */

@@ -12,6 +12,7 @@ import { createLogs, fromStart } from "#sdk/logs/logs.ts";
 import { executedRun } from "#sdk/runs/handle.ts";
 import { createRun } from "#sdk/runs/runs.ts";
 import { findFunction, ifVisible } from "./manage.ts";
+import { deletionWarning, emitWarning } from "./removals.ts";
 import { listReplicas, representative } from "./replicas.ts";
 import { latestRevision } from "./rollout.ts";
 
@@ -31,6 +32,7 @@ export async function cancelFunction(
   found: FunctionResource,
   message: string | undefined,
   context: ClientContext,
+  warn = emitWarning,
 ): Promise<void> {
   const termination = { mode: "Immediate", ...(message !== undefined && { message }) } as const;
   await createRun(
@@ -38,6 +40,7 @@ export async function cancelFunction(
     context,
   );
   await context.client.of(functions).delete(found.metadata, { preconditions: { uid: found.metadata.uid } });
+  warn(deletionWarning(found));
 }
 
 const hasNeverLoaded = ({ status }: FunctionResource): boolean =>

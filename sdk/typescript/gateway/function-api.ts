@@ -2,7 +2,8 @@ import { rollbackTarget } from "#api/functions.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import { systemClock } from "#kube/system-clock.ts";
 import type { FunctionBackend } from "#sdk/functions/client.ts";
-import { rolloutOf } from "#sdk/functions/manage.ts";
+import { type AppliedFunction, rolloutOf } from "#sdk/functions/manage.ts";
+import { emitWarning } from "#sdk/functions/removals.ts";
 import { isSettled, isSuperseded } from "#sdk/functions/rollout.ts";
 import type { Scaling } from "#sdk/functions/scaling.ts";
 import { uploadThroughGateway } from "#sdk/source/upload.ts";
@@ -19,7 +20,7 @@ const scalingIn = ({ replicas, minReplicas, maxReplicas }: Scaling): Scaling => 
 export function gatewayBackend(gateway: Gateway, api: TaskApi, namespace: string): FunctionBackend {
   const { at } = api;
   const write = (method: GatewayRequest["method"], path: string, body: object, signal?: AbortSignal) =>
-    api.ask<FunctionResource>({
+    api.ask<AppliedFunction>({
       method,
       path,
       signal,
@@ -45,10 +46,9 @@ export function gatewayBackend(gateway: Gateway, api: TaskApi, namespace: string
     getFunction,
     awaitRollout,
     async deploy(name, spec, options) {
-      const current = await awaitRollout(
-        await write("PUT", at`/functions/${name}`, { spec, ...scalingIn(options) }, options.signal),
-        options,
-      );
+      const applied = await write("PUT", at`/functions/${name}`, { spec, ...scalingIn(options) }, options.signal);
+      for (const warning of applied.warnings ?? []) (options.onWarning ?? emitWarning)(warning);
+      const current = await awaitRollout(applied, options);
       await write("POST", at`/functions/${name}/replace-run`, {}, options.signal);
       return current;
     },

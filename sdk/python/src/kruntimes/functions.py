@@ -6,6 +6,7 @@ or throws its `StatusError` into the generator.
 
 from __future__ import annotations
 
+import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Generator, Mapping
 from time import monotonic
@@ -61,7 +62,10 @@ class Functions(ABC):
         self._namespace = namespace
 
     def deploy(self, name: str, spec: Object, scaling: Object, timeout: float | None) -> Steps[Function]:
-        deployed = yield from self._rollout((yield from self._apply(name, spec, scaling)), timeout)
+        applied = yield from self._apply(name, spec, scaling)
+        for warning in applied.get("warnings", []):
+            warnings.warn(f"function {name}: {warning}", stacklevel=2)
+        deployed = yield from self._rollout(applied, timeout)
         yield from self._replace_run(name)
         return deployed
 
@@ -215,6 +219,26 @@ class ApiServerFunctions(Functions):
         run = yield from _if_visible(Request("GET", self._path("runs", name)))
         if run is not None and "function" not in run["spec"].get("mode", {}):
             raise StatusError(409, "Conflict", f'Run "{name}" already exists and is not a function')
+        is_serving = run is not None and run["status"]["phase"] == "Ready"
+        previous = run["spec"] if run and is_serving else (yield from self._deployed_spec(name))
+        applied = yield from self._write(name, spec, scaling)
+        return {**applied, "warnings": _removal_warnings(previous, applied["spec"]["template"]["spec"])}
+
+    def _deployed_spec(self, name: str) -> Steps[Object]:
+        """Returns the spec of the deployed revision, which differs from the template after a failed rollout."""
+        found = yield from _unless((404,), self._get(name))
+        if found is None or "deletionTimestamp" in found["metadata"]:
+            return {}
+        status, stored = found.get("status", {}), None
+        for revision in status.get("revisions", [])[:-1]:
+            if revision["number"] == status.get("deployedRevision"):
+                stored = yield from _if_visible(self._get_revision(revision))
+        return dict((stored["data"] if stored else found["spec"]["template"])["spec"])
+
+    def _get_revision(self, revision: Object) -> Request:
+        return Request("GET", resource_path(self._namespace, "controllerrevisions", revision["name"], group="apps/v1"))
+
+    def _write(self, name: str, spec: Object, scaling: Object) -> Steps[Object]:
         while True:
             before = yield from _unless((404,), self._get(name))
             if before is None:
@@ -234,7 +258,7 @@ class ApiServerFunctions(Functions):
         return (yield from self._patch(name, _scaled((yield self._get(name))["spec"], scaling)))
 
     def _restore(self, name: str, revision: Object) -> Steps[Object]:
-        stored = yield Request("GET", resource_path(self._namespace, "controllerrevisions", revision["name"], group="apps/v1"))
+        stored = yield self._get_revision(revision)
         return (yield from self._patch(name, {"template": stored["data"]}))
 
     def _replace_run(self, name: str) -> Steps[bool]:
@@ -283,6 +307,19 @@ def _scaled(spec: Mapping[str, Any], scaling: Object) -> Object:
     most = scaling.get("maxReplicas", max(before["maxReplicas"], scaling.get("minReplicas", 0), 1))
     least = scaling.get("minReplicas", min(before["minReplicas"], most))
     return {"replicas": 1, "autoscaling": {**before, "minReplicas": least, "maxReplicas": most}}
+
+
+def _settings(spec: Object) -> list[str]:
+    """Names the settings of a spec. The clients set installDependencies for every folder."""
+    fields = {**spec.get("mode", {}).get("function", {}), **spec}
+    ignored = ["env", "mode", "source", "termination", *(["installDependencies"] if fields.get("installDependencies") else [])]
+    return [f"variable {one['name']}" for one in spec.get("env", [])] + [key for key in fields if key not in ignored]
+
+
+def _removal_warnings(before: Object, after: Object) -> list[str]:
+    kept = _settings(after)
+    removed = ", ".join(setting for setting in _settings(before) if setting not in kept)
+    return [f"this deployment removes earlier settings: {removed}. To keep them, deploy again with them."] if removed else []
 
 
 def _failure(name: str, status: Object, is_available: bool) -> FunctionNotReadyError:

@@ -1,0 +1,85 @@
+/** Deploys a function as a single Run. The Run needs its predecessor's name, so the code is first loaded under another name. */
+import { acceptsCalls } from "#api/functions.ts";
+import type { Run, RunSpec } from "#api/kinds/run.ts";
+import { runs } from "#api/resources.ts";
+import { isTerminal } from "#api/runs.ts";
+import { isTree } from "#api/source.ts";
+import { orNothing } from "#kube/or-nothing.ts";
+import { isForbidden, isOverQuota } from "#kube/transport.ts";
+import type { ClientContext } from "#sdk/context.ts";
+import { createRun } from "#sdk/runs/runs.ts";
+import { deployFunctionRun, endFunctionRun, functionReady, requireFunctionRun } from "./function-runs.ts";
+import { deployedSpec, findFunction, findRun, removeFunction } from "./manage.ts";
+import { functionPredecessor, loadBeside, type Predecessor, restoreAfter, runPredecessor } from "./predecessor.ts";
+import { deletionWarning, removalWarnings } from "./removals.ts";
+import { FunctionNotReadyError } from "./rollout.ts";
+
+/** @throws FunctionNotReadyError if the code cannot be loaded, in which case the previous code serves the calls */
+export async function deploySingleRun(
+  name: string,
+  spec: RunSpec,
+  context: ClientContext,
+  warn: (text: string) => void,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const [found, run] = await Promise.all([findFunction(name, context), findRun(name, context)]);
+  if (run !== undefined) requireFunctionRun(run);
+  const predecessor =
+    run !== undefined && acceptsCalls(run)
+      ? runPredecessor(run, context)
+      : found && !found.metadata.deletionTimestamp
+        ? functionPredecessor(found, await deployedSpec(found, context), context)
+        : undefined;
+  let hasLoaded = false;
+  try {
+    // In a workspace, the check would overwrite the file that the previous Run is serving.
+    if (predecessor !== undefined && (!predecessor.spec.workspace || isTree(spec.source))) {
+      hasLoaded = await checkLoads(name, spec, predecessor, context, signal).then(
+        () => true,
+        // A quota or a Role may allow only one Run. Unlike a Function, a Run has no history to lose.
+        (error: unknown) => (!found && (isOverQuota(error) || isForbidden(error)) ? false : Promise.reject(error)),
+      );
+    }
+    // A predecessor may already have been stopped, so code that has loaded is always deployed.
+    if (!hasLoaded) signal?.throwIfAborted();
+    for (const warning of removalWarnings(predecessor?.spec ?? run?.spec, spec)) warn(warning);
+    if (found !== undefined) {
+      await removeFunction(found, context);
+      warn(deletionWarning(found));
+    }
+    const { status } = await deployFunctionRun({ metadata: { name }, spec }, context, signal);
+    // Restoring a predecessor deletes the failed Run and its log.
+    if (status?.phase !== "Ready")
+      throw new FunctionNotReadyError(name, status?.message, predecessor ? {} : { run: name });
+  } catch (error) {
+    if (predecessor === undefined || (hasLoaded && error === signal?.reason)) throw error;
+    await restoreAfter(error, predecessor, context);
+  }
+}
+
+/** Loads the code in a temporary Run. A Run that fails is kept for a while, so that its log can be read. */
+async function checkLoads(
+  name: string,
+  spec: RunSpec,
+  predecessor: Predecessor,
+  context: ClientContext,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const kind = context.client.of(runs);
+  const generated = { generateName: `${name.slice(0, 50).replaceAll(".", "-")}-check-` };
+  const { metadata: unused } = await createRun({ metadata: generated, spec }, context, { dryRun: "All" });
+  // A Run that the user cannot read would occupy a slot in vain.
+  await orNothing(kind.get(unused));
+  // With these limits, the Run is also removed if this client is killed.
+  const mode = spec.mode?.function && { function: { ...spec.mode.function, idleTimeoutSeconds: 60 } };
+  const limited = { ...spec, ...(mode && { mode }), ttlSecondsAfterFinished: 600 };
+  const { metadata } = await createRun({ metadata: generated, spec: limited }, context);
+  let status: Run["status"];
+  try {
+    const loading = functionReady(metadata.name, context, signal);
+    ({ status } = await loadBeside(predecessor, loading, async () => [await kind.get(metadata)], context));
+  } finally {
+    if (!isTerminal(status?.phase)) await endFunctionRun({ metadata }, context);
+  }
+  if (status?.phase !== "Ready") throw new FunctionNotReadyError(name, status?.message, { run: metadata.name });
+}
