@@ -35,5 +35,5 @@ test("a cancelled composite action cleans up with its secrets, before the cleanu
   const flags = ["--follow", "--env", `MARK=${HOME}/mark`, "--secret", "TOKEN"];
   const { out, err } = await krt(["local", "run", "ci.yml", ...flags], { cwd, env: { HOME, TOKEN: "abcdefgh" } });
   expect(out.match(/(?<=\| ran=)\w+/g), out + err).toEqual(["unlock8", "job"]);
-  expect(out + err).toMatch(/complete-job.*The cleanup step "notify"/s);
+  expect(out + err).toMatch(/Warnings:.*The cleanup step "notify"/s);
 }, 180_000);
