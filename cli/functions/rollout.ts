@@ -3,8 +3,8 @@ import { type Command, Option } from "commander";
 import { formatDuration } from "#api/duration.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import { DeletedError } from "#kube/watch-object.ts";
-import { findFunction, type RolloutOptions } from "#sdk/functions/manage.ts";
-import { FunctionNotReadyError, isSettled } from "#sdk/functions/rollout.ts";
+import type { RolloutOptions } from "#sdk/functions/manage.ts";
+import { FunctionNotReadyError } from "#sdk/functions/rollout.ts";
 import { LineReader } from "#sdk/logs/line-reader.ts";
 import { createLogs } from "#sdk/logs/logs.ts";
 import { printable } from "#sdk/text.ts";
@@ -51,7 +51,7 @@ export function replicaCount({ status }: FunctionResource): string {
 /** Runs `work`, reports what the rollout is waiting for, and explains a failure. @throws CliError */
 export async function followRollout<T>(
   name: string,
-  { timeout }: RolloutFlags,
+  { timeout, idleTimeout }: RolloutFlags & { readonly idleTimeout?: number },
   cluster: ClusterContext,
   work: (options: RolloutOptions) => Promise<T>,
 ): Promise<T> {
@@ -77,12 +77,10 @@ export async function followRollout<T>(
     if (!late.signal.aborted) throw error;
     throw new CliError(`function ${name} was not ready within ${formatDuration(timeout ?? 0)}`, {
       details: waitingFor ? [waitingFor] : [],
-      advice: (await findFunction(name, cluster).then(
-        (found) => found && !isSettled(found),
-        () => true,
-      ))
-        ? `The rollout continues. To see what it is waiting for, run \`${env.invokedAs} explain function ${name}\`.`
-        : `To see which code is serving, run \`${env.invokedAs} describe ${name}\`.`,
+      advice:
+        idleTimeout === undefined
+          ? `The rollout continues. To see what it is waiting for, run \`${env.invokedAs} explain function ${name}\`.`
+          : `To see which code is serving, run \`${env.invokedAs} describe ${name}\`.`,
       exitCode: exitCodes.timeout,
     });
   } finally {
