@@ -1,4 +1,5 @@
 /** envd's `/files` routes, which stream the contents of files. */
+import { once } from "node:events";
 import { posix } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
@@ -80,15 +81,18 @@ async function writeParts(body: AsyncIterable<Uint8Array>, type: string, write: 
     all = all.then(() => write(filename, content));
     all.catch(failed.reject);
   });
-  // Small files fit into the parser's buffers, so the parser alone would not slow the client down.
-  async function* paced() {
+  form.on("error", failed.reject);
+  // `pipeline` would wait forever if the form finishes before the body, as it does after a repeated closing boundary.
+  async function feed(): Promise<void> {
     for await (const chunk of body) {
+      // Small files fit into the parser's buffers, so the parser alone would not slow the client down.
       await allButLast;
-      yield chunk;
+      if (!form.write(chunk)) await once(form, "drain");
     }
+    form.end();
   }
   try {
-    await Promise.race([failed.promise, pipeline(paced(), form).then(() => all)]);
+    await Promise.race([failed.promise, Promise.all([once(form, "finish"), feed()]).then(() => all)]);
   } finally {
     form.destroy();
   }
