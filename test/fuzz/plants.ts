@@ -14,11 +14,13 @@ import { decodeCursor } from "#extension-api/logs/cursor.ts";
 import { parseLogQuery } from "#extension-api/logs/query.ts";
 import { loadClusterAccess } from "#kube/kubeconfig.ts";
 import { lifecycle } from "#machines/index.ts";
+import { readResults } from "#runtime/agent/batches/read-results.ts";
 import { planInstall } from "#runtime/agent/dependencies/plan.ts";
 import { unpackTarGz } from "#runtime/artifacts/unpack.ts";
 import { parseOutputs } from "#runtime/outputs/parse.ts";
 import { createCodec } from "#runtime/proto/codec.ts";
 import { schema } from "#runtime/proto/gen/schema.gen.ts";
+import { unpackSnapshot } from "#runtime/snapshots/unpack.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import { compileCondition, compileTemplate } from "#workflows/expressions/compile.ts";
@@ -29,9 +31,11 @@ import type { Target } from "./target.ts";
 import { affinity } from "./targets/affinity.ts";
 import { amounts } from "./targets/amounts.ts";
 import { archiveFiles } from "./targets/archives.ts";
+import { batchResults } from "./targets/batch-results.ts";
 import { bodies } from "./targets/bodies.ts";
 import { cursors, logQueries } from "./targets/cursors.ts";
 import { dependencyFiles } from "./targets/dependency-files.ts";
+import { e2bRequests } from "./targets/e2b.ts";
 import { expressions } from "./targets/expressions.ts";
 import { gatewayRequests } from "./targets/gateway.ts";
 import { githubFiles } from "./targets/github-files.ts";
@@ -44,6 +48,7 @@ import { requests, server } from "./targets/requests.ts";
 import { scripts } from "./targets/scripts.ts";
 import { fieldSelectors, labelSelectors } from "./targets/selectors.ts";
 import { sessionMessages } from "./targets/session-messages.ts";
+import { snapshots } from "./targets/snapshots.ts";
 import { statuses } from "./targets/statuses.ts";
 import { webhook, webhookBodies } from "./targets/webhook.ts";
 import { wire } from "./targets/wire.ts";
@@ -172,6 +177,12 @@ export const plants: Readonly<Record<string, Target>> = {
     connect: (socket) => session.connect({ ...socket, close: () => {} }),
   })),
   "the gateway accepts any token": gatewayRequests({ identify: async () => ({ username: "anyone" }) }),
+  "the E2B API accepts any key": e2bRequests({ authenticate: async () => ({ username: "anyone" }) }),
+  "a snapshot's limits are ignored": snapshots((session, bytes) => unpackSnapshot(session, bytes)),
+  "a page loses its first result": batchResults(async (store, request) => {
+    const page = await readResults(store, request);
+    return { ...page, results: page.results.slice(page.results.indexOf("\n") + 1) };
+  }),
   "a problem stands before the file": manifestFiles((file, text) => {
     const { documents, problems } = parseManifests(file, text);
     return { documents, problems: problems.map((problem) => ({ ...problem, line: problem.line - 1 })) };

@@ -2,9 +2,11 @@ import type { Target } from "./target.ts";
 import { affinity } from "./targets/affinity.ts";
 import { amounts } from "./targets/amounts.ts";
 import { archiveFiles } from "./targets/archives.ts";
+import { batchResults } from "./targets/batch-results.ts";
 import { bodies } from "./targets/bodies.ts";
 import { cursors, logQueries } from "./targets/cursors.ts";
 import { dependencyFiles } from "./targets/dependency-files.ts";
+import { e2bRequests } from "./targets/e2b.ts";
 import { expressions } from "./targets/expressions.ts";
 import { gatewayRequests } from "./targets/gateway.ts";
 import { githubFiles } from "./targets/github-files.ts";
@@ -17,6 +19,7 @@ import { requests } from "./targets/requests.ts";
 import { scripts } from "./targets/scripts.ts";
 import { fieldSelectors, labelSelectors } from "./targets/selectors.ts";
 import { sessionMessages } from "./targets/session-messages.ts";
+import { snapshots } from "./targets/snapshots.ts";
 import { statuses } from "./targets/statuses.ts";
 import { webhookBodies } from "./targets/webhook.ts";
 import { wire } from "./targets/wire.ts";
@@ -31,6 +34,7 @@ export const targets: readonly Target[] = [
   bodies(),
   requests(),
   gatewayRequests(),
+  e2bRequests(),
   patches(),
   labelSelectors(),
   fieldSelectors(),
@@ -42,6 +46,8 @@ export const targets: readonly Target[] = [
   githubFiles(),
   scripts(),
   archiveFiles(),
+  snapshots(),
+  batchResults(),
   dependencyFiles(),
   recordLines(),
   printedOutput(),

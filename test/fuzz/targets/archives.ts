@@ -52,7 +52,7 @@ const tokens = [
 ];
 
 /** Fixes the header checksums, so that mutated headers are actually parsed. */
-function withChecksums(archive: Buffer): Buffer {
+export function withChecksums(archive: Buffer): Buffer {
   const blocks = Buffer.from(archive);
   for (let at = 0; at + 512 <= blocks.length; at += 512) {
     const block = blocks.subarray(at, at + 512);

@@ -40,11 +40,12 @@ const handler = {
 };
 const stored = { task, session, handler };
 
-const mostly = <T>(usual: fc.Arbitrary<T>, odd: fc.Arbitrary<T>) => fc.oneof({ weight: 4, arbitrary: usual }, odd);
+export const mostly = <T>(usual: fc.Arbitrary<T>, odd: fc.Arbitrary<T>) =>
+  fc.oneof({ weight: 4, arbitrary: usual }, odd);
 /** Node's client sends only printable characters. */
 const printable = (value: string) =>
   value.replace(/[^!-~]/g, (character) => `%${Buffer.from(character).toString("hex")}`);
-const oneOf = (...examples: string[]) =>
+export const oneOf = (...examples: string[]) =>
   mostly(
     fc.constantFrom(...examples),
     mutatedText(examples, ["..", "%2F", "%00", "%", "/", "?", "&", ",", "*"]).map(printable),
