@@ -1,3 +1,4 @@
+import { parseJson } from "#api/json.ts";
 import { agentVersionOf } from "#api/agent-version.ts";
 import { annotations, group, labels } from "#api/labels.ts";
 import { isReservedVolume, podContainers, podVolumes } from "#api/pod-layout.ts";
@@ -51,7 +52,7 @@ export function capacityOfPod(pod: Pod): Amounts {
   const text = pod.metadata.annotations?.[annotations.capacity];
   if (text === undefined) return capacityOf({}) ?? nothing;
   try {
-    const value: unknown = JSON.parse(text);
+    const value: unknown = parseJson(text);
     if (typeof value !== "object" || value === null || Array.isArray(value)) return nothing;
     return wholeNumbers(value as Record<string, number | string>) ?? nothing;
   } catch {

@@ -1,4 +1,5 @@
 /** How a sandbox is stored as the Run of a session. The name of the Run is the sandbox's ID. */
+import { parseJson } from "#api/json.ts";
 import { Type } from "@sinclair/typebox";
 import { checkSchema } from "#api/check-schema.ts";
 import { Closed, type Infer } from "#api/contract.ts";
@@ -162,7 +163,7 @@ export function sandboxOf(run: Run | undefined): Sandbox | undefined {
   if (run?.spec.mode?.session === undefined || run.metadata.labels?.[sandboxLabel] !== "true") return undefined;
   if (isTerminal(run.status?.phase) || run.spec.termination !== undefined) return undefined;
   try {
-    const details: Infer<typeof Details> = JSON.parse(run.metadata.annotations?.[detailsAnnotation] ?? "");
+    const details = parseJson(run.metadata.annotations?.[detailsAnnotation] ?? "") as Infer<typeof Details>;
     return checkSchema(Details, details) === undefined ? { ...details, run } : undefined;
   } catch {
     return undefined; // anyone who can edit the Run can damage the annotation

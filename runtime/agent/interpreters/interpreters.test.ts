@@ -298,10 +298,10 @@ pd.DataFrame({"at": [pd.Timestamp("2024-01-02 03:04:05.000006")], "list": [[0.1 
   test("returns the representations that an object defines, however large", async () => {
     const source = `class Page:
     def _repr_html_(self): return "é😀" * 500_000
-    def _repr_json_(self): return {"a": [1]}
+    def _repr_json_(self): return {"a": [1, 2**53 + 1]}
 Page()`;
     const [result] = (await run(source)).results;
-    expect(result?.json).toEqual({ a: [1] });
+    expect(result?.json).toEqual({ a: [1, 2n ** 53n + 1n] });
     expect(result?.html === "é😀".repeat(500_000)).toBe(true);
   });
 

@@ -1,3 +1,4 @@
+import { parseJson } from "#api/json.ts";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { errorMessage } from "#api/error-message.ts";
 import type { ApiStatus } from "#api/meta.ts";
@@ -53,7 +54,7 @@ async function receive(
   if (!(Number(request.headers["content-length"]) <= maxBytes)) {
     throw new ArtifactInvalidError(`the request must have a Content-Length of at most ${maxBytes}`);
   }
-  return answer(store, JSON.parse((await readAll(request)).toString()) as never, clock);
+  return answer(store, parseJson((await readAll(request)).toString()) as never, clock);
 }
 
 function statusOf(error: unknown): ApiStatus {
