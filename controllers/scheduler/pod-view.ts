@@ -1,5 +1,5 @@
-import { parseJson } from "#api/json.ts";
 import { agentVersionOf } from "#api/agent-version.ts";
+import { parseJson } from "#api/json.ts";
 import { annotations, group, labels } from "#api/labels.ts";
 import { isReservedVolume, podContainers, podVolumes } from "#api/pod-layout.ts";
 import { type Amounts, wholeNumbers } from "#api/quantity.ts";

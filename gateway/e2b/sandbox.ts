@@ -1,9 +1,10 @@
 /** How a sandbox is stored as the Run of a session. The name of the Run is the sandbox's ID. */
-import { parseJson } from "#api/json.ts";
+
 import { Type } from "@sinclair/typebox";
 import { checkSchema } from "#api/check-schema.ts";
 import { Closed, type Infer } from "#api/contract.ts";
 import { maxE2bNamespaceLength } from "#api/e2b.ts";
+import { parseJson } from "#api/json.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { shouldPause } from "#api/pausing.ts";

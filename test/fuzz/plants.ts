@@ -179,8 +179,8 @@ export const plants: Readonly<Record<string, Target>> = {
   "the gateway accepts any token": gatewayRequests({ identify: async () => ({ username: "anyone" }) }),
   "the E2B API accepts any key": e2bRequests({ authenticate: async () => ({ username: "anyone" }) }),
   "a snapshot's limits are ignored": snapshots((session, bytes) => unpackSnapshot(session, bytes)),
-  "a page loses its first result": batchResults(async (store, request) => {
-    const page = await readResults(store, request);
+  "a page loses its first result": batchResults(async (...args) => {
+    const page = await readResults(...args);
     return { ...page, results: page.results.slice(page.results.indexOf("\n") + 1) };
   }),
   "a problem stands before the file": manifestFiles((file, text) => {

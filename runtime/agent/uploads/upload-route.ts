@@ -1,6 +1,6 @@
-import { parseJson } from "#api/json.ts";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { errorMessage } from "#api/error-message.ts";
+import { parseJson } from "#api/json.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import { agentResultsPath, maxResultsRequestBytes } from "#api/results-api.ts";
 import { agentUploadPath, maxUploadRequestBytes } from "#api/upload-api.ts";

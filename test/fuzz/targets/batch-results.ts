@@ -31,10 +31,12 @@ const item = fc.record({
 });
 const inputs = fc.record({
   items: fc.array(item, { minLength: 1, maxLength: 12 }),
+  /** A slow store ends each page early. */
+  tickMs: fc.constantFrom(0, 60_000),
   order: fc.constantFrom("index", "finished"),
   failed: fc.constantFrom("true", "false"),
   indexes: sometimes(fc.oneof(fc.constantFrom("0", "1-2,4"), mutatedText(["0-2,4"], [",", "-", "999999999"]))),
-  cursor: sometimes(mutatedText(["1.0", "0.2", "0-999999999"], [".", ",", "-", "9"])),
+  cursor: sometimes(mutatedText(["1.0", "0.2", "1.0.2-3", "0-999999999"], [".", ",", "-", "9"])),
 });
 
 function resultOf({ note, stdout, chunk }: { note: string; stdout: string; chunk: number }, index: number) {
@@ -90,7 +92,9 @@ export const batchResults = (read = readResults) =>
     outcomes: ["read", "rejected"],
     sliceRuns: 150,
     inputs,
-    async check({ items, order, failed, indexes, cursor }) {
+    async check({ items, order, failed, indexes, cursor, tickMs }) {
+      let ticks = 0;
+      const clock = { monotonic: () => tickMs * ticks++ };
       const results = items.map(resultOf);
       const { store, batch } = await storeBatch(results);
       const parse = pageParser();
@@ -98,12 +102,14 @@ export const batchResults = (read = readResults) =>
       try {
         for (let next = cursor, done = false; !done; ) {
           const query = { order, failed, ...(indexes && { indexes }), ...(next && { cursor: next }) };
-          const page = parse(Buffer.from(JSON.stringify(await read(store, { ...batch, query }))));
+          const page = parse(Buffer.from(JSON.stringify(await read(store, { ...batch, query }, clock))));
           lines.push(...(page.lines ?? []));
           ({ cursor: next, done } = page);
         }
       } catch (error) {
         if (error instanceof ArtifactInvalidError && (indexes || cursor)) return "rejected";
+        // A cursor can claim that the segment of a result has been searched.
+        if (cursor && String(error).includes("is not in the artifact store")) return "rejected";
         throw error;
       }
       const expected = results

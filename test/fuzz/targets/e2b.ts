@@ -5,7 +5,6 @@ import { type IncomingMessage, request } from "node:http";
 import { text } from "node:stream/consumers";
 import fc from "fast-check";
 import { encodeE2bKey } from "#api/e2b.ts";
-import type { Json } from "#api/meta.ts";
 import { interpreterPort } from "#gateway/e2b/router.ts";
 import type { E2bServerOptions } from "#gateway/e2b/server.ts";
 import { issueToken } from "#gateway/e2b/tokens.ts";
@@ -24,7 +23,7 @@ const envs = { A: "1" };
 const pty = { size: { cols: 80, rows: 24 } };
 
 /** A body that is a string is sent as it is. Requests that wait for a controller or for a file to change are left out. */
-const examples: readonly [route: string, headers: Record<string, string>, body?: Json][] = [
+const examples: readonly [route: string, headers: Record<string, string>, body?: unknown][] = [
   [
     "POST sandboxes",
     {},
@@ -53,11 +52,11 @@ const examples: readonly [route: string, headers: Record<string, string>, body?:
   ["DELETE contexts/python", interpreter],
 ];
 
-function bodies(example: Json | undefined, isStream: boolean): fc.Arbitrary<Buffer | undefined> {
+function bodies(example: unknown, isStream: boolean): fc.Arbitrary<Buffer | undefined> {
   if (example === undefined) return fc.constant(undefined);
   if (typeof example === "string")
     return fc.oneof(fc.constant(Buffer.from(example)), mutatedBytes([Buffer.from(example)]));
-  const encode = (value: Json) => {
+  const encode = (value: unknown) => {
     const json = Buffer.from(jsonText(value));
     const prefix = Buffer.alloc(5);
     prefix.writeUInt32BE(json.length, 1);
