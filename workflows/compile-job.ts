@@ -8,9 +8,8 @@ import type { NeededJob } from "./expressions/contexts.ts";
 import { jobScopes } from "./expressions/scopes.ts";
 import { type FieldError, under } from "./field-error.ts";
 import { ancestorsOf } from "./graph.ts";
-import { batchOutputs } from "./jobs/batch.ts";
 import type { Workflow } from "./jobs/kind.ts";
-import { compileJobWork } from "./jobs/kinds.ts";
+import { compileJobWork, fixedOutputs } from "./jobs/kinds.ts";
 import type { PlainJob } from "./plain/model.ts";
 import type { JobPlan } from "./plan.ts";
 import { onlyImported } from "./steps/github.ts";
@@ -68,7 +67,8 @@ export function* compileJob(id: string, job: PlainJob, workflow: Workflow): Work
 
 /** Describes a job as the expressions of other jobs see it. */
 export function neededJob(id: string, job: PlainJob | undefined, uses: Uses): NeededJob {
-  if (job?.batch !== undefined) return { id, outputs: [...batchOutputs] };
+  const outputs = job === undefined ? [] : fixedOutputs(job);
+  if (outputs.length > 0) return { id, outputs };
   if (job?.uses === undefined) return { id, outputs: Object.keys(job?.outputs ?? {}) };
   const used = uses.workflow(job.uses);
   return { id, outputs: used.kind === "plan" ? [...used.plan.outputs.keys()] : undefined };

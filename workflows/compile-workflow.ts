@@ -5,12 +5,12 @@ import { finish, type Work } from "#api/work.ts";
 import { compileConcurrency } from "./compile-concurrency.ts";
 import { compileJob, neededJob } from "./compile-job.ts";
 import { compileEnv, compileOutputs } from "./compile-texts.ts";
+import { compileDialect } from "./dialects.ts";
 import { compileTemplate, type Template } from "./expressions/compile.ts";
 import { limits } from "./expressions/limits.ts";
 import { type Scope, workflowScopes } from "./expressions/scopes.ts";
 import { type FieldError, under } from "./field-error.ts";
 import { following } from "./follow-uses.ts";
-import { compileGithub } from "./github/plan/compile.ts";
 import { buildGraph } from "./graph.ts";
 import { checkIdentifiers } from "./identifiers.ts";
 import { compileInputs } from "./inputs.ts";
@@ -63,7 +63,8 @@ function* compile(spec: Spec, where: Where, uses: Uses): Work<Compiled<WorkflowP
     const message = ids.length === 0 ? "there are no jobs" : `there are ${ids.length} jobs`;
     return { ok: false, errors: [invalid(path, message, `Specify 1 to ${maxJobs} jobs.`)] };
   }
-  if (spec.github !== undefined) return yield* compileGithub(spec, spec.github, where, uses);
+  const dialect = compileDialect(spec, where, uses);
+  if (dialect !== undefined) return yield* dialect;
   const errors: FieldError[] = [];
   const jobs = plainJobs(spec, path, errors);
   const on = plainTriggers(spec, where.path, errors);

@@ -4,7 +4,6 @@ import { isEqual } from "./expressions/equal.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
 import { same } from "./expressions/shape.ts";
 import { evaluateValueTemplate } from "./expressions/value.ts";
-import { evaluateJson } from "./github/expression.ts";
 import type { JobPlan, MatrixInstance, MatrixPlan, WorkflowPlan } from "./plan.ts";
 
 /** The maximum number of instances of a job, as on GitHub. */
@@ -27,9 +26,9 @@ export type Instances =
  */
 export function instancesOf(job: string, matrix: MatrixPlan, values: ContextValues): Instances {
   if (matrix.kind === "static") return { ok: true, instances: matrix.instances };
-  if (matrix.kind === "github") {
+  if (matrix.kind === "dialect") {
     try {
-      return expandMatrix(job, evaluateJson(matrix.value, { contexts: values }));
+      return expandMatrix(job, matrix.evaluate(values));
     } catch (error) {
       return failed(errorMessage(error));
     }

@@ -1,13 +1,15 @@
 import type { FieldError } from "#api/field-error.ts";
-import type { WorkflowGithub } from "#api/kinds/github.ts";
+import type { GithubCaller, WorkflowGithub } from "#api/kinds/github.ts";
 import type { JobBatch } from "#api/kinds/job.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Condition, Template } from "./expressions/compile.ts";
+import type { ContextValues, Evaluated } from "./expressions/evaluate.ts";
 import type { ValueTemplate } from "./expressions/value.ts";
 import type { StepTask } from "./github/contract.ts";
 import type { JobForm, WorkflowForm } from "./github/plan/forms.ts";
 import type { ListedStep } from "./github/plan/job-steps.ts";
-import type { InputPlan } from "./inputs.ts";
+import type { InputPlan, InputValue } from "./inputs.ts";
 import type { ArtifactReference } from "./references.ts";
 import type { Language } from "./script/language.ts";
 
@@ -121,7 +123,7 @@ export interface MatrixInstance {
 export type MatrixPlan =
   | { readonly kind: "static"; readonly instances: readonly MatrixInstance[] }
   | { readonly kind: "dynamic"; readonly value: ValueTemplate }
-  | { readonly kind: "github"; readonly value: unknown };
+  | { readonly kind: "dialect"; readonly value: unknown; evaluate(contexts: ContextValues): unknown };
 
 /** Several instances of a job. */
 export interface StrategyPlan {
@@ -192,7 +194,7 @@ export interface JobPlan {
 
 export type GithubPlan = Omit<WorkflowGithub, "workflow"> & { readonly workflow: WorkflowForm };
 
-/** A compiled workflow, as plain data and parsed expressions. Keep it as long as its source spec. */
+/** A compiled workflow. Keep it as long as its source spec. */
 export interface WorkflowPlan {
   /** Ids of all jobs, in topological order. */
   readonly order: readonly string[];
@@ -207,6 +209,31 @@ export interface WorkflowPlan {
   readonly outputs: ReadonlyMap<string, Template>;
   /** Only set for a GitHub workflow. */
   readonly github?: GithubPlan;
+  /** Set by a dialect that has different contexts. */
+  runValues?(run: WorkflowRun, inputs: RunValues["inputs"]): RunValues;
+}
+
+/** The values that every expression in a WorkflowRun can use. */
+export interface RunValues {
+  readonly inputs: Readonly<Record<string, InputValue>>;
+  readonly run: Readonly<Record<string, unknown>>;
+  /** Not a context: expressions cannot read it. */
+  readonly dialect?: Dialect;
+}
+
+/** The decisions that another workflow syntax, such as GitHub's, makes for the jobs of one run. */
+export interface Dialect {
+  /** Returns the ID by which expressions refer to a job. */
+  idOf(job: string): string;
+  /** Returns why the run leaves out a job, regardless of the jobs that it needs. */
+  whyNotSelected(job: string): string | undefined;
+  /** Returns why the run leaves out a job or matrix instance that is ready. */
+  whyLeftOut(job: JobPlan, contexts: ContextValues): string | undefined;
+  runtimeName(job: JobPlan, contexts: ContextValues): Evaluated;
+  limits(job: JobPlan, contexts: ContextValues): Omit<StrategyPlan, "matrix">;
+  timeoutMs(job: JobPlan, contexts: () => ContextValues): number | undefined;
+  /** Returns what a job passes to the Workflow that it calls. @throws Error if an expression fails */
+  callArguments(job: JobPlan, contexts: ContextValues): { inputs: Record<string, InputValue>; caller: GithubCaller };
 }
 
 /** A compiled Action. */

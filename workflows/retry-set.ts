@@ -6,9 +6,9 @@ import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { matrixUsesInputs, usesInputs } from "./input-use.ts";
 import { instanceKey, instancesOf } from "./matrix.ts";
 import { matchesNode, type NodeFieldSelector } from "./node-field-selector.ts";
-import { type JobPlan, stepsOf, type WorkflowPlan } from "./plan.ts";
+import { type JobPlan, type RunValues, stepsOf, type WorkflowPlan } from "./plan.ts";
 import { stepKind } from "./steps/kinds.ts";
-import { headValues, memberOf, type RunValues } from "./values.ts";
+import { headValues, memberOf } from "./values.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>>;
 

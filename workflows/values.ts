@@ -2,10 +2,7 @@ import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run
 import { hasEnded } from "#api/workflow-phases.ts";
 import { whyBad } from "#machines/workflow-run-status.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
-import { type GithubValues, githubValues } from "./github/plan/run-values.ts";
-import { limitsOf } from "./github/plan/strategy.ts";
-import type { InputValue } from "./inputs.ts";
-import type { JobPlan, WorkflowPlan } from "./plan.ts";
+import type { JobPlan, RunValues, StrategyPlan, WorkflowPlan } from "./plan.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>> | undefined;
 
@@ -36,15 +33,9 @@ export function resultOf(member: Pick<JobStatus | StepStatus, "phase" | "continu
   return member.phase === "Failed" && member.continued === true ? "success" : outcomeOf(member);
 }
 
-/** The values that every expression in a WorkflowRun can use. */
-export interface RunValues extends Partial<GithubValues> {
-  readonly inputs: Readonly<Record<string, InputValue>>;
-  readonly run: Readonly<Record<string, unknown>>;
-}
-
 /** @param inputs from `inputValues` */
 export function runValues(run: WorkflowRun, inputs: RunValues["inputs"], plan?: WorkflowPlan): RunValues {
-  if (plan?.github !== undefined) return { ...githubValues(run, inputs, plan, plan.github), run: {} };
+  if (plan?.runValues) return plan.runValues(run, inputs);
   const { name, namespace = "", uid } = run.metadata;
   const workflow = run.spec.workflowRef?.name ?? "";
   const { phase, attempt = 1, reason = "", message = "" } = run.status ?? {};
@@ -86,7 +77,7 @@ export function headValues(job: JobPlan, jobs: Jobs, run: RunValues, instance?: 
   const needs = jobValues(job.needs, jobs, run);
   const known = { ...run, run: withFailure(run.run, jobs), needs, jobs: needs };
   if (instance === undefined) return job.github === undefined ? known : { ...known, strategy: withoutMatrix };
-  const { failFast, maxParallel = instance.total } = limitsOf(job, known);
+  const { failFast, maxParallel = instance.total } = limitsOf(job, run, known);
   const strategy = {
     "fail-fast": failFast,
     "job-index": instance.index,
@@ -96,6 +87,10 @@ export function headValues(job: JobPlan, jobs: Jobs, run: RunValues, instance?: 
   return { ...known, matrix: instance.values, strategy };
 }
 
+/** Returns a job's `fail-fast` and `max-parallel`. */
+export const limitsOf = (job: JobPlan, { dialect }: RunValues, contexts: ContextValues): Omit<StrategyPlan, "matrix"> =>
+  dialect?.limits(job, contexts) ?? job.strategy ?? { failFast: true };
+
 /** The `strategy` context of a GitHub job that has no matrix. */
 const withoutMatrix = { "fail-fast": true, "job-index": 0, "job-total": 1, "max-parallel": 1 };
 
@@ -103,15 +98,13 @@ const withoutMatrix = { "fail-fast": true, "job-index": 0, "job-total": 1, "max-
 export function jobValues(
   ids: readonly string[],
   jobs: Jobs,
-  { githubRun }: RunValues,
+  { dialect }: RunValues,
 ): Readonly<Record<string, unknown>> {
   const members = ids.flatMap((id) => {
     const status = memberOf(jobs, id);
-    const isCancelled = githubRun !== undefined && status?.reason === "Superseded";
+    const isCancelled = dialect !== undefined && status?.reason === "Superseded";
     const result = isCancelled ? "cancelled" : status && resultOf(status);
-    return result === undefined
-      ? []
-      : [[githubRun?.idOf(id) ?? id, { outputs: status?.outputs ?? {}, result }] as const];
+    return result === undefined ? [] : [[dialect?.idOf(id) ?? id, { outputs: status?.outputs ?? {}, result }] as const];
   });
   return Object.fromEntries(members);
 }

@@ -5,21 +5,20 @@ import { isBad } from "#machines/derive.ts";
 import { newJob } from "#machines/job.ts";
 import { jobMatrixMachine, jobMatrixStatus, restoreJobMatrix } from "#machines/job-matrix.ts";
 import { settle } from "#machines/lib/settle.ts";
-import { limitsOf } from "#workflows/github/plan/strategy.ts";
 import { instanceKey, instancesOf } from "#workflows/matrix.ts";
 import type { JobPlan, StrategyPlan, WorkflowPlan } from "#workflows/plan.ts";
-import { type Instance, memberOf } from "#workflows/values.ts";
+import { type Instance, limitsOf, memberOf } from "#workflows/values.ts";
 import { Budget } from "./budget.ts";
 import { type GroupMemberships, hasTurn, whySuperseded } from "./concurrency/memberships.ts";
 import { newInstance } from "./instances.ts";
 import { headOf, type JobContext, valuesOf } from "./job-context.ts";
-import { jobMovers, type MoverEffect } from "./job-movers.ts";
 import { observeMatrix } from "./observe-matrix.ts";
 import { type Ending, endingOf, observeNeeds } from "./observe-needs.ts";
 import { observeEnding } from "./observe-run.ts";
+import { type AnyJobEffect, reconcileJob } from "./reconcile-job.ts";
 import type { Seen } from "./seen.ts";
 
-export type EffectOfJob = MoverEffect & { readonly job: string };
+export type EffectOfJob = AnyJobEffect & { readonly job: string };
 
 /** One pass over the jobs of a run. */
 export interface Pass {
@@ -56,15 +55,16 @@ export function* advanceJobs(
     isAboutToEnd: observeEnding(seen, status, over.now) !== undefined,
     jobs: { ...before },
     budget: new Budget(seen.run.status),
-    running: Object.values(before).filter(isAtWork).length,
+    running: Object.values(before).filter(occupiesSlot).length,
     limit: seen.run.spec.parallelism ?? Number.POSITIVE_INFINITY,
   };
   let changed = false;
   for (const id of plan.order) {
     const job = plan.jobs.get(id);
     if (job === undefined) continue;
-    const moved = job.strategy === undefined ? advanceOne(pass, job) : yield* advanceMatrix(pass, job, job.strategy);
-    changed = moved || changed;
+    const jobChanged =
+      job.strategy === undefined ? advanceOne(pass, job) : yield* advanceMatrix(pass, job, job.strategy);
+    changed = jobChanged || changed;
     yield;
   }
   return changed ? pass.jobs : before;
@@ -81,7 +81,7 @@ const isFailure = ({ seen }: Pass, job: JobStatus): boolean =>
   (job.opened?.runAttempt ?? 1) === (seen.run.status?.attempt ?? 1);
 
 /** Whether a job occupies a slot under `spec.parallelism`. */
-const isAtWork = ({ phase, instances }: JobStatus): boolean =>
+const occupiesSlot = ({ phase, instances }: JobStatus): boolean =>
   instances === undefined && (phase === "Running" || phase === "Suspended" || phase === "Stopping");
 
 interface InstanceOf {
@@ -115,10 +115,10 @@ function advanceOne(pass: Pass, job: JobPlan, of: InstanceOf = {}): boolean {
     if (canStart) pass.memberships.join(id, job.concurrency, headOf(context), pass.now);
     return false;
   }
-  const standing = { stored: memberOf(pass.seen.run.status?.jobs, id), ending, canStart, isAboutToEnd, budget };
-  const next = jobMovers[job.work.kind](context, old, standing, (effect) => pass.add({ ...effect, job: id }));
+  const passContext = { stored: memberOf(pass.seen.run.status?.jobs, id), ending, canStart, isAboutToEnd, budget };
+  const next = reconcileJob(context, old, passContext, (effect) => pass.add({ ...effect, job: id }));
   if (next === old) return false;
-  pass.running += Number(isAtWork(next)) - Number(isAtWork(old));
+  pass.running += Number(occupiesSlot(next)) - Number(occupiesSlot(old));
   pass.jobs[id] = next;
   return true;
 }
@@ -129,7 +129,7 @@ function advanceOne(pass: Pass, job: JobPlan, of: InstanceOf = {}): boolean {
  */
 function supersededAt(membership: ConcurrencyStatus | undefined, job: JobStatus): Ending | undefined {
   const message = whySuperseded(membership);
-  return message !== undefined && isAtWork(job) ? { reason: "Superseded", message } : undefined;
+  return message !== undefined && occupiesSlot(job) ? { reason: "Superseded", message } : undefined;
 }
 
 const contextOf = ({ seen, plan, jobs, ending, isSuspended, now }: Pass, job: JobPlan): JobContext => ({
@@ -146,11 +146,11 @@ const contextOf = ({ seen, plan, jobs, ending, isSuspended, now }: Pass, job: Jo
 
 /** Advances a matrix job and its instances. */
 function* advanceMatrix(pass: Pass, job: JobPlan, strategy: StrategyPlan): Work<boolean> {
-  const moved = advanceGroup(pass, job, strategy);
+  const jobChanged = advanceGroup(pass, job, strategy);
   const { instances = 0, phase } = memberOf(pass.jobs, job.id) ?? newJob();
-  if (phase !== "Running") return moved;
-  const isMoved = yield* advanceInstances(pass, job, instances);
-  return (isMoved && advanceGroup(pass, job, strategy)) || isMoved || moved;
+  if (phase !== "Running") return jobChanged;
+  const instancesChanged = yield* advanceInstances(pass, job, instances);
+  return (instancesChanged && advanceGroup(pass, job, strategy)) || instancesChanged || jobChanged;
 }
 
 function advanceGroup(pass: Pass, job: JobPlan, strategy: StrategyPlan): boolean {
@@ -191,12 +191,13 @@ function instancesIn(jobs: Readonly<Record<string, JobStatus>>, id: string, coun
 }
 
 function* advanceInstances(pass: Pass, job: JobPlan, total: number): Work<boolean> {
-  const { maxParallel = total, failFast } = limitsOf(job, headOf(contextOf(pass, job)));
-  let isMoved = false;
+  const context = contextOf(pass, job);
+  const { maxParallel = total, failFast } = limitsOf(job, context.values, headOf(context));
+  let instancesChanged = false;
   const before = instancesIn(pass.jobs, job.id, total);
   // An instance that is waiting in its concurrency group counts. Otherwise instances would displace each other in the group.
   const counts = (id: string, status: JobStatus) =>
-    Number(isAtWork(status) || (pass.memberships.of(id) !== undefined && !hasEnded(status.phase)));
+    Number(occupiesSlot(status) || (pass.memberships.of(id) !== undefined && !hasEnded(status.phase)));
   let running = before.filter((instance) => counts(...instance)).length;
   let failed = failFast ? before.find(([, status]) => isFailure(pass, status))?.[0] : undefined;
   for (let index = 0; index < total; index++) {
@@ -207,12 +208,13 @@ function* advanceInstances(pass: Pass, job: JobPlan, total: number): Work<boolea
     const instance = { job: job.id, index, total, values: { ...(old.matrix as object | undefined) } };
     yield;
     running -= counts(key, old);
-    if (advanceOne(pass, { ...job, id: key }, { instance, ending, isFull: running >= maxParallel })) isMoved = true;
+    if (advanceOne(pass, { ...job, id: key }, { instance, ending, isFull: running >= maxParallel }))
+      instancesChanged = true;
     const next = pass.jobs[key] ?? old;
     running += counts(key, next);
     if (failFast && isFailure(pass, next)) failed ??= key;
   }
-  return isMoved;
+  return instancesChanged;
 }
 
 const endedBy = (id: string): Ending => ({

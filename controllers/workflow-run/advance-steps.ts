@@ -5,9 +5,9 @@ import { courseOf } from "./cleanup.ts";
 import type { JobContext } from "./job-context.ts";
 import { jobDeadline } from "./observe-job.ts";
 import type { JobPassContext } from "./observe-needs.ts";
-import type { AdvancedSteps, Chain, PlacedEffect } from "./steps/chain.ts";
+import type { AdvancedSteps, Chain, NestedStepEffect } from "./steps/chain.ts";
 import { jobStepList, type StepListContext } from "./steps/context.ts";
-import { moverOf } from "./steps/movers.ts";
+import { reconcilerOf } from "./steps/kinds.ts";
 
 /**
  * Returns the steps of a job after this pass. Only the running step and the steps that are due can change, so the other
@@ -32,13 +32,13 @@ export function advanceSteps(
 }
 
 function advanceChain(chain: Chain, begin: StepListContext): AdvancedSteps {
-  const effects: PlacedEffect[] = [];
+  const effects: NestedStepEffect[] = [];
   const artifacts: ArtifactRef[] = [];
   let stepList = begin;
   for (const [index, plan] of begin.plans.entries()) {
     const old = stepList.steps[index];
     if (old === undefined || hasEnded(old.phase)) continue;
-    const next = moverOf(plan).advance(chain, stepList, plan, old);
+    const next = reconcilerOf(plan).advance(chain, stepList, plan, old);
     effects.push(...next.effects);
     artifacts.push(...next.artifacts);
     if (next.status !== old) stepList = movedOn(chain, stepList, stepList.steps.with(index, next.status));

@@ -13,8 +13,8 @@ import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import { advance, type Effect, stepOf } from "./advance.ts";
 import { buildRun } from "./build-run.ts";
 import { followUps } from "./follow-ups.ts";
+import { workflowRunChild } from "./job-call.ts";
 import { jobContext, runtimeNameOf } from "./job-context.ts";
-import { buildCall } from "./observe-call.ts";
 import type { Found, Seen } from "./seen.ts";
 import { stepListOf } from "./steps/context.ts";
 
@@ -126,9 +126,9 @@ class World {
         return;
       }
       case "createChild": {
-        const child = buildCall(context, status);
-        if (child === undefined) throw new Error(`no child of ${effect.job}`);
-        this.put(this.children, withUid(child));
+        const built = workflowRunChild.build(context, context.job.work, status);
+        if (!built.ok) throw new Error(`no child of ${effect.job}`);
+        this.put(this.children, withUid(built.child));
         return;
       }
       case "deleteRun":

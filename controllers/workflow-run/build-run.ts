@@ -5,7 +5,7 @@ import type { StepPlan } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { headOf, type JobContext, runtimeNameOf, workspaceNameOf } from "./job-context.ts";
 import { ownValues, type StepListContext, stepEnv } from "./steps/context.ts";
-import { runnerRunSpec } from "./steps/github.ts";
+import { stepRunners } from "./steps/runners.ts";
 
 /** The first step of an Action that runs gets the artifacts for all of its steps, because files stay in the workspace. */
 const isFirstToRun = ({ parent, steps }: StepListContext, step: StepPlan) =>
@@ -54,8 +54,8 @@ export function buildRun(
   const artifacts = resolveArtifacts(job, jobs, headOf(context));
   if (!artifacts.ok) return artifacts;
   const listed = isFirstToRun(stepList, step) ? (artifacts.inputs.get((parent ?? step).name) ?? []) : [];
-  if (step.work.kind === "github" || step.work.kind === "builtIn") {
-    const built = runnerRunSpec({ context, status, stepList, step }, step.work, runtime.value);
+  const built = stepRunners[step.work.kind]?.runSpec({ context, status, stepList, step }, step.work, runtime.value);
+  if (built !== undefined) {
     if (!built.ok) return built;
     const artifactInputs = [...listed, ...(built.spec.artifactInputs ?? [])];
     return { ok: true, run: stepRun(child, { ...built.spec, ...(artifactInputs.length > 0 && { artifactInputs }) }) };

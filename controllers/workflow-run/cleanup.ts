@@ -2,7 +2,7 @@ import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
 import { isCancelReason } from "#machines/job-status.ts";
 import type { Progress } from "#workflows/expressions/functions.ts";
-import { type JobContext, whyGone, workspaceOf } from "./job-context.ts";
+import { type JobContext, whyUnavailable, workspaceOf } from "./job-context.ts";
 
 /** How long a job may clean up after it is asked to end, in milliseconds. GitHub allows the same time. */
 const cleanupMs = 300_000;
@@ -33,7 +33,7 @@ function mayCleanUp(context: JobContext, job: JobStatus): boolean {
     context.now < deadline &&
     !context.isTerminating &&
     (job.steps ?? []).some(({ phase }) => phase !== "Waiting" && phase !== "Skipped") &&
-    whyGone(workspaceOf(context, job)) === undefined
+    whyUnavailable(workspaceOf(context, job)) === undefined
   );
 }
 

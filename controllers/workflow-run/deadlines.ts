@@ -6,7 +6,7 @@ import { jobContext } from "./job-context.ts";
 import { jobDeadline } from "./observe-job.ts";
 import { timeoutDeadline } from "./observe-run.ts";
 import type { Seen } from "./seen.ts";
-import { moverOf } from "./steps/movers.ts";
+import { reconcilerOf } from "./steps/kinds.ts";
 import { sightingDelayMs } from "./work/observe-child.ts";
 
 /**
@@ -33,7 +33,7 @@ function jobTimes(seen: Seen, id: string, job: JobStatus, now: number): (number 
   if (!context) return [];
   const steps = stepsOf(context.job).map((step, index) => {
     const stepStatus = job.steps?.[index];
-    return stepStatus && moverOf(step).deadline(step, stepStatus);
+    return stepStatus && reconcilerOf(step).deadline(step, stepStatus);
   });
   return [jobDeadline(context, job), ...steps];
 }

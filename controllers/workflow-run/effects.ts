@@ -3,7 +3,7 @@ import { type Run, RunSpec } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { New } from "#api/meta.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
-import { batches, persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
+import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { autoscalingOf } from "#api/runtimes.ts";
 import { boundOf } from "#api/schema.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
@@ -20,10 +20,9 @@ import { childWorkspace } from "#workflows/child-workspace.ts";
 import { memberOf } from "#workflows/values.ts";
 import { type Effect, stepOf } from "./advance.ts";
 import { buildRun } from "./build-run.ts";
+import { childKinds } from "./child-kinds.ts";
 import { followUps } from "./follow-ups.ts";
-import { buildBatch } from "./job-batch.ts";
 import { type JobContext, jobContext, runtimeNameOf } from "./job-context.ts";
-import { buildCall } from "./observe-call.ts";
 import type { Seen } from "./seen.ts";
 import { stepListOf } from "./steps/context.ts";
 import { neverClaimed } from "./steps/observe-script.ts";
@@ -66,7 +65,6 @@ export function createEffects(
 ): Effects {
   const runClient = client.of(runs);
   const workspaceClient = client.of(persistentWorkspaces);
-  const workflowRunClient = client.of(workflowRuns);
 
   return { perform, follow, stored };
 
@@ -100,10 +98,10 @@ export function createEffects(
         const run = stored(seen);
         const context = contextOf({ ...seen, run }, effect.job);
         const job = memberOf(run.status?.jobs, effect.job) ?? newJob();
-        const built = context?.job.work.kind === "batch" ? buildBatch(context, context.job.work, job) : undefined;
-        if (built?.ok) await create(seen, built.batch, client.of(batches), informers.batches);
-        const child = context && buildCall(context, job);
-        if (child !== undefined) await create(seen, child, workflowRunClient, informers.workflowRuns);
+        const kind = context && childKinds[context.job.work.kind];
+        if (context === undefined || kind === undefined) return;
+        const built = kind.build(context, context.job.work, job);
+        if (built.ok) await create(seen, built.child, client.of(kind.resource), kind.informer(informers));
         return;
       }
       case "deleteRun": {

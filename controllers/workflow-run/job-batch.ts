@@ -1,10 +1,11 @@
 /** The child of a job with `batch`. */
+
 import { hasBatchEnded } from "#api/batches.ts";
 import { elementLines, isBrokenJsonArray, isJsonArray, itemLines } from "#api/item-text.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Items } from "#api/kinds/chunk.ts";
-import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import type { New } from "#api/meta.ts";
+import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { batches } from "#api/resources.ts";
 import { childMeta, shareAnnotations } from "#workflows/child-meta.ts";
 import { scriptVariables } from "#workflows/env.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
@@ -15,10 +16,16 @@ import { runtimeName } from "#workflows/runtime-name.ts";
 import { compileScript } from "#workflows/script/compile-script.ts";
 import { languageOf, runtimeLanguage } from "#workflows/script/language.ts";
 import { envOf, headOf, type JobContext } from "./job-context.ts";
+import type { BuiltChild, ChildKind, ChildResult } from "./observe-call.ts";
 
-type Built =
-  | { readonly ok: true; readonly batch: New<Batch> }
-  | { readonly ok: false; readonly message: string; readonly waitsForRuntime?: true };
+export const batchChild: ChildKind<Batch> = {
+  resource: batches,
+  informer: (informers) => informers.batches,
+  find: (seen, name) => seen.batches?.get(name),
+  nameField: (batchName) => ({ batchName }),
+  build: buildBatch,
+  result: endOfBatch,
+};
 
 function itemsOf(text: string): Items {
   // The last newline is removed, so that a list within the size limit stays within it.
@@ -27,8 +34,11 @@ function itemsOf(text: string): Items {
     : { inline: itemLines(text).slice(0, -1) };
 }
 
-/** Builds the Batch that a job's status names. */
-export function buildBatch(context: JobContext, work: BatchWork, { attempt = 1, batchName = "" }: JobStatus): Built {
+function buildBatch(
+  context: JobContext,
+  work: BatchWork,
+  { attempt = 1, batchName = "" }: JobStatus,
+): BuiltChild<Batch> {
   const values = headOf(context);
   const runtime = runtimeName(work.runsOn, values);
   if (!runtime.ok) return { ok: false, message: `runs-on: ${runtime.message}` };
@@ -65,14 +75,10 @@ export function buildBatch(context: JobContext, work: BatchWork, { attempt = 1, 
       ...(environment.variables.length > 0 && { env: environment.variables }),
     },
   };
-  return { ok: true, batch };
+  return { ok: true, child: batch };
 }
 
-/** Returns how a Batch ended, in the terms of a WorkflowRun. Returns undefined if it has not ended. */
-export function endOfBatch({
-  metadata,
-  status,
-}: Batch): Pick<WorkflowRunStatus, "phase" | "reason" | "message" | "outputs"> | undefined {
+function endOfBatch({ metadata, status }: Batch): ChildResult | undefined {
   if (status === undefined || !hasBatchEnded(status.phase)) return undefined;
   const { phase, reason = "", message = "", succeeded = 0, failed = 0 } = status;
   const outputs: Record<(typeof batchOutputs)[number], string> = {

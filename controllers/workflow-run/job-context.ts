@@ -1,15 +1,12 @@
-import { errorMessage } from "#api/error-message.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { ConcurrencyStatus, JobStatus } from "#api/kinds/workflow-run.ts";
 import { childWorkspaceName } from "#workflows/child-workspace.ts";
 import { type EnvResult, evaluateEnv } from "#workflows/env.ts";
 import type { ContextValues, Evaluated } from "#workflows/expressions/evaluate.ts";
-import { type Placement, placementOf } from "#workflows/github/plan/placement.ts";
-import { timeoutOf } from "#workflows/github/plan/strategy.ts";
 import { planOf } from "#workflows/matrix.ts";
-import { chainOf, type JobPlan, type WorkflowPlan } from "#workflows/plan.ts";
-import { checkRuntimeName, runtimeName } from "#workflows/runtime-name.ts";
-import { headValues, type Instance, memberOf, type RunValues, runValues } from "#workflows/values.ts";
+import { chainOf, type JobPlan, type RunValues, type WorkflowPlan } from "#workflows/plan.ts";
+import { runtimeName } from "#workflows/runtime-name.ts";
+import { headValues, type Instance, memberOf, runValues } from "#workflows/values.ts";
 import type { Found, Seen } from "./seen.ts";
 
 export type Jobs = Readonly<Record<string, JobStatus>>;
@@ -67,29 +64,15 @@ export function headOf({ job, jobs, values, instance }: JobContext): ContextValu
 export function runtimeNameOf(context: JobContext): Evaluated {
   const work = chainOf(context.job);
   if (work === undefined) return { ok: false, message: "it has no steps" };
-  const placement = work.runsOn.text === "" ? placementIn(context) : undefined;
-  if (placement !== undefined) return placement.ok ? checkRuntimeName(placement.runtime ?? "") : placement;
+  const { dialect } = context.values;
+  if (dialect && work.runsOn.text === "") return dialect.runtimeName(context.job, headOf(context));
   if (work.runsOn.expressions.length === 0) return { ok: true, value: work.runsOn.text };
   return runtimeName(work.runsOn, headOf(context), work.isImage);
 }
 
-/** Evaluates `runs-on` and `container` of a GitHub job that has steps. Returns undefined for any other job. */
-export function placementIn(
-  context: JobContext,
-): ({ readonly ok: true } & Placement) | { readonly ok: false; readonly message: string } | undefined {
-  const { job, values } = context;
-  const work = chainOf(job);
-  if (job.github === undefined || values.githubRun === undefined || work === undefined) return undefined;
-  try {
-    const placement = placementOf(job.github, values.githubRun.settings, { contexts: headOf(context) });
-    return { ok: true, ...placement, runtime: work.runsOn.text || placement.runtime };
-  } catch (error) {
-    return { ok: false, message: errorMessage(error) };
-  }
-}
-
 /** Returns the timeout of the job, in milliseconds. */
-export const jobTimeoutMs = (context: JobContext): number | undefined => timeoutOf(context.job, () => headOf(context));
+export const jobTimeoutMs = (context: JobContext): number | undefined =>
+  context.values.dialect?.timeoutMs(context.job, () => headOf(context)) ?? context.job.timeoutMs;
 
 /** Returns the variables of the workflow and the job. */
 export function envOf(context: JobContext): EnvResult {
@@ -111,7 +94,7 @@ export function workspaceNameOf(
 }
 
 /** Returns why a job's files are unavailable, or undefined if they exist or the workspace is still being bound. */
-export function whyGone(found: Found<PersistentWorkspace>): string | undefined {
+export function whyUnavailable(found: Found<PersistentWorkspace>): string | undefined {
   const phase = found.kind === "owned" ? (found.object.status?.phase ?? "Pending") : "Released";
   if (phase === "Lost") return "the job's Pod was lost, along with its files";
   return phase === "Released" ? "the job's files were deleted" : undefined;

@@ -9,13 +9,13 @@ import { checkStores, resolveArtifacts } from "#workflows/artifacts.ts";
 import { stepsOf } from "#workflows/plan.ts";
 import { type Budget, stepBytes, stepCount } from "./budget.ts";
 import { courseOf } from "./cleanup.ts";
-import { nextAttempt, passedOver } from "./failure.ts";
+import { continuedMarker, nextAttempt } from "./failure.ts";
 import {
   headOf,
   type JobContext,
   jobTimeoutMs,
   runtimeNameOf,
-  whyGone,
+  whyUnavailable,
   workspaceNameOf,
   workspaceOf,
 } from "./job-context.ts";
@@ -66,11 +66,11 @@ function observeWaiting(context: JobContext, ending: Ending | undefined, budget:
   const needs = observeNeeds(context, ending);
   if (needs === "wait") return undefined;
   if (context.isSuspended && (needs === "ready" || needs.type !== "SKIP")) return undefined;
-  if (needs !== "ready") return needs.type === "SKIP" ? needs : { ...needs, ...passedOver(context) };
+  if (needs !== "ready") return needs.type === "SKIP" ? needs : { ...needs, ...continuedMarker(context) };
   const failure = missingPart(context) ?? exceededBudget(context, budget);
   if (failure !== undefined) {
     const reason = cannotStartReasons.find((each) => each === failure.reason) ?? "ExpressionFailed";
-    return { type: "CANNOT_START", reason, message: failure.message, ...passedOver(context), now };
+    return { type: "CANNOT_START", reason, message: failure.message, ...continuedMarker(context), now };
   }
   return { type: "READY", steps: stepsOf(job).map(({ name }) => name), now };
 }
@@ -102,7 +102,7 @@ const storeOwner = (runtime: { metadata: { name: string }; spec: object } | unde
 const endOf = (context: JobContext, job: JobStatus, budget: Budget): ChainEnd => ({
   stepList: jobStepList(context, job),
   outputs: context.job.outputs,
-  continued: () => passedOver(context),
+  continued: () => continuedMarker(context),
   budget,
   now: context.now,
 });
@@ -163,7 +163,7 @@ function observeWorkspace(
   }
   const name = workspaceNameOf(context, job);
   const found = workspaceOf(context, job);
-  const gone = whyGone(found);
+  const gone = whyUnavailable(found);
   if (gone === undefined) return undefined;
   // Files that a step has used cannot be recovered, whatever object has the name now.
   if ((job.steps ?? []).some((step) => wasUsed(context, step))) {
@@ -193,7 +193,7 @@ function observeWorkspace(
  */
 function observeLossAtGate(context: JobContext, job: JobStatus): JobEvent | undefined {
   const { steps = [] } = job;
-  const gone = whyGone(workspaceOf(context, job));
+  const gone = whyUnavailable(workspaceOf(context, job));
   const isMissed = steps.some((step) => wasUsed(context, step)) && steps.some(({ phase }) => phase === "Waiting");
   return gone === undefined || !isMissed ? undefined : { type: "WORKSPACE_LOST", message: gone, now: context.now };
 }

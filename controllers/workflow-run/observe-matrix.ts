@@ -6,11 +6,10 @@ import { notSucceeded } from "#machines/lib/text.ts";
 import { instancesOf } from "#workflows/matrix.ts";
 import type { StrategyPlan } from "#workflows/plan.ts";
 import { type Budget, bytesOf, jobBytes, outputsTooLarge, stepBytes, stepCount } from "./budget.ts";
-import { passedOver } from "./failure.ts";
+import { continuedMarker } from "./failure.ts";
 import { stillFormer } from "./instances.ts";
 import { headOf, type JobContext } from "./job-context.ts";
-import { whyLeftOut } from "./left-out.ts";
-import { type Ending, type JobPassContext, observeNeeds } from "./observe-needs.ts";
+import { type Ending, type JobPassContext, observeNeeds, whyLeftOut } from "./observe-needs.ts";
 
 /**
  * Returns the next event for a matrix job.
@@ -44,12 +43,12 @@ function observeWaiting(
   const { job, now } = context;
   const needs = observeNeeds(context, ending);
   if (needs === "wait") return undefined;
-  if (needs !== "ready") return needs.type === "SKIP" ? needs : { ...needs, ...passedOver(context) };
+  if (needs !== "ready") return needs.type === "SKIP" ? needs : { ...needs, ...continuedMarker(context) };
   const known = instancesOf(job.id, strategy.matrix, headOf(context));
   if (!known.ok) {
     const fieldPath = ["matrix", ...known.path].join(".");
     const message = `${fieldPath}: ${known.message}; ${known.advice}`;
-    return { type: "CANNOT_START", reason: "ExpressionFailed", message, ...passedOver(context), now };
+    return { type: "CANNOT_START", reason: "ExpressionFailed", message, ...continuedMarker(context), now };
   }
   const { instances } = known;
   const leftOut = instances.map(({ index, values }) =>
@@ -62,7 +61,7 @@ function observeWaiting(
   const size = values + instances.length * (jobBytes + stepBytes * stepCount(job));
   if (!budget.take(size)) {
     const message = `${instances.length} instances with ${stepCount(job)} steps each would exceed the size limit of the WorkflowRun's status`;
-    return { type: "CANNOT_START", reason: "StatusTooLarge", message, ...passedOver(context), now };
+    return { type: "CANNOT_START", reason: "StatusTooLarge", message, ...continuedMarker(context), now };
   }
   const former = status.former && { former: stillFormer(status.former, instances) };
   return { type: "EXPAND", instances: instances.length, ...former, now };

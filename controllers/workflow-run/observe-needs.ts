@@ -7,7 +7,6 @@ import type { Budget } from "./budget.ts";
 import { whySuperseded } from "./concurrency/memberships.ts";
 import { asks, notMet, progressOfNeeds, unsuccessful } from "./conditions.ts";
 import { headOf, type JobContext } from "./job-context.ts";
-import { whyLeftOut, whyNotSelected } from "./left-out.ts";
 
 /** Why the whole run must end, while it is ending. */
 export interface Ending {
@@ -56,7 +55,7 @@ export type Unready =
 export function observeNeeds(context: JobContext, ending: Ending | undefined): "wait" | "ready" | Unready {
   const { job, jobs, now } = context;
   if (ending !== undefined) return { type: "SKIP", ...ending, now };
-  const notSelected = whyNotSelected(context);
+  const notSelected = context.values.dialect?.whyNotSelected(context.instance?.job ?? context.job.id);
   if (notSelected !== undefined) return { type: "SKIP", reason: "LeftOut", message: notSelected, now };
   const superseded = whySuperseded(context.membership);
   if (superseded !== undefined) {
@@ -89,4 +88,11 @@ export function observeNeeds(context: JobContext, ending: Ending | undefined): "
   if (!asked.holds) return { type: "SKIP", reason: "ConditionNotMet", message: notMet(job.if), now };
   const leftOut = whyLeftOut(context);
   return leftOut === undefined ? "ready" : { type: "SKIP", reason: "LeftOut", message: leftOut, now };
+}
+
+/** Returns why a job or a matrix instance that is ready to run is left out. */
+export function whyLeftOut(context: JobContext): string | undefined {
+  const { job, instance, values } = context;
+  if (job.strategy !== undefined && instance === undefined) return undefined;
+  return values.dialect?.whyLeftOut(job, headOf(context));
 }

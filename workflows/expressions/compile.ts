@@ -1,7 +1,7 @@
 import type { Expr } from "@actions/expressions";
 import { tooLong } from "#api/validation/rule.ts";
 import type { FieldError } from "../field-error.ts";
-import { statusFunctions } from "./functions.ts";
+import { type Progress, statusFunctions } from "./functions.ts";
 import { limits } from "./limits.ts";
 import { parseExpression } from "./parse.ts";
 import { located } from "./position.ts";
@@ -16,8 +16,11 @@ export interface Expression extends Span {
   readonly references: ReadonlyMap<Expr, Reference>;
   /** Set if the expression is `secrets.NAME`, in which case its tree is meaningless. */
   readonly secret?: SecretReference;
-  /** Set if the expression follows GitHub's rules. `github-step` is a step's `if`, which the step runner evaluates again. */
-  readonly dialect?: "github" | "github-step";
+  /** Set if the expression follows the rules of another dialect. Both methods throw if the evaluation fails. */
+  readonly evaluator?: {
+    text(contexts: Readonly<Record<string, unknown>>): string;
+    holds(contexts: Readonly<Record<string, unknown>>, progress?: Progress): boolean;
+  };
 }
 
 /** A string and its expressions, in order. The text between them is literal. */

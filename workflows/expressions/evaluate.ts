@@ -11,8 +11,6 @@ import {
 import { TokenType } from "@actions/expressions/lexer";
 import { errorMessage } from "#api/error-message.ts";
 import { listOf } from "../field-error.ts";
-import { evaluateTree } from "../github/expression.ts";
-import { mayHold } from "../github/plan/early.ts";
 import type { Condition, Expression, Template } from "./compile.ts";
 import { fromData, isStructured, toData } from "./data.ts";
 import { isEqual } from "./equal.ts";
@@ -47,8 +45,7 @@ class MissingValue extends Error {
 export function evaluateExpression(expression: Expression, values: ContextValues, text: string): Evaluated {
   const failed = (error: unknown): Evaluated => ({ ok: false, message: errorAt(expression, text, error) });
   try {
-    if (expression.dialect !== undefined)
-      return { ok: true, value: evaluateTree(expression.tree, { contexts: values }).coerceString() };
+    if (expression.evaluator) return { ok: true, value: expression.evaluator.text(values) };
     const result = new StrictEvaluator(expression, values).evaluate();
     if (isStructured(result)) return failed("the value is an object or a list; wrap it in toJSON(...)");
     // Only some combinations of a matrix have the member.
@@ -106,9 +103,7 @@ export function evaluateCondition(condition: Condition, values: ContextValues, p
   if (progress !== undefined && !condition.asksStatus && !progress.success) return { ok: true, holds: false };
   const { expression, text } = condition;
   try {
-    const scope = { contexts: values, ...(progress && { progress }) };
-    if (expression.dialect === "github-step") return { ok: true, holds: mayHold(expression.tree, scope) };
-    if (expression.dialect === "github") return { ok: true, holds: isTruthy(evaluateTree(expression.tree, scope)) };
+    if (expression.evaluator) return { ok: true, holds: expression.evaluator.holds(values, progress) };
     const known = progress === undefined ? functions : withStatus(progress);
     return { ok: true, holds: isTruthy(new LenientEvaluator(expression, values, known).evaluate()) };
   } catch (error) {
@@ -263,7 +258,7 @@ function member(value: unknown, name: string, parent: string): unknown {
   throw new MissingValue(`${parent} has no "${name}"`);
 }
 
-function isTruthy(value: data.ExpressionData): boolean {
+export function isTruthy(value: data.ExpressionData): boolean {
   switch (value.kind) {
     case data.Kind.Null:
       return false;

@@ -21,6 +21,7 @@ export const batchJob: JobKind<BatchWork> = {
     timeout: "Set batch.itemTimeout, or the timeout of the WorkflowRun.",
   },
   inheritsEnv: true,
+  outputs: batchOutputs,
   compile,
   templates: ({ runsOn, items }) => (items === undefined ? [runsOn] : [runsOn, items]),
 };

@@ -33,6 +33,8 @@ export interface JobKind<JobWork> {
   readonly foreign: Readonly<Partial<Record<keyof PlainJob, string>>>;
   /** Whether the job inherits the workflow's variables. */
   readonly inheritsEnv: boolean;
+  /** The outputs that every job of this kind has, instead of declared outputs. */
+  readonly outputs?: readonly string[];
   compile(spec: PlainJob, context: JobCompileContext): Work<CompiledWork<JobWork>>;
   /** Returns the job's strings that may contain expressions, excluding its steps. */
   templates(work: JobWork): readonly Template[];

@@ -24,6 +24,10 @@ const byWork: { readonly [Kind in JobWork["kind"]]: JobKind<Extract<JobWork, { k
 /** Returns the kind of a compiled job. */
 export const jobKind = (work: JobWork): JobKind<JobWork> => byWork[work.kind];
 
+/** Returns the outputs that a job has because of its kind. */
+export const fixedOutputs = (spec: PlainJob): string[] =>
+  fields.flatMap((key) => (spec[key] === undefined ? [] : (byField[key].outputs ?? [])));
+
 const nothing: StepsWork = { kind: "steps", runsOn: { text: "", expressions: [] }, steps: [] };
 
 /** Compiles what a job does. */

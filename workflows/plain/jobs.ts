@@ -1,12 +1,11 @@
 import { Type } from "@sinclair/typebox";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { clip } from "#api/text.ts";
 import { forbidden } from "#api/validation/rule.ts";
 import { type FieldError, under } from "../field-error.ts";
 import type { Json } from "../github/contract.ts";
 import { listed, membersOf, nameFrom } from "../github/model.ts";
-import { listSteps } from "../github/plan/job-steps.ts";
+import { githubSteps } from "../github/plan/job-steps.ts";
 import { buildGraph } from "../graph.ts";
 import { closed, hasForm, type PlainJob, type PlainStep } from "./model.ts";
 import { type NormalizeContext, plainSteps, plainTimeout } from "./steps.ts";
@@ -80,28 +79,6 @@ const serviceStep = (id: string, service: Json): PlainStep => ({
   origin: ["services", id],
   task: { phase: "setup", services: { [id]: service } },
 });
-
-/** Lists the steps of a GitHub job, including the steps that kruntimes adds. */
-function githubSteps(job: JobSpec): PlainStep[] {
-  return listSteps(job).map((step) => {
-    const { name, phase } = step;
-    if (!("index" in step))
-      return { name, github: {}, origin: [], title: phase === "setup" ? "Set up job" : "Complete job" };
-    const { uses, run } = step.form.step;
-    const written =
-      job.steps?.[step.index]?.name ??
-      clip(
-        `Run ${
-          String(uses ?? run)
-            .trim()
-            .split("\n")[0]
-        }`,
-        256,
-      );
-    const title = phase === "main" ? written : `${phase === "pre" ? "Pre" : "Post"} ${written}`;
-    return { name, github: step.form, origin: ["steps", step.index], title };
-  });
-}
 
 /** Returns the ids of admitted jobs in topological order. */
 export const jobOrder = (jobs: WorkflowSpec["jobs"]): readonly string[] =>

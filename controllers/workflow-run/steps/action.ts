@@ -10,16 +10,16 @@ import {
   type Chain,
   hasTurn,
   jobWith,
-  type PlacedEffect,
+  type NestedStepEffect,
   refusal,
-  type StepMover,
+  type StepReconciler,
   stepCourse,
 } from "./chain.ts";
 import { actionStepList, type StepListContext } from "./context.ts";
 import { actionDeadline, observeAction } from "./observe-action.ts";
 
 /** Advances the steps of an Action, which form a nested chain. */
-export const actionMover: StepMover<ActionWork> = { advance: advanceAction, deadline: actionDeadline };
+export const actionReconciler: StepReconciler<ActionWork> = { advance: advanceAction, deadline: actionDeadline };
 
 function advanceAction(
   chain: Chain,
@@ -28,7 +28,7 @@ function advanceAction(
   old: StepStatus,
 ): AdvancedStep {
   const { work } = plan;
-  const effects: PlacedEffect[] = [];
+  const effects: NestedStepEffect[] = [];
   const artifacts: ArtifactRef[] = [];
   const stored = chain.stored?.find(({ name }) => name === plan.name)?.steps;
   const settled = settle({

@@ -13,14 +13,14 @@ import type { JobContext } from "../job-context.ts";
 import { outerValues, ownValues, type StepListContext } from "./context.ts";
 
 /** An effect of a step. For a step of an Action, `parent` is the step that uses the Action. */
-export type PlacedEffect = StepEffect & { readonly parent?: string };
+export type NestedStepEffect = StepEffect & { readonly parent?: string };
 
 export interface AdvancedSteps {
   /** Undefined if no step has changed. */
   readonly steps: StepStatus[] | undefined;
   /** The artifacts of the child Runs that succeeded in this pass, in step order. */
   readonly artifacts: readonly ArtifactRef[];
-  readonly effects: readonly PlacedEffect[];
+  readonly effects: readonly NestedStepEffect[];
 }
 
 /** A chain of steps, and the inputs for its decisions. */
@@ -39,12 +39,12 @@ export interface Chain {
 
 export interface AdvancedStep {
   readonly status: StepStatus;
-  readonly effects: readonly PlacedEffect[];
+  readonly effects: readonly NestedStepEffect[];
   readonly artifacts: readonly ArtifactRef[];
 }
 
 /** Advances steps of one kind. */
-export interface StepMover<Work> {
+export interface StepReconciler<Work> {
   /** Runs one pass over an unfinished step, using its statechart. */
   advance(
     chain: Chain,

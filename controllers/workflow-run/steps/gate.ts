@@ -2,12 +2,15 @@ import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { restoreStepGate, stepGateMachine, stepGateStatus } from "#machines/step-gate.ts";
 import type { GateWork, StepPlan } from "#workflows/plan.ts";
-import { type AdvancedStep, type Chain, hasTurn, refusal, type StepMover } from "./chain.ts";
+import { type AdvancedStep, type Chain, hasTurn, refusal, type StepReconciler } from "./chain.ts";
 import type { StepListContext } from "./context.ts";
 import { gateDeadline, observeGate, observeGateTurn } from "./observe-gate.ts";
 
 /** Advances a gate, which waits for a Resume or for its duration to pass. */
-export const gateMover: StepMover<GateWork> = { advance: advanceGate, deadline: (_, step) => gateDeadline(step) };
+export const gateReconciler: StepReconciler<GateWork> = {
+  advance: advanceGate,
+  deadline: (_, step) => gateDeadline(step),
+};
 
 function advanceGate(
   chain: Chain,

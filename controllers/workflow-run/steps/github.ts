@@ -1,33 +1,29 @@
 /** The controller's side of the steps that the GitHub step runner executes. */
+
 import { errorMessage } from "#api/error-message.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { workflowSecrets } from "#api/labels.ts";
-import type { ChildRunResult, StepRunSpec } from "#workflows/child-run.ts";
 import { scriptVariables } from "#workflows/env.ts";
 import { artifactsOf, stageArtifacts } from "#workflows/github/plan/artifacts.ts";
 import { builtInCall } from "#workflows/github/plan/built-in-request.ts";
+import { placementIn } from "#workflows/github/plan/dialect.ts";
 import { githubCall, type RunnerCall } from "#workflows/github/plan/request.ts";
 import { limitWarnings, readResult } from "#workflows/github/plan/result.ts";
+import type { GithubValues } from "#workflows/github/plan/run-values.ts";
 import { type RunnerInputs, runnerSpec } from "#workflows/github/plan/runner-run.ts";
 import { githubToken, secretsIn, secretVariable } from "#workflows/github/plan/secrets.ts";
-import type { BuiltInWork, GithubWork, StepPlan } from "#workflows/plan.ts";
-import { headOf, type JobContext, placementIn, runtimeNameOf } from "../job-context.ts";
-import { ownValues, resultSoFar, type StepListContext, stepEnv } from "./context.ts";
+import type { BuiltInWork, GithubWork } from "#workflows/plan.ts";
+import { headOf, type JobContext, runtimeNameOf } from "../job-context.ts";
+import { ownValues, resultSoFar, stepEnv } from "./context.ts";
+import type { BuiltSpec, RunnerStep, StepReport, StepRunner } from "./runner.ts";
 
-type Built = { readonly ok: true; readonly spec: StepRunSpec } | Extract<ChildRunResult, { ok: false }>;
+export const githubRunner: StepRunner = { runSpec: runnerRunSpec, report: reportOf };
 
-/** A step, with the context and status of its job in the current pass. */
-export interface RunnerStep {
-  readonly context: JobContext;
-  readonly status: JobStatus;
-  readonly stepList: StepListContext;
-  readonly step: StepPlan;
-}
+const githubRunOf = ({ values }: JobContext) => (values as Partial<GithubValues>).githubRun;
 
-/** Builds the spec of a step's Run from the statuses of this pass. */
-export function runnerRunSpec(input: RunnerStep, work: GithubWork | BuiltInWork, runtimeName: string): Built {
+function runnerRunSpec(input: RunnerStep, work: GithubWork | BuiltInWork, runtimeName: string): BuiltSpec {
   const { context, status, step } = input;
   const runtime = context.seen.runtimeOf(runtimeName);
   if (runtime === undefined)
@@ -52,8 +48,8 @@ function githubInputs(
   { step }: GithubWork,
   runtime: Runtime,
 ): RunnerInputs & { call: RunnerCall } {
-  const { job, instance, values } = context;
-  const { githubRun: run } = values;
+  const { job, instance } = context;
+  const run = githubRunOf(context);
   if (run === undefined) throw new Error("the step is not part of a GitHub workflow");
   const call = githubCall({
     job,
@@ -93,25 +89,23 @@ function availableArtifacts({ seen, job, jobs }: JobContext, status: JobStatus) 
   return artifactsOf([...others, ...Object.values({ ...jobs, [job.id]: status })]);
 }
 
-/** Returns what the Run of a step has reported. Only the step runner reports more than outputs. */
-export function reportOf(context: JobContext, { work }: StepPlan, run: Run): ReturnType<typeof readResult> {
-  const outputs = run.status?.outputs ?? {};
-  if (work.kind !== "github" && work.kind !== "builtIn") return { outputs };
-  const result = readResult(outputs);
+function reportOf(context: JobContext, work: GithubWork | BuiltInWork, run: Run): StepReport {
+  const result = readResult(run.status?.outputs);
   const own = result.skipped || work.kind !== "github" ? [] : controllerWarnings(context, work);
   return { ...result, warnings: limitWarnings([...own, ...(result.warnings ?? [])]) };
 }
 
 function controllerWarnings(context: JobContext, { step }: GithubWork): readonly string[] {
-  const { plan, job, seen, values } = context;
+  const { plan, job, seen } = context;
+  const settings = githubRunOf(context)?.settings ?? {};
   const name = runtimeNameOf(context);
   const runtime = name.ok ? seen.runtimeOf(name.value) : undefined;
   const named =
     step.phase === "setup" ? [plan.github?.workflow.env, job.github?.env] : step.phase === "main" && step.form.step;
   // krt warns about missing secrets before a local run starts. Many workflows name the token without needing it.
-  const isUnlisted = runtime !== undefined && !hasSecrets(runtime) && values.githubRun?.settings.machine === undefined;
+  const isUnlisted = runtime !== undefined && !hasSecrets(runtime) && settings.machine === undefined;
   const empty = isUnlisted ? secretsIn(named).filter((secret) => secret !== githubToken) : [];
-  const placement = step.phase === "setup" ? placementIn(context) : undefined;
+  const placement = step.phase === "setup" ? placementIn(job, settings, headOf(context)) : undefined;
   return [
     ...(placement?.ok ? placement.warnings : []),
     ...empty.map(

@@ -7,7 +7,7 @@ import type { ActionWork, StepPlan } from "#workflows/plan.ts";
 import type { Budget } from "../budget.ts";
 import type { Course } from "../cleanup.ts";
 import { holds } from "../conditions.ts";
-import { type JobContext, whyGone, workspaceOf } from "../job-context.ts";
+import { type JobContext, whyUnavailable, workspaceOf } from "../job-context.ts";
 import { hasStopped, leftBehind, observeSum } from "../work/observe-chain.ts";
 import { ownValues, type StepListContext } from "./context.ts";
 
@@ -32,7 +32,7 @@ export function observeAction(input: ActionContext, step: StepStatus): StepActio
   const { context, plan, work, inner, isEnding, budget } = input;
   const { now } = context;
   const steps = step.steps ?? [];
-  const continued = () => (passesOver(input) ? { continued: true } : {});
+  const continued = () => (continuesOnError(input) ? { continued: true } : {});
   const end = { stepList: inner, outputs: work.plan.outputs, continued, budget, now };
   if (step.phase === "Stopping")
     return hasStopped(steps, input.course) ? { type: "STEPS_ENDED", ...leftBehind(end) } : undefined;
@@ -46,7 +46,7 @@ export function observeAction(input: ActionContext, step: StepStatus): StepActio
   }
   // If no step has used the files, the job handles the loss by taking a new workspace.
   const isMissed = hasStepToStart(steps) && !noStepEnded(input.job.steps ?? []);
-  const gone = isMissed ? whyGone(workspaceOf(context, input.job)) : undefined;
+  const gone = isMissed ? whyUnavailable(workspaceOf(context, input.job)) : undefined;
   return gone === undefined
     ? undefined
     : { type: "WORKSPACE_LOST", message: gone, ...leftBehind(end), continued: false };
@@ -63,5 +63,5 @@ export function actionDeadline(plan: StepPlan, step: StepStatus): number | undef
 }
 
 /** Whether the job tolerates this step's failure. */
-const passesOver = ({ stepList, plan }: ActionContext): boolean =>
+const continuesOnError = ({ stepList, plan }: ActionContext): boolean =>
   holds(plan.continueOnError, () => ownValues(stepList, plan));

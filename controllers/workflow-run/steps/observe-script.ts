@@ -9,12 +9,13 @@ import type { StepPlan } from "#workflows/plan.ts";
 import { type Budget, bytesOf } from "../budget.ts";
 import { buildRun, runNameOf } from "../build-run.ts";
 import { holds, notMet } from "../conditions.ts";
-import { type JobContext, whyGone, workspaceOf } from "../job-context.ts";
+import { type JobContext, whyUnavailable, workspaceOf } from "../job-context.ts";
 import { messageOf } from "../waiting.ts";
 import { firstSeen, observeAbsence, sightingDelayMs } from "../work/observe-child.ts";
 import { cannotStart } from "./chain.ts";
 import { ownValues, type StepListContext } from "./context.ts";
-import { reportOf } from "./github.ts";
+import type { StepReport } from "./runner.ts";
+import { stepRunners } from "./runners.ts";
 
 /** A script step, and the inputs for its decisions. */
 export interface StepContext {
@@ -48,7 +49,7 @@ export function observeTurn({ context, job, stepList, plan }: StepContext, step:
  */
 function lostFiles(context: JobContext, job: JobStatus): string | undefined {
   const workspace = workspaceOf(context, job);
-  return noStepEnded(job.steps ?? []) && workspace.kind === "absent" ? undefined : whyGone(workspace);
+  return noStepEnded(job.steps ?? []) && workspace.kind === "absent" ? undefined : whyUnavailable(workspace);
 }
 
 /** Returns the next event for a step whose child Run was requested. */
@@ -114,8 +115,8 @@ function observeEnd(run: Run, input: StepContext): StepEvent | undefined {
     ...(status.startTime === undefined ? {} : { startTime: status.startTime }),
     ...(status.completionTime === undefined ? {} : { completionTime: status.completionTime }),
   };
-  const failed = (reason: Exclude<RunFailureReason, "Cancelled">, left: Left): StepEvent => {
-    const continued = report.continued || passesOver(input);
+  const failed = (reason: Exclude<RunFailureReason, "Cancelled">, left: FailureDetails): StepEvent => {
+    const continued = report.continued || continuesOnError(input);
     return { type: "CHILD_FAILED", reason, ...(continued && { continued }), ...end, ...left };
   };
   const outputs = status.outputs && report.outputs;
@@ -136,17 +137,20 @@ function observeEnd(run: Run, input: StepContext): StepEvent | undefined {
     }
     case "Failed":
     case "Timeout":
-      return failed(failureOf(status.reason), leftBy(run, outputs, report.error, input));
+      return failed(failureOf(status.reason), failureDetails(run, outputs, report.error, input));
     default:
-      return { type: "CHILD_CANCELLED", ...end, ...leftBy(run, outputs, undefined, input) };
+      return { type: "CHILD_CANCELLED", ...end, ...failureDetails(run, outputs, undefined, input) };
   }
 }
+
+const reportOf = (context: JobContext, { work }: StepPlan, run: Run): StepReport =>
+  stepRunners[work.kind]?.report(context, work, run) ?? { outputs: run.status?.outputs ?? {} };
 
 function whySkipped({ work, if: condition }: StepPlan): string {
   return work.kind === "github" && work.step.phase === "main" ? notMet(condition) : "the action had nothing to do";
 }
 
-interface Left {
+interface FailureDetails {
   readonly outputs?: Record<string, string>;
   readonly message: string;
 }
@@ -155,10 +159,15 @@ interface Left {
  * Returns the message and outputs of an unsuccessful Run. Outputs that do not fit are mentioned in the message, but do not
  * change the reason.
  */
-function leftBy(run: Run, outputs: Left["outputs"], error: string | undefined, input: StepContext): Left {
+function failureDetails(
+  run: Run,
+  outputs: FailureDetails["outputs"],
+  error: string | undefined,
+  input: StepContext,
+): FailureDetails {
   const { budget } = input;
   const { metadata, status } = run;
-  const message = budget.fit(error ?? wordsOf(run, input) ?? `Run ${metadata.name} ended as ${status?.phase}`);
+  const message = budget.fit(error ?? runMessage(run, input) ?? `Run ${metadata.name} ended as ${status?.phase}`);
   if (outputs === undefined) return { message };
   if (budget.takeOutputs(outputs)) return { outputs, message };
   return {
@@ -166,13 +175,13 @@ function leftBy(run: Run, outputs: Left["outputs"], error: string | undefined, i
   };
 }
 
-function wordsOf(run: Run, { context, job }: StepContext): string | undefined {
+function runMessage(run: Run, { context, job }: StepContext): string | undefined {
   const workspace = workspaceOf(context, job);
   return messageOf(run, workspace.kind === "owned" ? workspace.object.status?.boundPod : undefined);
 }
 
 /** Whether the job tolerates this step's failure. */
-function passesOver({ stepList, plan }: StepContext): boolean {
+function continuesOnError({ stepList, plan }: StepContext): boolean {
   return holds(plan.continueOnError, () => ownValues(stepList, plan));
 }
 
@@ -190,7 +199,7 @@ function failureOf(reason: string | undefined): Exclude<RunFailureReason, "Cance
 function observeProgress(run: Run, input: StepContext, since: number): StepEvent | undefined {
   const { phase, reason, startTime, attempt } = run.status ?? { phase: "Pending" };
   const { now } = input.context;
-  const message = wordsOf(run, input);
+  const message = runMessage(run, input);
   const waits = phase === "Pending" && reason !== undefined;
   if (!waits && now - since < sightingDelayMs) return undefined;
   return {

@@ -4,12 +4,12 @@ import { settle } from "#machines/lib/settle.ts";
 import { restoreStep, stepMachine, stepStatus } from "#machines/step.ts";
 import type { BuiltInWork, GithubWork, ScriptWork, StepPlan } from "#workflows/plan.ts";
 import type { JobContext } from "../job-context.ts";
-import { type AdvancedStep, type Chain, hasTurn, jobWith, refusal, type StepMover, stepCourse } from "./chain.ts";
+import { type AdvancedStep, type Chain, hasTurn, jobWith, refusal, type StepReconciler, stepCourse } from "./chain.ts";
 import type { StepListContext } from "./context.ts";
 import { observeRun, observeTurn, type StepContext } from "./observe-script.ts";
 
 /** Advances a step that is one child Run. */
-export const scriptMover: StepMover<ScriptWork | GithubWork | BuiltInWork> = {
+export const scriptReconciler: StepReconciler<ScriptWork | GithubWork | BuiltInWork> = {
   advance: advanceRun,
   deadline: () => undefined,
 };

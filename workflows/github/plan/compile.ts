@@ -1,4 +1,5 @@
 /** Compiles a stored GitHub workflow. krt has validated the file, so the errors here are about a Workflow that was edited later. */
+
 import type { WorkflowGithub } from "#api/kinds/github.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
@@ -18,9 +19,11 @@ import { checkUsedName } from "../../used-name.ts";
 import { type Uses, useErrors } from "../../uses.ts";
 import type { Scalar } from "../contract.ts";
 import { expressionsIn, GithubExpressionError } from "../expression.ts";
-import { isKnownEarly } from "./early.ts";
+import { withDialect } from "./dialect.ts";
+import { isKnownEarly, mayHold } from "./early.ts";
 import { JobForm, StepForm, WorkflowForm } from "./forms.ts";
 import { completeStep, type ListedStep, listSteps, maxWrittenSteps, setupStep } from "./job-steps.ts";
+import { githubValues } from "./run-values.ts";
 import { strategyOf } from "./strategy.ts";
 import { conditionOf, flagOf, templateOf } from "./templates.ts";
 
@@ -70,7 +73,10 @@ export function* compileGithub(
   );
   if (errors.length > 0) return { ok: false, errors };
   const plan = { order: graph.order, jobs: plans, env: new Map(), inputs, outputs: new Map(outputs), ...head };
-  return { ok: true, plan: { ...plan, github: { ...github, workflow } } };
+  const githubPlan = { ...github, workflow };
+  const runValues: WorkflowPlan["runValues"] = (run, given) =>
+    withDialect(run, githubValues(run, given, plan, githubPlan));
+  return { ok: true, plan: { ...plan, github: githubPlan, runValues } };
 }
 
 type JobBody = Omit<JobPlan, "id" | "path" | "needs" | "ancestors" | "dependents">;
@@ -163,7 +169,7 @@ function conditionsOf(listed: ListedStep): Pick<StepPlan, "if" | "continueOnErro
       expressionsIn(step);
       const flag = flagOf(step["continue-on-error"]);
       return {
-        ...(condition !== undefined && { if: conditionOf(condition, "github-step") }),
+        ...(condition !== undefined && { if: conditionOf(condition, mayHold) }),
         continueOnError: typeof flag === "boolean" || isKnownEarly(flag.expression.tree) ? flag : false,
       };
     }

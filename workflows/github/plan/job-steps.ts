@@ -1,6 +1,8 @@
 import { Check } from "@sinclair/typebox/value";
 import { JobSpec } from "#api/kinds/job.ts";
 import { boundOf } from "#api/schema.ts";
+import { clip } from "#api/text.ts";
+import type { PlainStep } from "../../plain/model.ts";
 import { builtinInfo } from "../builtin/catalog.ts";
 import { membersOf } from "../model.ts";
 import { fitted } from "../step-names.ts";
@@ -40,3 +42,25 @@ export function listSteps({ steps = [], github }: Pick<JobSpec, "steps" | "githu
 }
 
 export const hookName = (phase: "pre" | "post", key: string): string => fitted(`${phase}-${key}`);
+
+/** Lists the steps of a GitHub job, including the steps that kruntimes adds. */
+export function githubSteps(job: JobSpec): PlainStep[] {
+  return listSteps(job).map((step) => {
+    const { name, phase } = step;
+    if (!("index" in step))
+      return { name, github: {}, origin: [], title: phase === "setup" ? "Set up job" : "Complete job" };
+    const { uses, run } = step.form.step;
+    const written =
+      job.steps?.[step.index]?.name ??
+      clip(
+        `Run ${
+          String(uses ?? run)
+            .trim()
+            .split("\n")[0]
+        }`,
+        256,
+      );
+    const title = phase === "main" ? written : `${phase === "pre" ? "Pre" : "Post"} ${written}`;
+    return { name, github: step.form, origin: ["steps", step.index], title };
+  });
+}

@@ -27,7 +27,7 @@ function yieldsWritten(tree: Expr, written: Written): boolean {
 
 /** Returns the members of `matrix` and `inputs` whose values are written in a workflow file. */
 export function writtenValues({ strategy }: JobPlan, instance: unknown, inputs: readonly string[]): Written {
-  const matrix = strategy?.matrix.kind === "github" ? strategy.matrix.value : undefined;
+  const matrix = strategy?.matrix.kind === "dialect" ? strategy.matrix.value : undefined;
   const known = { inputs, matrix: [] };
   const keys = Object.keys(isMap(instance) ? instance : {});
   if (!isMap(matrix)) return { inputs, matrix: isWritten(matrix, known) ? keys : [] };

@@ -1,6 +1,6 @@
 import type { ContextValues } from "../../expressions/evaluate.ts";
 import type { JobPlan, StrategyPlan } from "../../plan.ts";
-import { wholeExpression } from "../expression.ts";
+import { evaluateJson, wholeExpression } from "../expression.ts";
 import { isMap } from "../model.ts";
 import { evaluateEarly } from "./early.ts";
 import type { JobForm } from "./forms.ts";
@@ -14,7 +14,9 @@ function strategyKey({ strategy }: JobForm, key: "matrix" | "fail-fast" | "max-p
 export function strategyOf(form: JobForm): { strategy?: StrategyPlan } {
   const matrix = strategyKey(form, "matrix");
   if (matrix === undefined || (isMap(matrix) && Object.keys(matrix).length === 0)) return {};
-  return { strategy: { matrix: { kind: "github", value: inOrder(matrix, form.matrixKeys) }, failFast: true } };
+  const value = inOrder(matrix, form.matrixKeys);
+  const evaluate = (contexts: ContextValues) => evaluateJson(value, { contexts });
+  return { strategy: { matrix: { kind: "dialect", value, evaluate }, failFast: true } };
 }
 
 function inOrder(matrix: unknown, keys: readonly string[] = []): unknown {
@@ -22,19 +24,17 @@ function inOrder(matrix: unknown, keys: readonly string[] = []): unknown {
   return Object.fromEntries(Object.entries(matrix).toSorted(([a], [b]) => keys.indexOf(a) - keys.indexOf(b)));
 }
 
-/** Returns `fail-fast` and `max-parallel` of a job in either dialect. */
-export function limitsOf(job: JobPlan, contexts: ContextValues): Omit<StrategyPlan, "matrix"> {
-  const { github, strategy = { failFast: true } } = job;
-  if (github === undefined) return strategy;
+/** Returns `fail-fast` and `max-parallel` of a job. */
+export function limitsOf({ github = {} }: JobPlan, contexts: ContextValues): Omit<StrategyPlan, "matrix"> {
   const maxParallel = Math.floor(Number(evaluateEarly(strategyKey(github, "max-parallel"), { contexts })));
   const failFast = String(evaluateEarly(strategyKey(github, "fail-fast"), { contexts })) !== "false";
   return { failFast, ...(maxParallel >= 1 && { maxParallel }) };
 }
 
-/** Returns the job's timeout in milliseconds, in either dialect. */
-export function timeoutOf({ github, timeoutMs }: JobPlan, contexts: () => ContextValues): number | undefined {
+/** Returns the job's timeout in milliseconds. */
+export function timeoutOf({ github }: JobPlan, contexts: () => ContextValues): number | undefined {
   const written = github?.["timeout-minutes"];
-  if (written === undefined) return timeoutMs;
+  if (written === undefined) return undefined;
   const minutes = Number(evaluateEarly(written, { contexts: contexts() }));
   return minutes > 0 ? Math.round(minutes * 60_000) : undefined;
 }

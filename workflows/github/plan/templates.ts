@@ -1,25 +1,38 @@
 /** Wraps GitHub expressions as the templates and conditions of a plan, so that the controller handles both dialects alike. */
+import type { Expr } from "@actions/expressions";
 import type { Condition, Expression, Template } from "../../expressions/compile.ts";
+import { isTruthy } from "../../expressions/evaluate.ts";
 import type { Span } from "../../expressions/template.ts";
 import type { Flag } from "../../plan.ts";
 import type { Scalar } from "../contract.ts";
-import { asksStatus, conditionSource, parseSource, spansOf } from "../expression.ts";
+import {
+  asksStatus,
+  conditionSource,
+  type EvaluationScope,
+  evaluateTree,
+  parseSource,
+  spansOf,
+} from "../expression.ts";
 
-const expressionAt = (span: Span, dialect: Expression["dialect"] = "github"): Expression => ({
-  ...span,
-  tree: parseSource(span.source),
-  references: new Map(),
-  dialect,
-});
+const isTrue = (tree: Expr, scope: EvaluationScope): boolean => isTruthy(evaluateTree(tree, scope));
+
+function expressionAt(span: Span, test = isTrue): Expression {
+  const tree = parseSource(span.source);
+  const evaluator: Expression["evaluator"] = {
+    text: (contexts) => evaluateTree(tree, { contexts }).coerceString(),
+    holds: (contexts, progress) => test(tree, { contexts, ...(progress && { progress }) }),
+  };
+  return { ...span, tree, references: new Map(), evaluator };
+}
 
 export function templateOf(value: Scalar): Template {
   const text = String(value ?? "");
   return { text, expressions: spansOf(text).map((span) => expressionAt(span)) };
 }
 
-export function conditionOf(value: Scalar, dialect?: Expression["dialect"]): Condition {
+export function conditionOf(value: Scalar, test = isTrue): Condition {
   const source = conditionSource(value);
-  const expression = expressionAt({ start: 0, end: source.length, source, sourceStart: 0 }, dialect);
+  const expression = expressionAt({ start: 0, end: source.length, source, sourceStart: 0 }, test);
   return { text: source, expression, asksStatus: asksStatus(expression.tree) };
 }
 

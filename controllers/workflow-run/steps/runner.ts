@@ -1,0 +1,27 @@
+import type { Run } from "#api/kinds/run.ts";
+import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import type { ChildRunResult, StepRunSpec } from "#workflows/child-run.ts";
+import type { StepResult } from "#workflows/github/contract.ts";
+import type { StepPlan } from "#workflows/plan.ts";
+import type { JobContext } from "../job-context.ts";
+import type { StepListContext } from "./context.ts";
+
+export type BuiltSpec = { readonly ok: true; readonly spec: StepRunSpec } | Extract<ChildRunResult, { ok: false }>;
+
+/** A step, with the context and status of its job in the current pass. */
+export interface RunnerStep {
+  readonly context: JobContext;
+  readonly status: JobStatus;
+  readonly stepList: StepListContext;
+  readonly step: StepPlan;
+}
+
+export type StepReport = StepResult & { readonly outputs: Readonly<Record<string, string>> };
+
+/** A program that executes a step in its child Run, instead of a script. */
+export interface StepRunner {
+  /** Builds the spec of the Run from the statuses of this pass. */
+  runSpec(input: RunnerStep, work: StepPlan["work"], runtimeName: string): BuiltSpec;
+  /** Reads what a finished Run has reported. */
+  report(context: JobContext, work: StepPlan["work"], run: Run): StepReport;
+}

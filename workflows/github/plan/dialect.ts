@@ -1,0 +1,50 @@
+import { errorMessage } from "#api/error-message.ts";
+import type { GithubSettings } from "#api/kinds/github.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { ContextValues } from "../../expressions/evaluate.ts";
+import { chainOf, type Dialect, type JobPlan, type RunValues, runsOnOf } from "../../plan.ts";
+import { checkRuntimeName } from "../../runtime-name.ts";
+import { isMap } from "../model.ts";
+import { callArguments } from "./call.ts";
+import { excludedByFilter, noMachine, type Placement, placementOf } from "./placement.ts";
+import type { GithubValues } from "./run-values.ts";
+import { limitsOf, timeoutOf } from "./strategy.ts";
+
+/** Adds GitHub's rules for jobs to the values of a run. */
+export function withDialect(run: WorkflowRun, values: GithubValues): RunValues & GithubValues {
+  const { settings, plan, idOf } = values.githubRun;
+  const selected = run.spec.caller === undefined ? plan.onlyJobs : undefined;
+  const dialect: Dialect = {
+    idOf,
+    whyNotSelected: (job) => (selected?.includes(job) === false ? "--job does not select this job" : undefined),
+    whyLeftOut(job, contexts) {
+      const placement = chainOf(job) && placementIn(job, settings, contexts);
+      return (
+        excludedByFilter(isMap(contexts.matrix) ? contexts.matrix : {}, settings) ??
+        (placement?.ok && placement.runtime === undefined ? noMachine(placement.labels) : undefined)
+      );
+    },
+    runtimeName(job, contexts) {
+      const placement = placementIn(job, settings, contexts);
+      return placement.ok ? checkRuntimeName(placement.runtime ?? "") : placement;
+    },
+    limits: limitsOf,
+    timeoutMs: timeoutOf,
+    callArguments: (job, contexts) => callArguments(job, values.githubRun, contexts),
+  };
+  return { ...values, run: {}, dialect };
+}
+
+/** Evaluates `runs-on` and `container` of a job that has steps. */
+export function placementIn(
+  job: JobPlan,
+  settings: GithubSettings,
+  contexts: ContextValues,
+): ({ readonly ok: true } & Placement) | { readonly ok: false; readonly message: string } {
+  try {
+    const placement = placementOf(job.github ?? {}, settings, { contexts });
+    return { ok: true, ...placement, runtime: runsOnOf(job) || placement.runtime };
+  } catch (error) {
+    return { ok: false, message: errorMessage(error) };
+  }
+}
