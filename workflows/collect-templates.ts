@@ -2,8 +2,8 @@ import { jsonBytes } from "#api/json.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { Action, ActionSpec, Workflow, WorkflowSpec } from "#api/kinds/workflow.ts";
 import { invalid, tooLong } from "#api/validation/rule.ts";
+import { builtinInfo } from "./built-in-actions.ts";
 import type { FieldError } from "./field-error.ts";
-import { builtinInfo } from "./github/builtin/catalog.ts";
 import type { Templates } from "./plan.ts";
 
 type Jobs = Readonly<Record<string, Pick<JobSpec, "uses" | "steps">>>;

@@ -6,11 +6,11 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Condition, Template } from "./expressions/compile.ts";
 import type { ContextValues, Evaluated } from "./expressions/evaluate.ts";
 import type { ValueTemplate } from "./expressions/value.ts";
-import type { StepTask } from "./github/contract.ts";
 import type { JobForm, WorkflowForm } from "./github/plan/forms.ts";
 import type { ListedStep } from "./github/plan/job-steps.ts";
 import type { InputPlan, InputValue } from "./inputs.ts";
 import type { ArtifactReference } from "./references.ts";
+import type { StepTask } from "./runner-protocol.ts";
 import type { Language } from "./script/language.ts";
 
 /** Variables by name. */

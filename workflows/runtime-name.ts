@@ -1,7 +1,7 @@
 import { patterns } from "#api/schema.ts";
 import type { Template } from "./expressions/compile.ts";
 import { type ContextValues, type Evaluated, evaluateTemplate } from "./expressions/evaluate.ts";
-import { isMap, type Map_ } from "./github/model.ts";
+import { isMap, type Map_ } from "./written-values.ts";
 
 const label = new RegExp(patterns.label);
 

@@ -1,7 +1,7 @@
 import { requireRuntime } from "#sdk/runs/runs.ts";
-import { listed } from "#workflows/github/model.ts";
 import { writtenRuntime } from "#workflows/runtime-name.ts";
 import { maxLevels } from "#workflows/uses.ts";
+import { listed } from "#workflows/written-values.ts";
 import { CliError } from "../errors.ts";
 import { entries, member } from "../manifests/members.ts";
 import type { ClusterContext } from "./context.ts";

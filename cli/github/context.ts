@@ -1,6 +1,6 @@
 /** Chooses the event of a run, and derives the `github` context from its payload, so that the two always agree. */
 import type { Triggers } from "#workflows/github/file/model.ts";
-import { listed, type Map_ } from "#workflows/github/model.ts";
+import { listed, type Map_ } from "#workflows/written-values.ts";
 import type { Repository } from "../environment.ts";
 import { member } from "../manifests/members.ts";
 import type { GithubOptions } from "./options.ts";

@@ -1,5 +1,5 @@
 /** Applies the `branches`, `tags`, `paths` and `types` filters of a trigger. */
-import { listed, type Map_ } from "#workflows/github/model.ts";
+import { listed, type Map_ } from "#workflows/written-values.ts";
 import { member } from "../manifests/members.ts";
 
 /**

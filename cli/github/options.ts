@@ -3,8 +3,8 @@
 import { errorMessage } from "#api/error-message.ts";
 import { jsonBytes, parseJson } from "#api/json.ts";
 import type { GithubSettings } from "#api/kinds/github.ts";
-import { isMap, type Map_ } from "#workflows/github/model.ts";
 import { checkRuntimeName } from "#workflows/runtime-name.ts";
+import { isMap, type Map_ } from "#workflows/written-values.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { parseEnvFile } from "../local/env-file.ts";

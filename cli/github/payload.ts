@@ -1,5 +1,5 @@
 /** Builds the payload that GitHub would send for an event, from what Git knows about the repository. */
-import type { Map_ } from "#workflows/github/model.ts";
+import type { Map_ } from "#workflows/written-values.ts";
 import type { Repository } from "../environment.ts";
 
 /** The user who triggers every event. */

@@ -11,7 +11,6 @@ import {
   parseSource,
   usageOf,
 } from "#workflows/github/expression.ts";
-import { isMap, listed, type Map_ } from "#workflows/github/model.ts";
 import { callArguments } from "#workflows/github/plan/call.ts";
 import { isKnownEarly, mayHold } from "#workflows/github/plan/early.ts";
 import { excludedByFilter, noMachine, placementOf } from "#workflows/github/plan/placement.ts";
@@ -19,6 +18,7 @@ import { type GithubValues, githubValues } from "#workflows/github/plan/run-valu
 import { instancesOf } from "#workflows/matrix.ts";
 import type { JobPlan, Templates } from "#workflows/plan.ts";
 import { inputsOfRun } from "#workflows/run-inputs.ts";
+import { isMap, listed, type Map_ } from "#workflows/written-values.ts";
 import { member } from "../manifests/members.ts";
 
 /** `may run` means that the answer depends on the outputs or results of other jobs. */

@@ -1,4 +1,4 @@
-import { builtinInfo } from "#workflows/github/builtin/catalog.ts";
+import { builtinInfo } from "#workflows/built-in-actions.ts";
 import { writtenRuntime } from "#workflows/runtime-name.ts";
 import { suggestion } from "../closest.ts";
 import type { Manifest } from "./manifest.ts";

@@ -1,6 +1,6 @@
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { isMap } from "#workflows/github/model.ts";
+import { isMap } from "#workflows/written-values.ts";
 
 /**
  * Fills in the references to `github` and `vars` in the name of a job or step. The page fills in `matrix` and `inputs`.

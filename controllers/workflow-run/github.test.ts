@@ -4,9 +4,9 @@ import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { labels, workflowSecrets } from "#api/labels.ts";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { artifact, WorkflowStage } from "#test/model/arrangements/workflow-stage.ts";
-import { resultOutput, type StepRequest, type StepResult } from "#workflows/github/contract.ts";
 import type { ConvertOptions } from "#workflows/github/file/convert.ts";
 import { requestIn } from "#workflows/github/runner/launch.ts";
+import { resultOutput, type StepRequest, type StepResult } from "#workflows/runner-protocol.ts";
 import { importGithub } from "#workflows/testing/github.ts";
 
 const namespace = "default";

@@ -114,7 +114,7 @@ export const equivalents: readonly Equivalent[] = [
     why: forTypes,
   },
   {
-    file: "workflows/github/model.ts",
+    file: "workflows/written-values.ts",
     line: '.replace(/^.*\\//, "")',
     replacements: ["/.*\\//"],
     why: "the first match begins at the start anyway",

@@ -19,7 +19,7 @@ import { isEqual } from "../expressions/equal.ts";
 import { functions, isStatusFunction, type Progress, withStatus } from "../expressions/functions.ts";
 import { limits } from "../expressions/limits.ts";
 import { type Span, splitTemplate } from "../expressions/template.ts";
-import type { Json, Scalar } from "./contract.ts";
+import type { Json, Scalar } from "../runner-protocol.ts";
 
 /** An expression is invalid, or its evaluation failed. The message quotes the expression. */
 export class GithubExpressionError extends Error {

@@ -8,7 +8,7 @@ import type { FieldError, PathSegment } from "#api/field-error.ts";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { under } from "../field-error.ts";
-import type { StepTask } from "../github/contract.ts";
+import type { StepTask } from "../runner-protocol.ts";
 
 export interface PlainStep extends StepSpec {
   readonly name: string;

@@ -1,9 +1,9 @@
 import { identifierPattern, type JobSpec, type StepSpec } from "#api/kinds/job.ts";
 import { forbidden } from "#api/validation/rule.ts";
+import { builtinInfo } from "../built-in-actions.ts";
 import { type FieldError, under } from "../field-error.ts";
-import { builtinInfo } from "../github/builtin/catalog.ts";
-import { membersOf, minutes } from "../github/model.ts";
-import { nameSteps } from "../github/step-names.ts";
+import { nameSteps } from "../step-names.ts";
+import { membersOf, minutes } from "../written-values.ts";
 import type { PlainStep } from "./model.ts";
 
 export interface NormalizeContext {

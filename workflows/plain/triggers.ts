@@ -2,7 +2,7 @@ import { type Static, type TProperties, type TSchema, Type } from "@sinclair/typ
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { duplicate } from "#api/validation/rule.ts";
 import { type FieldError, under } from "../field-error.ts";
-import { isMap, listed, membersOf } from "../github/model.ts";
+import { isMap, listed, membersOf } from "../written-values.ts";
 import { closed, hasForm } from "./model.ts";
 
 const oneOf = <const Word extends string>(...words: Word[]) =>

@@ -1,7 +1,7 @@
 import { compileTemplate, type Template } from "../expressions/compile.ts";
 import { type FieldError, under } from "../field-error.ts";
-import { isMap } from "../github/model.ts";
 import type { BuiltInWork } from "../plan.ts";
+import { isMap } from "../written-values.ts";
 import type { StepKind } from "./kind.ts";
 
 /** A built-in action or a service in a kruntimes workflow. The GitHub step runner executes it. */

@@ -1,8 +1,8 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import type { ChildRunResult, StepRunSpec } from "#workflows/child-run.ts";
-import type { StepResult } from "#workflows/github/contract.ts";
 import type { StepPlan } from "#workflows/plan.ts";
+import type { StepResult } from "#workflows/runner-protocol.ts";
 import type { JobContext } from "../job-context.ts";
 import type { StepListContext } from "./context.ts";
 

@@ -2,8 +2,8 @@
 import { execFileSync } from "node:child_process";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { GithubStep } from "#workflows/github/contract.ts";
 import { launch } from "#workflows/github/runner/launch.ts";
+import type { GithubStep } from "#workflows/runner-protocol.ts";
 import { buildApp } from "../../build/app.ts";
 import { tempDirectory } from "../setup.ts";
 import type { Table } from "../table.ts";

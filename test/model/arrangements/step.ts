@@ -2,7 +2,7 @@ import type { AnyMachineSnapshot } from "xstate";
 import type { StepStatus, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { runs } from "#api/resources.ts";
 import { newStep, restoreStep, type StepEvent } from "#machines/step.ts";
-import { resultOutput } from "#workflows/github/contract.ts";
+import { resultOutput } from "#workflows/runner-protocol.ts";
 import { arranged, noAction, type Scene } from "./arranged.ts";
 import { namespace } from "./pool.ts";
 import { job, step, type WorkflowFixture, WorkflowStage } from "./workflow-stage.ts";

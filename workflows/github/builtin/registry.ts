@@ -1,5 +1,5 @@
+import { type BuiltInName, builtinInfo } from "../../built-in-actions.ts";
 import type { BuiltInAction } from "../runner/built-in.ts";
-import { type BuiltInName, builtinInfo } from "./catalog.ts";
 
 /** Each action is loaded on demand, so that other steps start quickly. */
 const loaders: Readonly<Record<BuiltInName, () => Promise<BuiltInAction>>> = {

@@ -1,5 +1,5 @@
-import { builtinInfo } from "../builtin/catalog.ts";
-import type { GithubStep } from "../contract.ts";
+import { builtinInfo } from "../../built-in-actions.ts";
+import type { GithubStep } from "../../runner-protocol.ts";
 import { actionDefinitionOf } from "../runner/action-definition.ts";
 import { StepError } from "../runner/step-error.ts";
 import type { ActionDefinition } from "./model.ts";

@@ -10,7 +10,7 @@ import { maxJobs } from "../../compile-workflow.ts";
 import { listOf, under } from "../../field-error.ts";
 import { plainTriggers } from "../../plain/triggers.ts";
 import { timeErrors } from "../../schedule.ts";
-import { isMap, listed, membersOf } from "../model.ts";
+import { isMap, listed, membersOf } from "../../written-values.ts";
 import { maxWrittenSteps } from "../plan/job-steps.ts";
 import { secretsIn } from "../plan/secrets.ts";
 import { type ActionSources, stepInspector } from "./actions.ts";

@@ -1,4 +1,4 @@
-import { isMap, listed, membersOf } from "../model.ts";
+import { isMap, listed, membersOf } from "../../written-values.ts";
 import { githubFindings } from "./github-parser.ts";
 import type { ActionDefinition, Finding, GithubWorkflow, Position, Problem } from "./model.ts";
 import { ruleErrors } from "./rules.ts";

@@ -1,8 +1,8 @@
 import type { GithubSettings } from "#api/kinds/github.ts";
 import { under } from "../../field-error.ts";
 import { expandMatrix } from "../../matrix.ts";
+import { isMap } from "../../written-values.ts";
 import { expressionsIn, usageOf } from "../expression.ts";
-import { isMap } from "../model.ts";
 import { evaluateEarly } from "../plan/early.ts";
 import { excludedByFilter, noMachine, type Placement, placementOf } from "../plan/placement.ts";
 import { type GithubJob, type Problem, warning } from "./model.ts";

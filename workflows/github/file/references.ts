@@ -1,7 +1,7 @@
 /** The values of `uses`, and the files that krt must read for a workflow. */
 import { hash8 } from "#api/hash.ts";
-import { builtinInfo } from "../builtin/catalog.ts";
-import { workflowName } from "../model.ts";
+import { builtinInfo } from "../../built-in-actions.ts";
+import { workflowName } from "../../written-values.ts";
 import type { ActionDefinition, GithubWorkflow, WrittenStep } from "./model.ts";
 
 /** Another repository, at a branch, tag or commit. */

@@ -1,8 +1,8 @@
 /** Finds the expressions in a script whose position does not accept a value from outside the workflow file. */
 import { under } from "../../field-error.ts";
-import type { GithubStep } from "../contract.ts";
+import type { GithubStep } from "../../runner-protocol.ts";
+import { isMap, membersOf } from "../../written-values.ts";
 import { spansOf } from "../expression.ts";
-import { isMap, membersOf } from "../model.ts";
 import { shellOf } from "../runner/shells.ts";
 import { StepError } from "../runner/step-error.ts";
 import { type Piece, trustedText } from "../runner/text.ts";

@@ -1,6 +1,6 @@
 import { under } from "../../field-error.ts";
-import type { GithubStep } from "../contract.ts";
-import { listed } from "../model.ts";
+import type { GithubStep } from "../../runner-protocol.ts";
+import { listed } from "../../written-values.ts";
 import { type GithubJob, type Problem, type WrittenStep, warning } from "./model.ts";
 
 export interface PlacedStep<Step = GithubStep> {

@@ -1,9 +1,10 @@
 /** Warnings about the parts of a workflow that kruntimes runs differently than GitHub does. */
+
+import { builtinInfo } from "../../built-in-actions.ts";
 import { under } from "../../field-error.ts";
-import { builtinInfo } from "../builtin/catalog.ts";
-import type { GithubStep, Scalar } from "../contract.ts";
+import type { GithubStep, Scalar } from "../../runner-protocol.ts";
+import { isMap, membersOf } from "../../written-values.ts";
 import { expressionsIn, spansOf, wholeExpression } from "../expression.ts";
-import { isMap, membersOf } from "../model.ts";
 import { readsUnnamedSecrets } from "../plan/secrets.ts";
 import type { StepFacts } from "./actions.ts";
 import { type GithubJob, type Problem, warning } from "./model.ts";

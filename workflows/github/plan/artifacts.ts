@@ -5,7 +5,7 @@ import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { boundOf } from "#api/schema.ts";
 import { type StoreOwner, unreadable } from "../../artifacts.ts";
 import { fitsPattern } from "../../references.ts";
-import type { AvailableArtifact } from "../contract.ts";
+import type { AvailableArtifact } from "../../runner-protocol.ts";
 
 const maxInputs = boundOf(RunSpec.properties.artifactInputs);
 

@@ -1,11 +1,12 @@
 /** Builds the step runner's request for a built-in action or a service in a kruntimes workflow. */
+
+import { builtinInfo } from "../../built-in-actions.ts";
 import { secretOf } from "../../env.ts";
 import type { Template } from "../../expressions/compile.ts";
 import { type ContextValues, evaluateExpression } from "../../expressions/evaluate.ts";
 import type { BuiltInWork } from "../../plan.ts";
-import { builtinInfo } from "../builtin/catalog.ts";
-import type { StepRequest, StepTask } from "../contract.ts";
-import { isMap } from "../model.ts";
+import type { StepRequest, StepTask } from "../../runner-protocol.ts";
+import { isMap } from "../../written-values.ts";
 import { downloadsOf, type RunnerCall } from "./request.ts";
 import { traceSecrets } from "./secrets.ts";
 

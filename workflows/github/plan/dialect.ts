@@ -4,7 +4,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { ContextValues } from "../../expressions/evaluate.ts";
 import { chainOf, type Dialect, type JobPlan, type RunValues, runsOnOf } from "../../plan.ts";
 import { checkRuntimeName } from "../../runtime-name.ts";
-import { isMap } from "../model.ts";
+import { isMap } from "../../written-values.ts";
 import { callArguments } from "./call.ts";
 import { excludedByFilter, noMachine, type Placement, placementOf } from "./placement.ts";
 import type { GithubValues } from "./run-values.ts";

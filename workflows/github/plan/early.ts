@@ -3,7 +3,7 @@ import type { Expr } from "@actions/expressions";
 import { Grouping, Logical } from "@actions/expressions/ast";
 import { truthy } from "@actions/expressions/result";
 import { isOr } from "../../expressions/resolve.ts";
-import type { Json } from "../contract.ts";
+import type { Json } from "../../runner-protocol.ts";
 import { type EvaluationScope, evaluateJson, evaluateTree, expressionsIn, usageOf } from "../expression.ts";
 
 const controllerContexts = new Set(["inputs", "vars", "needs", "matrix", "strategy"]);

@@ -2,10 +2,10 @@ import { Check } from "@sinclair/typebox/value";
 import { JobSpec } from "#api/kinds/job.ts";
 import { boundOf } from "#api/schema.ts";
 import { clip } from "#api/text.ts";
+import { builtinInfo } from "../../built-in-actions.ts";
 import type { PlainStep } from "../../plain/model.ts";
-import { builtinInfo } from "../builtin/catalog.ts";
-import { membersOf } from "../model.ts";
-import { fitted } from "../step-names.ts";
+import { fitted } from "../../step-names.ts";
+import { membersOf } from "../../written-values.ts";
 import { StepForm } from "./forms.ts";
 
 export const setupStep = "set-up-job";

@@ -1,8 +1,8 @@
 /** Selects the Runtime of a GitHub job, and the jobs that a run leaves out. */
 import type { GithubSettings } from "#api/kinds/github.ts";
 import { namedLike } from "../../runtime-name.ts";
+import { isMap, listed } from "../../written-values.ts";
 import { type EvaluationScope, evaluateJson } from "../expression.ts";
-import { isMap, listed } from "../model.ts";
 import type { JobForm } from "./forms.ts";
 
 export interface Placement {

@@ -3,9 +3,9 @@ import type { Expr } from "@actions/expressions";
 import { Binary, FunctionCall, Grouping, Literal, Logical, Unary } from "@actions/expressions/ast";
 import { isOr } from "../../expressions/resolve.ts";
 import type { JobPlan } from "../../plan.ts";
-import type { StepRequest } from "../contract.ts";
+import type { StepRequest } from "../../runner-protocol.ts";
+import { isMap } from "../../written-values.ts";
 import { constantPath, expressionsIn } from "../expression.ts";
-import { isMap } from "../model.ts";
 
 type Written = StepRequest["literal"];
 

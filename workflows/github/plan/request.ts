@@ -1,12 +1,12 @@
 /** Builds the request that the step runner receives for one step of a GitHub job. */
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
+import { builtinInfo } from "../../built-in-actions.ts";
 import type { ContextValues } from "../../expressions/evaluate.ts";
 import { type JobPlan, type StepPlan, stepsOf } from "../../plan.ts";
+import type { GithubStep, Json, JsonObject, Mapping, StepRequest, StepTask } from "../../runner-protocol.ts";
 import { outcomeOf, resultOf } from "../../values.ts";
-import { builtinInfo } from "../builtin/catalog.ts";
-import type { GithubStep, Json, JsonObject, Mapping, StepRequest, StepTask } from "../contract.ts";
+import { isMap, minutes } from "../../written-values.ts";
 import { type EvaluationScope, wholeExpression } from "../expression.ts";
-import { isMap, minutes } from "../model.ts";
 import type { ArtifactQuery } from "./artifacts.ts";
 import { evaluateEarly } from "./early.ts";
 import type { JobForm } from "./forms.ts";

@@ -2,7 +2,7 @@ import { Type } from "@sinclair/typebox";
 import { Check } from "@sinclair/typebox/value";
 import { parseJson } from "#api/json.ts";
 import { clip } from "#api/text.ts";
-import { resultLimits, resultOutput, type StepResult } from "../contract.ts";
+import { resultLimits, resultOutput, type StepResult } from "../../runner-protocol.ts";
 
 const Result = Type.Partial(
   Type.Object({

@@ -4,8 +4,8 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { convertInput, type InputValue } from "../../inputs.ts";
 import type { GithubPlan, WorkflowPlan } from "../../plan.ts";
 import { givenInputs } from "../../run-inputs.ts";
-import type { JsonObject } from "../contract.ts";
-import { isMap } from "../model.ts";
+import type { JsonObject } from "../../runner-protocol.ts";
+import { isMap } from "../../written-values.ts";
 import { evaluateEarly } from "./early.ts";
 
 export interface GithubValues {

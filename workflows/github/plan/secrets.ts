@@ -5,7 +5,7 @@ import type { GithubCaller } from "#api/kinds/github.ts";
 import type { EnvVar } from "#api/kinds/run.ts";
 import { workflowSecrets } from "#api/labels.ts";
 import { secretNamedBy } from "../../expressions/secrets.ts";
-import type { JsonObject, SecretSource, SecretSources } from "../contract.ts";
+import type { JsonObject, SecretSource, SecretSources } from "../../runner-protocol.ts";
 import { childrenOf, constantPath, type EvaluationScope, evaluateTree, expressionsIn } from "../expression.ts";
 import { isKnownEarly } from "./early.ts";
 

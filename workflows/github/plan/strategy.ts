@@ -1,7 +1,7 @@
 import type { ContextValues } from "../../expressions/evaluate.ts";
 import type { JobPlan, StrategyPlan } from "../../plan.ts";
+import { isMap } from "../../written-values.ts";
 import { evaluateJson, wholeExpression } from "../expression.ts";
-import { isMap } from "../model.ts";
 import { evaluateEarly } from "./early.ts";
 import type { JobForm } from "./forms.ts";
 

@@ -4,7 +4,7 @@ import type { Condition, Expression, Template } from "../../expressions/compile.
 import { isTruthy } from "../../expressions/evaluate.ts";
 import type { Span } from "../../expressions/template.ts";
 import type { Flag } from "../../plan.ts";
-import type { Scalar } from "../contract.ts";
+import type { Scalar } from "../../runner-protocol.ts";
 import {
   asksStatus,
   conditionSource,

@@ -1,5 +1,5 @@
 /** The content of an `action.yml`. */
-import type { GithubStep, Scalar } from "../contract.ts";
+import type { GithubStep, Scalar } from "../../runner-protocol.ts";
 import { containerAction } from "./action-reference.ts";
 import { StepError } from "./step-error.ts";
 import { mapValues } from "./text.ts";

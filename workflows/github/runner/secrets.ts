@@ -1,4 +1,4 @@
-import type { SecretSources } from "../contract.ts";
+import type { SecretSources } from "../../runner-protocol.ts";
 import { evaluateString } from "../expression.ts";
 import { mapValues } from "./text.ts";
 

@@ -1,5 +1,5 @@
 /** The `services` of a job. */
-import type { Json, Mapping, Scalar } from "../contract.ts";
+import type { Json, Mapping, Scalar } from "../../runner-protocol.ts";
 import { evaluateJson, evaluateString } from "../expression.ts";
 import { StepError } from "./step-error.ts";
 import { mapValues, outsideText, stringOf, type Text } from "./text.ts";

@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { minimatch } from "minimatch";
-import type { AvailableArtifact } from "../../contract.ts";
+import type { AvailableArtifact } from "../../../runner-protocol.ts";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
 import { isDirectory, namesIn } from "../files.ts";

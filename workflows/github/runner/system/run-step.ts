@@ -1,7 +1,7 @@
 /** A step with `run`. */
 import { writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import type { GithubStep, RunDefaults } from "../../contract.ts";
+import type { GithubStep, RunDefaults } from "../../../runner-protocol.ts";
 import { evaluateString } from "../../expression.ts";
 import type { StepScope } from "../scope.ts";
 import { scriptFile, shellOf } from "../shells.ts";

@@ -3,7 +3,13 @@ import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSy
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
-import { type GithubStep, resultOutput, type StepRequest, type StepResult, type StepTask } from "../../contract.ts";
+import {
+  type GithubStep,
+  resultOutput,
+  type StepRequest,
+  type StepResult,
+  type StepTask,
+} from "../../../runner-protocol.ts";
 import { parseEnvironmentFile } from "../environment-files.ts";
 import { runTask } from "../system/task.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { minutes, nameFrom, workflowName } from "./model.ts";
+import { minutes, nameFrom, workflowName } from "./written-values.ts";
 
 test.each([
   ["./.github/workflows/Build_All.yml", "build-all"],

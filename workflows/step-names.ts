@@ -1,5 +1,5 @@
 import { hash8 } from "#api/hash.ts";
-import { type Map_, nameFrom } from "./model.ts";
+import { type Map_, nameFrom } from "./written-values.ts";
 
 /**
  * Returns a unique name for each step of a kruntimes workflow.
@@ -26,8 +26,8 @@ export function wantedName({ id, name, uses, run }: Map_, index: number): string
   return nameFrom(String(text).split("\n")[0] ?? "", `step-${index + 1}`);
 }
 
-/** As object names have it: case makes no difference, and `_` is `-`. */
+/** As in object names, case is ignored, and `_` equals `-`. */
 const key = (name: string) => name.toLowerCase().replaceAll("_", "-");
 
-/** A name that was put together, short enough for a step and still its own. */
+/** Shortens a generated step name, and keeps it unique. */
 export const fitted = (name: string): string => (name.length <= 60 ? name : `${name.slice(0, 51)}-${hash8(name)}`);

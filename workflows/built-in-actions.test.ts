@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { builtInNames, builtinInfo } from "./catalog.ts";
-import { loadBuiltIn } from "./registry.ts";
-import { TestJob } from "./testing/job.ts";
+import { builtInNames, builtinInfo } from "./built-in-actions.ts";
+import { loadBuiltIn } from "./github/builtin/registry.ts";
+import { TestJob } from "./github/builtin/testing/job.ts";
 
 test("an action is recognized in any case and with any version, but not by a part of its name", () => {
   expect(builtinInfo("Actions/Cache/Restore@v4")?.name).toBe("actions/cache/restore");

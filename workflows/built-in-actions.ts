@@ -1,5 +1,5 @@
 /** The names and inputs of the built-in actions. This module is pure, so that lint, the controller and the runner can share it. */
-import type { Scalar } from "../contract.ts";
+import type { Scalar } from "./runner-protocol.ts";
 
 interface Entry {
   /** The inputs that the action implements, separated by spaces. */

@@ -1,4 +1,4 @@
-/** The messages between the controller and the step runner, which executes one step of a GitHub workflow in the Pod. */
+/** The messages between the controller and the step runner, which executes a built-in action, a service or a GitHub step in the Pod. */
 
 export type Json = null | boolean | number | string | readonly Json[] | JsonObject;
 export interface JsonObject {

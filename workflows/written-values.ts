@@ -5,14 +5,14 @@ export type Map_ = Readonly<Record<string, unknown>>;
 export const isMap = (value: unknown): value is Map_ =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
-/** The members of a map; of anything else none. */
+/** Returns the members of a map, or no members for any other value. */
 export const membersOf = (value: unknown): [string, unknown][] => (isMap(value) ? Object.entries(value) : []);
 
-/** A text, a list of texts, or nothing, as a list. */
+/** Converts a string, a list or a missing value to a list of strings. */
 export const listed = (value: unknown): string[] =>
   value === undefined || value === null ? [] : (Array.isArray(value) ? value : [value]).map(String);
 
-/** Text that can be a name of a step or job: what people write above a step has spaces. */
+/** Converts a title, which may contain spaces, to a valid name for a step or job. */
 export function nameFrom(text: string, fallback: string): string {
   const plain = text
     .replace(/\$\{\{[\s\S]*?\}\}/g, " ")
@@ -35,7 +35,7 @@ export const workflowName = (file: string): string =>
     .toLowerCase()
     .replaceAll("_", "-");
 
-/** Minutes as our durations; a number only. */
+/** Converts a positive number of minutes to a duration. */
 export function minutes(value: unknown): string | undefined {
   const number = Number(value);
   return value === undefined || value === null || !(number > 0) ? undefined : `${Math.round(number * 60)}s`;
