@@ -1,0 +1,45 @@
+import { globSync, readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { addOns, assembly, checkAddOns, knownExceptions } from "./add-ons.ts";
+
+const core = "controllers/scheduler/example.ts";
+const batchImport = 'import { a } from "#controllers/batch/controller.ts";';
+
+test.each([
+  [batchImport, "batches add-on (controllers/batch/controller.ts)"],
+  ['import type { A } from "../function/index.ts";', "functions add-on (controllers/function/index.ts)"],
+  ['export { a } from "#sdk/sessions/open.ts";', "sessions add-on (sdk/typescript/sessions/open.ts)"],
+  ['await import("#workflows/github/expression.ts");', "github add-on (workflows/github/expression.ts)"],
+])("rejects %s in the core", (source, message) => {
+  expect(checkAddOns(core, `\n${source}`)).toEqual([
+    { file: core, line: 2, message: expect.stringContaining(message) },
+  ]);
+});
+
+test.each([
+  ["the API", core, 'import { Batch } from "#api/kinds/batch.ts";'],
+  ["a core file with a similar name", core, 'import { a } from "#workflows/expressions/functions.ts";'],
+  ["a comment", core, `// ${batchImport}`],
+  ["an assembly file", "controllers/index.ts", batchImport],
+  ["another add-on", "controllers/function/example.ts", batchImport],
+  ["a test", "controllers/scheduler/example.test.ts", batchImport],
+])("allows %s", (_, file, source) => {
+  expect(checkAddOns(file, source)).toEqual([]);
+});
+
+test("an exception allows only the listed imports, and must be removed with them", () => {
+  const check = (source: string) => checkAddOns(core, source, { [core]: ["controllers/batch/controller.ts"] });
+  expect(check(batchImport)).toEqual([]);
+  expect(check(`${batchImport}\nimport "../batch/account.ts";`)).toMatchObject([{ line: 2 }]);
+  expect(check("")).toMatchObject([{ message: expect.stringContaining("no longer needed") }]);
+});
+
+test("every listed path exists", () => {
+  const paths = [...Object.values(addOns).flat(), ...Object.keys(knownExceptions)];
+  expect(paths.filter((path) => globSync(`${path}*`).length === 0)).toEqual([]);
+});
+
+test("every assembly file imports an add-on", () => {
+  const unused = assembly.filter((file) => checkAddOns(`${file}.unlisted.ts`, readFileSync(file, "utf8")).length === 0);
+  expect(unused).toEqual([]);
+});

@@ -1,0 +1,201 @@
+/**
+ * Enforces that the core does not import an add-on. The core is every file of a layer that no add-on lists. `api/` is the
+ * shared contract, so it belongs to no add-on. Add-ons may import the core and each other.
+ */
+import { posix } from "node:path";
+import manifest from "../../package.json" with { type: "json" };
+import { type Finding, importsOf, layerOf, layers, withoutComments } from "./architecture.ts";
+
+/** The path prefixes of each add-on. */
+export const addOns: Readonly<Record<string, readonly string[]>> = {
+  sessions: [
+    "cli/commands/mcp",
+    "cli/commands/session",
+    "cli/doctor/session-",
+    "cli/mcp/",
+    "cli/sessions/",
+    "console/server/session-access.ts",
+    "console/server/terminal-relay.ts",
+    "console/web/browser/terminal.ts",
+    "console/web/live/shell.ts",
+    "console/web/parts/session-",
+    "extension-api/server/session-",
+    "gateway/ports/",
+    "gateway/sessions/",
+    "kube/port-stream.ts",
+    "lib/agent-link/opening-session.ts",
+    "lib/agent-link/port-",
+    "lib/agent-link/session-",
+    "lib/stores/snapshots.ts",
+    "local/session-",
+    "machines/session",
+    "runtime/agent/interpreters/",
+    "runtime/agent/ports/",
+    "runtime/agent/sessions/",
+    "runtime/snapshots/",
+    "sdk/typescript/gateway/session-",
+    "sdk/typescript/sessions/",
+    "webhook/session-",
+  ],
+  functions: [
+    "cli/commands/function",
+    "cli/functions/",
+    "cli/output/describe-function.ts",
+    "console/server/function-",
+    "console/server/test-call.ts",
+    "console/web/pages/function",
+    "console/web/parts/function-",
+    "controllers/function/",
+    "extension-api/functions/",
+    "gateway/function",
+    "local/functions.ts",
+    "machines/function",
+    "runtime/agent/functions/",
+    "sdk/typescript/functions/",
+    "sdk/typescript/gateway/function-",
+    "sdk/typescript/logs/function-",
+    "webhook/function",
+  ],
+  batches: [
+    "cli/batches/",
+    "cli/commands/batch.ts",
+    "cli/commands/map.ts",
+    "console/server/batch-",
+    "console/web/pages/batch",
+    "controllers/batch/",
+    "controllers/workflow-run/job-batch.ts",
+    "extension-api/results/",
+    "lib/stores/batch-",
+    "local/results.ts",
+    "machines/batch",
+    "runtime/agent/batches/",
+    "sdk/typescript/batches/",
+    "webhook/batch",
+    "workflows/jobs/batch.ts",
+  ],
+  github: [
+    "cli/commands/workflow-import.ts",
+    "cli/github/",
+    "cli/local/act-hints.ts",
+    "cli/manifests/github.ts",
+    "console/server/github-",
+    "controllers/workflow-run/steps/github.ts",
+    "workflows/github/",
+  ],
+  e2b: ["cli/commands/e2b.ts", "gateway/e2b/", "sdk/typescript/gateway/e2b.ts"],
+};
+
+/** The files that may import any add-on, because their job is to put the parts together. */
+export const assembly: readonly string[] = [
+  // Entry points of processes, with their flags and servers.
+  "cli/program.ts",
+  "cli/system/environment.ts",
+  "console/server/server.ts",
+  "console/web/main.tsx",
+  "extension-api/server/flags.ts",
+  "extension-api/server/main.ts",
+  "gateway/flags.ts",
+  "gateway/gateway.ts",
+  "gateway/main.ts",
+  "local/cluster.ts",
+  "local/gateway.ts",
+  "runtime/agent/main.ts",
+  "runtime/agent/services/service-port.ts",
+  // Tables of implementations.
+  "cli/doctor/examine.ts",
+  "controllers/index.ts",
+  "controllers/workflow-run/child-kinds.ts",
+  "controllers/workflow-run/steps/runners.ts",
+  "machines/index.ts",
+  "runtime/agent/run-modes.ts",
+  "webhook/review.ts",
+  "workflows/dialects.ts",
+  "workflows/jobs/kinds.ts",
+  // The SDK's clients.
+  "sdk/typescript/client.ts",
+  "sdk/typescript/cluster/cluster.ts",
+  "sdk/typescript/cluster/route.ts",
+  "sdk/typescript/gateway/connect.ts",
+  "sdk/typescript/gateway/route.ts",
+  "sdk/typescript/index.ts",
+  // Commands and pages that offer several features.
+  "cli/commands/cancel.ts",
+  "cli/commands/delete.ts",
+  "cli/commands/describe.ts",
+  "cli/commands/get.ts",
+  "cli/commands/logs.ts",
+  "cli/commands/wait.ts",
+  "cli/commands/workflow-lint.ts",
+  "cli/commands/workflow-run.ts",
+  "cli/commands/workflow.ts",
+  "cli/local/run.ts",
+  "console/server/run-routes.ts",
+  "console/web/pages/run.tsx",
+];
+
+/** Core files that still depend on an add-on, with the files that they import. Remove entries, but do not add any. */
+export const knownExceptions: Readonly<Record<string, readonly string[]>> = {
+  "cli/cluster/errors.ts": ["sdk/typescript/sessions/errors.ts"],
+  "cli/environment.ts": ["sdk/typescript/sessions/folder-copy.ts"],
+  "cli/lint/files.ts": ["cli/github/options.ts"],
+  "cli/local/prepare.ts": [
+    "cli/github/flags.ts",
+    "cli/github/options.ts",
+    "cli/local/act-hints.ts",
+    "cli/github/check-matrix.ts",
+    "cli/github/discover.ts",
+  ],
+  "cli/local/preview.ts": ["cli/github/predict.ts"],
+  "cli/manifests/read.ts": ["cli/github/options.ts", "cli/github/recognize.ts", "cli/manifests/github.ts"],
+  "console/server/live.ts": ["sdk/typescript/logs/function-log.ts"],
+  "console/server/planned-jobs.ts": ["console/server/github-titles.ts"],
+  "gateway/access/credentials.ts": ["lib/agent-link/session-relay.ts"],
+  "runtime/agent/dependencies/install.ts": [
+    "runtime/agent/functions/handler.ts",
+    "runtime/agent/functions/worker-starter.ts",
+  ],
+  "runtime/agent/services/service-host.ts": ["machines/session.ts"],
+  "runtime/agent/uploads/upload-route.ts": ["runtime/agent/batches/read-results.ts"],
+  "sdk/typescript/client-deps.ts": ["sdk/typescript/functions/client.ts"],
+  "workflows/plain/jobs.ts": ["workflows/github/plan/job-steps.ts"],
+  "workflows/plan.ts": ["workflows/github/plan/forms.ts", "workflows/github/plan/job-steps.ts"],
+};
+
+const addOnOf = (file: string): string | undefined =>
+  Object.entries(addOns).find(([, prefixes]) => prefixes.some((prefix) => file.startsWith(prefix)))?.[0];
+
+/** Returns the path of an imported file, or the name of a package. */
+function resolve(file: string, name: string): string {
+  if (name.startsWith(".")) return posix.join(posix.dirname(file), name);
+  const alias = Object.entries(manifest.imports).find(([pattern]) => name.startsWith(pattern.slice(0, -1)));
+  return alias === undefined ? name : posix.join(alias[1].slice(0, -1), name.slice(alias[0].length - 1));
+}
+
+/**
+ * Checks one file. Imports of types count, and so do dynamic imports.
+ * @param file path from the root of the project, with `/`
+ */
+export function checkAddOns(file: string, text: string, exceptions = knownExceptions): Finding[] {
+  const isTest = /\.test\.tsx?$|\/testing\//.test(file);
+  if (isTest || layers[layerOf(file)] === undefined || addOnOf(file) !== undefined || assembly.includes(file))
+    return [];
+  const imports = importsOf(withoutComments(text))
+    .map(({ name, line }) => ({ target: resolve(file, name), line }))
+    .filter(({ target }) => addOnOf(target) !== undefined);
+  const allowed = exceptions[file] ?? [];
+  const added = imports
+    .filter(({ target }) => !allowed.includes(target))
+    .map(({ target, line }) => ({
+      file,
+      line,
+      message: `the core must not import the ${addOnOf(target)} add-on (${target}); move the shared code into the core, or take an interface (see scripts/lint/add-ons.ts)`,
+    }));
+  const obsolete = allowed
+    .filter((path) => !imports.some(({ target }) => target === path))
+    .map((path) => ({
+      file,
+      line: 1,
+      message: `the exception for ${path} is no longer needed; remove it from scripts/lint/add-ons.ts`,
+    }));
+  return [...added, ...obsolete];
+}
