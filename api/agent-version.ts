@@ -12,7 +12,7 @@ export const agentVersions = {
   services: 2,
   /** Adds Batches, archives, uploads, dependencies and snapshots. */
   batches: 3,
-  /** Rewrites the paths in a restored snapshot, so that a copy cannot modify its original. */
+  /** Rewrites the paths in a restored snapshot, so that a copy cannot modify its original. Leaves `/workspace` to a sandbox. */
   relocation: 4,
   current: 4,
 } as const;
@@ -47,10 +47,14 @@ export function agentVersionOf(pod: AgentPod): number {
  * Returns the oldest version that executes the Run as specified. `mode.task.shared` does not count, because every step has it, and
  * a job that is in progress during an upgrade must finish on its Pod.
  */
-export function requiredAgentVersion({ spec: { source, mode, paused }, status }: Pick<Run, "spec" | "status">): number {
+export function requiredAgentVersion({
+  spec: { source, mode, paused, isolation },
+  status,
+}: Pick<Run, "spec" | "status">): number {
   const { task, session, function: handler } = mode ?? {};
   const isAnySet = (...fields: readonly unknown[]) => fields.some((field) => field !== undefined && field !== false);
-  if (isAnySet(status?.snapshot, session?.snapshot)) return agentVersions.relocation;
+  if (isAnySet(status?.snapshot, session?.snapshot, isolation === "Pod" && session?.home))
+    return agentVersions.relocation;
   if (
     isAnySet(task?.chunk, source?.archive, source?.upload, handler?.installDependencies) ||
     isAnySet(paused, session?.pauseOnDrain, session?.pauseOnTimeout, session?.home)

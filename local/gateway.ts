@@ -15,9 +15,9 @@ import type { Client } from "#kube/resource.ts";
 import { tokenUser } from "./identities.ts";
 import type { Credentials } from "./state/credentials.ts";
 
-/** A dedicated Pod would isolate nothing on one machine, whose users can also reach all ports directly. */
+/** A Runtime without `isolatedPods` may allow only one dedicated Pod. The machine's users can reach all ports directly anyway. */
 const e2bSettings: SandboxSettings = {
-  isolation: "None",
+  isolation: "IfConfigured",
   publicPorts: true,
   templates: new Map(Object.entries({ base: "python", "code-interpreter-v1": "python" })),
 };

@@ -70,6 +70,7 @@ function runtimeOf(name: Name): New<Runtime> {
     spec: {
       replicas: 1,
       autoscaling: { maxReplicas: 8 },
+      isolatedPods: { max: 32 },
       capacity: { resources: { runs: 4 } },
       server: { type: "Injected", interpreter: name },
       template: { spec: { containers: [{ name: "runtime", image: images[name] }] } },

@@ -3,7 +3,7 @@ import type { KeyObject } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { Type } from "@sinclair/typebox";
 import { Closed } from "#api/contract.ts";
-import { runs } from "#api/resources.ts";
+import { runs, runtimes } from "#api/resources.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Requester } from "#kube/requester.ts";
 import { isAlreadyExists, isNotFound } from "#kube/transport.ts";
@@ -105,6 +105,13 @@ async function find({ context: { client, namespace } }: ControlCall, name = ""):
   return sandbox;
 }
 
+async function settingsFor({ settings, context }: ControlCall, template: string): Promise<SandboxSettings> {
+  if (settings.isolation !== "IfConfigured") return settings;
+  const { items } = await context.client.of(runtimes).list({ namespace: context.namespace });
+  const runtime = items.find(({ metadata }) => metadata.name === (settings.templates.get(template) ?? template));
+  return { ...settings, isolation: runtime?.spec.isolatedPods === undefined ? "None" : "Pod" };
+}
+
 async function create(call: ControlCall): Promise<void> {
   const { exchange, context, user } = call;
   const { namespace, clock, random } = context;
@@ -113,7 +120,12 @@ async function create(call: ControlCall): Promise<void> {
   const id = sandboxId(namespace, sign(call.key, "id", namespace, user.username, idempotencyKey));
   const creator = subjectOf(call.key, user);
   const encryptedEnvs = encryptEnvs(call.key, id, request.envVars);
-  const run = sandboxRun(request, call.settings, { id, creator, encryptedEnvs, createdAt: Math.floor(clock.now()) });
+  const run = sandboxRun(request, await settingsFor(call, request.templateID), {
+    id,
+    creator,
+    encryptedEnvs,
+    createdAt: Math.floor(clock.now()),
+  });
   await call.authorize(user, id);
   await createRun(run, context).catch((error: unknown) => {
     if (isAlreadyExists(error)) return;

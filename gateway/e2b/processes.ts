@@ -114,10 +114,12 @@ function commandOf(
  * that would delete the files of other Runs, or of a local cluster's machine.
  */
 function rejectSharedWorkspace({ run, autoResumeSeconds }: Sandbox, directory: string): void {
-  if (directory !== podPaths.workspace || run.spec.isolation === "Pod" || autoResumeSeconds === undefined) return;
+  // The agents of a local cluster listen on Unix sockets, and their Pods have no mounts.
+  const hasOwnMounts = run.spec.isolation === "Pod" && run.status?.endpoint?.protocol === "HTTPS";
+  if (directory !== podPaths.workspace || hasOwnMounts || autoResumeSeconds === undefined) return;
   throw httpError(
     400,
-    `cwd: ${directory} does not belong to this sandbox, because it has no dedicated Pod; use another directory, or Kubernetes with gateway.e2b.isolation: Pod`,
+    `cwd: ${directory} does not belong to this sandbox, because it has no dedicated Pod on Kubernetes; use another directory, or a cluster with gateway.e2b.isolation: Pod`,
   );
 }
 

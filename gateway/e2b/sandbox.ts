@@ -16,8 +16,8 @@ import { httpError, unsupported } from "./errors.ts";
 
 /** The operator's settings. */
 export interface SandboxSettings {
-  /** Whether each sandbox gets a dedicated Pod. */
-  readonly isolation: "Pod" | "None";
+  /** Whether each sandbox gets a dedicated Pod. With `IfConfigured`, it does if its Runtime sets `isolatedPods`. */
+  readonly isolation: "Pod" | "None" | "IfConfigured";
   /** Whether a sandbox can serve its ports without a token. */
   readonly publicPorts: boolean;
   /** Runtime names by template name. Any other template name is the name of a Runtime. */

@@ -59,5 +59,3 @@ async function* fileEntry(
     await file.close();
   }
 }
-
-export { tarHeader as header };

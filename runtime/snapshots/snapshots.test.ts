@@ -9,8 +9,8 @@ import { runLayout } from "#files/layout.ts";
 import { prepareRun } from "#files/runs.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 import { systemTrees } from "#files/system-trees.ts";
+import { tarHeader } from "#files/tar-header.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
-import { header } from "#runtime/artifacts/pack.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import { only } from "#stores/streams.ts";
 import { memoryVolume } from "#stores/testing/memory-store.ts";
@@ -165,7 +165,7 @@ test.each<[string, ...Planted[]]>([
 ])("an archive with %s is rejected", async (_, ...planted) => {
   const { second, outside } = await arrange();
   const blocks = [["work", "Directory"] as const, ...planted].map(([path, type]) =>
-    header({
+    tarHeader({
       path,
       type,
       linkpath: type === "SymbolicLink" ? outside : undefined,

@@ -279,6 +279,14 @@ describe("a sandbox", () => {
     expect((await isolated.commands.run('[ . -ef ~ ] && echo "$HOME"')).stdout).toContain(cluster.directory);
     await isolated.kill();
   });
+
+  test("on a local cluster gets a dedicated Pod if its Runtime has them, but not the machine's /workspace", async () => {
+    await cluster.create(runtimes, bashRuntime({ replicas: 0, isolatedPods: { max: 1 } }, "dedicated"));
+    const own = await Sandbox.create("dedicated", { lifecycle: { onTimeout: "pause", autoResume: true } });
+    expect((await cluster.get(runs, own.sandboxId)).spec.isolation).toBe("Pod");
+    await expect(own.commands.run("true", { cwd: "/workspace" })).rejects.toThrow("has no dedicated Pod on Kubernetes");
+    await own.kill();
+  });
 });
 
 test.for<[string, () => Promise<unknown>]>([
