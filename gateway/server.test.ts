@@ -8,8 +8,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { takeOver } from "#process/route-upgrades.ts";
-import { tokenOf } from "./access/access.ts";
-import { defaultLimits, type GatewayLimits } from "./limits.ts";
+import { tokenOf } from "#serving/access/access.ts";
+import { defaultLimits, type GatewayLimits } from "#serving/limits.ts";
 import { type ServeGatewayOptions, serveGateway } from "./server.ts";
 
 const pair = makeCertificate("localhost");

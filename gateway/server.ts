@@ -9,9 +9,9 @@ import { routeUpgrades } from "#process/route-upgrades.ts";
 import { addRoute, type Route } from "#process/routes.ts";
 import { contextOf, serving } from "#process/server-lifecycle.ts";
 import { evictUnprotected, serverTimeouts } from "#process/server-limits.ts";
+import { failureSender } from "#serving/failures.ts";
+import { defaultLimits, type GatewayLimits, RequestLimiter } from "#serving/limits.ts";
 import { corsHeaders, isPreflight } from "./cors.ts";
-import { failureSender } from "./failures.ts";
-import { defaultLimits, type GatewayLimits, RequestLimiter } from "./limits.ts";
 
 declare module "fastify" {
   interface FastifyRequest {

@@ -4,12 +4,12 @@ import { functionsRoot } from "#api/function-api.ts";
 import { demandRef } from "#api/function-demand.ts";
 import type { DirectHandler } from "#apiserver/http/listener.ts";
 import { functionApi } from "#extension-api/functions/routes.ts";
-import { FunctionRouter, metricsRef } from "#gateway/functions/router.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure } from "#kube/transport.ts";
+import { FunctionRouter, metricsRef } from "#serving/functions/router.ts";
 import { tokenUser } from "./identities.ts";
 
 /** Starts the router of a local cluster, and the routes of `functions.kruntimes.io`. The gateway uses the same router. */

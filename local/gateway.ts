@@ -5,13 +5,13 @@ import { gatewayAddress } from "#api/gateway-api.ts";
 import type { UserInfo } from "#apiserver/index.ts";
 import type { SandboxSettings } from "#gateway/e2b/sandbox.ts";
 import { serveE2b } from "#gateway/e2b/server.ts";
-import type { FunctionRouter } from "#gateway/functions/router.ts";
 import { type GatewayOptions, startGateway } from "#gateway/gateway.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
+import type { FunctionRouter } from "#serving/functions/router.ts";
 import { tokenUser } from "./identities.ts";
 import type { Credentials } from "./state/credentials.ts";
 

@@ -1,6 +1,6 @@
 /** The headers that may pass between a function and a caller that uses the Kubernetes API server. */
 import { locationHeader } from "#api/function-api.ts";
-import type { ResponseHeaders } from "#gateway/functions/pass-answer.ts";
+import type { ResponseHeaders } from "#serving/functions/forward-response.ts";
 import type { RequestHeaders } from "../server/request-header.ts";
 
 const kubernetesHeaders = /^(?:x-remote-|impersonate-|kubectl-|audit-id$)/;

@@ -1,13 +1,13 @@
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { functionsRoot, functionsVersion } from "#api/function-api.ts";
-import { AccessControl } from "#gateway/access/access.ts";
-import { failureSender } from "#gateway/failures.ts";
-import type { FunctionRouter } from "#gateway/functions/router.ts";
-import { addCallRoutes } from "#gateway/functions/routes.ts";
-import { defaultLimits, RequestLimiter } from "#gateway/limits.ts";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { Requester } from "#kube/requester.ts";
 import type { Client } from "#kube/resource.ts";
+import { AccessControl } from "#serving/access/access.ts";
+import { failureSender } from "#serving/failures.ts";
+import type { FunctionRouter } from "#serving/functions/router.ts";
+import { addCallRoutes } from "#serving/functions/routes.ts";
+import { defaultLimits, RequestLimiter } from "#serving/limits.ts";
 import { groups } from "../groups.ts";
 import type { RequestHeaders } from "../server/request-header.ts";
 import { isIdentityHeader, safeResponseHeaders } from "./headers.ts";

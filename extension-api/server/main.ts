@@ -1,6 +1,5 @@
 import { tlsLink } from "#agent-link/links.ts";
 import { SessionRelay } from "#agent-link/session-relay.ts";
-import { FunctionRouter } from "#gateway/functions/router.ts";
 import { createClient } from "#kube/client.ts";
 import { createRecorder } from "#kube/events.ts";
 import { httpTransport } from "#kube/http-transport.ts";
@@ -14,6 +13,7 @@ import { single } from "#process/metrics.ts";
 import { probeRoutes } from "#process/probes.ts";
 import { lingerMs } from "#process/server-limits.ts";
 import { shutdownSignal } from "#process/signals.ts";
+import { FunctionRouter } from "#serving/functions/router.ts";
 import { functionApi } from "../functions/routes.ts";
 import { groups } from "../groups.ts";
 import { keptLogs } from "../kept-logs/kept-logs.ts";

@@ -20,8 +20,8 @@ import {
   rollbackFunction,
   scaleFunction,
 } from "#sdk/functions/manage.ts";
-import { tokenOf } from "../access/access.ts";
-import { authorizationOf } from "../access/credentials.ts";
+import { tokenOf } from "#serving/access/access.ts";
+import { authorizationOf } from "#serving/access/credentials.ts";
 import { goneOf, type TaskRouteDeps, waitOf } from "../tasks/routes.ts";
 
 const FunctionObject = Resource<FunctionResource>("A Function, as the Kubernetes API returns it.");

@@ -17,7 +17,7 @@ import type { Cancel, Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { messageSocket } from "#kube/web-socket.ts";
-import { Memo } from "../access/memo.ts";
+import { Memo } from "#serving/access/memo.ts";
 
 /** Shorter than the keep-alive timeouts of most servers, in milliseconds. An open connection keeps its session from idling. */
 const idleMs = 1500;

@@ -2,7 +2,7 @@ import type { FastifyInstance } from "fastify";
 import { issuePortUrl, type PortUrlDeps } from "#agent-link/port-urls.ts";
 import { PortUrl, PortUrlQuery } from "#api/gateway/ports.ts";
 import { addRoute } from "#process/routes.ts";
-import type { AccessControl } from "../access/access.ts";
+import type { AccessControl } from "#serving/access/access.ts";
 
 /** Adds the route that issues port URLs. It requires the same permissions as connecting to the session. */
 export function addPortRoutes(

@@ -9,8 +9,8 @@ import { silentLogger as logger } from "#kube/silent-logger.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure } from "#kube/transport.ts";
-import { failureSender } from "../failures.ts";
-import { defaultLimits } from "../limits.ts";
+import { failureSender } from "#serving/failures.ts";
+import { defaultLimits } from "#serving/limits.ts";
 import { Callers } from "../tasks/callers.ts";
 import { addResourceRoutes } from "./routes.ts";
 

@@ -15,8 +15,8 @@ import { Enum } from "#api/schema.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { addRoute, type Route } from "#process/routes.ts";
 import { requestFromStore } from "#sdk/source/upload.ts";
-import { tokenOf } from "../access/access.ts";
-import { authorizationOf } from "../access/credentials.ts";
+import { tokenOf } from "#serving/access/access.ts";
+import { authorizationOf } from "#serving/access/credentials.ts";
 import type { TaskRouteDeps } from "../tasks/routes.ts";
 import { relay } from "./relay.ts";
 

@@ -6,7 +6,7 @@ import { failure, StatusError } from "#kube/transport.ts";
 import { takeOver } from "#process/route-upgrades.ts";
 import { addRoute } from "#process/routes.ts";
 import { drainRun, hasEnded } from "#sdk/runs/runs.ts";
-import type { AccessControl } from "../access/access.ts";
+import type { AccessControl } from "#serving/access/access.ts";
 import { addCollection, type TaskRouteDeps } from "../tasks/routes.ts";
 
 /** Adds the routes with which SDKs and browsers open, connect to and close sessions. */

@@ -16,8 +16,8 @@ import { ArtifactNotReadableError, readArtifact } from "#sdk/artifacts/artifacts
 import { artifactNotReadable, findArtifact } from "#sdk/artifacts/find-artifact.ts";
 import { cancelRun, hasEnded } from "#sdk/runs/runs.ts";
 import { taskOf } from "#sdk/tasks/task.ts";
-import { tokenOf } from "../access/access.ts";
-import { authorizationOf } from "../access/credentials.ts";
+import { tokenOf } from "#serving/access/access.ts";
+import { authorizationOf } from "#serving/access/credentials.ts";
 import type { Callers } from "./callers.ts";
 import { submit } from "./submit.ts";
 

@@ -11,6 +11,7 @@ import { portProtocol } from "#api/session-ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
+import { offeredProtocols } from "#process/route-upgrades.ts";
 import { followOpening, openingWaitMs } from "./opening-session.ts";
 import type { AgentLink, AgentPod } from "./port.ts";
 import { sessionAgent } from "./session-agent.ts";
@@ -125,10 +126,6 @@ interface Offer {
   readonly key: string;
   readonly protocol: string;
 }
-
-/** The subprotocols that a client offers. */
-export const offeredProtocols = (headers: IncomingHttpHeaders): string[] =>
-  (headers["sec-websocket-protocol"] ?? "").split(",").map((one) => one.trim());
 
 function offerOf(headers: IncomingHttpHeaders): Offer {
   const { connection = "", upgrade = "", "sec-websocket-key": key = "" } = headers;

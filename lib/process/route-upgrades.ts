@@ -1,4 +1,4 @@
-import { type Server, ServerResponse } from "node:http";
+import { type IncomingHttpHeaders, type Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 
 /**
@@ -30,3 +30,7 @@ export function takeOver(response: ServerResponse): Socket {
   response.emit("close");
   return socket.setTimeout(0);
 }
+
+/** The subprotocols that a client offers. */
+export const offeredProtocols = (headers: IncomingHttpHeaders): string[] =>
+  (headers["sec-websocket-protocol"] ?? "").split(",").map((one) => one.trim());

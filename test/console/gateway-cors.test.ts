@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { tokenOf } from "#gateway/access/access.ts";
 import { serveGateway } from "#gateway/server.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
+import { tokenOf } from "#serving/access/access.ts";
 import { startChromium } from "./browser.ts";
 
 test("a page from an allowed origin calls the gateway and reads its errors, and other pages cannot", async () => {

@@ -9,7 +9,6 @@ import type { Run } from "#api/kinds/run.ts";
 import { apiVersion, labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { functions, runs } from "#api/resources.ts";
-import { FunctionRouter, metricsRef, type RouterDeps } from "#gateway/functions/router.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
@@ -17,6 +16,7 @@ import { silentLogger } from "#kube/silent-logger.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
 import { type ApiRequest, failure, type Transport } from "#kube/transport.ts";
+import { FunctionRouter, metricsRef, type RouterDeps } from "#serving/functions/router.ts";
 
 export const namespace = "team";
 const spec = { runtime: "python", mode: { function: { handler: "main.handle" } } };

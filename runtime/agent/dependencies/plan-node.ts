@@ -1,4 +1,5 @@
 /** Plans the installation of JavaScript packages. npm does not read the lock files and registries of most other tools. */
+import { parseJson } from "#api/json.ts";
 import { at, type DependencyFiles, type FileName, InstallFailedError, type InstallPlan, parse } from "./files.ts";
 
 interface Installer {
@@ -38,7 +39,7 @@ const registryVariables = [
 ];
 
 export function planNode(files: DependencyFiles): InstallPlan | undefined {
-  const manifest = parse("package.json", files["package.json"] ?? "{}", JSON.parse);
+  const manifest = parse("package.json", files["package.json"] ?? "{}", parseJson);
   const has = (list: string) => Object.keys(at(manifest, list) ?? {}).length > 0;
   if (!["dependencies", "optionalDependencies", "peerDependencies", "workspaces"].some(has)) return undefined;
   const lock = locks.find((name) => files[name] !== undefined);

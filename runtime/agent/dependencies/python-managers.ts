@@ -1,5 +1,7 @@
 /** Finds the tool that manages a Python project, and where that tool takes packages from. */
+
 import { parse as parseToml } from "smol-toml";
+import { parseJson } from "#api/json.ts";
 import { at, type DependencyFiles, type FileName, listOf, parse } from "./files.ts";
 
 export interface Manager {
@@ -28,7 +30,7 @@ type Read = (file: FileName) => unknown;
 /** Prefers a tool that has its own sources, and then a tool that has a lock file. The default is uv. */
 export function managerOf(files: DependencyFiles): Manager {
   const read: Read = (file) =>
-    files[file] === undefined ? undefined : parse(file, files[file], file === "Pipfile.lock" ? JSON.parse : parseToml);
+    files[file] === undefined ? undefined : parse(file, files[file], file === "Pipfile.lock" ? parseJson : parseToml);
   const rank = ({ indexes, isRequired, lock }: Manager) =>
     (indexes.length > 0 ? 4 : 0) + (lock === undefined ? 0 : 2) + Number(isRequired);
   return [uv, poetry, pdm, pipenv]

@@ -5,13 +5,13 @@ import { json } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { textMask } from "#runtime/logs/text-mask.ts";
 import { CallFailedError, type FunctionAnswer } from "./call.ts";
-import { answerCall, maxCallBytes } from "./call-route.ts";
+import { maxCallBytes, serveCall } from "./call-route.ts";
 
 const secret = "hunter2hunter2";
 
 async function ask(answer: (response: ServerResponse) => FunctionAnswer, init: RequestInit = {}): Promise<Response> {
   const server = createServer((request, response) => {
-    answerCall(request, response, () => ({ call: async () => answer(response), mask: textMask([secret]) }));
+    serveCall(request, response, () => ({ call: async () => answer(response), mask: textMask([secret]) }));
   }).listen(0, "127.0.0.1");
   onTestFinished(() => server.close().closeAllConnections());
   await once(server, "listening");
@@ -110,7 +110,7 @@ test("a caller of server-sent events gets the items and an error event before th
 test("repeated headers stay separate in both directions", async () => {
   const headers = { "set-cookie": ["a=1", "b=2"] };
   const server = createServer((request, response) => {
-    answerCall(request, response, () => ({
+    serveCall(request, response, () => ({
       call: async (call) => ({
         contentType: "application/json",
         headers,

@@ -28,7 +28,7 @@ export const maxCallBytes = 1024 * 1024;
  * @param find returns the function of a Run, by UID
  * @returns false if the path is not a function route
  */
-export function answerCall(
+export function serveCall(
   request: IncomingMessage,
   response: ServerResponse,
   find: (runUid: string) => Callable | undefined,

@@ -10,7 +10,7 @@ const form = /^\/runs\/([A-Za-z0-9-]+)\/logs\/([1-9]\d{0,8})$/;
  * Serves `GET /runs/<uid>/logs/<attempt>`, and reports errors as plain text.
  * @returns false for any other request
  */
-export function answerKeptLog(
+export function serveKeptLog(
   request: IncomingMessage,
   response: ServerResponse,
   keeper: Pick<LogKeeper, "open">,

@@ -10,27 +10,36 @@ import { openingWaitMs } from "#agent-link/opening-session.ts";
 import { type CallerName, callerNames } from "#agent-link/port.ts";
 import type { RunEndpoint } from "#api/kinds/run.ts";
 import type { ApiStatus } from "#api/meta.ts";
+import { agentResultsPath, maxResultsRequestBytes } from "#api/results-api.ts";
 import { maxSessionMessageBytes, sessionCloseCodes, sessionProtocol } from "#api/session-api.ts";
 import { portProtocol } from "#api/session-ports.ts";
+import { agentUploadPath, maxUploadRequestBytes } from "#api/upload-api.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import { failure } from "#kube/transport.ts";
 import { messageSocket } from "#kube/web-socket.ts";
 import type { KeyPair } from "#process/http-server.ts";
 import { evictUnprotected, keepAliveMs, limitConnections, serverTimeouts } from "#process/server-limits.ts";
 import type { ArtifactStore } from "#stores/port.ts";
-import { answerCall } from "../functions/call-route.ts";
+import { receiveUpload } from "#stores/uploads.ts";
+import { readResults } from "../batches/read-results.ts";
+import { serveCall } from "../functions/call-route.ts";
 import { functionOf } from "../functions/create.ts";
 import { listen } from "../listen.ts";
-import { answerKeptLog } from "../logs/kept-log-route.ts";
+import { serveKeptLog } from "../logs/kept-log-route.ts";
 import type { LogKeeper } from "../logs/log-keeper.ts";
 import { PortTunnels } from "../ports/port-tunnels.ts";
-import { answerStoreRequest } from "../uploads/upload-route.ts";
 import type { Service } from "./service.ts";
+import { type StoreRoute, serveStoreRequest } from "./store-route.ts";
 
 /** Path of a Run's service on the port. */
 const form = /^\/runs\/([A-Za-z0-9-]+)\/session$/;
 /** Dead connections are detected within two intervals. */
 const pingMs = 15_000;
+
+const storeRoutes = new Map<string, StoreRoute>([
+  [agentUploadPath, { maxBytes: maxUploadRequestBytes, handle: receiveUpload }],
+  [agentResultsPath, { maxBytes: maxResultsRequestBytes, handle: readResults }],
+]);
 
 export interface ServicePort {
   readonly endpoint: RunEndpoint;
@@ -96,13 +105,12 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
   const protect = "socket" in address ? () => {} : evictUnprotected(server);
   server.on("request", async (request, response) => {
     if (await isFrom(request, ...callerNames)) protect(response);
-    if ((await isFrom(request, ...callerNames)) && answerCall(request, response, (uid) => functionOf(find(uid))))
-      return;
-    if (keeper && (await isFrom(request, "run-extension-api")) && answerKeptLog(request, response, keeper)) return;
+    if ((await isFrom(request, ...callerNames)) && serveCall(request, response, (uid) => functionOf(find(uid)))) return;
+    if (keeper && (await isFrom(request, "run-extension-api")) && serveKeptLog(request, response, keeper)) return;
     if (
       store &&
       (await isFrom(request, "run-extension-api")) &&
-      answerStoreRequest(request, response, store, deps.clock)
+      serveStoreRequest(storeRoutes, request, response, store, deps.clock)
     )
       return;
     response.writeHead(403, { "content-type": "application/json" });
@@ -127,7 +135,7 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
     const refusal =
       service === undefined ? failure(409, "Conflict", "the session is not open on this Pod") : service.refusal();
     if (service === undefined || refusal !== undefined) {
-      connection.end(answer(refusal ?? failure(409, "Conflict", "the session is not open")));
+      connection.end(rawResponse(refusal ?? failure(409, "Conflict", "the session is not open")));
       return;
     }
     sockets.handleUpgrade(request, connection, head, (client) => {
@@ -178,7 +186,7 @@ async function waitUntilOpen(runUid: string, { opening, clock }: ServicePortDeps
   return promise.finally(clock.after(openingWaitMs, () => resolve(false)));
 }
 
-function answer(status: ApiStatus): string {
+function rawResponse(status: ApiStatus): string {
   const body = JSON.stringify(status);
   const head = [`HTTP/1.1 ${status.code} ${status.reason}`, "content-type: application/json", "connection: close"];
   return `${[...head, `content-length: ${Buffer.byteLength(body)}`].join("\r\n")}\r\n\r\n${body}`;

@@ -2,30 +2,22 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { errorMessage } from "#api/error-message.ts";
 import { parseJson } from "#api/json.ts";
 import type { ApiStatus } from "#api/meta.ts";
-import { agentResultsPath, maxResultsRequestBytes } from "#api/results-api.ts";
-import { agentUploadPath, maxUploadRequestBytes } from "#api/upload-api.ts";
 import { readAll } from "#files/bytes.ts";
 import type { Clock } from "#kube/ports.ts";
 import { failure } from "#kube/transport.ts";
 import { ArtifactInvalidError, type ArtifactStore, isRetryable } from "#stores/port.ts";
-import { receiveUpload } from "#stores/uploads.ts";
-import { readResults } from "../batches/read-results.ts";
 
-interface Route {
+export interface StoreRoute {
   readonly maxBytes: number;
-  answer(store: ArtifactStore, request: never, clock: Clock): Promise<object>;
+  handle(store: ArtifactStore, request: never, clock: Clock): Promise<object>;
 }
-
-const routes: ReadonlyMap<string | undefined, Route> = new Map([
-  [agentUploadPath, { maxBytes: maxUploadRequestBytes, answer: receiveUpload }],
-  [agentResultsPath, { maxBytes: maxResultsRequestBytes, answer: readResults }],
-]);
 
 /**
  * Serves the requests of the Upload API and the Results API that the run-extension-api has authorized and validated.
  * @returns false for any other request
  */
-export function answerStoreRequest(
+export function serveStoreRequest(
+  routes: ReadonlyMap<string | undefined, StoreRoute>,
   request: IncomingMessage,
   response: ServerResponse,
   store: ArtifactStore,
@@ -36,7 +28,7 @@ export function answerStoreRequest(
   const send = (code: number, body: object) =>
     response.writeHead(code, { "content-type": "application/json" }).end(JSON.stringify(body));
   receive(request, route, store, clock).then(
-    (answer) => send(200, answer),
+    (body) => send(200, body),
     (error: unknown) => {
       const status = statusOf(error);
       send(status.code, status);
@@ -47,14 +39,14 @@ export function answerStoreRequest(
 
 async function receive(
   request: IncomingMessage,
-  { maxBytes, answer }: Route,
+  { maxBytes, handle }: StoreRoute,
   store: ArtifactStore,
   clock: Clock,
 ): Promise<object> {
   if (!(Number(request.headers["content-length"]) <= maxBytes)) {
     throw new ArtifactInvalidError(`the request must have a Content-Length of at most ${maxBytes}`);
   }
-  return answer(store, parseJson((await readAll(request)).toString()) as never, clock);
+  return handle(store, parseJson((await readAll(request)).toString()) as never, clock);
 }
 
 function statusOf(error: unknown): ApiStatus {

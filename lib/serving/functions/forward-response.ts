@@ -25,7 +25,7 @@ const rejections = new Set(["Conflict", "Finalizing", "TooManyCalls"]);
  * @param headersFor returns the headers to send to the caller
  * @param deliver called once; the reply is untouched unless the result is `answered`
  */
-export function passAnswer(
+export function forwardResponse(
   reply: FastifyReply,
   headersFor: (headers: ResponseHeaders) => ResponseHeaders,
   deliver: (delivery: Delivery) => void,

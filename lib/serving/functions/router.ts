@@ -14,7 +14,7 @@ import { Balancer } from "./balancer.ts";
 import { CallMetrics } from "./call-metrics.ts";
 import { DemandReporter } from "./demand.ts";
 import { type CallTarget, type EndpointDeps, type FunctionEndpoint, FunctionEndpoints } from "./endpoints.ts";
-import { type Delivery, passAnswer, type ResponseHeaders } from "./pass-answer.ts";
+import { type Delivery, forwardResponse, type ResponseHeaders } from "./forward-response.ts";
 import { type ReportDeps, ReportWriter } from "./report-writer.ts";
 
 export interface RouterDeps extends EndpointDeps, ReportDeps {
@@ -161,7 +161,7 @@ export class FunctionRouter {
     const { promise, resolve } = Promise.withResolvers<Delivery>();
     const request = { method, path: `/runs/${endpoint.runUid}/${call.path}`, headers, body };
     this.#balancer.count(endpoint, 1);
-    this.#agents.send(endpoint, request, passAnswer(reply, call.responseHeaders, resolve));
+    this.#agents.send(endpoint, request, forwardResponse(reply, call.responseHeaders, resolve));
     const delivery = await promise;
     const release = () => this.#balancer.count(endpoint, -1);
     // A replica is busy until its response has ended.

@@ -1,8 +1,8 @@
 import type { IncomingMessage } from "node:http";
 import type { TLSSocket } from "node:tls";
-import { offeredProtocols } from "#agent-link/session-relay.ts";
 import type { Requester } from "#kube/requester.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { offeredProtocols } from "#process/route-upgrades.ts";
 
 /** A browser cannot set headers on a WebSocket, so it sends its token as a subprotocol, as it does for Kubernetes. */
 const tokenProtocol = "base64url.bearer.authorization.k8s.io.";
