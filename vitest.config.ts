@@ -18,16 +18,46 @@ const sources =
 /** Expensive tests that live next to their code, with hundreds of processes or cases, real repositories, or maximum sizes. */
 const deep = [
   `${sources}/**/*.deep`,
-  "controllers/workflow-run/{actions/storms,actions/retry-scenarios}",
-  "extension-api/{logs/follow,logs/leak,pod-logs/shared-stream}",
+  "api/check-schema",
+  "cli/lint/{github,lint}",
+  "cli/local/prepare",
+  "cli/manifests/{github,pasted}",
+  "cli/system/repository",
+  "console/server/single-sign-on",
+  "controllers/scheduler/{engine.effort,engine.property,fair-sharing}",
+  "controllers/workflow-action/collection",
+  "controllers/workflow-run/{advance,cleanup,github,left-behind}",
+  "controllers/workflow-run/actions/{cost,outcomes,retry,retry-scenarios,storms,used-workflows}",
+  "controllers/workflow-run/concurrency/groups",
+  "controllers/workflow-schedule/{controller,edits}",
+  "extension-api/logs/{follow,leak,shared-lines}",
+  "extension-api/pod-logs/shared-stream",
+  "gateway/{openapi,server}",
+  "kube/reflector",
   "lib/files/{files,removal}",
-  "runtime/{executor/processes,executor/main,source/system-git,source/git-https,agent/functions/programs}",
-  "runtime/{agent/sessions/real-files,agent/functions/python-modules}",
-  "scripts/bundle",
-  "runtime/agent/interpreters/interpreters",
-  "lib/stores/s3/store",
-  "workflows/github/{builtin/setup/python,builtin/setup/installed,runner/system/run-step}",
-  "workflows/script/{shell,shell-differential}",
+  "lib/stores/filesystem/store",
+  "lib/stores/s3/{pod-credentials,store}",
+  "runtime/agent/functions/{function,programs,python-modules}",
+  "runtime/agent/interpreters/{interpreters,protocol}",
+  "runtime/agent/sessions/real-files",
+  "runtime/agent/storage/workspace-sweep",
+  "runtime/executor/{contract,event-log,main,processes}",
+  "runtime/link/{abstract-socket,remote-executor}",
+  "runtime/logs/splitter",
+  "runtime/snapshots/snapshots",
+  "runtime/source/{git-https,system-git}",
+  "runtime/testing/conformance",
+  "scripts/{bundle,generate-python-models}",
+  "scripts/ci/github/statecharts-comment",
+  "scripts/lint/architecture",
+  "scripts/statecharts-diff/picture",
+  "workflows/compile.property",
+  "workflows/github/builtin/artifacts/artifacts",
+  "workflows/github/builtin/setup/{installed,javascript,python}",
+  "workflows/github/builtin/tools/registries",
+  "workflows/github/runner/system/{run-step,services,steps}",
+  "workflows/github/runner/values/script",
+  "workflows/script/{node,python,shell,shell-differential,shell-field,words}",
 ].map((name) => `${name}.test.ts`);
 
 /** Tests that do not fit in the time budget of `.ci/run`. `.ci/full slow` runs them. */
@@ -43,9 +73,12 @@ const slow = [
 /** One test through each entry point, with real processes. */
 const entryPoints = ["test/integration/{data-sharing,library,krt-session,gateway,console}.test.ts"];
 
+/** The generated paths through the statecharts. */
+const paths = "test/model/paths.test.ts";
+
 const globalSetup = ["test/setup/programs.ts"];
 
-/** Each project is one layer of tests. `npm test` runs the first two, and `npx vitest run FILE` finds a file in any of them. */
+/** Each project is one layer of tests. `npm test` runs the first three, and `npx vitest run FILE` finds a file in any of them. */
 export default defineConfig({
   test: {
     // The default leaves one core free, which is half of a small machine.
@@ -60,8 +93,9 @@ export default defineConfig({
         },
       },
       { test: { ...common, name: "entry-points", include: entryPoints, globalSetup } },
+      { test: { ...common, name: "model-paths", include: [paths] } },
       { test: { ...common, name: "deep", include: [...deep, "test/compatibility/*.test.ts"] } },
-      { test: { ...common, name: "model", include: ["test/model/**/*.test.ts"] } },
+      { test: { ...common, name: "model", include: ["test/model/**/*.test.ts"], exclude: [paths] } },
       { test: { ...common, name: "fuzz", include: ["test/fuzz/**/*.test.ts"] } },
       {
         test: {
