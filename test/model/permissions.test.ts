@@ -2,13 +2,14 @@
 
 import { expect, test } from "vitest";
 import { tlsLink } from "#agent-link/links.ts";
-import { batches } from "#api/resources.ts";
+import { batches, runs } from "#api/resources.ts";
 import { keptLogs } from "#extension-api/kept-logs/kept-logs.ts";
 import { clusterRuns } from "#extension-api/pod-logs/cluster-runs.ts";
 import { podLogs } from "#extension-api/pod-logs/pod-logs.ts";
 import { relayResults } from "#extension-api/results/relay.ts";
 import { requireCreate } from "#extension-api/server/session-permission.ts";
 import { relayUpload } from "#extension-api/uploads/relay.ts";
+import { keepRunning } from "#gateway/e2b/keep-running.ts";
 import { configMaps, pods } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { createRecorder } from "#kube/events.ts";
@@ -108,7 +109,7 @@ test("the run-extension-api has exactly the permissions that its code needs", as
   await api.handle({
     method: "POST",
     path: pathOf(pods, { namespace }),
-    body: { metadata: { name: "b", namespace, labels }, status },
+    body: { metadata: { name: "b", namespace, labels }, spec: { containers: [] }, status },
   });
   await api.handle({
     method: "POST",
@@ -142,12 +143,17 @@ test("the run-extension-api has exactly the permissions that its code needs", as
 });
 
 test("the gateway has exactly the permissions that its code needs, and otherwise uses the caller's token", async () => {
-  const { asked, deps } = arrange();
+  const { api, asked, deps } = arrange();
   await route(deps, asked);
   const { transport } = deps.client;
   const access = new AccessControl({ transport, clock, authenticate: tokenReviews(transport) });
   await access.user("Bearer x").catch(() => {}); // the responses are not meaningful
   await access.demand({ username: "ann", groups: [] }, "call", { namespace, name: "a" }).catch(() => {});
+  const status = { phase: "Ready", startTime: "2020-01-01T00:00:00Z" };
+  const sandbox = { metadata: { name: "sandbox", namespace }, spec: { timeout: "1m", mode: { session: {} } }, status };
+  await api.handle({ method: "POST", path: pathOf(runs, { namespace }), body: sandbox });
+  asked.delete("create runs.kruntimes.io");
+  await keepRunning("sandbox", 300, { ...deps, namespace }, new AbortController().signal);
   expect(sorted(asked)).toEqual(sorted(chartPermissions("rbac/gateway.yaml")));
 });
 

@@ -1,3 +1,4 @@
+import { agentVersions } from "#api/agent-version.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { runtimes } from "#api/resources.ts";
@@ -53,7 +54,10 @@ export class Pool {
         name,
         namespace,
         labels: labelled,
-        annotations: { [annotations.capacity]: JSON.stringify({ runs: 4 }) },
+        annotations: {
+          [annotations.capacity]: JSON.stringify({ runs: 4 }),
+          [annotations.agentVersion]: `${agentVersions.current}`,
+        },
         ownerReferences: [controllerReference<ReplicaSet>(replicaSets, set)],
       },
       spec: { containers, nodeName: "node" },
