@@ -4,7 +4,9 @@
  * The agent validates every session message and must stay small, so it cannot load a schema compiler. TypeBox's own validator
  * does not support the enums and maps of schema.ts.
  */
+
 import type { TSchema } from "@sinclair/typebox";
+import { isObject } from "./json.ts";
 
 /** Rules for the strings that have a `format`. Each returns the problem, or undefined for a valid string. */
 export type Formats = Readonly<Record<string, (text: string) => string | undefined>>;
@@ -16,9 +18,6 @@ export interface SchemaProblem {
 }
 
 type Fields = Readonly<Record<string, unknown>>;
-
-export const isRecord = (value: unknown): value is Fields =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** Returns the first problem, or undefined if the value is valid. */
 export function checkSchema(schema: TSchema, value: unknown, formats: Formats = {}): SchemaProblem | undefined {
@@ -113,7 +112,7 @@ function matches(schema: TSchema, value: unknown, formats: Formats): boolean {
     case "array":
       return Array.isArray(value) && isWithin(value.length, schema.minItems, schema.maxItems);
     case "object":
-      return isRecord(value) && isWithin(Object.keys(value).length, schema.minProperties, schema.maxProperties);
+      return isObject(value) && isWithin(Object.keys(value).length, schema.minProperties, schema.maxProperties);
     default:
       return value !== undefined;
   }

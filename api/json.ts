@@ -1,5 +1,10 @@
 /** Plain functions over JSON values. A member that is `undefined` counts as absent, as on the wire. */
 
+/** Whether a value is a JSON object, and not an array or null. */
+export function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
 /** Serializes a value as JSON with sorted object keys, so that equal values produce equal strings. */
 export function stableJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map((item) => stableJson(item ?? null)).join(",")}]`;

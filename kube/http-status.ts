@@ -1,5 +1,5 @@
+import { isObject } from "#api/json.ts";
 import type { ApiStatus } from "#api/meta.ts";
-import { isObject } from "#kube/json.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 
 /** The metav1.Status reasons for responses that have no reason. */

@@ -31,14 +31,14 @@ export function unquoted(text: string): string {
   return inner.replace(/\\(.)/g, (_, letter: string) => ({ n: "\n", t: "\t", r: "\r" })[letter] ?? letter);
 }
 
-const isObject = (value: unknown): value is Record<string, unknown> => typeof value === "object" && value !== null;
+const isCollection = (value: unknown): value is Record<string, unknown> => typeof value === "object" && value !== null;
 
 const member =
   (name: string): Step =>
   (values) =>
-    values.flatMap((value) => (isObject(value) && Object.hasOwn(value, name) ? [value[name]] : []));
+    values.flatMap((value) => (isCollection(value) && Object.hasOwn(value, name) ? [value[name]] : []));
 
-const all: Step = (values) => values.flatMap((value) => (isObject(value) ? Object.values(value) : []));
+const all: Step = (values) => values.flatMap((value) => (isCollection(value) ? Object.values(value) : []));
 
 const slice =
   (from: number | undefined, to: number | undefined): Step =>

@@ -1,13 +1,8 @@
 /** JSON helpers that the built-in `JSON` lacks: copying without serializing, and merge patches. */
-import { jsonEqual, maxJsonDepth } from "#api/json.ts";
+import { isObject, jsonEqual, maxJsonDepth } from "#api/json.ts";
 import type { Json } from "#api/meta.ts";
 
 type Members = Record<string, unknown>;
-
-/** Whether a value is a JSON object, and not an array or null. */
-export function isObject(value: unknown): value is Members {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
 
 /** How much of a body may still be copied; see {@link copyJson}. */
 export interface Budget {

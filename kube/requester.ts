@@ -1,3 +1,5 @@
+import { isObject } from "#api/json.ts";
+
 /** The sender of a request, as authenticated by the API server (authentication.k8s.io/v1 UserInfo). */
 export interface Requester {
   readonly username: string;
@@ -12,7 +14,7 @@ export function readRequester(userInfo: unknown): Requester | undefined {
   if (typeof username !== "string" || username === "") return undefined;
   if (uid !== undefined && typeof uid !== "string") return undefined;
   if (groups !== undefined && !isTexts(groups)) return undefined;
-  if (extra !== undefined && (!isRecord(extra) || !Object.values(extra).every(isTexts))) return undefined;
+  if (extra !== undefined && (!isObject(extra) || !Object.values(extra).every(isTexts))) return undefined;
   return {
     username,
     ...(uid === undefined || uid === "" ? {} : { uid }),
@@ -23,6 +25,3 @@ export function readRequester(userInfo: unknown): Requester | undefined {
 
 const isTexts = (value: unknown): value is readonly string[] =>
   Array.isArray(value) && value.every((one) => typeof one === "string");
-
-const isRecord = (value: unknown): value is object =>
-  typeof value === "object" && value !== null && !Array.isArray(value);

@@ -1,4 +1,5 @@
 import { errorMessage } from "#api/error-message.ts";
+import { isObject } from "#api/json.ts";
 import { toData } from "./expressions/data.ts";
 import { isEqual } from "./expressions/equal.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
@@ -54,7 +55,7 @@ const form = "Use a map of lists, for example {version: [1, 2]}. The exclude and
  * @param matrix any JSON value
  */
 export function expandMatrix(job: string, matrix: unknown): Instances {
-  if (!isMap(matrix)) return failed("a matrix must be a map of lists");
+  if (!isObject(matrix)) return failed("a matrix must be a map of lists");
   const { include = [], exclude = [], ...axes } = matrix;
   for (const [key, values] of Object.entries(axes)) {
     if (!Array.isArray(values)) return failed(`"${key}" is not a list`, [key]);
@@ -62,7 +63,7 @@ export function expandMatrix(job: string, matrix: unknown): Instances {
   }
   for (const [key, rows] of Object.entries({ include, exclude })) {
     if (!Array.isArray(rows)) return failed(`${key} is not a list`, [key]);
-    const index = rows.findIndex((row) => !isMap(row) || Object.keys(row).length === 0);
+    const index = rows.findIndex((row) => !isObject(row) || Object.keys(row).length === 0);
     if (index >= 0) return failed(`each item in ${key} must be a map with at least one key`, [key, index]);
   }
   const lists = Object.entries(axes) as [string, unknown[]][];
@@ -96,8 +97,6 @@ const tooMany = (count: number): Instances =>
     "Remove some values, or split the job.",
   );
 
-const isMap = (value: unknown): value is Values => typeof value === "object" && value !== null && !Array.isArray(value);
-
 function combinations(lists: readonly (readonly [key: string, values: readonly unknown[]])[]): Values[] {
   if (lists.length === 0) return [];
   let rows: Values[] = [{}];
@@ -110,7 +109,7 @@ function combinations(lists: readonly (readonly [key: string, values: readonly u
  * is that of `==` in expressions, so `18` equals `"18"` and `linux` equals `Linux`. Keys are case-insensitive.
  */
 function contains(row: unknown, part: unknown): boolean {
-  if (isMap(row) && isMap(part)) {
+  if (isObject(row) && isObject(part)) {
     return Object.entries(part).every(([name, value]) => {
       const key = keyIn(row, name);
       return key !== undefined && contains(row[key], value);

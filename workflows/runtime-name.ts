@@ -1,7 +1,8 @@
+import { isObject } from "#api/json.ts";
 import { patterns } from "#api/schema.ts";
 import type { Template } from "./expressions/compile.ts";
 import { type ContextValues, type Evaluated, evaluateTemplate } from "./expressions/evaluate.ts";
-import { isMap, type Map_ } from "./written-values.ts";
+import type { Map_ } from "./written-values.ts";
 
 const label = new RegExp(patterns.label);
 
@@ -33,8 +34,8 @@ export const runtimeFor = (text: string, isImage: boolean): string =>
  * Runtime.
  */
 export function writtenRuntime(job: unknown): string | undefined {
-  const { container, "runs-on": runsOn } = isMap(job) ? job : ({} as Map_);
-  const text = (isMap(container) ? container.image : container) ?? runsOn;
+  const { container, "runs-on": runsOn } = isObject(job) ? job : ({} as Map_);
+  const text = (isObject(container) ? container.image : container) ?? runsOn;
   return typeof text === "string" && !text.includes("${{") ? runtimeFor(text, container !== undefined) : undefined;
 }
 

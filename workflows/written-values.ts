@@ -1,12 +1,10 @@
 /** Helpers for reading values that are written in a workflow file, and for deriving names from them. */
+import { isObject } from "#api/json.ts";
 
 export type Map_ = Readonly<Record<string, unknown>>;
 
-export const isMap = (value: unknown): value is Map_ =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
-
 /** Returns the members of a map, or no members for any other value. */
-export const membersOf = (value: unknown): [string, unknown][] => (isMap(value) ? Object.entries(value) : []);
+export const membersOf = (value: unknown): [string, unknown][] => (isObject(value) ? Object.entries(value) : []);
 
 /** Converts a string, a list or a missing value to a list of strings. */
 export const listed = (value: unknown): string[] =>

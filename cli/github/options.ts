@@ -1,10 +1,10 @@
 /** Validates the flags for GitHub workflows, and reads the files that they name. */
 
 import { errorMessage } from "#api/error-message.ts";
-import { jsonBytes, parseJson } from "#api/json.ts";
+import { isObject, jsonBytes, parseJson } from "#api/json.ts";
 import type { GithubSettings } from "#api/kinds/github.ts";
 import { checkRuntimeName } from "#workflows/runtime-name.ts";
-import { isMap, type Map_ } from "#workflows/written-values.ts";
+import type { Map_ } from "#workflows/written-values.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { parseEnvFile } from "../local/env-file.ts";
@@ -93,7 +93,7 @@ async function readPayload(path: string, { files }: Sources): Promise<Map_> {
   } catch (error) {
     throw invalid(`is not valid JSON: ${errorMessage(error)}`);
   }
-  if (!isMap(payload)) throw invalid("does not contain a JSON object");
+  if (!isObject(payload)) throw invalid("does not contain a JSON object");
   if (bytes <= limits.payloadBytes) return payload;
   throw invalid(
     `has ${bytes} bytes, but the limit is ${limits.payloadBytes}`,

@@ -1,5 +1,7 @@
 /** Predicts what the controller does with each job, with the controller's own rules, assuming that no job fails. */
+
 import { errorMessage } from "#api/error-message.ts";
+import { isObject } from "#api/json.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
@@ -18,7 +20,7 @@ import { type GithubValues, githubValues } from "#workflows/github/plan/run-valu
 import { instancesOf } from "#workflows/matrix.ts";
 import type { JobPlan, Templates } from "#workflows/plan.ts";
 import { inputsOfRun } from "#workflows/run-inputs.ts";
-import { isMap, listed, type Map_ } from "#workflows/written-values.ts";
+import { listed, type Map_ } from "#workflows/written-values.ts";
 import { member } from "../manifests/members.ts";
 
 /** `may run` means that the answer depends on the outputs or results of other jobs. */
@@ -140,7 +142,7 @@ function predictInstance(
     return { ...head, outcome: "is left out", reason: noMachine(placement.labels) };
   const predicted = steps.map(({ id = "", github }) => {
     const step = member(github, "step");
-    const tree = parseSource(conditionSource(isMap(step) ? String(step.if ?? "") : ""));
+    const tree = parseSource(conditionSource(isObject(step) ? String(step.if ?? "") : ""));
     const isSkipped =
       !usageOf(tree).paths.some(([context = ""]) => scope.unknown.includes(context)) && !mayHold(tree, { contexts });
     const [name = id] = listed(member(step, "name") ?? member(step, "uses") ?? member(step, "run"));

@@ -1,5 +1,5 @@
 /** Presents this machine as a GitHub Actions runner. */
-import { jsonEqual } from "#api/json.ts";
+import { isObject, jsonEqual } from "#api/json.ts";
 import type { GithubSettings } from "#api/kinds/github.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
@@ -7,7 +7,7 @@ import { persistentVolumeClaims } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { builtinInfo } from "#workflows/built-in-actions.ts";
 import { writtenRuntime } from "#workflows/runtime-name.ts";
-import { isMap, type Map_ } from "#workflows/written-values.ts";
+import type { Map_ } from "#workflows/written-values.ts";
 import type { InputFiles } from "../environment.ts";
 import { cacheDirectory } from "../system/cache-directory.ts";
 import type { Manifest } from "./manifest.ts";
@@ -60,7 +60,7 @@ export async function onThisMachine(manifests: readonly Manifest[], files: Input
       // All of these Runtimes share one store, so that jobs can pass artifacts to each other.
       all.push(...made.filter((one) => !all.some(({ object }) => jsonEqual(object, one.object))));
     };
-    if (isMap(spec) && isMap(spec.github)) {
+    if (isObject(spec) && isObject(spec.github)) {
       if (member(spec, "github", "settings", "machine") !== undefined) continue;
       const hasOwnRuntimes = runtimeNames(manifests, namespace).some((name) => name !== thisMachine);
       const runner = runnerHere((await files.repositoryOf(manifest.file)).directory);
@@ -72,7 +72,7 @@ export async function onThisMachine(manifests: readonly Manifest[], files: Input
       const name = writtenRuntime(job) ?? "";
       if (name !== "" && (isThisMachine(name) || member(job, "container"))) provide(name);
     }
-    if (!isMap(spec) || !jobs.some(([, job]) => usesBuiltIn(job))) continue;
+    if (!isObject(spec) || !jobs.some(([, job]) => usesBuiltIn(job))) continue;
     const runner = Object.entries(runnerHere((await files.repositoryOf(manifest.file)).directory));
     const env = Object.fromEntries(runner.filter(([name]) => member(spec, "env", name) === undefined));
     const updatedJobs = jobs.map(([id, job]) => [
@@ -111,7 +111,7 @@ function importedHere(spec: Map_, runner: Readonly<Record<string, string>>, hasO
 }
 
 const usesBuiltIn = (job: unknown): job is Map_ =>
-  isMap(job) && Array.isArray(job.steps) && job.steps.some((step) => builtinInfo(String(member(step, "uses"))));
+  isObject(job) && Array.isArray(job.steps) && job.steps.some((step) => builtinInfo(String(member(step, "uses"))));
 
 /** Returns a Runtime for this machine, and the claim for its artifacts. */
 export function machineObjects(

@@ -1,15 +1,9 @@
 import { basename, join, posix, resolve, sep } from "node:path";
 import type { SessionFile } from "#api/session-api.ts";
 import { isLocalName } from "#sdk/artifacts/local-names.ts";
+import type { CopyFiles } from "#sdk/local-files.ts";
 import { OperationFailedError } from "#sdk/sessions/errors.ts";
-import {
-  type CopyFiles,
-  type CopyProblem,
-  FolderCopy,
-  isLocalError,
-  remoteJoin,
-  specialFile,
-} from "#sdk/sessions/folder-copy.ts";
+import { type CopyProblem, FolderCopy, isLocalError, remoteJoin, specialFile } from "#sdk/sessions/folder-copy.ts";
 import type { Sandbox } from "#sdk/sessions/sandbox.ts";
 import { CliError } from "../errors.ts";
 import { CopyReport } from "./copy-report.ts";

@@ -1,6 +1,6 @@
+import { isObject } from "#api/json.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { isMap } from "#workflows/written-values.ts";
 
 /**
  * Fills in the references to `github` and `vars` in the name of a job or step. The page fills in `matrix` and `inputs`.
@@ -19,4 +19,4 @@ export function withGithubValues(title: string, workflow: WorkflowSpec | undefin
 }
 
 const member = (object: unknown, key: string): unknown =>
-  isMap(object) && Object.hasOwn(object, key) ? object[key] : undefined;
+  isObject(object) && Object.hasOwn(object, key) ? object[key] : undefined;

@@ -1,6 +1,6 @@
-import { checkSchema, isRecord } from "#api/check-schema.ts";
+import { checkSchema } from "#api/check-schema.ts";
 import { errorMessage } from "#api/error-message.ts";
-import { parseJson } from "#api/json.ts";
+import { isObject, parseJson } from "#api/json.ts";
 import { type LogItem, logsGroup, startCursor } from "#api/log-api.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import type { Cancel, Clock, Logger, Random } from "#kube/ports.ts";
@@ -193,7 +193,7 @@ export function statusOf(error: unknown): ApiStatus {
 
 function parseAsk(text: string): Ask {
   const ask: unknown = parseJson(text);
-  const schema = Object.entries(asks).find(([field]) => isRecord(ask) && field in ask)?.[1];
+  const schema = Object.entries(asks).find(([field]) => isObject(ask) && field in ask)?.[1];
   if (schema === undefined) throw new RangeError("the WebSocket message must have one of watch, log and end");
   const problem = checkSchema(schema, ask);
   if (problem !== undefined) throw new RangeError(`${problem.field}: ${problem.message}`);

@@ -3,9 +3,9 @@
 import { once } from "node:events";
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
 import type { TSchema } from "@sinclair/typebox";
-import { checkSchema, isRecord } from "#api/check-schema.ts";
+import { checkSchema } from "#api/check-schema.ts";
 import type { Infer } from "#api/contract.ts";
-import { jsonProblem, parseJson as parseJsonText } from "#api/json.ts";
+import { isObject, jsonProblem, parseJson as parseJsonText } from "#api/json.ts";
 import type { Clock } from "#kube/ports.ts";
 import type { BodyShare, ByteBudget } from "#process/byte-budget.ts";
 import { httpError } from "./errors.ts";
@@ -26,7 +26,7 @@ export function parseJson<T extends TSchema>(schema: T, bytes: Buffer): Infer<T>
   } catch (error) {
     throw httpError(400, `the request body ${jsonProblem(error)}`);
   }
-  const fields = isRecord(value) ? Object.entries(value).filter(([, field]) => field !== null) : undefined;
+  const fields = isObject(value) ? Object.entries(value).filter(([, field]) => field !== null) : undefined;
   return validate(schema, fields ? Object.fromEntries(fields) : value);
 }
 

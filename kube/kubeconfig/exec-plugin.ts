@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { dirname, resolve, sep } from "node:path";
+import { isObject } from "#api/json.ts";
 import { parseTime } from "#api/time.ts";
-import { isObject } from "#kube/json.ts";
 import type { Clock } from "#kube/ports.ts";
 import { type Entry, type Fields, text } from "./merge.ts";
 

@@ -1,4 +1,4 @@
-import { isObject } from "#kube/json.ts";
+import { isObject } from "#api/json.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 

@@ -1,6 +1,7 @@
+import { isObject } from "#api/json.ts";
 import type { KubeObject } from "#api/meta.ts";
 import type { ApiHandler } from "#kube/in-process-transport.ts";
-import { copyJson, deepFreeze, isObject, mergePatch } from "#kube/json.ts";
+import { copyJson, deepFreeze, mergePatch } from "#kube/json.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 
 interface Recorded {

@@ -1,9 +1,9 @@
 /** Derives an OpenAPI 3.1 document from the routes of a server. */
+
 import { type TObject, type TSchema, Type } from "@sinclair/typebox";
 import type { FastifyInstance } from "fastify";
-import { isRecord } from "#api/check-schema.ts";
 import { Count, Model, Text } from "#api/contract.ts";
-import { jsonEqual } from "#api/json.ts";
+import { isObject, jsonEqual } from "#api/json.ts";
 import { addRoute, type Content, isBodyRequired, type Route } from "./routes.ts";
 
 /** A route, and whether the server lets anyone use it. */
@@ -127,7 +127,7 @@ function parametersOf(location: string, { properties, required }: TObject = Type
 /** Copies a value. Each schema that has a title is moved to `schemas`, and replaced with a reference. */
 function withReferences(value: unknown, schemas: Record<string, unknown>): unknown {
   if (Array.isArray(value)) return value.map((item) => withReferences(item, schemas));
-  if (!isRecord(value)) return value;
+  if (!isObject(value)) return value;
   const copy = Object.fromEntries(Object.entries(value).map(([key, item]) => [key, withReferences(item, schemas)]));
   const { title, description } = copy;
   if (typeof title !== "string") return copy;

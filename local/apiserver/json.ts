@@ -1,8 +1,9 @@
 /** Plain JSON values: the only thing the server stores. */
 
-import { getOwn, isObject, setOwn } from "#kube/json.ts";
+import { isObject } from "#api/json.ts";
+import { getOwn, setOwn } from "#kube/json.ts";
 
-export { isObject } from "#kube/json.ts";
+export { isObject };
 
 /** A JSON object whose members are not known. */
 export type JsonObject = Record<string, unknown>;

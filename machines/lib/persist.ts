@@ -1,4 +1,5 @@
 import type { AnyStateMachine, SnapshotFrom } from "xstate";
+import { isObject } from "#api/json.ts";
 import type { Static, TSchema } from "#api/schema.ts";
 
 /**
@@ -95,7 +96,7 @@ const forms = {
     holds: (value) => typeof value === "string" && !Number.isNaN(Date.parse(value)),
   },
   list: { expected: "a list", holds: Array.isArray },
-  map: { expected: "a map", holds: isMap },
+  map: { expected: "a map", holds: isObject },
   conditions: {
     expected: "a list of conditions with type, status, reason, message and lastTransitionTime",
     holds: (value) => Array.isArray(value) && value.every(isCondition),
@@ -132,7 +133,7 @@ function checkStatus(
   phases: readonly string[],
   fields: readonly (readonly [field: string, form: Form])[],
 ): { readonly phase: string } {
-  if (!isMap(status)) throw new MalformedStatusError(chart, "status", "an object", status);
+  if (!isObject(status)) throw new MalformedStatusError(chart, "status", "an object", status);
   const { phase } = status;
   if (typeof phase !== "string") throw new MalformedStatusError(chart, "status.phase", "a string", phase);
   if (!phases.includes(phase)) throw new UnknownPhaseError(chart, phase, phases);
@@ -145,13 +146,9 @@ function checkStatus(
   return { ...status, phase };
 }
 
-function isMap(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
 function isCondition(value: unknown): boolean {
   return (
-    isMap(value) &&
+    isObject(value) &&
     ["type", "status", "reason", "message", "lastTransitionTime"].every((field) => typeof value[field] === "string")
   );
 }

@@ -1,6 +1,7 @@
 import { installationFlag } from "#agent-link/flags.ts";
 import type { Installation } from "#agent-link/port.ts";
 import { parseDuration } from "#api/duration.ts";
+import { isObject } from "#api/json.ts";
 import { type Amounts, wholeNumbers } from "#api/quantity.ts";
 import { defaultDrainMs } from "#api/runtimes.ts";
 import { choiceFlag, parseStrings, portFlag, UsageError } from "#process/flags.ts";
@@ -122,8 +123,7 @@ function bytes(name: string, text: string): number {
 function capacity(text: string): Amounts {
   try {
     const value: unknown = JSON.parse(text);
-    const isMap = typeof value === "object" && value !== null && !Array.isArray(value);
-    const amounts = isMap ? wholeNumbers(value as Record<string, number | string>) : undefined;
+    const amounts = isObject(value) ? wholeNumbers(value as Record<string, number | string>) : undefined;
     if (amounts !== undefined) return amounts;
   } catch {
     // said below

@@ -1,4 +1,4 @@
-import { jsonProblem, parseJson } from "#api/json.ts";
+import { isObject, jsonProblem, parseJson } from "#api/json.ts";
 /**
  * The message format between the agent and the executor or a function's workers. A frame has two 4-byte big-endian lengths, a
  * JSON head, and the raw body.
@@ -96,9 +96,6 @@ function frameIn(bytes: Buffer, at: number, end: number): Frame {
   } catch (error) {
     throw new MalformedFrameError(`the frame header ${jsonProblem(error)}`);
   }
-  if (!isRecord(head)) throw new MalformedFrameError("the frame header is not an object");
+  if (!isObject(head)) throw new MalformedFrameError("the frame header is not an object");
   return { head, body: bytes.subarray(bodyAt, end) };
 }
-
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);

@@ -31,6 +31,8 @@ export const addOns: Readonly<Record<string, readonly string[]>> = {
     "machines/session",
     "runtime/agent/interpreters/",
     "runtime/agent/ports/",
+    "runtime/agent/services/service-host.ts",
+    "runtime/agent/services/service-mode.ts",
     "runtime/agent/sessions/",
     "runtime/snapshots/",
     "sdk/typescript/gateway/session-",
@@ -48,9 +50,12 @@ export const addOns: Readonly<Record<string, readonly string[]>> = {
     "controllers/function/",
     "extension-api/functions/",
     "gateway/function",
+    "lib/serving/functions/",
     "local/functions.ts",
     "machines/function",
+    "runtime/agent/dependencies/",
     "runtime/agent/functions/",
+    "runtime/agent/handlers/",
     "sdk/typescript/functions/",
     "sdk/typescript/gateway/function-",
     "sdk/typescript/logs/function-",
@@ -136,7 +141,6 @@ export const assembly: readonly string[] = [
 /** Core files that still depend on an add-on, with the files that they import. Remove entries, but do not add any. */
 export const knownExceptions: Readonly<Record<string, readonly string[]>> = {
   "cli/cluster/errors.ts": ["sdk/typescript/sessions/errors.ts"],
-  "cli/environment.ts": ["sdk/typescript/sessions/folder-copy.ts"],
   "cli/lint/files.ts": ["cli/github/options.ts"],
   "cli/local/prepare.ts": [
     "cli/github/flags.ts",
@@ -149,14 +153,6 @@ export const knownExceptions: Readonly<Record<string, readonly string[]>> = {
   "cli/manifests/read.ts": ["cli/github/options.ts", "cli/github/recognize.ts", "cli/manifests/github.ts"],
   "console/server/live.ts": ["sdk/typescript/logs/function-log.ts"],
   "console/server/planned-jobs.ts": ["console/server/github-titles.ts"],
-  "gateway/access/credentials.ts": ["lib/agent-link/session-relay.ts"],
-  "runtime/agent/dependencies/install.ts": [
-    "runtime/agent/functions/handler.ts",
-    "runtime/agent/functions/worker-starter.ts",
-  ],
-  "runtime/agent/services/service-host.ts": ["machines/session.ts"],
-  "runtime/agent/uploads/upload-route.ts": ["runtime/agent/batches/read-results.ts"],
-  "sdk/typescript/client-deps.ts": ["sdk/typescript/functions/client.ts"],
   "workflows/plain/jobs.ts": ["workflows/github/plan/job-steps.ts"],
   "workflows/plan.ts": ["workflows/github/plan/forms.ts", "workflows/github/plan/job-steps.ts"],
 };

@@ -3,10 +3,11 @@ import type { RunSpec } from "#api/kinds/run.ts";
 import type { ArtifactEntry } from "#sdk/artifacts/artifact-refs.ts";
 import type { SubmitOptions } from "#sdk/cluster/create-once.ts";
 import type { ClientContext } from "#sdk/context.ts";
-import type { FunctionRoute } from "#sdk/functions/client.ts";
 
 /** The requests for which the gateway has dedicated routes. All other requests are the same as for the API server. */
-export interface Route extends FunctionRoute {
+export interface Route {
+  /** Returns the context for reading logs. @throws NoClusterError through the gateway, which does not serve logs */
+  logContext(): ClientContext;
   submitTask(
     spec: RunSpec,
     options: SubmitOptions & { readonly key: string; readonly signal?: AbortSignal | undefined },

@@ -1,3 +1,4 @@
+import type { FunctionRoute } from "#sdk/functions/client.ts";
 import { type BatchClient, batchClient } from "./batches/client.ts";
 import type { ClientDeps } from "./client-deps.ts";
 import { type FunctionClient, functionClient } from "./functions/client.ts";
@@ -26,7 +27,7 @@ export interface KruntimesClient
 }
 
 export function kruntimesClient<S extends ClientSession>(
-  deps: ClientDeps,
+  deps: ClientDeps & { readonly route: FunctionRoute },
   sessions: SessionRoute<S>,
   close: () => Promise<void>,
 ): SessionClient<S> & KruntimesClient {

@@ -1,8 +1,9 @@
 import { type Static, type TProperties, type TSchema, Type } from "@sinclair/typebox";
+import { isObject } from "#api/json.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { duplicate } from "#api/validation/rule.ts";
 import { type FieldError, under } from "../field-error.ts";
-import { isMap, listed, membersOf } from "../written-values.ts";
+import { listed, membersOf } from "../written-values.ts";
 import { closed, hasForm } from "./model.ts";
 
 const oneOf = <const Word extends string>(...words: Word[]) =>
@@ -65,7 +66,7 @@ export function plainTriggers(spec: Spec, path = "spec", errors: FieldError[] = 
         "Remove the key true.",
       ),
     );
-  const events = isMap(written) ? membersOf(written) : listed(written).map((event) => [event, null] as const);
+  const events = isObject(written) ? membersOf(written) : listed(written).map((event) => [event, null] as const);
   const map = Object.fromEntries(events.map(([event, value]) => [event, value ?? {}]));
   const on: Static<typeof On> = hasForm(On, map, { path: at, errors }) ? map : {};
   return {

@@ -1,7 +1,7 @@
+import { isObject } from "#api/json.ts";
 import { compileTemplate, type Template } from "../expressions/compile.ts";
 import { type FieldError, under } from "../field-error.ts";
 import type { BuiltInWork } from "../plan.ts";
-import { isMap } from "../written-values.ts";
 import type { StepKind } from "./kind.ts";
 
 /** A built-in action or a service in a kruntimes workflow. The GitHub step runner executes it. */
@@ -13,14 +13,14 @@ export const builtInStep: StepKind<BuiltInWork> = {
     const errors: FieldError[] = [];
     const compile = (value: unknown, at: string): void => {
       if (Array.isArray(value)) for (const [index, item] of value.entries()) compile(item, under(at, index));
-      if (isMap(value)) for (const [key, member] of Object.entries(value)) compile(member, under(at, key));
+      if (isObject(value)) for (const [key, member] of Object.entries(value)) compile(member, under(at, key));
       if (typeof value !== "string" || !value.includes("${{")) return;
       const compiled = compileTemplate(value, scopes.rest, at, "alone");
       templates.set(value, compiled.template);
       errors.push(...compiled.errors);
     };
     if ("step" in task) compile(task.step.with, under(path, "with"));
-    if ("services" in task && isMap(task.services)) compile(Object.values(task.services)[0], path);
+    if ("services" in task && isObject(task.services)) compile(Object.values(task.services)[0], path);
     // The main step reports the errors that a post step would repeat.
     return { work: { kind: "builtIn", task, templates }, errors: task.phase === "post" ? [] : errors };
   },

@@ -1,4 +1,5 @@
-import { isObject, mergePatch } from "#kube/json.ts";
+import { isObject } from "#api/json.ts";
+import { mergePatch } from "#kube/json.ts";
 import { StatusError } from "#kube/transport.ts";
 import type { Context } from "../context.ts";
 import { checkUnknown, copyBody, type Decoded, decodeObject, readFieldValidation } from "../decode.ts";

@@ -12,8 +12,8 @@
 
 import { StringDecoder } from "node:string_decoder";
 import { type TSchema, Type } from "@sinclair/typebox";
-import { checkSchema, isRecord } from "#api/check-schema.ts";
-import { parseJson } from "#api/json.ts";
+import { checkSchema } from "#api/check-schema.ts";
+import { isObject, parseJson } from "#api/json.ts";
 import { type CodeEvent, codeEvents } from "#api/sessions/code.ts";
 import type { OutputStream } from "#runtime/executor-client.ts";
 
@@ -92,7 +92,7 @@ const tooLarge = () => new ProtocolError(`it is larger than ${maxMessageBytes} b
 function parse(text: string): InterpreterMessage {
   try {
     const value: unknown = parseJson(text);
-    const schema = isRecord(value) ? schemas.get(value.type) : undefined;
+    const schema = isObject(value) ? schemas.get(value.type) : undefined;
     if (schema === undefined) throw new ProtocolError("its type is unknown");
     const problem = checkSchema(schema, value);
     if (problem !== undefined) throw new ProtocolError(`${problem.field}: ${problem.message}`);

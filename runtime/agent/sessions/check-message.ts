@@ -1,5 +1,6 @@
 import { Type } from "@sinclair/typebox";
-import { checkSchema, describeValue, isRecord } from "#api/check-schema.ts";
+import { checkSchema, describeValue } from "#api/check-schema.ts";
+import { isObject } from "#api/json.ts";
 import type { TSchema } from "#api/schema.ts";
 import { type ClientMessage, clientMessages, SessionOperation } from "#api/sessions/messages.ts";
 import { checkSessionPath } from "./paths.ts";
@@ -16,7 +17,7 @@ const formats = { "session-path": checkSessionPath };
 /** Returns the problem with a client's message and its location, or undefined if the message is valid. */
 export function checkMessage(message: ClientMessage): string | undefined {
   const value: unknown = message;
-  if (!isRecord(value)) return "a message must be a JSON object";
+  if (!isObject(value)) return "a message must be a JSON object";
   const schema = messages.get(value.type);
   if (schema === undefined) {
     return `type: ${describeValue(value.type)} is unknown; use one of ${[...messages.keys()].join(", ")}`;

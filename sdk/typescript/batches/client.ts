@@ -1,4 +1,5 @@
 /** The methods for Batches, which are the same with a kubeconfig and through the gateway. */
+
 import { isBatchDone } from "#api/batches.ts";
 import { decodeJson } from "#api/exact-json.ts";
 import type { BatchInfo, ItemResult } from "#api/gateway/batches.ts";
@@ -12,6 +13,7 @@ import { createOnce, keyedName, type SubmitOptions, submitOptionNames } from "#s
 import { type WaitForOptions, WaitTimeoutError, waitFor, waitOptionNames, withTimeout } from "#sdk/cluster/wait.ts";
 import { type ListOptions, labelSelectorOf, oldestFirst, rejectUnknownOptions } from "#sdk/options.ts";
 import { sourceOf } from "#sdk/source/source.ts";
+import type { FunctionRoute } from "../functions/client.ts";
 import { BatchStoppedError, batchInfoOf, changeBatch, mapTtlSeconds, retryBatch } from "./batches.ts";
 import { itemFields, jsonList } from "./items.ts";
 import { type ResultOptions, resultPages } from "./results.ts";
@@ -66,7 +68,7 @@ export interface BatchClient {
   deleteBatch(name: string): Promise<void>;
 }
 
-export function batchClient({ context, once, route }: ClientDeps): BatchClient {
+export function batchClient({ context, once, route }: ClientDeps & { readonly route: FunctionRoute }): BatchClient {
   const { client, namespace, clock, random } = context;
   const get = (name: string) => client.of(batches).get({ name, namespace });
 

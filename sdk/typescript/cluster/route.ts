@@ -4,6 +4,7 @@ import { createArtifacts } from "#sdk/artifacts/artifacts.ts";
 import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
 import type { Route } from "#sdk/client-deps.ts";
 import type { ClientContext } from "#sdk/context.ts";
+import type { FunctionRoute } from "#sdk/functions/client.ts";
 import { apiServerBackend } from "#sdk/functions/client.ts";
 import type { CallRoute } from "#sdk/functions/functions.ts";
 import { cancelRun, createRun } from "#sdk/runs/runs.ts";
@@ -12,7 +13,7 @@ import { createOnce } from "./create-once.ts";
 import { waitFor } from "./wait.ts";
 
 /** Does through the API server what the gateway has dedicated routes for. @param once a context without retries */
-export function apiServerRoute(context: ClientContext, once: ClientContext, calls: CallRoute): Route {
+export function apiServerRoute(context: ClientContext, once: ClientContext, calls: CallRoute): Route & FunctionRoute {
   return {
     async submitTask(spec, options) {
       const submission = { ...options, spec, defaultName: nameForKey("task", options.key) };

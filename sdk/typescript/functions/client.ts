@@ -12,6 +12,7 @@ import { logLineOf, logOptionNames } from "#sdk/logs/log-lines.ts";
 import { rejectUnknownOptions } from "#sdk/options.ts";
 import { sourceOf } from "#sdk/source/source.ts";
 import { type SendUpload, uploadThroughApi } from "#sdk/source/upload.ts";
+import type { Route } from "../client-deps.ts";
 import { throwCallError } from "./call-error.ts";
 import { type FunctionCode, specOfCode } from "./code.ts";
 import { type DeployOptions, deployFunction } from "./deploy.ts";
@@ -93,11 +94,9 @@ export interface FunctionBackend extends Pick<FunctionClient, "deleteFunction"> 
   upload(runtime: string): SendUpload;
 }
 
-export interface FunctionRoute {
+export interface FunctionRoute extends Pick<Route, "logContext"> {
   readonly functions: FunctionBackend;
   readonly calls: CallRoute;
-  /** Returns the context for reading logs. @throws NoClusterError through the gateway, which does not serve logs */
-  logContext(): ClientContext;
 }
 
 export function functionClient(route: FunctionRoute, namespace: string): FunctionClient {

@@ -126,7 +126,7 @@ test("a session that never opens reports why and is cleaned up", async () => {
 
 test("a value that JSON cannot represent is not sent as an empty body", async () => {
   const { client, asked } = await serve(ofFunction(200, "text/plain", ""));
-  await expect(client.callFunction("f", () => 1)).rejects.toThrow("a function cannot be sent as JSON");
+  await expect(client.callFunction("f", () => 1)).rejects.toThrow("the function cannot be sent as JSON");
   expect(asked).toEqual([]);
 });
 

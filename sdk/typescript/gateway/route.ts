@@ -3,12 +3,13 @@ import { ArtifactNotReadableError } from "#sdk/artifacts/artifacts.ts";
 import { artifactNotReadable } from "#sdk/artifacts/find-artifact.ts";
 import type { Route } from "#sdk/client-deps.ts";
 import { NoClusterError } from "#sdk/cluster/connection.ts";
+import type { FunctionRoute } from "#sdk/functions/client.ts";
 import { gatewayBackend } from "./function-api.ts";
 import type { Gateway } from "./gateway.ts";
 import type { TaskApi } from "./task-api.ts";
 
 /** Uses the gateway's dedicated routes, which need fewer round trips than the paths of the API server. */
-export function gatewayRoute(gateway: Gateway, tasks: TaskApi, namespace: string): Route {
+export function gatewayRoute(gateway: Gateway, tasks: TaskApi, namespace: string): Route & FunctionRoute {
   const { at } = tasks;
   return {
     submitTask: (spec, options) => tasks.create("task", spec, options),

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { createReadStream, type Stats } from "node:fs";
 import { lstat, mkdir, open, readdir, realpath, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type { CopyFiles } from "./folder-copy.ts";
+import type { CopyFiles } from "#sdk/local-files.ts";
 
 /** Returns undefined if the path does not exist. */
 function found(info: Promise<Stats>): Promise<Stats | undefined> {

@@ -1,5 +1,5 @@
 /** Stores a parsed workflow file as the spec of a Workflow. Expressions and steps are stored as they are written. */
-import { jsonBytes } from "#api/json.ts";
+import { isObject, jsonBytes } from "#api/json.ts";
 import type { GithubSettings } from "#api/kinds/github.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
@@ -10,7 +10,7 @@ import { maxJobs } from "../../compile-workflow.ts";
 import { listOf, under } from "../../field-error.ts";
 import { plainTriggers } from "../../plain/triggers.ts";
 import { timeErrors } from "../../schedule.ts";
-import { isMap, listed, membersOf } from "../../written-values.ts";
+import { listed, membersOf } from "../../written-values.ts";
 import { maxWrittenSteps } from "../plan/job-steps.ts";
 import { secretsIn } from "../plan/secrets.ts";
 import { type ActionSources, stepInspector } from "./actions.ts";
@@ -148,7 +148,7 @@ function selectedJobs(
 const present = <T extends object>(object: T) =>
   Object.fromEntries(
     Object.entries(object).filter(
-      ([, value]) => value !== undefined && (!isMap(value) || Object.keys(value).length > 0),
+      ([, value]) => value !== undefined && (!isObject(value) || Object.keys(value).length > 0),
     ),
   ) as { [Key in keyof T]?: Exclude<T[Key], undefined> };
 
@@ -162,7 +162,10 @@ function headOf(conversion: Conversion, onlyJobs: string[] | undefined): Omit<Wo
   const needsInputs =
     schedule.length === 0 &&
     (/^workflow_(dispatch|call)$/.test(String(eventName)) || !Object.hasOwn(on, String(eventName)));
-  const own = declaredInputs(workflow, (input) => needsInputs && !(isMap(event) && declaredName(event.inputs, input)));
+  const own = declaredInputs(
+    workflow,
+    (input) => needsInputs && !(isObject(event) && declaredName(event.inputs, input)),
+  );
   const calledOverrides = [...called.values()].map(({ spec }) => spec.github?.overrides ?? {});
   const { inputs, overrides } = overrideInputs(workflow, settings, own.inputs, calledOverrides);
   const outputs = Object.entries(on.workflow_call?.outputs ?? {}).map(([output, { value }]) => [
@@ -236,7 +239,7 @@ function convertJob(
     github: present({
       id: ids.get(id) === id ? undefined : id,
       ...keys,
-      matrixKeys: isMap(matrix) ? Object.keys(matrix) : undefined,
+      matrixKeys: isObject(matrix) ? Object.keys(matrix) : undefined,
       ...github,
     }),
   };

@@ -1,10 +1,10 @@
 /** The inputs of the stored Workflow: the inputs of the file, and inputs with which `--set` overrides `github` and `vars`. */
+import { isObject } from "#api/json.ts";
 import type { GithubSettings } from "#api/kinds/github.ts";
 import { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { boundOf } from "#api/schema.ts";
 import { clip } from "#api/text.ts";
 import { convertInput } from "../../inputs.ts";
-import { isMap } from "../../written-values.ts";
 import { conditionSource, expressionsIn, parseSource, usageOf } from "../expression.ts";
 import { runnerMembers } from "../plan/early.ts";
 import type { GithubWorkflow, InputDefinition } from "./model.ts";
@@ -81,7 +81,8 @@ export function overrideInputs(
     const path = [root, ...below.map((name) => (root === "vars" ? name.toUpperCase() : name))];
     const name = path.join("_").replace(/[^\w-]/g, "_");
     const value =
-      path.reduce<unknown>((parent, key) => (isMap(parent) ? parent[key] : undefined), { github: context, vars }) ?? "";
+      path.reduce<unknown>((parent, key) => (isObject(parent) ? parent[key] : undefined), { github: context, vars }) ??
+      "";
     const isFull = Object.keys(declared).length + Object.keys(inputs).length >= maxInputs;
     if (isFull || Object.hasOwn(declared, name) || typeof value === "object" || String(value).length > 1024) continue;
     inputs[name] = { default: String(value), description: `Overrides ${path.join(".")}.` };

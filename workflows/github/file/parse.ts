@@ -1,4 +1,5 @@
-import { isMap, listed, membersOf } from "../../written-values.ts";
+import { isObject } from "#api/json.ts";
+import { listed, membersOf } from "../../written-values.ts";
 import { githubFindings } from "./github-parser.ts";
 import type { ActionDefinition, Finding, GithubWorkflow, Position, Problem } from "./model.ts";
 import { ruleErrors } from "./rules.ts";
@@ -65,7 +66,7 @@ function modelOf(root: YamlNode): GithubWorkflow {
     return isString ? { ...node, value: String(node.value ?? "") } : node;
   };
   const { on, ...rest } = jsonOf(coerced(root)) as Record<string, unknown>;
-  const events = isMap(on) ? membersOf(on) : listed(on).map((event) => [event, null] as const);
+  const events = isObject(on) ? membersOf(on) : listed(on).map((event) => [event, null] as const);
   // GitHub's parser has checked the types.
   return { ...rest, on: Object.fromEntries(events.map(([event, value]) => [event, value ?? {}])) } as GithubWorkflow;
 }
@@ -74,13 +75,15 @@ function modelOf(root: YamlNode): GithubWorkflow {
 export function parseAction(text: string): ActionDefinition | undefined {
   const { root } = readYaml(text);
   const action = root && jsonOf(root);
-  const runs = isMap(action) ? action.runs : undefined;
-  if (!isMap(runs) || typeof runs.using !== "string") return undefined;
-  const steps = (Array.isArray(runs.steps) ? runs.steps : []).filter(isMap).map(({ uses, shell, if: condition }) => ({
-    ...(typeof uses === "string" && { uses }),
-    ...(typeof shell === "string" && { shell }),
-    ...(typeof condition === "string" && { if: condition }),
-  }));
+  const runs = isObject(action) ? action.runs : undefined;
+  if (!isObject(runs) || typeof runs.using !== "string") return undefined;
+  const steps = (Array.isArray(runs.steps) ? runs.steps : [])
+    .filter(isObject)
+    .map(({ uses, shell, if: condition }) => ({
+      ...(typeof uses === "string" && { uses }),
+      ...(typeof shell === "string" && { shell }),
+      ...(typeof condition === "string" && { if: condition }),
+    }));
   return {
     using: runs.using.toLowerCase(),
     hasPre: Boolean(runs.pre),

@@ -1,7 +1,7 @@
+import { isObject } from "#api/json.ts";
 import type { GithubSettings } from "#api/kinds/github.ts";
 import { under } from "../../field-error.ts";
 import { expandMatrix } from "../../matrix.ts";
-import { isMap } from "../../written-values.ts";
 import { expressionsIn, usageOf } from "../expression.ts";
 import { evaluateEarly } from "../plan/early.ts";
 import { excludedByFilter, noMachine, type Placement, placementOf } from "../plan/placement.ts";
@@ -19,7 +19,7 @@ export interface KnownPlacements {
 
 /** Predicts where a job runs, with the same code that the controller uses. */
 export function knownPlacements(job: GithubJob, path: string, settings: GithubSettings): KnownPlacements {
-  const image = isMap(job.container) ? job.container.image : job.container;
+  const image = isObject(job.container) ? job.container.image : job.container;
   const trees = expressionsIn([job["runs-on"], image]);
   const instances = trees.length === 0 ? [{}] : knownInstances(job, settings);
   const isKnown = readsOnly(trees, ["matrix", "github", "vars"]) && instances !== undefined;
@@ -44,7 +44,7 @@ export function knownPlacements(job: GithubJob, path: string, settings: GithubSe
         ]
       : [
           ...differences.map((message) => warning(at, message, "Check that the job works on this machine.")),
-          ...(isMap(job["runs-on"]) ? [] : labelWarnings(labels, at, settings)),
+          ...(isObject(job["runs-on"]) ? [] : labelWarnings(labels, at, settings)),
         ],
   );
   return {

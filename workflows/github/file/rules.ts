@@ -1,9 +1,11 @@
 /** The rules that GitHub enforces, but that its published parser does not check. */
+
 import { errorMessage } from "#api/error-message.ts";
+import { isObject } from "#api/json.ts";
 import { queueConflict } from "../../compile-concurrency.ts";
 import { under } from "../../field-error.ts";
 import { expandMatrix } from "../../matrix.ts";
-import { isMap, membersOf } from "../../written-values.ts";
+import { membersOf } from "../../written-values.ts";
 import { conditionSource, expressionsIn, parseSource } from "../expression.ts";
 import { error, type GithubJob, type GithubWorkflow, type Problem } from "./model.ts";
 import { parseReference } from "./references.ts";
@@ -50,7 +52,7 @@ function jobErrors(job: GithubJob, path: string): Problem[] {
 function expressionErrors(value: unknown, path: string): Problem[] {
   const below = (key: string | number) => under(path, key).replace(/^\./, "");
   if (Array.isArray(value)) return value.flatMap((item, index) => expressionErrors(item, below(index)));
-  if (isMap(value))
+  if (isObject(value))
     return Object.entries(value).flatMap(([key, member]) =>
       [key, member].flatMap((part) => expressionErrors(part, below(key))),
     );

@@ -1,7 +1,8 @@
 /** Finds the expressions in a script whose position does not accept a value from outside the workflow file. */
+import { isObject } from "#api/json.ts";
 import { under } from "../../field-error.ts";
 import type { GithubStep } from "../../runner-protocol.ts";
-import { isMap, membersOf } from "../../written-values.ts";
+import { membersOf } from "../../written-values.ts";
 import { spansOf } from "../expression.ts";
 import { shellOf } from "../runner/shells.ts";
 import { StepError } from "../runner/step-error.ts";
@@ -41,7 +42,7 @@ function isOutside(source: string, on: Triggers): boolean {
   return (
     !Object.hasOwn(on, "workflow_call") &&
     membersOf(on.workflow_dispatch?.inputs).some(
-      ([name, input]) => source === `inputs.${name}` && (!isMap(input) || (input.type ?? "string") === "string"),
+      ([name, input]) => source === `inputs.${name}` && (!isObject(input) || (input.type ?? "string") === "string"),
     )
   );
 }

@@ -1,9 +1,10 @@
 /** Warnings about the parts of a workflow that kruntimes runs differently than GitHub does. */
 
+import { isObject } from "#api/json.ts";
 import { builtinInfo } from "../../built-in-actions.ts";
 import { under } from "../../field-error.ts";
 import type { GithubStep, Scalar } from "../../runner-protocol.ts";
-import { isMap, membersOf } from "../../written-values.ts";
+import { membersOf } from "../../written-values.ts";
 import { expressionsIn, spansOf, wholeExpression } from "../expression.ts";
 import { readsUnnamedSecrets } from "../plan/secrets.ts";
 import type { StepFacts } from "./actions.ts";
@@ -45,7 +46,7 @@ export function jobWarnings(job: GithubJob, path: string): Problem[] {
 }
 
 export function stepWarnings(step: GithubStep, path: string, { obstacle }: StepFacts): Problem[] {
-  const inputs = builtinInfo(step.uses ?? "")?.warnings(isMap(step.with) ? step.with : {}) ?? [];
+  const inputs = builtinInfo(step.uses ?? "")?.warnings(isObject(step.with) ? step.with : {}) ?? [];
   const field = under(path, step.uses === undefined ? "shell" : "uses");
   return [
     ...(obstacle === undefined

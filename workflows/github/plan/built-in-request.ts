@@ -1,12 +1,12 @@
 /** Builds the step runner's request for a built-in action or a service in a kruntimes workflow. */
 
+import { isObject } from "#api/json.ts";
 import { builtinInfo } from "../../built-in-actions.ts";
 import { secretOf } from "../../env.ts";
 import type { Template } from "../../expressions/compile.ts";
 import { type ContextValues, evaluateExpression } from "../../expressions/evaluate.ts";
 import type { BuiltInWork } from "../../plan.ts";
 import type { StepRequest, StepTask } from "../../runner-protocol.ts";
-import { isMap } from "../../written-values.ts";
 import { downloadsOf, type RunnerCall } from "./request.ts";
 import { traceSecrets } from "./secrets.ts";
 
@@ -37,7 +37,8 @@ export function builtInCall(
     }, text);
   const convert = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(convert);
-    if (isMap(value)) return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, convert(member)]));
+    if (isObject(value))
+      return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, convert(member)]));
     const template = typeof value === "string" ? templates.get(value) : undefined;
     return template === undefined ? value : rewritten(template);
   };

@@ -1,10 +1,10 @@
 import { errorMessage } from "#api/error-message.ts";
+import { isObject } from "#api/json.ts";
 import type { GithubSettings } from "#api/kinds/github.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { ContextValues } from "../../expressions/evaluate.ts";
 import { chainOf, type Dialect, type JobPlan, type RunValues, runsOnOf } from "../../plan.ts";
 import { checkRuntimeName } from "../../runtime-name.ts";
-import { isMap } from "../../written-values.ts";
 import { callArguments } from "./call.ts";
 import { excludedByFilter, noMachine, type Placement, placementOf } from "./placement.ts";
 import type { GithubValues } from "./run-values.ts";
@@ -20,7 +20,7 @@ export function withDialect(run: WorkflowRun, values: GithubValues): RunValues &
     whyLeftOut(job, contexts) {
       const placement = chainOf(job) && placementIn(job, settings, contexts);
       return (
-        excludedByFilter(isMap(contexts.matrix) ? contexts.matrix : {}, settings) ??
+        excludedByFilter(isObject(contexts.matrix) ? contexts.matrix : {}, settings) ??
         (placement?.ok && placement.runtime === undefined ? noMachine(placement.labels) : undefined)
       );
     },

@@ -1,7 +1,8 @@
 /** Selects the Runtime of a GitHub job, and the jobs that a run leaves out. */
+import { isObject } from "#api/json.ts";
 import type { GithubSettings } from "#api/kinds/github.ts";
 import { namedLike } from "../../runtime-name.ts";
-import { isMap, listed } from "../../written-values.ts";
+import { listed } from "../../written-values.ts";
 import { type EvaluationScope, evaluateJson } from "../expression.ts";
 import type { JobForm } from "./forms.ts";
 
@@ -22,9 +23,9 @@ export function placementOf(
   scope: EvaluationScope,
 ): Placement {
   const runsOn = evaluateJson(job["runs-on"], scope);
-  const labels = listed(isMap(runsOn) ? (runsOn.labels ?? runsOn.group) : runsOn).filter((label) => label !== "");
-  const container = evaluateJson(isMap(job.container) ? job.container.image : job.container, scope);
-  const image = String((isMap(container) ? container.image : container) ?? "").replace(/^docker:\/\//, "");
+  const labels = listed(isObject(runsOn) ? (runsOn.labels ?? runsOn.group) : runsOn).filter((label) => label !== "");
+  const container = evaluateJson(isObject(job.container) ? job.container.image : job.container, scope);
+  const image = String((isObject(container) ? container.image : container) ?? "").replace(/^docker:\/\//, "");
   const mapped = (label: string) =>
     Object.entries(platforms).find(([name]) => name.toLowerCase() === label.toLowerCase())?.[1];
   const selected = labels.map(mapped).find((name) => name !== undefined);
@@ -65,7 +66,10 @@ export function excludedByFilter(
 ): string | undefined {
   for (const [key, wanted] of Object.entries(matrix)) {
     const [name, ...below] = Object.hasOwn(instance, key) ? [key] : key.split(".");
-    const value = below.reduce((parent, member) => (isMap(parent) ? parent[member] : undefined), instance[name ?? ""]);
+    const value = below.reduce(
+      (parent, member) => (isObject(parent) ? parent[member] : undefined),
+      instance[name ?? ""],
+    );
     const text = typeof value === "object" ? JSON.stringify(value) : String(value);
     if (value !== undefined && !wanted.includes(text))
       return `--matrix selects ${key}: ${wanted.join(", ")}, not ${text}`;

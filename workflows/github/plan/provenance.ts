@@ -1,10 +1,11 @@
 /** Determines which values are written in a workflow file. The step runner pastes only those values into scripts. */
+
 import type { Expr } from "@actions/expressions";
 import { Binary, FunctionCall, Grouping, Literal, Logical, Unary } from "@actions/expressions/ast";
+import { isObject } from "#api/json.ts";
 import { isOr } from "../../expressions/resolve.ts";
 import type { JobPlan } from "../../plan.ts";
 import type { StepRequest } from "../../runner-protocol.ts";
-import { isMap } from "../../written-values.ts";
 import { constantPath, expressionsIn } from "../expression.ts";
 
 type Written = StepRequest["literal"];
@@ -29,12 +30,12 @@ function yieldsWritten(tree: Expr, written: Written): boolean {
 export function writtenValues({ strategy }: JobPlan, instance: unknown, inputs: readonly string[]): Written {
   const matrix = strategy?.matrix.kind === "dialect" ? strategy.matrix.value : undefined;
   const known = { inputs, matrix: [] };
-  const keys = Object.keys(isMap(instance) ? instance : {});
-  if (!isMap(matrix)) return { inputs, matrix: isWritten(matrix, known) ? keys : [] };
+  const keys = Object.keys(isObject(instance) ? instance : {});
+  if (!isObject(matrix)) return { inputs, matrix: isWritten(matrix, known) ? keys : [] };
   const { include = [], exclude: _, ...axes } = matrix;
   // A row that is an expression, or that has an expression as a key, can set any key.
   const sourcesIn = (row: unknown, key: string): unknown =>
-    isMap(row) ? Object.entries(row).filter(([name]) => name.includes("${{") || name.toLowerCase() === key) : row;
+    isObject(row) ? Object.entries(row).filter(([name]) => name.includes("${{") || name.toLowerCase() === key) : row;
   const rows = [axes, ...(Array.isArray(include) ? include : [include])];
   return {
     inputs,

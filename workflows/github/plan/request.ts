@@ -1,11 +1,12 @@
 /** Builds the request that the step runner receives for one step of a GitHub job. */
+import { isObject } from "#api/json.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { builtinInfo } from "../../built-in-actions.ts";
 import type { ContextValues } from "../../expressions/evaluate.ts";
 import { type JobPlan, type StepPlan, stepsOf } from "../../plan.ts";
 import type { GithubStep, Json, JsonObject, Mapping, StepRequest, StepTask } from "../../runner-protocol.ts";
 import { outcomeOf, resultOf } from "../../values.ts";
-import { isMap, minutes } from "../../written-values.ts";
+import { minutes } from "../../written-values.ts";
 import { type EvaluationScope, wholeExpression } from "../expression.ts";
 import type { ArtifactQuery } from "./artifacts.ts";
 import { evaluateEarly } from "./early.ts";
@@ -50,7 +51,7 @@ export function githubCall({
 }: GithubStepInput): RunnerCall {
   const { plan, settings } = run;
   const form = job.github ?? {};
-  const object = (value: unknown) => (isMap(value) ? value : {}) as JsonObject;
+  const object = (value: unknown) => (isObject(value) ? value : {}) as JsonObject;
   const contexts = {
     github: { ...object(values.github), job: run.idOf(jobId) },
     inputs: object(values.inputs),
@@ -143,10 +144,10 @@ function escaped(env: Readonly<Record<string, string>> = {}): Mapping | undefine
 }
 
 function containerEnv({ container }: JobForm, scope: EvaluationScope): Mapping | undefined {
-  if (isMap(container)) return container.env as Mapping | undefined;
+  if (isObject(container)) return container.env as Mapping | undefined;
   const source = typeof container === "string" ? wholeExpression(container) : undefined;
   const env = `\${{ (${source}).env }}`;
-  return source !== undefined && isMap(evaluateEarly(env, scope)) ? env : undefined;
+  return source !== undefined && isObject(evaluateEarly(env, scope)) ? env : undefined;
 }
 
 function resultsOf(plans: readonly StepPlan[], statuses: readonly StepStatus[]): StepRequest["steps"] {

@@ -1,11 +1,11 @@
 /** The contexts that are the same for all jobs of a run of a GitHub workflow. */
+import { isObject } from "#api/json.ts";
 import type { GithubCaller, GithubSettings } from "#api/kinds/github.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { convertInput, type InputValue } from "../../inputs.ts";
 import type { GithubPlan, WorkflowPlan } from "../../plan.ts";
 import { givenInputs } from "../../run-inputs.ts";
 import type { JsonObject } from "../../runner-protocol.ts";
-import { isMap } from "../../written-values.ts";
 import { evaluateEarly } from "./early.ts";
 
 export interface GithubValues {
@@ -60,13 +60,13 @@ function ownSettings(run: WorkflowRun, values: Inputs, workflow: WorkflowPlan, p
   const { github, vars } = contexts;
   return {
     ...settings,
-    context: isMap(github) ? github : {},
-    vars: (isMap(vars) ? vars : {}) as Record<string, string>,
+    context: isObject(github) ? github : {},
+    vars: (isObject(vars) ? vars : {}) as Record<string, string>,
   };
 }
 
 function withValue(object: unknown, [key = "", ...rest]: readonly string[], value: unknown): Record<string, unknown> {
-  const old = isMap(object) ? object : {};
+  const old = isObject(object) ? object : {};
   const name = Object.keys(old).find((each) => each.toLowerCase() === key.toLowerCase()) ?? key;
   return { ...old, [name]: rest.length === 0 ? value : withValue(old[name], rest, value) };
 }
@@ -81,7 +81,7 @@ function inputsOf(
   const { caller } = run.spec;
   const { event, event_name: eventName } = contexts.github;
   const given = givenInputs(run);
-  const fromEvent = caller === undefined && isMap(event) && isMap(event.inputs) ? event.inputs : {};
+  const fromEvent = caller === undefined && isObject(event) && isObject(event.inputs) ? event.inputs : {};
   const isCall = caller !== undefined || eventName === "workflow_call" || dispatchInputs === undefined;
   // As on GitHub, an event such as a push has no inputs, so the defaults do not apply.
   const hasInputs =

@@ -1,6 +1,6 @@
+import { isObject } from "#api/json.ts";
 import type { ContextValues } from "../../expressions/evaluate.ts";
 import type { JobPlan, StrategyPlan } from "../../plan.ts";
-import { isMap } from "../../written-values.ts";
 import { evaluateJson, wholeExpression } from "../expression.ts";
 import { evaluateEarly } from "./early.ts";
 import type { JobForm } from "./forms.ts";
@@ -13,14 +13,14 @@ function strategyKey({ strategy }: JobForm, key: "matrix" | "fail-fast" | "max-p
 /** The matrix of a GitHub job is always evaluated when the job is due. */
 export function strategyOf(form: JobForm): { strategy?: StrategyPlan } {
   const matrix = strategyKey(form, "matrix");
-  if (matrix === undefined || (isMap(matrix) && Object.keys(matrix).length === 0)) return {};
+  if (matrix === undefined || (isObject(matrix) && Object.keys(matrix).length === 0)) return {};
   const value = inOrder(matrix, form.matrixKeys);
   const evaluate = (contexts: ContextValues) => evaluateJson(value, { contexts });
   return { strategy: { matrix: { kind: "dialect", value, evaluate }, failFast: true } };
 }
 
 function inOrder(matrix: unknown, keys: readonly string[] = []): unknown {
-  if (!isMap(matrix)) return matrix;
+  if (!isObject(matrix)) return matrix;
   return Object.fromEntries(Object.entries(matrix).toSorted(([a], [b]) => keys.indexOf(a) - keys.indexOf(b)));
 }
 

@@ -1,4 +1,5 @@
 /** The content of an `action.yml`. */
+import { isObject } from "#api/json.ts";
 import type { GithubStep, Scalar } from "../../runner-protocol.ts";
 import { containerAction } from "./action-reference.ts";
 import { StepError } from "./step-error.ts";
@@ -27,14 +28,11 @@ export type ActionDefinition = JavascriptAction | CompositeAction;
 
 type Members = Readonly<Record<string, unknown>>;
 
-const isMapping = (value: unknown): value is Members =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
-
 /** @param document the parsed YAML */
 export function actionDefinitionOf(document: unknown, uses: string): ActionDefinition {
   const invalid = (problem: string) => new StepError(`the action.yml of ${uses} is invalid: ${problem}`);
   const mapping = (value: unknown, path: string): Members => {
-    if (value === undefined || value === null || isMapping(value)) return value ?? {};
+    if (value === undefined || value === null || isObject(value)) return value ?? {};
     throw invalid(`${path} must be a mapping`);
   };
   const scalar = (value: unknown, path: string): Scalar => {

@@ -1,4 +1,5 @@
 /** The `services` of a job. */
+import { isObject } from "#api/json.ts";
 import type { Json, Mapping, Scalar } from "../../runner-protocol.ts";
 import { evaluateJson, evaluateString } from "../expression.ts";
 import { StepError } from "./step-error.ts";
@@ -18,15 +19,12 @@ export interface Service {
 
 type Members = Readonly<Record<string, Json>>;
 
-const isMapping = (value: Json | undefined): value is Members =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
-
 /** As on GitHub, a service whose image is empty is left out. */
 export function servicesOf(written: Json | undefined, scope: TracingScope): Service[] {
   const isComputed = typeof written === "string";
   const all = isComputed ? evaluateJson(written, scope) : written;
-  const services = Object.entries(isMapping(all) ? all : {}).map(([id, service]) =>
-    isComputed || !isMapping(service)
+  const services = Object.entries(isObject(all) ? all : {}).map(([id, service]) =>
+    isComputed || !isObject(service)
       ? computedService(id, isComputed ? service : evaluateJson(service, scope))
       : writtenService(id, service, scope),
   );
@@ -45,11 +43,11 @@ function writtenService(id: string, service: Members, scope: TracingScope): Serv
 
 /** The service is only an image, or it is the result of an expression. Its options are then a value from outside. */
 function computedService(id: string, value: Json): Service {
-  const service = isMapping(value) ? value : { image: value };
+  const service = isObject(value) ? value : { image: value };
   return {
     id,
     image: String(service.image ?? ""),
-    env: mapValues(isMapping(service.env) ? service.env : {}, (one) => String(one ?? "")),
+    env: mapValues(isObject(service.env) ? service.env : {}, (one) => String(one ?? "")),
     ports: portsOf(id, service.ports),
     health: healthCommand(outsideText(String(service.options ?? ""))),
   };
