@@ -57,6 +57,7 @@ function isCompatible(keyword: string, before: unknown, after: unknown): boolean
   return pattern.startsWith(`${before}|`) || pattern.replace(String.raw`^(\./)*`, "^") === before;
 }
 
+const isResponse = (path: string): boolean => / \d{3}:/.test(path);
 const parentOf = (path: string): string => path.slice(0, Math.max(0, path.lastIndexOf(" ")));
 
 /** Lists everything that has disappeared, accepts less, or has become required. */
@@ -75,7 +76,7 @@ export function breakingChanges(earlier: readonly Element[], current: readonly E
       );
   });
   const added = [...after].filter(
-    ([path, { required }]) => required && !before.has(path) && before.has(parentOf(path)),
+    ([path, { required }]) => required && !isResponse(path) && !before.has(path) && before.has(parentOf(path)),
   );
   return [...changed, ...added.map(([path]) => `${path} is new and required`)];
 }
