@@ -12,6 +12,10 @@ test("JSON keeps its text, with integers of any size", () => {
   );
 });
 
+test.each([1234567890123456800n, 2n ** 53n, -(10n ** 20n), 2 ** 53 - 1, 2 ** 53, -1e20])("%s keeps its type", (id) => {
+  expect(decodeJson(encodeJson({ id }))).toEqual({ id });
+});
+
 test("a number stays a number", () => {
   fc.assert(
     fc.property(

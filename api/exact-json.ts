@@ -19,9 +19,11 @@ export function encodeJson(value: unknown): string {
   return isPlainData(value, 0) ? JSON.stringify(value ?? null) : encode(value, "", new Set());
 }
 
+const isInSafeRange = (value: number): boolean => Math.abs(value) <= Number.MAX_SAFE_INTEGER;
+
 /** Whether JSON.stringify, which is several times faster, writes the value correctly. The depth limit stops at cycles. */
 function isPlainData(value: unknown, depth: number): boolean {
-  if (typeof value === "number") return Number.isFinite(value);
+  if (typeof value === "number") return isInSafeRange(value);
   if (typeof value === "string" || typeof value === "boolean" || value === null || value === undefined) return true;
   if (typeof value !== "object" || depth > 64 || "toJSON" in value) return false;
   if (Array.isArray(value)) return value.every((item) => isPlainData(item, depth + 1));
@@ -44,6 +46,8 @@ function encode(original: unknown, key: string, parents: Set<object>): string {
   if (typeof value === "object" && boxedTags.includes(tagOf(value))) value = value?.valueOf();
   if (typeof value === "bigint") return String(value);
   if (typeof value === "number" && !Number.isFinite(value)) throw unsupported(`number ${value}`, key);
+  // Without an exponent, the receiver would read the float as an exact integer.
+  if (typeof value === "number" && !isInSafeRange(value)) return value.toExponential();
   if (typeof value === "function" || typeof value === "symbol") throw unsupported(typeof value, key);
   if (typeof value !== "object" || value === null) return JSON.stringify(value ?? null);
   if ((JSON as { isRawJSON?(value: unknown): boolean }).isRawJSON?.(value)) return JSON.stringify(value);
@@ -85,7 +89,7 @@ const largeNumber = /(?:^|[\s:,[])-?(?:\d{16}|[\d.]+[eE]\+?\d{3})/;
 const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
 /**
- * Like JSON.parse, but an integer becomes a BigInt if a number would change its digits.
+ * Like JSON.parse, but an integer beyond the safe range becomes a BigInt.
  * @throws SyntaxError; RangeError if a number would become Infinity
  */
 export function decodeJson(text: string): unknown {
@@ -93,7 +97,7 @@ export function decodeJson(text: string): unknown {
   if (!largeNumber.test(text)) return rounded;
   // A reviver cannot see the digits before Node.js 21, so the text is parsed again with these integers as strings.
   const quoted = text.replace(stringOrNumber, (token) => {
-    if (/^-?\d{16,}$/.test(token)) return String(Number(token)) === token ? token : `"${token}"`;
+    if (/^-?\d{16,}$/.test(token)) return isInSafeRange(Number(token)) ? token : `"${token}"`;
     if (token.startsWith('"') || Number.isFinite(Number(token))) return token;
     throw new RangeError("a number is too large for a 64-bit float; send it as a string");
   });

@@ -397,6 +397,7 @@ display(Buffer.from("${pngSignature}00", "hex"));
     ["[new (class { #hidden = 1 })()]", undefined],
     ["[NaN]", undefined],
     ["[() => 1]", undefined],
+    ["[-1e20, 0.1 + 0.2, '100000000000000000000']", [-1e20, 0.1 + 0.2, "100000000000000000000"]],
   ])("has JSON only if it keeps the data of %s", async (source, json) => {
     expect((await run(source)).results.map((result) => result.json)).toEqual([json]);
   });

@@ -57,12 +57,19 @@ function formatsOf(value) {
   } else if (Array.isArray(value) || (value && Object.getPrototypeOf(value) === Object.prototype)) {
     try {
       const json = JSON.stringify(value, rejectLossy);
-      if (json.length <= maxJsonCharacters) formats["application/json"] = json;
+      if (json.length <= maxJsonCharacters) formats["application/json"] = withExponents(json);
     } catch {
       // A value that JSON cannot represent has only its text.
     }
   }
   return formats;
+}
+
+/** Without an exponent, clients would read a float such as 1e20 as an exact integer. */
+function withExponents(json) {
+  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\d[\d.e+-]*/g, (token) =>
+    Number(token) > Number.MAX_SAFE_INTEGER ? Number(token).toExponential() : token,
+  );
 }
 
 /** A replacer that throws where `JSON.stringify` would silently write `{}` or `null`, or omit data. */
