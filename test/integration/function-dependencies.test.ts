@@ -262,6 +262,7 @@ describe("a private package is not replaced by the public package of the same na
       "echo greeting > requirements.txt",
       2,
     ],
+    ["pip.conf", { ...python, "pip.conf": "[global]\nindex-url = URL/simple" }, "echo greeting > requirements.txt", 2],
     ["uv.lock", app, lock, 1],
     ["uv export", app, `${lock}; uv export --frozen -o requirements.txt`, 1],
     ["uv export --no-hashes", app, `${lock}; uv export --frozen --no-hashes -o requirements.txt`, 1],

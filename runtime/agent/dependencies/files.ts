@@ -10,6 +10,8 @@ export class InstallFailedError extends Error {
 export const dependencyFiles = {
   python: [
     "requirements.txt",
+    "pip.conf",
+    "pip.ini",
     "pyproject.toml",
     "pylock.toml",
     "uv.lock",

@@ -101,3 +101,17 @@ test.each<DependencyFiles>([
 ])("PDM needs a lock file for %j", (files) => {
   expect(() => onPyPI(files)).toThrow("include pdm.lock");
 });
+
+test("pip.ini is read as pip reads it", () => {
+  const text =
+    "[install]\r\nFind_Links:\r\n  a\r\n# old\r\n  b\r\nno-index = yes\r\n[global]\r\nfind-links = c\r\n[list]\r\nno-index = no";
+  const plan = planInstall("python", { "pyproject.toml": project, "pip.ini": text }, "/d");
+  expect(plan?.args.slice(-3)).toEqual(["--find-links=a", "--find-links=b", "--no-index"]);
+});
+
+test("an index in pip.conf is rejected if the project's tool would ignore it", () => {
+  const files = { "pip.conf": "[global]\nindex-url = https://me@a.example/", Pipfile: '[packages]\na = "*"\n' };
+  expect(() => planInstall("python", files, "/d")).toThrow(/pip.conf .* pipenv/);
+  const Pipfile = `${files.Pipfile}[[source]]\nurl = "https://a.example"`;
+  expect(planInstall("python", { ...files, Pipfile }, "/d")?.name).toBe("pipenv");
+});

@@ -1,5 +1,6 @@
 /** Decides how to install a function's dependencies, from the files at the root of its source. This module is pure. */
 import type { DependencyFiles, InstallPlan, Language } from "./files.ts";
+import { withPipConfig } from "./pip-config.ts";
 import { planNode } from "./plan-node.ts";
 import { planPython } from "./plan-python.ts";
 
@@ -11,5 +12,7 @@ export { type DependencyFiles, InstallFailedError, type Language } from "./files
  * @throws InstallFailedError if a file is invalid, or needs an installer that is not supported
  */
 export function planInstall(language: Language, files: DependencyFiles, directory: string): InstallPlan | undefined {
-  return language === "python" ? planPython(files, directory) : planNode(files);
+  if (language === "node") return planNode(files);
+  const plan = planPython(files, directory);
+  return plan && withPipConfig(plan, files);
 }

@@ -49,7 +49,7 @@ const pluck = (entries: unknown, ...keys: string[]): unknown[] =>
 const hasAny = (entries: unknown, keys: readonly string[]): boolean =>
   keys.some((key) => pluck(entries, key).some(Boolean));
 
-const withoutPyPI = (urls: readonly unknown[]): string[] =>
+export const withoutPyPI = (urls: readonly unknown[]): string[] =>
   [...new Set(urls)]
     .filter((url) => typeof url === "string")
     .filter((url) => !/^https:\/\/(pypi\.org|pypi\.python\.org|files\.pythonhosted\.org)(\/|$)/.test(url));
