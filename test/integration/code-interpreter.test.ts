@@ -7,8 +7,10 @@ import { StdioClientTransport } from "@modelcontextprotocol/client/stdio";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
 import type { Environment } from "#cli/environment.ts";
+import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { connect } from "#sdk/index.ts";
 import { systemCopies } from "#sdk/sessions/copy-files.ts";
-import { bashRuntime, TestCluster } from "./support/cluster.ts";
+import { bashRuntime, claim, TestCluster } from "./support/cluster.ts";
 import { programOf } from "./support/entry.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 
@@ -17,8 +19,8 @@ let directory = "";
 
 beforeAll(async () => {
   cluster = await TestCluster.start();
-  const { artifactStore: _, ...spec } = bashRuntime().spec;
-  await cluster.create(runtimes, { ...bashRuntime(), spec });
+  await cluster.create(persistentVolumeClaims, claim);
+  await cluster.create(runtimes, bashRuntime());
   await cluster.ready("bash", 1);
   directory = await mkdtemp(join(tmpdir(), "code-"));
 });
@@ -58,6 +60,26 @@ test("krt runs code, saves images and manages contexts", async () => {
   expect((await krt(["interrupt", "lab", "web"])).code).toBe(0);
   await krt(["remove-context", "lab", "web"]);
   expect((await run("--in", "web", "1")).err).toContain('context "web" not found');
+});
+
+test("a pause saves the data that Python has buffered, even if another context is stuck", async () => {
+  await krt(["start", "--name", "rows"]);
+  onTestFinished(async () => void (await krt(["close", "--now", "rows"])));
+  await krt(["create-context", "rows", "stuck"]);
+  const stuck = "import io, time\nclass File(io.FileIO):\n  def flush(self): time.sleep(3600)\nf = File('x', 'w')";
+  expect((await krt(["run-code", "rows", "--in", "stuck", stuck])).code).toBe(0);
+  await krt(["run-code", "rows", "closed = open('x'); closed.close(); f = open('rows.txt', 'w'); print(1, file=f)"]);
+  expect((await krt(["pause", "rows"])).code).toBe(0);
+  await krt(["resume", "rows"]);
+  expect((await krt(["exec", "rows", "cat rows.txt"])).out).toBe("1\n");
+});
+
+test("a snapshot saves the data that Python has buffered", async () => {
+  await using sdk = await connect({ kubeconfig: cluster.cluster.kubeconfig });
+  await using original = await sdk.openSession({ runtime: "bash" });
+  await original.runCode("f = open('rows.txt', 'w'); print(1, file=f)");
+  await using copy = await sdk.openSession({ runtime: "bash", snapshot: (await original.snapshot()).name });
+  expect((await copy.exec("cat rows.txt")).stdout).toBe("1\n");
 });
 
 test("Ctrl-C interrupts the code, and keeps the variables", async () => {

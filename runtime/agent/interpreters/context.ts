@@ -63,6 +63,10 @@ export class Context {
     }, call.stop);
   }
 
+  async flush(): Promise<void> {
+    await this.#interpreter?.flush();
+  }
+
   interrupt(): void {
     if (this.#call === undefined) return;
     this.#call.isInterrupted = true;

@@ -44,6 +44,7 @@ const discardedResult: CodeEvent = {
 };
 /** An executor that does not answer for this long has lost its interpreters. */
 const executorTimeoutMs = 60_000;
+const flushTimeoutMs = 5000;
 
 /** One interpreter process. It is user code, so the executor runs it like any command of the session. */
 export class Interpreter {
@@ -61,6 +62,8 @@ export class Interpreter {
   #isReady = false;
   #end: string | undefined;
   #call: Call | undefined;
+  /** One callback for each unanswered request to flush, oldest first. */
+  readonly #flushes: (() => void)[] = [];
   #count = 0;
   #signals = 0;
   #inputBytes = 0;
@@ -106,6 +109,15 @@ export class Interpreter {
     await done.promise;
   }
 
+  /** Flushes the open files of an idle Python interpreter, within a time limit. Node.js writes its buffers automatically. */
+  async flush(): Promise<void> {
+    if (this.#language !== "python" || this.#count === 0 || this.#call !== undefined || this.#end !== undefined) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#flushes.push(resolve);
+    this.#request({ type: "flush" });
+    await promise.finally(this.#deps.clock.after(flushTimeoutMs, resolve));
+  }
+
   /** Interrupts the current call. A call that has not started yet is interrupted when it starts. */
   interrupt(): void {
     const call = this.#call;
@@ -132,6 +144,7 @@ export class Interpreter {
     this.#ready.resolve();
     this.#call?.done.resolve();
     this.#call = undefined;
+    for (const resolve of this.#flushes.splice(0)) resolve();
     this.#killed.abort();
     // The end of a session kills all its processes. If only the agent stops, the next agent must find the interpreter.
     if (!this.#deps.closed.aborted) await discard(this.#deps.executor, this.#id);
@@ -191,6 +204,9 @@ export class Interpreter {
         return;
       case "done":
         call?.open.delete(stream);
+        return;
+      case "flushed":
+        this.#flushes.shift()?.();
         return;
       case "text":
         if (call === undefined) this.#keep(message);

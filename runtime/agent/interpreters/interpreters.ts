@@ -55,6 +55,11 @@ export class Interpreters {
     }
   }
 
+  /** Makes the idle interpreters write their buffered data, before the session's files are saved. */
+  async flush(): Promise<void> {
+    await Promise.all(Array.from(this.#contexts.values(), (context) => context.flush()));
+  }
+
   /** Performs the request, and adds its events to the operation. */
   async perform(operation: Operation, request: SessionOperation, cancelled: AbortSignal): Promise<void> {
     const stop = new AbortController();

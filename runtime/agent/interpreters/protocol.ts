@@ -24,16 +24,18 @@ export type InterpreterRequest =
       readonly source: string;
       readonly env: Readonly<Record<string, string>>;
     }
-  | { readonly type: "interrupt"; readonly count: number };
+  | { readonly type: "interrupt"; readonly count: number }
+  /** Asks Python to flush its open files. It answers with `flushed`. */
+  | { readonly type: "flush" };
 
-export type InterpreterMessage = CodeEvent | { readonly type: "ready" | "started" | "done" };
+export type InterpreterMessage = CodeEvent | { readonly type: "ready" | "started" | "done" | "flushed" };
 
 /** The maximum size of a message, which leaves room in a session message. */
 export const maxMessageBytes = 512 * 1024;
 
 const schemas = new Map<unknown, TSchema>([
   ...Object.entries(codeEvents).filter(([type]) => type !== "text"),
-  ...["ready", "started", "done"].map((type) => [type, Type.Object({})] as const),
+  ...["ready", "started", "done", "flushed"].map((type) => [type, Type.Object({})] as const),
 ]);
 
 /** The interpreter broke the protocol, so its other messages cannot be trusted to be in order. */

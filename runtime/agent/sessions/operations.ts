@@ -175,7 +175,8 @@ export class Operations {
         break;
       case "transfer":
         if (request.snapshot !== undefined) {
-          void takeSnapshot(this.#deps, operation, AbortSignal.any([transfer.signal, this.#closed]));
+          const signal = AbortSignal.any([transfer.signal, this.#closed]);
+          void this.interpreters.flush().then(() => takeSnapshot(this.#deps, operation, signal));
           break;
         }
         if (isCodeOperation(request)) void this.interpreters.perform(operation, request, transfer.signal);

@@ -88,6 +88,7 @@ export class Session implements Service {
     while (this.#operations.unfinished.length > 0 && clock.monotonic() < end && !this.closed.aborted) {
       await sleep(clock, stopCheckMs, this.closed);
     }
+    await this.#operations.interpreters.flush();
   }
 
   unsuspend(): void {

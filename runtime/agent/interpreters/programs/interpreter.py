@@ -9,6 +9,7 @@ import base64
 import builtins
 import contextlib
 import functools
+import gc
 import importlib.util
 import inspect
 import io
@@ -21,6 +22,7 @@ import select
 import signal
 import site
 import socket
+import stat
 import struct
 import sys
 import textwrap
@@ -94,6 +96,16 @@ def flush():
     for stream in (sys.stdout, sys.stderr):
         with contextlib.suppress(Exception):
             stream.flush()
+
+
+def flush_files():
+    """Skips pipes and sockets, which could block."""
+    # Unlike isinstance with the abstract class, this check is fast and runs no code of a proxy object.
+    base = io.IOBase.__base__
+    for file in [each for each in gc.get_objects() if issubclass(type(each), base)]:
+        with contextlib.suppress(Exception):
+            if file.writable() and stat.S_ISREG(os.fstat(file.fileno()).st_mode):
+                file.flush()
 
 
 def send_result(formats, is_last_value=False):
@@ -575,6 +587,10 @@ def serve():
     sys.path.insert(0, "")
     send({"type": "ready"})
     for request in read_requests():
+        if request["type"] == "flush":
+            flush_files()
+            with sending:
+                send({"type": "flushed"})
         if request["type"] != "run":
             continue
         find_new_modules()
