@@ -3,7 +3,7 @@ import { maxItemOutputBytes } from "#api/batch-limits.ts";
 import type { BatchInfo, ItemResult } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batchInfoOf, changeBatch } from "#sdk/batches/batches.ts";
-import { type ResultOptions, resultPages, watchBatch } from "#sdk/batches/results.ts";
+import { isOutputMasked, type ResultOptions, resultPages, watchBatch } from "#sdk/batches/results.ts";
 import { printable } from "#sdk/text.ts";
 import { wasAbortedBy } from "../aborted.ts";
 import type { ClusterContext } from "../cluster/context.ts";
@@ -59,10 +59,11 @@ export function printPage(page: Iterable<string>, { json }: PrintOptions, { out,
   return { failures, isDamaged };
 }
 
-function damageOf({ truncated, invalidUtf8, masked, value }: ItemResult): string | undefined {
+function damageOf(result: ItemResult): string | undefined {
+  const { truncated, invalidUtf8, value } = result;
   if (truncated)
     return `was cut off at ${maxItemOutputBytes / 1024} KiB; use smaller items, or upload the output from the item`;
-  if (masked?.some((field) => field === "value" || field === "stdout"))
+  if (isOutputMasked(result))
     return "contained the value of a Secret, which was replaced with ***; keep values that are not secret in a ConfigMap";
   if (typeof value === "string" && !value.isWellFormed())
     return "is not valid Unicode, so some characters were replaced; use -o json";

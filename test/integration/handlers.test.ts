@@ -2,7 +2,7 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims, secrets } from "#kube/builtin.ts";
 import { type BatchWork, type Cluster, connect } from "#sdk/index.ts";
@@ -61,6 +61,7 @@ const fails = (message: string) => ({ failed: expect.stringContaining(message) }
 const exact = [
   2n ** 64n + 1n,
   { id: -9007199254740993n, text: "9007199254740993" },
+  1234567890123456800n,
   1e20,
   0.1 + 0.2,
   "é😀\u2028\ud800\0",
@@ -195,7 +196,9 @@ test("krt fails if masking changed the results that it prints", async () => {
   });
 });
 
-test("a result lists the fields that masking changed", async () => {
+test("a result lists the fields that masking changed, and the SDK warns once", async () => {
+  const warn = vi.spyOn(process, "emitWarning");
+  onTestFinished(() => warn.mockRestore());
   const source = "export const handle = ([value, text]) => { process.stdout.write(text); return value; };";
   expect(
     await map(
@@ -213,6 +216,7 @@ test("a result lists the fields that masking changed", async () => {
     { index: 1, value: 1, stdout: "***", masked: ["stdout"] },
     { index: 2, value: exact },
   ]);
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(/item 0 .* Secret/), "KruntimesWarning"]]);
 });
 
 test("a value that is nested too deeply for clients fails only its item", async () => {

@@ -7,7 +7,7 @@ from pathlib import Path
 import pandas
 import pytest
 from kruntimes import connect
-from kruntimes.batches import json_lines, results_in
+from kruntimes.batches import MaskingCheck, json_lines, results_in
 
 
 def page_of(outputs: list[str]) -> str:
@@ -27,6 +27,13 @@ def test_reading_a_page_needs_less_memory_than_its_text() -> None:
         assert tracemalloc.get_traced_memory()[1] < len(page)
     finally:
         tracemalloc.stop()
+
+
+def test_masked_results_cause_one_warning() -> None:
+    page = "".join(json.dumps({"index": index, "masked": [field]}) + "\n" for index, field in enumerate(["stderr", "value", "stdout"]))
+    with pytest.warns(UserWarning, match="item 1 of Batch rows .* Secret") as caught:
+        assert list(map(MaskingCheck("rows"), results_in(page))) == list(results_in(page))
+    assert len(caught) == 1
 
 
 def test_a_data_frame_is_rejected_with_advice_that_works() -> None:

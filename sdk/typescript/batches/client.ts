@@ -11,12 +11,13 @@ import { failure, isForbidden, StatusError } from "#kube/transport.ts";
 import type { ClientDeps } from "#sdk/client-deps.ts";
 import { createOnce, keyedName, type SubmitOptions, submitOptionNames } from "#sdk/cluster/create-once.ts";
 import { type WaitForOptions, WaitTimeoutError, waitFor, waitOptionNames, withTimeout } from "#sdk/cluster/wait.ts";
+import { emitWarning } from "#sdk/functions/removals.ts";
 import { type ListOptions, labelSelectorOf, oldestFirst, rejectUnknownOptions } from "#sdk/options.ts";
 import { sourceOf } from "#sdk/source/source.ts";
 import type { FunctionRoute } from "../functions/client.ts";
 import { BatchStoppedError, batchInfoOf, changeBatch, mapTtlSeconds, retryBatch } from "./batches.ts";
 import { itemFields, jsonList } from "./items.ts";
-import { type ResultOptions, resultPages } from "./results.ts";
+import { isOutputMasked, type ResultOptions, resultPages } from "./results.ts";
 import { type BatchWork, specOfWork } from "./work.ts";
 
 /** Options for {@link BatchClient.map}. */
@@ -99,8 +100,18 @@ export function batchClient({ context, once, route }: ClientDeps & { readonly ro
   }
 
   async function* results(batch: Batch, options: ResultOptions, onChange?: (batch: Batch) => void) {
+    let hasWarned = false;
     for await (const page of resultPages(batch, options, once, onChange)) {
-      for (const line of page) yield decodeJson(line) as ItemResult;
+      for (const line of page) {
+        const result = decodeJson(line) as ItemResult;
+        if (!hasWarned && isOutputMasked(result)) {
+          hasWarned = true;
+          emitWarning(
+            `the output of item ${result.index} of Batch ${batch.metadata.name} contained the value of a Secret, which was replaced with ***; check the field "masked" of each result, and keep values that are not secret in a ConfigMap`,
+          );
+        }
+        yield result;
+      }
     }
   }
 

@@ -1,6 +1,6 @@
 /** Reads the results of a Batch page by page, so that the client holds only one page at a time. */
 import { isBatchDone } from "#api/batches.ts";
-import type { ResultsQuery } from "#api/gateway/batches.ts";
+import type { ItemResult, ResultsQuery } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches } from "#api/resources.ts";
 import { resultsPath } from "#api/results-api.ts";
@@ -82,6 +82,10 @@ export async function watchBatch(
 ): Promise<void> {
   await watchObject(batches, batch.metadata, { onChange, until: isBatchDone, ...(signal && { signal }) }, context);
 }
+
+/** Whether masking changed the data that an item produced, as opposed to its diagnostics. */
+export const isOutputMasked = ({ masked = [] }: ItemResult): boolean =>
+  masked.includes("value") || masked.includes("stdout");
 
 const segmentsOf = ({ status }: Batch): string => status?.ledger?.segments ?? "";
 

@@ -14,7 +14,7 @@ from .aio_functions import perform
 from .aio_objects import list_all, read_unless
 from .aio_workflow_actions import create_once
 from .arguments import checked_env, duration_of, seconds
-from .batches import MAP_TTL_SECONDS, MAX_INLINE_BYTES, BatchStoppedError, info_of, json_lines, merged, new_batch, results_in, segments_of
+from .batches import MAP_TTL_SECONDS, MAX_INLINE_BYTES, BatchStoppedError, MaskingCheck, info_of, json_lines, merged, new_batch, results_in, segments_of
 from .code import read_code
 from .errors import KruntimesError, StatusError, WaitTimeoutError
 from .functions import ApiServerFunctions, GatewayFunctions
@@ -222,7 +222,7 @@ class AsyncBatchMethods(AsyncFeature):
         return merged(given, spec)
 
     async def _batch_pages(self, batch: Object, query: dict[str, str], follow: bool) -> AsyncGenerator[Iterator[ItemResult], None]:
-        segments = ""
+        segments, check = "", MaskingCheck(batch["metadata"]["name"])
         async with aclosing(self._api.watch("batches", batch["metadata"]["name"], None, batch)) as versions:
             async for current in versions:
                 if follow and segments_of(current) == segments and not info_of(current).done:
@@ -230,7 +230,7 @@ class AsyncBatchMethods(AsyncFeature):
                 segments = segments_of(current)
                 while True:
                     page = await self._batch_page(batch, query)
-                    yield results_in(page.pop("results"))
+                    yield map(check, results_in(page.pop("results")))
                     query = {**query, "cursor": page["cursor"]}
                     if not page["more"]:
                         break

@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import json
 import re
+import warnings
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
@@ -104,6 +105,24 @@ def results_in(lines: str) -> Iterator[ItemResult]:
             end = len(lines)
         yield from map(ItemResult.from_json, json.loads("[" + lines[start:end].replace("\n", ",") + "]"))
         start = end + 1
+
+
+class MaskingCheck:
+    """Passes results through, and warns about the first result whose value or standard output was masked."""
+
+    def __init__(self, batch: str) -> None:
+        self._batch = batch
+        self._has_warned = False
+
+    def __call__(self, result: ItemResult) -> ItemResult:
+        if result.masked and not self._has_warned and ("value" in result.masked or "stdout" in result.masked):
+            self._has_warned = True
+            warnings.warn(
+                f"the output of item {result.index} of Batch {self._batch} contained the value of a Secret, which was replaced with ***; "
+                'check the field "masked" of each result, and keep values that are not secret in a ConfigMap',
+                stacklevel=3,
+            )
+        return result
 
 
 def segments_of(batch: Mapping[str, Any]) -> str:

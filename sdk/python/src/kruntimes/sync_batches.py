@@ -15,7 +15,7 @@ from .sync_functions import perform
 from .sync_objects import list_all, read_unless
 from .sync_workflow_actions import create_once
 from .arguments import checked_env, duration_of, seconds
-from .batches import MAP_TTL_SECONDS, MAX_INLINE_BYTES, BatchStoppedError, info_of, json_lines, merged, new_batch, results_in, segments_of
+from .batches import MAP_TTL_SECONDS, MAX_INLINE_BYTES, BatchStoppedError, MaskingCheck, info_of, json_lines, merged, new_batch, results_in, segments_of
 from .code import read_code
 from .errors import KruntimesError, StatusError, WaitTimeoutError
 from .functions import ApiServerFunctions, GatewayFunctions
@@ -223,7 +223,7 @@ class BatchMethods(Feature):
         return merged(given, spec)
 
     def _batch_pages(self, batch: Object, query: dict[str, str], follow: bool) -> Generator[Iterator[ItemResult], None]:
-        segments = ""
+        segments, check = "", MaskingCheck(batch["metadata"]["name"])
         with closing(self._api.watch("batches", batch["metadata"]["name"], None, batch)) as versions:
             for current in versions:
                 if follow and segments_of(current) == segments and not info_of(current).done:
@@ -231,7 +231,7 @@ class BatchMethods(Feature):
                 segments = segments_of(current)
                 while True:
                     page = self._batch_page(batch, query)
-                    yield results_in(page.pop("results"))
+                    yield map(check, results_in(page.pop("results")))
                     query = {**query, "cursor": page["cursor"]}
                     if not page["more"]:
                         break
