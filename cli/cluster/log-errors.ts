@@ -9,20 +9,24 @@ const apiService = "v1alpha1.logs.kruntimes.io";
 /** Matches an API server's message for a path that nothing serves. */
 const unserved = /could not find the requested resource|page not found/;
 
+/** Nothing records that a Run printed nothing, so krt cannot distinguish an empty log from a lost log. */
+export const storedLogAdvice =
+  "A log is stored only if the Run printed something and its Runtime has an artifact store. Reading it requires a running Pod of the Runtime.";
+
 /**
- * The log of a Run was on a Pod that has been deleted.
+ * The Pod of a Run has been deleted, and no stored log was found.
  *
- * The log cannot be recovered, so do not retry.
+ * Do not retry.
  */
 export class LogGoneError extends CliError {
   /** The Pod as it appears in messages: `Pod NAME`, or `its Pod` if the name is unknown. */
   readonly pod: string;
 
   constructor(run: string, pod: string, namespace: string, cause: Error) {
-    super(`the log of Run ${run} was deleted with ${pod} and cannot be recovered`, {
+    super(`found no stored log for Run ${run}, and ${pod} was deleted`, {
       cause,
       exitCode: exitCodes.refused,
-      advice: `To see how the Run ended, use \`krt describe ${run} -n ${namespace}\`. To keep logs after a Pod is deleted, give the Runtime an artifact store.`,
+      advice: `To see how the Run ended, use \`krt describe ${run} -n ${namespace}\`. ${storedLogAdvice}`,
     });
     this.pod = pod;
   }

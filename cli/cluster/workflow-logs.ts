@@ -15,7 +15,7 @@ import type { ClusterContext } from "./context.ts";
 import { clusterError } from "./errors.ts";
 import { orderOf } from "./follow-workflow.ts";
 import { printError } from "./for-each-name.ts";
-import { LogGoneError } from "./log-errors.ts";
+import { LogGoneError, storedLogAdvice } from "./log-errors.ts";
 import { isMissing, readLog } from "./run-logs.ts";
 
 /** Labels cycle through these colors, to distinguish steps that print at the same time. */
@@ -177,11 +177,8 @@ class Printer {
     const gone = this.#gone.splice(0);
     if (gone.length === 0) return;
     const [labels, pods] = [new Set(gone.map(({ label }) => label)), new Set(gone.map(({ pod }) => pod))];
-    const message = `the output of ${[...labels].join(", ")} was deleted along with ${[...pods].join(", ")} and cannot be recovered`;
-    printError(
-      this.#cluster.env,
-      new CliError(message, { advice: "To keep logs after a Pod is deleted, give the Runtime an artifact store." }),
-    );
+    const message = `found no stored log for ${[...labels].join(", ")}, and ${[...pods].join(", ")} ${pods.size === 1 ? "was" : "were"} deleted`;
+    printError(this.#cluster.env, new CliError(message, { advice: storedLogAdvice }));
   }
 
   #write(item: LogItem, label: string, color: Paint): void {

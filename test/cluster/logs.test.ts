@@ -333,7 +333,7 @@ test("a 409 Conflict reports that the Run's Pod and its log were deleted", async
   const { code, stderr } = await krt.run(["logs", "short", "-n", other.name]);
   expect([code, stderr]).toEqual([
     5,
-    expect.stringMatching(/^krt: the log of Run short was deleted with Pod runtime-bash-\S+ and cannot be recovered\n/),
+    expect.stringMatching(/^krt: found no stored log for Run short, and Pod runtime-bash-\S+ was deleted\n/),
   ]);
 });
 
