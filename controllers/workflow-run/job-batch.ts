@@ -86,5 +86,8 @@ function endOfBatch({ metadata, status }: Batch): ChildResult | undefined {
     succeeded: String(succeeded),
     failed: String(failed),
   };
-  return { phase: phase === "Succeeded" ? phase : "Failed", reason, message, outputs };
+  const hasResults = !status.conditions?.some(({ type, status }) => type === "ResultsKept" && status === "False");
+  const command = `krt batch results ${metadata.name} --failed -n ${metadata.namespace}`;
+  const advice = failed > 0 && hasResults ? `; see \`${command}\`` : "";
+  return { phase: phase === "Succeeded" ? phase : "Failed", reason, message: message + advice, outputs };
 }

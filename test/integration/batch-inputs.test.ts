@@ -75,6 +75,8 @@ test("the script of a batch job stops at a failed command as a step does, in the
     pipe: "Failed: ",
     late: "Succeeded: a\n",
   });
+  const job = (await cluster.workflowFinished("errors")).status?.jobs?.plain;
+  expect(job?.message).toContain(`krt batch results ${job?.batchName} --failed`);
 });
 
 test("krt batch results --follow fails unless the Batch succeeds, and reports the items that did not finish", async () => {
