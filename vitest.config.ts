@@ -18,6 +18,7 @@ const sources =
 /** Expensive tests that live next to their code, with hundreds of processes or cases, real repositories, or maximum sizes. */
 const deep = [
   `${sources}/**/*.deep`,
+  "scripts/statecharts-diff",
   "api/check-schema",
   "cli/lint/{github,lint}",
   "cli/local/prepare",
@@ -64,9 +65,8 @@ const deep = [
 const slow = [
   "controllers/workflow-run/size",
   "runtime/link/direct-channel",
-  "scripts/{generate,statecharts-diff}",
-  "test/integration/{function-dependencies,restart}",
-  "test/simulation/regressions",
+  "scripts/generate",
+  "test/integration/restart",
   "workflows/github/builtin/checkout/checkout",
 ].map((name) => `${name}.test.ts`);
 
@@ -106,7 +106,7 @@ export default defineConfig({
           globalSetup,
         },
       },
-      { test: { ...common, name: "simulation", include: ["test/simulation/**/*.test.ts"], exclude: slow } },
+      { test: { ...common, name: "simulation", include: ["test/simulation/**/*.test.ts"] } },
       { test: { ...common, name: "slow", include: slow, globalSetup } },
     ],
   },

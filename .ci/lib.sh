@@ -61,7 +61,7 @@ need() {
   apt-get update -qq && apt-get install -y --no-install-recommends "$2"
 }
 
-# Building the test cluster's programs takes several minutes on a fresh machine, so it runs in parallel with the other checks.
+# Installing the test cluster's programs takes several minutes on a fresh machine, so it runs in parallel with the other checks.
 programs_log=$(mktemp)
 start_programs() {
   set -m # a process group of its own, so that its compilers can be ended with it
@@ -127,10 +127,21 @@ install_packages() {
   trap finish EXIT
 }
 
+# Ends the run if a check has failed, because the later stages would only repeat the failure slowly.
+stop_after_failure() {
+  [ "$failed" -gt 0 ] || return 0
+  echo "The remaining stages did not run." >>"$failures"
+  summarize
+  exit 1
+}
+
 # Stops the test cluster, prints the totals, and fails if any check failed.
 summarize() {
   check "the test cluster leaves nothing behind" npm run -s cluster:down
   trap - EXIT
+  [ -z "${programs:-}" ] || kill -- "-$programs" 2>/dev/null
+  heading "the slowest test files"
+  node scripts/ci/slowest.ts "$reports"/*.json
   rm -rf "$programs_log" "$reports"
   cat "$failures"
   rm -f "$failures"

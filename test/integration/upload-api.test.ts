@@ -25,12 +25,10 @@ async function start(caller: CallerName) {
   await client.of(runtimes).create(bashRuntime());
   for (const name of ["a-unreachable", "b-working"]) {
     const metadata = { name, namespace, labels: { [labels.runtime]: "bash" } };
-    const pod = await client
-      .of(pods)
-      .create({
-        metadata,
-        spec: { containers: [{ name: "runtimed", image: "x", args: ["--artifact-claim=artifacts"] }] },
-      });
+    const pod = await client.of(pods).create({
+      metadata,
+      spec: { containers: [{ name: "runtimed", image: "x", args: ["--artifact-claim=artifacts"] }] },
+    });
     await client.of(pods).update({ ...pod, status: { conditions: [{ type: "Ready", status: "True" }] } }, "status");
   }
   const pair = makeCertificate("localhost");

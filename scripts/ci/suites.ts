@@ -1,0 +1,49 @@
+/** The suites of `.ci/full`. Prints all of their names, or with a Git ref, the suites that the changes since that ref affect. */
+import { execFileSync } from "node:child_process";
+import { matchesGlob } from "node:path";
+
+const cluster = ["test/cluster/{*.sh,platform.ts,setup.ts,support.ts}", "{charts,images}/**", "Dockerfile"];
+const long = (name: string): string[] => [...cluster, `test/cluster/long/{${name}*,vitest.config.ts}`];
+
+/** The files whose change calls for each suite. */
+const suites: Readonly<Record<string, readonly string[]>> = {
+  slow: ["{controllers,local,runtime,workflows}/**", "scripts/generate*", "test/integration/**"],
+  fuzz: ["{api,extension-api,gateway,kube,lib,local,runtime,webhook,workflows}/**", "cli/manifests/**", "test/fuzz/**"],
+  model: ["{machines,controllers,runtime/agent,test/model}/**"],
+  mutation: ["{machines,test/model}/**", "scripts/{mutation,statecharts-diff}{.ts,/**}"],
+  installations: ["bin/**", "scripts/{build.ts,build/**,ci/installations.sh}"],
+  local: [
+    "{api,cli,controllers,docs,examples,gateway,kube,lib,local,runtime,sdk,workflows}/**",
+    "test/{local,clients}/**",
+    "README.md",
+  ],
+  disruption: [
+    ...cluster,
+    "{controllers,extension-api,gateway,webhook,docs/tasks}/**",
+    "test/cluster/{alone,chaos,last}/**",
+  ],
+  nodes: [...long("nodes"), "controllers/{runtime-pool,run-recovery}/**"],
+  gvisor: [...long("gvisor"), "{runtime,lib/files,controllers/runtime-pool}/**"],
+  clients: [...long("client"), "{sdk,gateway,extension-api,test/clients}/**"],
+  functions: [...long("functions"), "**/{function,functions}/**"],
+  upgrade: [...long("{upgrade,release}"), "{crds,machines,lib/stores,runtime/snapshots,controllers/runtime-pool}/**"],
+  lifecycle: long("lifecycle"),
+  soak: ["test/cluster/long/soak*", "{kube,lib/agent-link}/**"],
+};
+
+const affectsAll = ["package{,-lock}.json", ".ci/*", "test/{setup,support}/**"];
+
+export function affectedSuites(paths: readonly string[]): string[] {
+  const isChanged = (glob: string) => paths.some((path) => matchesGlob(path, glob));
+  return Object.entries(suites).flatMap(([name, globs]) => ([...globs, ...affectsAll].some(isChanged) ? [name] : []));
+}
+
+if (import.meta.main) {
+  const [ref] = process.argv.slice(2);
+  const git = (...args: string[]) => execFileSync("git", args, { encoding: "utf8" }).split("\0");
+  const changed = ref && [
+    ...git("diff", "-z", "--name-only", "--no-renames", "--merge-base", ref, "--"),
+    ...git("ls-files", "-z", "--others", "--exclude-standard"),
+  ];
+  console.log((changed ? affectedSuites(changed) : Object.keys(suites)).join(" "));
+}
