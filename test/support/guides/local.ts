@@ -367,6 +367,13 @@ const commandLine: readonly BlockTest[] = [
   { page: "README.md", contains: "krt local up", replace: { "npx --no -- ": "" } },
   { page: "README.md", contains: "submitTask", script: program, output: "computing\nthe answer is 42" },
   { page: "docs/batches.md", contains: "item {}", output: "item 1\nitem 2\nitem 3" },
+  { page: "docs/batches.md", contains: "--expand", output: "1: photos/small-cat.png" },
+  {
+    page: "docs/handlers.md",
+    contains: "tr a-z",
+    script: (block) => `${save("upper.sh", block)}echo ada | krt map --file upper.sh --handler handle`,
+    output: "ADA",
+  },
   { page: "docs/batches.md", contains: "divide.py", output: "6\n4\n3" },
   { page: "docs/batches.md", contains: "for await", script: program, output: "0 4\n1 ExitNonZero" },
   { page: "docs/batches.md", contains: "--name tens", output: '10\n50\n{"index":4,...\nBatch tens deleted' },
