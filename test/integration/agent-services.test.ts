@@ -1,9 +1,11 @@
 /** Sessions and functions end correctly, even under an agent that did not start them. */
+
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { parseDuration } from "#api/duration.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
+import { sleep } from "#kube/ports.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 
 let world: AgentWorld;
@@ -48,6 +50,26 @@ test("a session succeeds when it is drained", async () => {
   await inherit(session);
   await world.client.of(runs).patch({ name: "a", namespace: "default" }, { spec: { termination: { mode: "Drain" } } });
   expect(await end()).toMatchObject({ phase: "Succeeded" });
+});
+
+test("a service that is cancelled just before it has opened ends as Cancelled", async () => {
+  const killed = Promise.withResolvers<void>();
+  const { executor } = world;
+  const [list, cancel] = [executor.list.bind(executor), executor.cancel.bind(executor)];
+  let lists = 0;
+  // The agent lists the executions first. The session lists them again while it opens.
+  executor.list = () => (++lists === 1 ? list() : killed.promise.then(list));
+  executor.cancel = async (...args) => {
+    killed.resolve();
+    await sleep(world.clock, 1000);
+    return cancel(...args);
+  };
+  await inherit(session);
+  await world.until(() => lists > 1);
+  await world.client
+    .of(runs)
+    .patch({ name: "a", namespace: "default" }, { spec: { termination: { mode: "Immediate" } } });
+  expect(await end()).toMatchObject({ phase: "Cancelled" });
 });
 
 test("an idle session expires", async () => {

@@ -99,7 +99,9 @@ export class ServiceHost {
   /** @returns false if this agent no longer owns the Run */
   async open(): Promise<boolean> {
     await this.service.open();
-    if (this.#isClosed || !(await this.#deps.announce())) return false;
+    // A Run that is being cancelled still belongs to this agent, which must report its end.
+    if (this.#isClosed) throw new Error("the service was stopped while it was opening");
+    if (!(await this.#deps.announce())) return false;
     this.#send({ type: "ANNOUNCED" });
     this.#look();
     return true;
