@@ -23,4 +23,5 @@ export KUBECONFIG KRUNTIMES_TEST_CA
 krt function deploy examples/greet.py
 krt function deploy examples/service.py
 krt function deploy tests/count.py
-"$work/venv/bin/pytest" -q -p no:cacheprovider tests
+# A test that hangs prints its threads, and does not hold up the other checks forever.
+timeout 1200 "$work/venv/bin/pytest" -o faulthandler_timeout=300 -q -p no:cacheprovider tests

@@ -75,7 +75,7 @@ class AsyncLink:
     async def socket(self, request: Request, subprotocol: str, options: dict[str, Any]) -> ClientConnection:
         url = httpx.URL(self.server.url.replace("http", "ws", 1) + request.path).copy_merge_params(dict(request.params))
         if self._proxy_tls is not None:
-            options = {"proxy_ssl": self._proxy_tls, **options}
+            options = {"proxy_ssl": ThreadSafeTls(self._proxy_tls), **options}
 
         async def attempt(headers: list[tuple[str, str]], _: bytes | None) -> ClientConnection:
             try:

@@ -32,8 +32,27 @@ class ThreadSafeTls(ssl.SSLContext):
     def wrap_socket(self, *args: Any, **options: Any) -> Any:
         return ThreadSafeSocket(self._inner.wrap_socket(*args, **options))
 
-    def wrap_bio(self, *args: Any, **options: Any) -> ssl.SSLObject:
-        return self._inner.wrap_bio(*args, **options)
+    def wrap_bio(self, *args: Any, **options: Any) -> Any:
+        return ThreadSafeObject(self._inner.wrap_bio(*args, **options))
+
+
+class ThreadSafeObject:
+    """The TLS state of a connection inside the tunnel of an HTTPS proxy. Its calls never block."""
+
+    def __init__(self, inner: ssl.SSLObject) -> None:
+        self._inner = inner
+        self._lock = threading.Lock()
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._inner, name)
+
+    def read(self, *args: Any) -> bytes:
+        with self._lock:
+            return self._inner.read(*args)
+
+    def write(self, data: bytes) -> int:
+        with self._lock:
+            return self._inner.write(data)
 
 
 class ThreadSafeSocket:
