@@ -52,7 +52,7 @@ const samples: Record<string, { readonly spec: unknown; readonly status: object 
     },
     status: {},
   },
-  Batch: { spec: { runtime: "bash", args: ["true"], completions: 1 }, status: {} },
+  Batch: { spec: { runtime: "bash", args: ["true"], completions: 1 }, status: { attempt: 1 } },
   PersistentWorkspace: {
     spec: { runtime: "bash" },
     status: { runtime: "bash", boundPod: own.name, boundPodUID: own.uid },
