@@ -17,6 +17,7 @@ import {
 } from "#api/resources.ts";
 import { isIgnoredAfterRestore } from "#api/restored.ts";
 import { isTerminal } from "#api/runs.ts";
+import type { Archive } from "#archive/port.ts";
 import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { createInformer } from "#kube/informer.ts";
 import type { Clock, Logger, Random, Recorder } from "#kube/ports.ts";
@@ -34,6 +35,8 @@ export interface ControllerDeps {
   /** Collects metrics. Absent if metrics are not scraped. */
   readonly tally?: Tally;
   readonly onPass?: (controller: string, ms: number) => void;
+  /** Absent if the archive is disabled. */
+  readonly archive?: Archive;
 }
 
 /** The caches that the controllers of one process share. Index values are `namespace/name`, except for owners, which are UIDs. */

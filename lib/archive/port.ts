@@ -1,0 +1,81 @@
+/** The archive of finished WorkflowRuns. This file imports no database driver. */
+import type { Batch } from "#api/kinds/batch.ts";
+import type { Run } from "#api/kinds/run.ts";
+import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { ControllerRevision } from "#kube/builtin.ts";
+
+/** A finished top-level WorkflowRun and the objects that belong to it, as the API server last returned them. */
+export interface ArchiveRecord {
+  readonly workflowRun: WorkflowRun;
+  /** The Workflows and Actions that the run used. Absent if its jobs are inline and use none. */
+  readonly snapshot?: ControllerRevision;
+  /** The called WorkflowRuns of all levels and attempts. */
+  readonly calledRuns: readonly WorkflowRun[];
+  /** The Runs of all steps and attempts, including the steps of called runs. */
+  readonly runs: readonly Run[];
+  readonly batches: readonly Batch[];
+  readonly actions: readonly WorkflowAction[];
+}
+
+/** Identifies an object in a record. If both `name` and `uid` are set, both must match. */
+export type MemberRef = { readonly kind: "WorkflowRun" | "Run" | "Batch" } & (
+  | { readonly name: string; readonly uid?: string }
+  | { readonly name?: string; readonly uid: string }
+);
+
+/** Selects top-level runs. A run must match all filters. */
+export interface ArchiveQuery {
+  /** If not set, the query covers all namespaces, including deleted ones. */
+  readonly namespaceUid?: string;
+  readonly name?: string;
+  readonly uid?: string;
+  readonly workflow?: string;
+  readonly phase?: string;
+  /** The earliest creation time (inclusive), in milliseconds since the epoch. */
+  readonly since?: number;
+  /** The latest creation time (exclusive), in milliseconds since the epoch. */
+  readonly until?: number;
+  /** Effective inputs, including defaults. A value that is not a string is compared as JSON. */
+  readonly inputs?: Readonly<Record<string, string>>;
+  readonly labelSelector?: string;
+  readonly limit: number;
+  /** The token of the previous page. */
+  readonly continue?: string;
+}
+
+export interface ArchivePage {
+  /** Newest first. The runs have no `spec.jobs`, `spec.caller`, `status.jobs` or `status.history`. */
+  readonly items: readonly { readonly namespaceUid: string; readonly workflowRun: WorkflowRun }[];
+  readonly continue?: string;
+}
+
+/** A label selector or a continue token is invalid. Any other error means that the archive is unavailable. */
+export class InvalidQueryError extends Error {
+  override readonly name = "InvalidQueryError";
+}
+
+/** Records belong to the UID of a namespace, so a namespace that is recreated with the same name starts empty. */
+export interface Archive {
+  /** Stores a record, or updates the record of the same run. An earlier attempt never replaces a later attempt. */
+  put(namespaceUid: string, record: ArchiveRecord): Promise<void>;
+  /** Returns the newest record that contains the object. */
+  find(namespaceUid: string, member: MemberRef): Promise<ArchiveRecord | undefined>;
+  list(query: ArchiveQuery): Promise<ArchivePage>;
+  /** Deletes the record of a top-level run. Returns false if it did not exist. */
+  delete(namespaceUid: string, uid: string): Promise<boolean>;
+  /**
+   * Returns the given store entries that a record refers to. This takes the namespace's name, so that the artifacts of a deleted
+   * namespace's runs are kept until the runs expire.
+   */
+  referencedEntries(namespace: string, entries: readonly string[]): Promise<string[]>;
+  /** Returns the digests of the uploads that records refer to. */
+  referencedUploads(namespace: string): Promise<string[]>;
+  /** Deletes up to `limit` records of runs that finished before a time, and returns their number. */
+  expire(finishedBefore: number, limit: number): Promise<number>;
+  /** Lists the UIDs of the namespaces that have had this name and have records. */
+  namespaceUids(namespace: string): Promise<{ uid: string; runs: number; lastFinished: number }[]>;
+  /** Moves all records of one namespace UID to another. */
+  reassign(fromUid: string, toUid: string): Promise<void>;
+  close(): Promise<void>;
+}
