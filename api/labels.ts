@@ -58,6 +58,10 @@ export const annotations = {
   capacity: "kruntimes.io/capacity",
   /** On a Runtime Pod, a number that increases whenever the agent supports new fields of a Run. */
   agentVersion: "kruntimes.io/agent-version",
+  /** Set to `true` on a Runtime Pod whose agent keeps the logs and artifacts of archived runs. */
+  archiveAware: "kruntimes.io/archive-aware",
+  /** On a WorkflowRun that the controller has recreated, the UID of the archived run. Only `status.restoredFrom` is proof of that. */
+  restoredFrom: "kruntimes.io/restored-from",
   /** On a Runtime Pod, the time at which it stopped accepting new work (RFC 3339). */
   draining: "kruntimes.io/draining",
   /** Set to `true` on a Runtime Pod that is draining only because its node is cordoned. */

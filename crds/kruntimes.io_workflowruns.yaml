@@ -777,6 +777,21 @@ spec:
                               description: Name of the gate or output.
                               type: string
                               maxLength: 256
+                restoredFrom:
+                  description: The archived run from which a Retry action recreated this WorkflowRun.
+                  type: object
+                  required:
+                    - uid
+                    - originalUid
+                  properties:
+                    uid:
+                      description: UID of the archived WorkflowRun.
+                      type: string
+                      maxLength: 64
+                    originalUid:
+                      description: UID that the run had in its first attempt.
+                      type: string
+                      maxLength: 64
                 snapshotRef:
                   description: Snapshot of the Workflows and Actions that the run uses.
                   type: object

@@ -35,7 +35,7 @@ export const WorkflowActionSpec = Type.Object(
         uid: Type.Optional(
           Type.String({
             description:
-              "UID of the WorkflowRun. If set, the request applies only to the WorkflowRun that has this UID.",
+              "UID of the WorkflowRun. If set, the request applies only to the WorkflowRun that has this UID. Required to retry a run that exists only in the archive.",
             maxLength: 64,
           }),
         ),
@@ -155,7 +155,7 @@ export const WorkflowActionStatus = Type.Object(
         },
         {
           description:
-            "Reserved for future use. It is intended to identify a WorkflowRun that a Retry action has recreated.",
+            "The WorkflowRun that a Retry action has recreated from the archive. It has the same name and a new UID.",
         },
       ),
     ),

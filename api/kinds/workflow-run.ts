@@ -329,6 +329,15 @@ export const WorkflowRunStatus = Type.Object(
         },
       ),
     ),
+    restoredFrom: Type.Optional(
+      Type.Object(
+        {
+          uid: Type.String({ description: "UID of the archived WorkflowRun.", maxLength: 64 }),
+          originalUid: Type.String({ description: "UID that the run had in its first attempt.", maxLength: 64 }),
+        },
+        { description: "The archived run from which a Retry action recreated this WorkflowRun." },
+      ),
+    ),
     snapshotRef: Type.Optional(
       Type.Object(
         { name: ObjectName("Name of the ControllerRevision.") },

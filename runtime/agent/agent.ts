@@ -356,7 +356,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   async function sweep(store: ArtifactStore): Promise<void> {
     const { pod, namespace, runtime, runtimeUid } = self;
     const of = { namespace, pod, runtime: { name: runtime, uid: runtimeUid }, intervalMs: deps.sweepIntervalMs };
-    await runSweeper({ client, clock, random, logger, store, keeper, ...of }, life.signal);
+    await runSweeper({ client, clock, random, logger, store, keeper, hasArchive: deps.hasArchive, ...of }, life.signal);
   }
 
   function setReady(next: boolean): void {

@@ -23,6 +23,8 @@ export interface AgentFlags {
   readonly workspaceRoot: string;
   readonly drainMs: number;
   readonly sweepIntervalMs: number;
+  /** The installation has an archive, which the sweep must consult. */
+  readonly hasArchive?: true;
   readonly clusterUid: string;
   readonly previousClusters?: readonly PreviousCluster[];
   /** The driver flags of the Runtime's artifact store. */
@@ -58,6 +60,7 @@ const flagNames = [
   "capacity",
   "drain-timeout",
   "sweep-interval",
+  "archive",
   "cluster-uid",
   "previous-clusters",
   ...storeFlagNames,
@@ -83,6 +86,9 @@ export function parseFlags(args: readonly string[], env: Environment): AgentFlag
     workspaceRoot: flag("workspace-root"),
     drainMs: duration("drain-timeout", values["drain-timeout"]) ?? defaultDrainMs,
     sweepIntervalMs: duration("sweep-interval", values["sweep-interval"]) ?? defaultSweepIntervalMs,
+    ...(choiceFlag("agent", "archive", values.archive ?? "false", ["true", "false"]) === "true" && {
+      hasArchive: true,
+    }),
     clusterUid: flag("cluster-uid"),
     ...previousClustersFlag("agent", values["previous-clusters"]),
     store: Object.fromEntries(

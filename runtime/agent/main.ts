@@ -116,6 +116,7 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
       logLimits: defaultLogLimits,
       artifactLimits: defaultArtifactLimits,
       sweepIntervalMs: flags.sweepIntervalMs,
+      hasArchive: flags.hasArchive,
       // As with clones, the directory is only private on Kubernetes.
       ...(flags.port !== undefined && {
         collections: collectionMarks({ client, clock: systemClock, logger, self: flags.self }),

@@ -118,7 +118,7 @@ test("saved files are kept while a paused session or a snapshot refers to them, 
   const { world, reaches, setPaused, sweep } = await arrange();
   await setPaused(true);
   await reaches("Paused");
-  expect(await sweep()).toEqual([]);
+  expect(await sweep()).toBe(0);
 
   const ref = (await world.status(name)).snapshot ?? expect.unreachable();
   const snapshots = world.client.of(sessionSnapshots);
@@ -128,7 +128,7 @@ test("saved files are kept while a paused session or a snapshot refers to them, 
   });
   await world.client.of(runs).patch({ name, namespace }, { spec: { termination: { mode: "Drain" } } });
   await reaches("Cancelled");
-  expect(await sweep()).toEqual([]);
+  expect(await sweep()).toBe(0);
 
   await world.until(async () => (await snapshots.list({ namespace })).items.length === 0);
   await sweep();

@@ -266,7 +266,7 @@ class Episode {
     }
   }
 
-  async sweep(deps: { readonly client: Client; readonly store: ArtifactStore }): Promise<readonly string[]> {
+  async sweep(deps: { readonly client: Client; readonly store: ArtifactStore }): Promise<number> {
     const { clock } = this;
     return sweepArtifacts({ ...deps, clock, logger: silentLogger, namespace }, 0, new AbortController().signal);
   }

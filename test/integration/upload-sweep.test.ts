@@ -57,7 +57,7 @@ test("a Batch keeps its code, items and results until it is deleted", async () =
     },
   });
   await putSegment(store, metadata.uid, 0, { attempt: 1, succeeded: [], failed: [], lines: Buffer.from("\n") });
-  expect(await sweep()).toEqual([]);
+  expect(await sweep()).toBe(0);
   await client.of(batches).delete(metadata);
-  expect(await sweep()).toHaveLength(3);
+  expect(await sweep()).toBe(3);
 });

@@ -30,8 +30,8 @@ export interface FilesystemStoreOptions {
   readonly random: Random;
 }
 
-/** A claim that holds a million Runs is full for other reasons. */
-const maxRuns = 1_000_000;
+/** More files than any Run stores. */
+const maxEntries = 1_000_000;
 
 /** An {@link ArtifactStore} in a directory, usually a mounted claim. */
 export function createFilesystemStore(options: FilesystemStoreOptions): Store {
@@ -152,14 +152,24 @@ class FilesystemStore implements Store {
   }
 
   async *list(): AsyncGenerator<StoredRun> {
-    for (const entry of await blameStore(() => this.#entries(this.#path("runs")))) {
-      if (entry.kind !== "Directory" || !isRunUid(entry.name)) continue;
-      const marker = await blameStore(() => this.#marker(entry.name));
-      const belongsToStore =
-        marker === undefined ? await this.#isEmpty(entry.name) : isOwner(marker, this.#options.owner);
+    for await (const runUid of this.#runUids()) {
+      const path = this.#path(runPath(runUid));
+      const entry = await blameStore(() => this.#files.stat(path));
+      if (entry?.kind !== "Directory") continue;
+      const marker = await blameStore(() => this.#marker(runUid));
+      const belongsToStore = marker === undefined ? await this.#isEmpty(runUid) : isOwner(marker, this.#options.owner);
       if (!belongsToStore) continue;
-      const artifacts = await blameStore(() => this.#files.stat(`${this.#path(runPath(entry.name))}/artifacts`));
-      yield { runUid: entry.name, modifiedAt: Math.max(entry.modifiedAt, artifacts?.modifiedAt ?? 0) };
+      const artifacts = await blameStore(() => this.#files.stat(`${path}/artifacts`));
+      yield { runUid, modifiedAt: Math.max(entry.modifiedAt, artifacts?.modifiedAt ?? 0) };
+    }
+  }
+
+  /** Streams the names, because an archive can keep millions of Runs in the store. */
+  async *#runUids(): AsyncGenerator<string> {
+    try {
+      for await (const name of await this.#files.names(this.#path("runs"))) if (isRunUid(name)) yield name;
+    } catch (error) {
+      if (!isFilesError(error, "Missing")) await blameStore(() => Promise.reject(error));
     }
   }
 
@@ -255,7 +265,7 @@ class FilesystemStore implements Store {
 
   async #entries(path: string) {
     try {
-      return await this.#files.list(path, maxRuns);
+      return await this.#files.list(path, maxEntries);
     } catch (error) {
       if (isFilesError(error, "Missing")) return [];
       throw error;

@@ -16,6 +16,9 @@ import {
 import { Bucket, type BucketObject } from "./bucket.ts";
 import type { ClientOptions } from "./client.ts";
 
+/** In an encrypted bucket, every marker can have a different ETag. */
+const maxKnownMarkers = 1000;
+
 const markerPath = (runUid: string) => `${runPath(runUid)}/${ownerMarkerName}`;
 
 function runOf(path: string): string | undefined {
@@ -88,24 +91,36 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
     return open(parseArtifactPath(path).runUid, path);
   }
 
-  /** Yields this owner's Runs, with the size of their logs. */
-  async function* runs() {
+  /** Yields the Runs of all owners, each as soon as the listing has passed its keys. */
+  async function* allRuns() {
+    // Only the directory buckets of S3 Express list their keys out of order.
+    const isOrdered = !bucket.name.endsWith("--x-s3");
     const found = new Map<string, { modifiedAt: number; sizeBytes: number; marker?: BucketObject }>();
     for await (const object of bucket.list("runs")) {
       const runUid = runOf(object.path);
       if (runUid === undefined) continue;
+      if (isOrdered && !found.has(runUid)) {
+        yield* found;
+        found.clear();
+      }
       const run = found.get(runUid) ?? { modifiedAt: 0, sizeBytes: 0 };
       found.set(runUid, run);
       run.modifiedAt = Math.max(run.modifiedAt, object.modifiedAt);
       if (object.path === markerPath(runUid)) run.marker = object;
       if (object.path.startsWith(`${logsPath(runUid)}/`)) run.sizeBytes += object.sizeBytes;
     }
+    yield* found;
+  }
+
+  /** Yields this owner's Runs, with the size of their logs. */
+  async function* runs() {
     // All markers of one owner are identical and usually share an ETag, so one read covers them all. A deletion reads its own
     // marker.
     const known = new Map<string, boolean | undefined>();
-    for (const [runUid, { marker, ...run }] of found) {
+    for await (const [runUid, { marker, ...run }] of allRuns()) {
       if (marker === undefined) continue;
       const content = marker.etag || runUid;
+      if (known.size > maxKnownMarkers) known.clear();
       known.set(content, known.get(content) ?? (await belongsToStore(runUid)));
       if (known.get(content)) yield { runUid, ...run };
     }

@@ -1,3 +1,4 @@
+import { maxReviewedEntries, type ReferenceReview, referenceReviewsPath } from "#api/archive-references.ts";
 import { type KindRecord, kindRecords } from "#api/kind-records.ts";
 import type { KubeObject } from "#api/meta.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
@@ -12,10 +13,15 @@ export interface SweepDeps {
   readonly logger: Logger;
   readonly store: ArtifactStore;
   readonly namespace: string;
+  /** Set by the controller. An agent cannot discover this, because a missing API may also be an outage or an upgrade. */
+  readonly hasArchive?: boolean | undefined;
 }
 
 /** The number of objects per API server response, which is kubectl's default. */
 const pageSize = 500;
+
+/** The number of entries that one scan of the cluster decides. It bounds the memory of a sweep. */
+const entriesPerScan = 100_000;
 
 const { runs, workflowruns, ...otherKinds } = kindRecords;
 
@@ -27,37 +33,77 @@ const { runs, workflowruns, ...otherKinds } = kindRecords;
 const scanOrder: readonly KindRecord[] = [workflowruns, runs, workflowruns, ...Object.values(otherKinds)];
 
 /**
- * Removes the store entries that are not among the `storedReferences` of any object. The sweep considers only entries whose owner
- * marker names this cluster and namespace, and skips those stored in the last `minAgeMs`. Any read error ends the sweep before
- * anything is removed.
+ * Removes the store entries that are not among the `storedReferences` of any object, in the cluster or in the archive. The sweep
+ * considers only entries whose owner marker names this cluster and namespace, and skips those stored in the last `minAgeMs`. An
+ * entry is removed only if every read that could have found a reference to it has succeeded.
  *
- * @returns the UIDs of the Runs whose artifacts were removed
+ * @returns the number of entries that were removed
  */
-export async function sweepArtifacts(deps: SweepDeps, minAgeMs: number, signal: AbortSignal): Promise<string[]> {
-  const { clock, logger, store } = deps;
-  const unclaimed = new Set<string>();
-  // List the store first, so that any Run with stored artifacts already existed before the API server is queried.
-  for await (const { runUid, modifiedAt } of store.list()) {
-    if (clock.now() - modifiedAt >= minAgeMs) unclaimed.add(runUid);
+export async function sweepArtifacts(deps: SweepDeps, minAgeMs: number, signal: AbortSignal): Promise<number> {
+  async function* oldEntries(): AsyncGenerator<string> {
+    for await (const { runUid, modifiedAt } of deps.store.list()) {
+      if (deps.clock.now() - modifiedAt >= minAgeMs) yield runUid;
+    }
   }
-  for (const kind of scanOrder) await keepReferenced(deps, kind, unclaimed, signal);
+  let removed = 0;
+  // List the store first, so that any Run with stored artifacts already existed before the API server is queried.
+  for await (const entries of chunks(notInArchive(deps, oldEntries(), signal), entriesPerScan)) {
+    removed += await removeUnreferenced(deps, new Set(entries), minAgeMs, signal);
+  }
+  return removed;
+}
+
+async function removeUnreferenced(
+  deps: SweepDeps,
+  entries: Set<string>,
+  minAgeMs: number,
+  signal: AbortSignal,
+): Promise<number> {
+  const { clock, logger, store } = deps;
+  for (const kind of scanOrder) await keepReferenced(deps, kind, entries, signal);
+  // Ask again, because a run may have been archived and removed from the cluster since the first answer.
+  const unclaimed = new Set(await Array.fromAsync(notInArchive(deps, entries, signal)));
   if ([...unclaimed].some(isUploadEntry)) {
     // A client may have reused an upload during the scan.
     for await (const { runUid, modifiedAt } of store.list()) {
       if (isUploadEntry(runUid) && clock.now() - modifiedAt < minAgeMs) unclaimed.delete(runUid);
     }
   }
-  const removed: string[] = [];
+  let removed = 0;
   for (const runUid of unclaimed) {
     signal.throwIfAborted();
     try {
       await store.delete(runUid);
-      removed.push(runUid);
+      removed++;
     } catch (error) {
       logger.warn("could not remove unreferenced artifacts; retrying in the next sweep", { runUid, error });
     }
   }
   return removed;
+}
+
+type Entries = AsyncIterable<string> | Iterable<string>;
+
+/** Yields the entries to which no archived run refers. */
+async function* notInArchive(
+  { client, namespace, hasArchive }: SweepDeps,
+  all: Entries,
+  signal: AbortSignal,
+): AsyncGenerator<string> {
+  if (!hasArchive) return yield* all;
+  for await (const entries of chunks(all, maxReviewedEntries)) {
+    const body: ReferenceReview = { spec: { entries } };
+    const path = referenceReviewsPath(namespace);
+    const { status } = await client.transport.request<ReferenceReview>({ method: "POST", path, body, signal });
+    const asked = new Set(entries);
+    yield* status?.unreferenced.filter((entry) => asked.has(entry)) ?? [];
+  }
+}
+
+async function* chunks(entries: Entries, size: number): AsyncGenerator<string[]> {
+  const chunk: string[] = [];
+  for await (const entry of entries) if (chunk.push(entry) === size) yield chunk.splice(0);
+  if (chunk.length > 0) yield chunk;
 }
 
 /** Removes from `unclaimed` every entry that an object of the kind references. */

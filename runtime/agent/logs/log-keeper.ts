@@ -2,7 +2,7 @@ import { createGzip } from "node:zlib";
 import type { Printable } from "#api/log-lines.ts";
 import type { BasePorts } from "#kube/ports.ts";
 import type { LogSpool, OpenedLog } from "#runtime/logs/spool.ts";
-import { isRetryable, type LogStore, type LogTarget } from "#stores/port.ts";
+import { isRetryable, type LogStore, type LogTarget, type StoredRun } from "#stores/port.ts";
 import { through } from "#stores/streams.ts";
 import { retryTransient } from "../retry.ts";
 import { Semaphore } from "../semaphore.ts";
@@ -18,6 +18,8 @@ export interface KeeperDeps extends BasePorts {
 const uploads = 4;
 /** How long a log waits for its store, in milliseconds. This bounds the spool when the store is down or slower than the Runs. */
 const uploadTimeoutMs = 600_000;
+
+const hourOf = ({ modifiedAt }: StoredRun): number => Math.floor(modifiedAt / 3_600_000);
 
 /**
  * Stores the logs of attempts and reads them back. A log is uploaded after the attempt's end is written, so no Run waits for it.
@@ -78,12 +80,33 @@ export class LogKeeper {
     return { read: () => through(read(), createGzip({ level: 1 })), close };
   }
 
-  /** Removes the logs of the oldest Runs until the rest is within the budget. */
+  /**
+   * Removes the logs of the oldest Runs until the rest is within the budget. With an archive, there can be too many logs to sort in
+   * memory, so the first listing finds the hour in which the budget runs out, and only the logs of that hour are sorted.
+   */
   async sweep(signal: AbortSignal): Promise<void> {
     const { store, budgetBytes } = this.#deps;
-    const newestFirst = (await Array.fromAsync(store.list())).sort((a, b) => b.modifiedAt - a.modifiedAt);
+    const bytesByHour = new Map<number, number>();
+    for await (const log of store.list())
+      bytesByHour.set(hourOf(log), (bytesByHour.get(hourOf(log)) ?? 0) + log.sizeBytes);
     let remainingBytes = budgetBytes;
-    for (const { runUid, sizeBytes } of newestFirst) {
+    for (const [hour, bytes] of [...bytesByHour].sort(([a], [b]) => b - a)) {
+      if (bytes > remainingBytes) return this.#trim(hour, remainingBytes, signal);
+      remainingBytes -= bytes;
+    }
+  }
+
+  /** Removes the logs from before `hour`, and keeps the newest `keptBytes` of that hour. */
+  async #trim(hour: number, keptBytes: number, signal: AbortSignal): Promise<void> {
+    const { store } = this.#deps;
+    const ofHour: (StoredRun & { readonly sizeBytes: number })[] = [];
+    for await (const log of store.list()) {
+      signal.throwIfAborted();
+      if (hourOf(log) < hour) await store.delete(log.runUid);
+      else if (hourOf(log) === hour) ofHour.push(log);
+    }
+    let remainingBytes = keptBytes;
+    for (const { runUid, sizeBytes } of ofHour.sort((a, b) => b.modifiedAt - a.modifiedAt)) {
       signal.throwIfAborted();
       remainingBytes -= sizeBytes;
       if (remainingBytes < 0) await store.delete(runUid);

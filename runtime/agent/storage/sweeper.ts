@@ -44,7 +44,7 @@ export async function runSweeper(deps: SweeperDeps, signal: AbortSignal): Promis
       const turn = await takeTurn(deps, signal);
       if (turn === "mine") {
         const removed = await sweepArtifacts(deps, intervalMs, signal);
-        if (removed.length > 0) logger.info("removed unreferenced artifacts", { runs: removed.length });
+        if (removed > 0) logger.info("removed unreferenced artifacts", { runs: removed });
         await deps.keeper?.sweep(signal);
         await deps.store.abandonUploads?.(clock.now() - abandonedMs);
       } else {

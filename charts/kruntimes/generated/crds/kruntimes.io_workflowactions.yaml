@@ -118,7 +118,7 @@ spec:
                       minLength: 1
                       maxLength: 253
                     uid:
-                      description: UID of the WorkflowRun. If set, the request applies only to the WorkflowRun that has this UID.
+                      description: UID of the WorkflowRun. If set, the request applies only to the WorkflowRun that has this UID. Required to retry a run that exists only in the archive.
                       type: string
                       maxLength: 64
                 action:
@@ -230,7 +230,7 @@ spec:
                   type: string
                   format: date-time
                 resultingWorkflow:
-                  description: Reserved for future use. It is intended to identify a WorkflowRun that a Retry action has recreated.
+                  description: The WorkflowRun that a Retry action has recreated from the archive. It has the same name and a new UID.
                   type: object
                   required:
                     - name

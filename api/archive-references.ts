@@ -1,0 +1,22 @@
+/** The request with which an agent, which has no database credentials, asks which store entries the archive no longer needs. */
+import type { AgentPod } from "./agent-version.ts";
+import { annotations } from "./labels.ts";
+
+export const referenceReviewsPath = (namespace: string): string =>
+  `/apis/archive.kruntimes.io/v1alpha1/namespaces/${namespace}/referencereviews`;
+
+/** The maximum number of entries in one request. */
+export const maxReviewedEntries = 1000;
+
+export interface ReferenceReview {
+  readonly spec: { readonly entries: readonly string[] };
+  /** Lists what may be deleted, so that an incomplete response deletes too little instead of too much. */
+  readonly status?: { readonly unreferenced: readonly string[] };
+}
+
+/**
+ * Whether the agent of a Pod or Pod template would delete the data of archived runs. The Pod is either from an earlier release,
+ * or was created before the archive was enabled.
+ */
+export const sweepsWithoutArchive = ({ metadata }: Pick<AgentPod, "metadata">): boolean =>
+  metadata?.annotations?.[annotations.archiveAware] !== "true";
