@@ -11,6 +11,8 @@ export const labels = {
   templateHash: "kruntimes.io/template-hash",
   /** Marks a Pod whose agent stores logs in the Runtime's artifact store and reads them back. */
   keepsLogs: "kruntimes.io/keeps-logs",
+  /** The `spec.confinement` with which a shared Pod was created. Absent for `Disabled`. */
+  confinement: "kruntimes.io/confinement",
   /** Set to `Pod` on a single-use Pod that serves one Run with `isolation: Pod`, and on its ReplicaSet. */
   isolation: "kruntimes.io/isolation",
   /** On a replica or a revision of a Function, the name of the Function. */
@@ -68,6 +70,8 @@ export const annotations = {
   cordoned: "kruntimes.io/cordoned",
   /** On the Lease of a Runtime Pod, the address and certificate of its agent, as JSON. */
   endpoint: "kruntimes.io/endpoint",
+  /** On the Lease of a Runtime Pod, the confinement that is in force, as JSON. */
+  confinementReport: "kruntimes.io/confinement-report",
   /** On a Runtime, the time (RFC 3339) until which it keeps a Pod that only reads its artifact store. */
   readUntil: "kruntimes.io/read-until",
   /** On a ReplicaSet that exceeds a quota, the time at which the controller last made it try again (RFC 3339). */

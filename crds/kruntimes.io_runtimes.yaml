@@ -234,6 +234,13 @@ spec:
                         anyOf:
                           - type: integer
                           - type: string
+                confinement:
+                  description: Whether Landlock keeps the Runs of a shared Pod from reading or deleting each other's files. On a node without Landlock, a Pod executes Runs unconfined with `BestEffort`, and does not become ready with `Required`. A change replaces the Pods. Defaults to `Disabled`.
+                  type: string
+                  enum:
+                    - Disabled
+                    - BestEffort
+                    - Required
                 workspace:
                   description: Volume to mount at `/workspace`, as a core/v1 VolumeSource. At most one source can be set. Defaults to `emptyDir`.
                   type: object

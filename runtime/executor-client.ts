@@ -3,6 +3,7 @@
  * `grpc-executor-client.ts` talks to the Pod's executor (or a custom Runtime Server), and `simulated-executor.ts` runs programs
  * described as data under a {@link Clock}.
  */
+import type { ConfinementReport } from "#api/confinement.ts";
 
 /** One attempt of one Run. An attempt number never starts twice. */
 export interface ExecutionId {
@@ -74,6 +75,8 @@ export interface ExecuteRequest extends ExecutionId {
   readonly backgroundOwner?: string;
   /** Colon-separated directories to prepend to PATH. */
   readonly pathPrefix?: string;
+  /** The directories of the workspace volume that a confined program can use. */
+  readonly allowedPaths?: readonly string[];
   /** How long the server may wait between reads of the program's output, to receive many small writes at once. */
   readonly readIntervalMs?: number;
   /** A short description for people, which {@link ExecutorClient.list} returns. */
@@ -167,6 +170,8 @@ export interface ExecutorHealth {
   readonly oomGroup?: boolean;
   /** The UID of the Run that used the most memory when the previous boot ended. Empty or absent if it is unknown. */
   readonly largestBefore?: string;
+  /** Present if the Runtime has turned confinement on. */
+  readonly confinement?: ConfinementReport | undefined;
 }
 
 /**

@@ -363,6 +363,12 @@ export const RuntimeSpec = Type.Object(
         { description: "How much work each Pod can accept at the same time." },
       ),
     ),
+    confinement: Type.Optional(
+      Enum(["Disabled", "BestEffort", "Required"], {
+        description:
+          "Whether Landlock keeps the Runs of a shared Pod from reading or deleting each other's files. On a node without Landlock, a Pod executes Runs unconfined with `BestEffort`, and does not become ready with `Required`. A change replaces the Pods. Defaults to `Disabled`.",
+      }),
+    ),
     workspace: Type.Optional(Workspace),
     artifactStore: Type.Optional(ArtifactStore),
     serviceAccount: Type.Optional(

@@ -88,7 +88,7 @@ const withMovedVolume = ({ volumeMounts = [] }: Container): VolumeMount[] =>
 
 /**
  * Returns the pool's template without the parts that Pods or their programs would share: a workspace volume that outlives them,
- * and the artifact port. `/workspace` becomes a directory for the user.
+ * and the artifact port. `/workspace` becomes a directory for the user, and the only Run needs no confinement.
  */
 export function isolatedTemplate({ metadata, spec }: PodTemplateSpec, mountHome = false): PodTemplateSpec {
   const initContainers = (spec.initContainers ?? []).map((one) =>
@@ -122,11 +122,16 @@ export function isolatedTemplate({ metadata, spec }: PodTemplateSpec, mountHome 
   const home = { name: podVolumes.workspace, mountPath: "/home", subPath: "home" };
   const containers = spec.containers.map((one) =>
     one.name === podContainers.runtime
-      ? { ...one, volumeMounts: [...withMovedVolume(one), workspace, ...(mountHome ? [home] : [])] }
+      ? {
+          ...one,
+          ...(one.args && { args: one.args.filter((arg) => !/^--(confinement|workspace-root)=/.test(arg)) }),
+          volumeMounts: [...withMovedVolume(one), workspace, ...(mountHome ? [home] : [])],
+        }
       : one,
   );
+  const { [labels.confinement]: _mode, ...otherLabels } = metadata?.labels ?? {};
   return {
-    metadata: { ...metadata, labels: { ...metadata?.labels, [labels.isolation]: "Pod" } },
+    metadata: { ...metadata, labels: { ...otherLabels, [labels.isolation]: "Pod" } },
     spec: { ...spec, initContainers, containers, volumes: [...volumes, { name: podVolumes.agentState, emptyDir: {} }] },
   };
 }

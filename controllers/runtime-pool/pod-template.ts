@@ -49,7 +49,7 @@ const keepsLogs = ({ spec }: Runtime) => logBudgetOf(spec) > 0;
  * container, and adds the agent as a native sidecar.
  */
 export function podTemplate(runtime: Runtime, settings: PoolSettings): PodTemplateSpec {
-  const { template } = runtime.spec;
+  const { template, confinement = "Disabled" } = runtime.spec;
   const { cluster } = settings;
   const user = template.spec as PodTemplateSpec["spec"];
   const metadata = (template.metadata ?? {}) as NonNullable<PodTemplateSpec["metadata"]>;
@@ -68,6 +68,7 @@ export function podTemplate(runtime: Runtime, settings: PoolSettings): PodTempla
         [labels.instance]: runtime.metadata.name,
         [labels.managedBy]: "kruntimes",
         ...(keepsLogs(runtime) && { [labels.keepsLogs]: "true" }),
+        ...(confinement !== "Disabled" && { [labels.confinement]: confinement }),
       },
       annotations: {
         [annotations.safeToEvict]: "false",
@@ -179,6 +180,7 @@ const unprivileged = (container: Container): Container => ({
 /** Builds the user's container. It keeps everything except the command, the arguments and the paths that kruntimes mounts. */
 function server(runtime: Runtime, container: Container, cluster: ClusterSettings | undefined): Container {
   const { interpreter, command } = runtime.spec.server ?? {};
+  const { confinement = "Disabled" } = runtime.spec;
   return {
     ...(cluster && runtime.spec.defaultProbes && defaultProbes),
     ...unprivileged(container),
@@ -189,6 +191,7 @@ function server(runtime: Runtime, container: Container, cluster: ClusterSettings
       ...(command === undefined
         ? [`--interpreter=${interpreter ?? "bash"}`]
         : command.map((arg) => `--command=${arg}`)),
+      ...(confinement === "Disabled" ? [] : [`--confinement=${confinement}`, `--workspace-root=${podPaths.workspace}`]),
     ],
     volumeMounts: [
       ...(container.volumeMounts ?? []),

@@ -23,6 +23,7 @@ export function checkRequest(request: ExecuteRequest): void {
     refuse("args", "must start with the name of a program when there is no script; set script or args");
   }
   checkText("path_prefix", request.pathPrefix ?? "");
+  for (const path of request.allowedPaths ?? []) checkPath("allowed_paths", path);
   checkVariables("env", request.env);
   checkVariables("platform_env", request.platformEnv ?? {});
 }

@@ -5,7 +5,7 @@ import { Socket } from "node:net";
 import { constants } from "node:os";
 import type { Readable, Writable } from "node:stream";
 import { findProgram } from "#runtime/executor/interpreter.ts";
-import type { Libc } from "#runtime/executor/libc.ts";
+import type { Launch, Libc, PosixSpawn } from "#runtime/executor/libc.ts";
 import { closePipe, type Pipe } from "#runtime/executor/pipes.ts";
 
 export interface Command {
@@ -15,6 +15,8 @@ export interface Command {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Whether the executor feeds standard input. Otherwise it is /dev/null. */
   readonly input?: boolean;
+  /** If set, the program must start through this function. */
+  readonly confinedSpawn?: PosixSpawn | undefined;
 }
 
 export interface Child {
@@ -45,32 +47,61 @@ export function spawnChild(
   pipes: readonly [Pipe, Pipe],
   exited: Exited,
 ): Child | undefined {
-  const { file, workingDir, env } = command;
-  const path = file.includes("/") ? file : isAbsolute(env.PATH) ? findProgram(file, env.PATH) : undefined;
-  const argv = [file, ...command.args];
-  const environment: string[] = [];
-  for (const name in env) if (env[name] !== undefined) environment.push(`${name}=${env[name]}`);
-  if (path === undefined || hasZero(workingDir) || argv.some(hasZero) || environment.some(hasZero)) return undefined;
-
   const input = command.input ? libc.pipe() : undefined;
   const stdio = { input: input?.readEnd, stdout: pipes[0].writeEnd, stderr: pipes[1].writeEnd };
   let stdin: Socket | null = null;
-  const pid = libc.spawn({ path, argv, environment, workingDir, stdio }, (status) => {
-    stdin?.destroy();
-    // wait(2): the signal in the lowest seven bits, the exit code in the second byte.
-    const signal = status & 0x7f;
-    if (signal === 0) exited(status >> 8, null);
-    else exited(null, signalNames.get(signal) ?? `SIG${signal}`);
-  });
-  if (pid === undefined) {
-    if (input !== undefined) closePipe(input);
-    return undefined;
+  let pid: number | undefined;
+  try {
+    pid = spawnProgram(libc, command, stdio, (...end) => {
+      stdin?.destroy();
+      exited(...end);
+    });
+  } finally {
+    if (pid === undefined && input !== undefined) closePipe(input);
   }
+  if (pid === undefined) return undefined;
   if (input !== undefined) {
     closeSync(input.readEnd);
     stdin = new Socket({ fd: input.writeEnd, readable: false, writable: true });
   }
   return { pid, stdin };
+}
+
+/**
+ * @returns the PID, or undefined if nothing was started
+ * @throws the system error, with its `code`, if a confined program cannot be started
+ */
+export function spawnProgram(libc: Libc, command: Command, stdio: Launch["stdio"], exited: Exited): number | undefined {
+  const { file, args, workingDir, env, confinedSpawn: spawn } = command;
+  const environment: string[] = [];
+  for (const name in env) if (env[name] !== undefined) environment.push(`${name}=${env[name]}`);
+  if ([workingDir, file, ...args].some(hasZero) || environment.some(hasZero)) return undefined;
+  const start = (path: string, ...first: string[]) =>
+    libc.spawn(
+      { path, argv: [...first, ...args], environment, workingDir, stdio, ...(spawn && { spawn }) },
+      (status) => {
+        // wait(2): the signal in the lowest seven bits, the exit code in the second byte.
+        const signal = status & 0x7f;
+        if (signal === 0) exited(status >> 8, null);
+        else exited(null, signalNames.get(signal) ?? `SIG${signal}`);
+      },
+    );
+  const found = file.includes("/") ? file : isAbsolute(env.PATH) ? findProgram(file, env.PATH) : undefined;
+  if (spawn === undefined) return found === undefined ? undefined : start(found, file);
+
+  // Node.js cannot start a confined program, so this follows execvp(3).
+  let failure: NodeJS.ErrnoException | undefined;
+  for (const path of found ? [found] : (env.PATH ?? "/usr/bin:/bin").split(":").map((dir) => `${dir || "."}/${file}`)) {
+    try {
+      return start(path, file);
+    } catch (error) {
+      const { code = "" } = error as NodeJS.ErrnoException;
+      if (code === "ENOEXEC") return start("/bin/sh", "/bin/sh", path);
+      if (!["ENOENT", "ENOTDIR", "EACCES"].includes(code)) throw error;
+      if (failure?.code !== "EACCES") failure = error as NodeJS.ErrnoException;
+    }
+  }
+  throw failure;
 }
 
 const isAbsolute = (path: string | undefined) => path !== undefined && !/(^|:)(?!\/)/.test(path);
@@ -86,6 +117,7 @@ export function forkChild(
   pipes: readonly [Pipe, Pipe] | undefined,
   exited: Exited,
 ): Child | Promise<never> {
+  if (command.confinedSpawn) throw new Error("the C library could not start a confined process");
   const child = spawn(command.file, [...command.args], {
     cwd: command.workingDir,
     env: command.env,

@@ -1,5 +1,7 @@
 /** `kruntimes executor`: flags to options. */
+
 import { parseArgs } from "node:util";
+import { confinementModes } from "#api/confinement.ts";
 import { type ExecutorOptions, runExecutor } from "#runtime/executor/main.ts";
 import { containerEnvironment } from "#runtime/injector/kept-variables.ts";
 
@@ -22,6 +24,8 @@ export function parseFlags(args: readonly string[]): ExecutorOptions {
       socket: { type: "string" },
       interpreter: { type: "string" },
       command: { type: "string", multiple: true },
+      confinement: { type: "string" },
+      "workspace-root": { type: "string" },
     },
   });
   const { socket: socketPath, interpreter: name, command } = values;
@@ -29,11 +33,22 @@ export function parseFlags(args: readonly string[]): ExecutorOptions {
   if (command !== undefined && name !== undefined) {
     throw new Error("kruntimes executor: specify --interpreter or --command, not both");
   }
-  if (command !== undefined) return { socketPath, command };
+  const common = { socketPath, ...parseConfinement(values.confinement, values["workspace-root"]) };
+  if (command !== undefined) return { ...common, command };
   const interpreter = interpreters.find((known) => known === name);
   if (interpreter === undefined) {
     const given = name === undefined ? "--interpreter or --command is required" : `unknown --interpreter=${name}`;
     throw new Error(`kruntimes executor: ${given}; supported interpreters: ${interpreters.join(", ")}`);
   }
-  return { socketPath, interpreter };
+  return { ...common, interpreter };
+}
+
+function parseConfinement(name?: string, workspaceRoot?: string): Pick<ExecutorOptions, "confinement"> {
+  if (name === undefined) return {};
+  const mode = confinementModes.find((known) => known === name);
+  if (mode === undefined) {
+    throw new Error(`kruntimes executor: unknown --confinement=${name}; use ${confinementModes.join(" or ")}`);
+  }
+  if (!workspaceRoot) throw new Error("kruntimes executor: --confinement requires --workspace-root=PATH");
+  return { confinement: { mode, workspaceRoot } };
 }

@@ -1,6 +1,8 @@
 /** One execution, from its start until all its processes have exited. */
+
 import { sleep } from "#kube/ports.ts";
 import type { Background } from "#runtime/executor/background.ts";
+import type { Confinement } from "#runtime/executor/confinement/setup.ts";
 import { environmentOf, type Marks } from "#runtime/executor/environment.ts";
 import { EventLog } from "#runtime/executor/event-log.ts";
 import { argvOf, type StartFailure, startFailure } from "#runtime/executor/interpreter.ts";
@@ -41,6 +43,7 @@ export interface ExecutionWorld extends KillWorld {
   readonly memory: Memory;
   readonly background: Background;
   readonly tags: ProcessTags;
+  readonly confinement?: Confinement | undefined;
   /** Present only on a local cluster. */
   readonly shortenTmp?: (tmp: string) => string;
 }
@@ -200,9 +203,12 @@ export class Execution implements ProcessListener {
     }
     const [file = "", ...args] = argv;
     const { workingDir, input, terminal } = this.#request;
-    const command = { file, args, env, workingDir, ...(input && { input }) };
+    const { domains, problem } = this.#world.confinement ?? {};
     for (let tries = 1; ; tries++) {
       try {
+        if (problem !== undefined) throw new Error(problem);
+        const confinedSpawn = domains?.of(this.#request).spawn;
+        const command = { file, args, env, workingDir, confinedSpawn, ...(input && { input }) };
         const pipes = terminal === undefined ? await this.#world.pipes.take() : undefined;
         const start = () =>
           terminal === undefined

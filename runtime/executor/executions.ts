@@ -135,6 +135,7 @@ export class Executions {
     const wasOpen = this.#openAttempts.delete(executionKey(id));
     if (known.length > 0 || wasOpen) this.#over.add(id);
     if (wasOpen) this.#planSweep();
+    this.#world.confinement?.domains?.forget(id);
     for (const execution of known) {
       this.#table.delete(executionKey(execution.id));
       execution.log.wake();
@@ -175,6 +176,7 @@ export class Executions {
   async #sweep(): Promise<void> {
     const due = this.#world.clock.monotonic() + sweepGraceMs;
     await killAll({ owns: (marks) => this.#isOwned(marks) && !this.#isLive(marks) }, { due }, this.#world);
+    this.#world.confinement?.domains?.keepOwners(this.#world.background.owners);
     this.#world.tags.prune((id) => this.#table.get(executionKey(id))?.over === false);
   }
 

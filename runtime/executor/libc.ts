@@ -16,9 +16,14 @@ export interface Launch {
   /** `NAME=value` */
   readonly environment: readonly string[];
   readonly workingDir: string;
-  /** Descriptors above 2. Without `input`, standard input is /dev/null. */
-  readonly stdio: { readonly input: number | undefined; readonly stdout: number; readonly stderr: number };
+  /** Descriptors above 2. Without `input`, standard input is /dev/null. A string is the path of the controlling terminal. */
+  readonly stdio: { readonly input: number | undefined; readonly stdout: number; readonly stderr: number } | string;
+  /** Replaces the plain call. Its exceptions reach the caller. */
+  readonly spawn?: PosixSpawn;
 }
+
+/** posix_spawn(3). It returns 0 and stores the PID if the process has started. */
+export type PosixSpawn = (pid: Int32Array, launch: Launch, actions: Buffer, attributes: Buffer) => number;
 
 export interface Libc {
   /**
@@ -82,7 +87,7 @@ async function load(): Promise<Libc> {
   const fcntl = library.func("int fcntl(int, int, int)");
   const kill = library.func("int kill(int, int)");
   const waitpid = library.func("int waitpid(int, int *, int)");
-  const spawn = library.func("int posix_spawn(int *, const char *, void *, void *, const char **, const char **)");
+  const posixSpawn = library.func("int posix_spawn(int *, const char *, void *, void *, const char **, const char **)");
   const begin = library.func("int posix_spawn_file_actions_init(void *)");
   const addOpen = library.func("int posix_spawn_file_actions_addopen(void *, int, const char *, int, int)");
   const addDup2 = library.func("int posix_spawn_file_actions_adddup2(void *, int, int)");
@@ -109,6 +114,22 @@ async function load(): Promise<Libc> {
   library.func("int posix_spawnattr_setsigdefault(void *, void *)")(attributes, Buffer.alloc(signalSetBytes, 0xff));
   library.func("int posix_spawnattr_setsigmask(void *, void *)")(attributes, Buffer.alloc(signalSetBytes));
 
+  const plainSpawn: PosixSpawn = (pid, { path, argv, environment }, actions, attributes) =>
+    posixSpawn(pid, path, actions, attributes, [...argv, null], [...environment, null]);
+
+  function addStdio(stdio: Launch["stdio"]): number {
+    // The first terminal that a session leader opens becomes its controlling terminal.
+    if (typeof stdio === "string") {
+      return addOpen(actions, 0, stdio, constants.O_RDWR, 0) || addDup2(actions, 0, 1) || addDup2(actions, 0, 2);
+    }
+    const { input, stdout, stderr } = stdio;
+    return (
+      (input === undefined ? addOpen(actions, 0, "/dev/null", constants.O_RDONLY, 0) : addDup2(actions, input, 0)) ||
+      addDup2(actions, stdout, 1) ||
+      addDup2(actions, stderr, 2)
+    );
+  }
+
   const answer = new Int32Array(2);
   const children = new Map<number, (status: number) => void>();
   // One signal can cover several exits. Wait for each child by PID, because the other children belong to Node.js.
@@ -126,18 +147,12 @@ async function load(): Promise<Libc> {
       const [readEnd = -1, writeEnd = -1] = answer;
       return { readEnd, writeEnd };
     },
-    spawn({ path, argv, environment, workingDir, stdio: { input, stdout, stderr } }, exited) {
+    spawn(launch, exited) {
+      const { workingDir, stdio, spawn = plainSpawn } = launch;
       // glibc before 2.29 cannot change the directory, and a worker thread does not receive SIGCHLD.
       if (addChdir === undefined || !isMainThread || begin(actions) !== 0) return undefined;
       try {
-        const failure =
-          (input === undefined
-            ? addOpen(actions, 0, "/dev/null", constants.O_RDONLY, 0)
-            : addDup2(actions, input, 0)) ||
-          addDup2(actions, stdout, 1) ||
-          addDup2(actions, stderr, 2) ||
-          addChdir(actions, workingDir) ||
-          spawn(answer, path, actions, attributes, [...argv, null], [...environment, null]);
+        const failure = addStdio(stdio) || addChdir(actions, workingDir) || spawn(answer, launch, actions, attributes);
         if (failure !== 0) return undefined;
       } finally {
         end(actions);

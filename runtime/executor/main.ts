@@ -8,6 +8,7 @@ import { errorMessage } from "#api/error-message.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import { systemClock } from "#kube/system-clock.ts";
 import { Background } from "#runtime/executor/background.ts";
+import { type ConfinementOptions, setUpConfinement } from "#runtime/executor/confinement/setup.ts";
 import type { ExecutionWorld } from "#runtime/executor/execution.ts";
 import { Executions } from "#runtime/executor/executions.ts";
 import { findInterpreter, type InterpreterName } from "#runtime/executor/interpreter.ts";
@@ -28,6 +29,7 @@ export type ExecutorOptions = {
   readonly socketPath: string;
   /** Whether to serve on an abstract socket too. Default: only where the agent needs it, which is under gVisor. */
   readonly abstractSocket?: boolean;
+  readonly confinement?: ConfinementOptions;
   /** Environment of the container. Default: this process's own. */
   readonly containerEnv?: Readonly<Record<string, string | undefined>>;
   /** Retained output for each execution before its program is paused, in bytes. Default: the contract's 256 KiB. */
@@ -96,6 +98,9 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
   const { memory, ...ofMemory } = systemMemory(`${socketPath}.largest`, { clock, processes }, log);
   const background = new Background({ clock, processes });
   const pipes = libc === undefined ? new NamedPipes(`${socketPath}.pipes`, path) : plainPipes(libc.pipe);
+  const confinement =
+    options.confinement && (await setUpConfinement(options.confinement, dirname(socketPath), withoutLibc));
+  if (confinement?.report.problem) log.warn("Runs cannot be confined", { problem: confinement.report.problem });
   const world: ExecutionWorld = {
     clock,
     processes,
@@ -108,6 +113,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
     memory,
     background,
     tags,
+    confinement,
     ...(containerEnv.KRUNTIMES_TMP_PREFIX && {
       shortenTmp: tmpShortener(systemLinks(containerEnv.KRUNTIMES_TMP_PREFIX)),
     }),
@@ -118,7 +124,10 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
 
   let stopping: Promise<void> | undefined;
   const health = (): ExecutorHealth => {
-    const problem = stopping === undefined ? findInterpreter(options, path).problem : "the executor is stopping";
+    const problem =
+      stopping === undefined
+        ? (confinement?.problem ?? findInterpreter(options, path).problem)
+        : "the executor is stopping";
     return {
       healthy: problem === undefined,
       message: problem ?? "",
@@ -128,10 +137,15 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
       backgroundOwners: background.owners,
       openAttempts: executions.openAttempts,
       ...ofMemory,
+      confinement: confinement?.report,
     };
   };
-  const { abstractSocket } = options;
-  const server = await serve({ socketPath, abstractSocket, executions, health, log, clock }).catch(async (error) => {
+  const sockets = {
+    socketPath,
+    abstractSocket: options.abstractSocket,
+    requiresKey: confinement?.domains !== undefined,
+  };
+  const server = await serve({ ...sockets, executions, health, log, clock }).catch(async (error) => {
     watchdog?.stop();
     await pipes.close();
     throw error;
@@ -147,6 +161,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
         .stop(graceMs)
         .then(() => server.close(goodbyeMs))
         .finally(() => pipes.close())
+        .finally(() => confinement?.domains?.close())
         .finally(() => watchdog?.stop());
       return stopping;
     },

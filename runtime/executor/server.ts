@@ -14,6 +14,8 @@ export interface ServerOptions extends ServiceOptions {
   readonly socketPath: string;
   /** Whether to serve on an abstract socket too. Default: only if other containers cannot see the socket files. */
   readonly abstractSocket?: boolean | undefined;
+  /** Whether to serve only on the abstract socket. Confined programs can connect to any socket, but cannot read the key. */
+  readonly requiresKey?: boolean;
 }
 
 export interface ExecutorServer {
@@ -28,7 +30,7 @@ export interface ExecutorServer {
  * @throws if the path is too long, is used by something that is not a socket, or cannot be bound.
  */
 export async function serve(options: ServerOptions): Promise<ExecutorServer> {
-  const { socketPath, clock, log } = options;
+  const { socketPath, requiresKey, clock, log } = options;
   const service = runtimeService(options);
   async function open(path: string, listen: typeof serveGrpc): Promise<Listening> {
     clearPath(path);
@@ -36,13 +38,13 @@ export async function serve(options: ServerOptions): Promise<ExecutorServer> {
     chmodSync(path, 0o660); // the agent runs under the same group, and needs access regardless of the umask
     return listening;
   }
-  const all = [await open(socketPath, serveGrpc)];
+  const all = requiresKey ? [] : [await open(socketPath, serveGrpc)];
   try {
-    all.push(await open(directPath(socketPath), serveDirectly));
+    if (!requiresKey) all.push(await open(directPath(socketPath), serveDirectly));
   } catch (error) {
     log.warn("the direct socket is unavailable; the agent will use gRPC, which is slower", { error });
   }
-  if (options.abstractSocket ?? hidesSockets(dirname(socketPath))) {
+  if (requiresKey || (options.abstractSocket ?? hidesSockets(dirname(socketPath)))) {
     const { address, admit, publish } = keyedSocket(socketPath, clock);
     all.push(await serveDirectly(address, service, admit));
     publish();

@@ -4,10 +4,11 @@
  * Only the native module of node-pty is used. Its JavaScript wrapper writes through a TTY stream, which spins on the event loop
  * while the terminal is full, and it discards unread output 200 ms after the process exits.
  */
+import { closeSync } from "node:fs";
 import { createRequire } from "node:module";
 import { ReadStream } from "node:tty";
 import { type Clock, sleep } from "#kube/ports.ts";
-import { type Command, signalNames } from "#runtime/executor/children.ts";
+import { type Command, type Exited, signalNames, spawnProgram } from "#runtime/executor/children.ts";
 import type { Libc } from "#runtime/executor/libc.ts";
 import { flushOutput, holdOpen, writeAvailable } from "#runtime/executor/pipes.ts";
 import type { ProcessListener, RunningProcess } from "#runtime/executor/process.ts";
@@ -30,6 +31,7 @@ interface NativePty {
     macOsHelper: string,
     onExit: (code: number, signal: number) => void,
   ): { readonly fd: number; readonly pid: number; readonly pty: string };
+  open(columns: number, rows: number): { readonly master: number; readonly slave: number; readonly pty: string };
   resize(fd: number, columns: number, rows: number): void;
 }
 
@@ -42,7 +44,8 @@ function nativePty(): NativePty {
  * Starts a process that leads a new session and process group, with the terminal as its controlling terminal. All of its output
  * is stdout.
  *
- * @throws when no terminal can be opened. A program that cannot be started reports that on its terminal, with exit code 1.
+ * @throws when no terminal can be opened, or a confined program cannot be started. Any other program that cannot be started
+ * reports that on its terminal, with exit code 1.
  */
 export function startOnTerminal(
   command: Command,
@@ -54,17 +57,17 @@ export function startOnTerminal(
     throw new Error("terminals need the native library of Koffi; reinstall kruntimes with its optional dependencies");
   }
   const pty = nativePty();
-  const { file, args, workingDir } = command;
-  const env = Object.entries({ PWD: workingDir, ...command.env, TERM: command.env.TERM ?? "xterm-256color" })
-    .filter(([, value]) => value !== undefined)
-    .map(([name, value]) => `${name}=${value}`);
+  const env = { PWD: command.workingDir, ...command.env, TERM: command.env.TERM ?? "xterm-256color" };
   let hasExited = false;
-  const master = pty.fork(file, args, env, workingDir, size.columns, size.rows, -1, -1, false, "", (code, signal) => {
+  const exited: Exited = (...end) => {
     hasExited = true;
     // As with SSH, background processes that still hold the terminal do not delay the end. `abandonOutput` reads the rest.
     listener.closed();
-    listener.exited(code, signal ? (signalNames.get(signal) ?? String(signal)) : null);
-  });
+    listener.exited(...end);
+  };
+  const master = command.confinedSpawn
+    ? spawnOnTerminal(libc, { ...command, env }, size, exited)
+    : forkOnTerminal({ ...command, env }, size, exited);
   // Otherwise every later command would inherit the descriptor, and could read from and type into this terminal.
   libc.closeOnExec(master.fd);
   const stream = new ReadStream(master.fd);
@@ -88,6 +91,31 @@ export function startOnTerminal(
       if (isOpen()) pty.resize(master.fd, columns, rows);
     }),
   };
+}
+
+type Master = ReturnType<NativePty["fork"]>;
+
+function forkOnTerminal({ file, args, env, workingDir }: Command, size: TerminalSize, exited: Exited): Master {
+  const variables = Object.entries(env).flatMap(([name, value]) => (value === undefined ? [] : `${name}=${value}`));
+  const onExit = (code: number, signal: number) =>
+    exited(code, signal ? (signalNames.get(signal) ?? String(signal)) : null);
+  return nativePty().fork(file, args, variables, workingDir, size.columns, size.rows, -1, -1, false, "", onExit);
+}
+
+/** node-pty forks the calling thread, which is not confined. */
+function spawnOnTerminal(libc: Libc, command: Command, { columns, rows }: TerminalSize, exited: Exited): Master {
+  const { master, slave, pty } = nativePty().open(columns, rows);
+  try {
+    for (const fd of [master, slave]) libc.closeOnExec(fd);
+    const pid = spawnProgram(libc, command, pty, exited);
+    if (pid === undefined) throw new Error("the C library could not start a confined process");
+    return { fd: master, pid, pty };
+  } catch (error) {
+    closeSync(master);
+    throw error;
+  } finally {
+    closeSync(slave);
+  }
 }
 
 /** Ctrl-D, which ends the input of a terminal. */

@@ -174,7 +174,15 @@ test("the last member of a oneof wins", () => {
 test("a variable called __proto__ is an ordinary variable", () => {
   const env = Object.fromEntries([["__proto__", "value"]]);
   const request = { runUid: "", attempt: 0, bootId: "", workingDir: "", script: "", interpreter: [], args: [] };
-  const task = { operation: "", input: false, backgroundOwner: "", pathPrefix: "", description: "", readIntervalMs: 0 };
+  const task = {
+    operation: "",
+    input: false,
+    backgroundOwner: "",
+    pathPrefix: "",
+    allowedPaths: [],
+    description: "",
+    readIntervalMs: 0,
+  };
   const typed = createCodec<Messages>(schema);
   const back = typed.decode(
     "ExecuteRequest",

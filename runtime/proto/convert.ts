@@ -47,6 +47,7 @@ export function requestToWire(request: ExecuteRequest): Wire.ExecuteRequest {
     input: request.input ?? false,
     terminal: request.terminal,
     pathPrefix: request.pathPrefix ?? "",
+    allowedPaths: request.allowedPaths ?? [],
     readIntervalMs: request.readIntervalMs ?? 0,
     backgroundOwner: request.backgroundOwner ?? "",
     description: request.description ?? "",

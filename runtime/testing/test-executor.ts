@@ -1,6 +1,8 @@
 /** Runs an executor in a separate process, so that tests can kill it. */
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
+import type { ConfinementOptions } from "#runtime/executor/confinement/setup.ts";
 import { executorNodeArguments } from "#runtime/executor/node-arguments.ts";
 
 export interface TestExecutor {
@@ -18,6 +20,7 @@ interface TestOptions {
   readonly command?: readonly string[];
   readonly retainedBytes?: number;
   readonly watchdogMs?: number;
+  readonly confinement?: ConfinementOptions;
   /** A wrapper program that starts the executor and receives the signals. */
   readonly below?: readonly string[];
 }

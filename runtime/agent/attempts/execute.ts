@@ -41,6 +41,11 @@ export function executeRequest(
     ...(script === undefined ? {} : { script }),
     args: run.spec.mode?.task?.args ?? [],
     env: variables?.env ?? {},
+    allowedPaths: [
+      layout.workingDirectory,
+      layout.runDirectory,
+      ...(layout.workspace ? [layout.workspace.reserved] : []),
+    ],
     ...shared,
     platformEnv: {
       KRUNTIME_OUTPUTS: layout.outputs,

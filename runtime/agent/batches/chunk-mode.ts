@@ -21,7 +21,7 @@ import { type Prepared, sourceDirectory } from "../attempts/prepare.ts";
 import type { RunMode } from "../attempts/run-mode.ts";
 import { installDependencies } from "../dependencies/install.ts";
 import { defaultInstallMs, loadFailure, maxAnswerBytes } from "../functions/create.ts";
-import { findHandler } from "../functions/handler.ts";
+import { findHandler, withInstallation } from "../functions/handler.ts";
 import type { WorkerPort } from "../functions/worker-port.ts";
 import { WorkerStarter } from "../functions/worker-starter.ts";
 import { ChunkRunner } from "./chunk-runner.ts";
@@ -71,12 +71,13 @@ async function runChunk(
   }
   try {
     const items = await itemsOf(context, attempt.run, spec, signal);
+    const program = await programOf(context, attempt, spec, { base, script }, signal);
     attempt.chunk = await new ChunkRunner({
       deps,
-      base,
+      base: withInstallation(base, program.installation),
       spec,
       signal,
-      program: await programOf(context, attempt, spec, { base, script }, signal),
+      program,
       directory: attempt.layout.attemptDirectory,
       itemTimeoutMs: parseDuration(spec.itemTimeout),
       readIntervalMs: readIntervalOf(spec),

@@ -9,6 +9,7 @@ import type { Item, ItemList } from "./item-list.ts";
 
 export interface ItemProgram {
   readonly pathPrefix?: string | undefined;
+  readonly installation?: string | undefined;
   /** Returns why the program cannot receive the item, if it cannot. */
   reject(item: Item): string | undefined;
   /** Returns the files to write, by path, and the command. `prefix` is an unused path in `directory`. */
@@ -80,11 +81,12 @@ ${programs["handler.sh"]}
 "$__krt_function" "$__krt_item" <<<"$__krt_item"`;
 
 /** Calls a handler for each item. A Bash function gets the item as its argument and, as in a Function, on standard input. */
-export function handlerProgram({ program, interpreter, args, pathPrefix }: Handler): ItemProgram {
+export function handlerProgram({ program, interpreter, args, pathPrefix, installation }: Handler): ItemProgram {
   if (program === "worker.sh") return commandProgram(["bash", "-c", bashCall, ...args], []);
   const name = program === "worker.py" ? "items.py" : "items.mjs";
   return {
     pathPrefix,
+    installation,
     reject: syntaxProblem,
     launch(items, { mark, directory, prefix }) {
       const lines = bytesOf(items, ({ index, line, isJson }) => `${index} ${isJson ? line : JSON.stringify(line)}\n`);

@@ -63,23 +63,24 @@ export async function installDependencies(handler: Handler, deps: InstallDeps): 
   const language = languages[handler.program];
   if (language === undefined) return handler;
   try {
-    const packages = await ensureInstalled(language, deps);
-    if (packages === undefined) return handler;
+    const installation = await ensureInstalled(language, deps);
+    if (installation === undefined) return handler;
+    const packages = packagesIn(language, installation);
     if (language === "python") {
       const interpreter = [...handler.interpreter, "-c", withPythonPackages, packages];
-      return { ...handler, interpreter, pathPrefix: `${packages}/bin` };
+      return { ...handler, installation, interpreter, pathPrefix: `${packages}/bin` };
     }
     // ES modules are found only through a directory named node_modules.
     await deps.files.remove(`${deps.directory}/node_modules`);
     await deps.files.createLink(`${deps.directory}/node_modules`, packages);
-    return { ...handler, pathPrefix: `${packages}/.bin` };
+    return { ...handler, installation, pathPrefix: `${packages}/.bin` };
   } catch (cause) {
     if (!isFilesError(cause)) throw cause;
     throw new InstallFailedError(`could not install the dependencies: ${cause.message}`, { cause });
   }
 }
 
-/** @returns the directory of the packages, or undefined if there are none */
+/** @returns the directory of the installation, or undefined if there are no dependencies */
 async function ensureInstalled(language: Language, deps: InstallDeps): Promise<string | undefined> {
   const { files, starter, runUid, identity, signal } = deps;
   const found: Record<string, string> = {};
@@ -94,7 +95,7 @@ async function ensureInstalled(language: Language, deps: InstallDeps): Promise<s
   if (plan === undefined) return undefined;
   const existed = await installOnce(files, { key, runUid }, () => install(plan, directory, deps), signal);
   if (existed) await starter.note(`The dependencies in ${plan.from} are already installed on this Pod.`);
-  return packagesIn(language, directory);
+  return directory;
 }
 
 async function install(preferred: InstallPlan, directory: string, deps: InstallDeps): Promise<void> {
@@ -109,7 +110,8 @@ async function install(preferred: InstallPlan, directory: string, deps: InstallD
     workingDir: string,
     options = { quiet: false },
   ): Promise<CommandResult> {
-    const result = await starter.run(command, workingDir, AbortSignal.any([deps.signal, late.signal]), options);
+    const signal = AbortSignal.any([deps.signal, late.signal]);
+    const result = await starter.run(command, workingDir, signal, { ...options, installation: directory });
     deps.signal.throwIfAborted();
     if (!late.signal.aborted) return result;
     const advice = "check that the Pod can reach the package index, or increase mode.function.installTimeout";

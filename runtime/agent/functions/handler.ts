@@ -1,4 +1,5 @@
 import { type Files, isFileOrLink } from "#files/port.ts";
+import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import type { WorkerProgram } from "../handlers/program-files.ts";
 
 /** The location of a handler, and the program that calls it. */
@@ -10,7 +11,13 @@ export interface Handler {
   readonly args: readonly string[];
   /** The directory with the commands of the handler's dependencies. */
   readonly pathPrefix?: string;
+  /** The directory in which the dependencies are installed. */
+  readonly installation?: string | undefined;
 }
+
+/** Lets a confined program use an installation, which is outside the directories of its Run. */
+export const withInstallation = (request: ExecuteRequest, installation: string | undefined): ExecuteRequest =>
+  installation === undefined ? request : { ...request, allowedPaths: [...(request.allowedPaths ?? []), installation] };
 
 /** The handler does not exist, or is ambiguous. */
 export class HandlerNotFoundError extends Error {

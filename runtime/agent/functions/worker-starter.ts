@@ -13,7 +13,7 @@ import { Tail } from "#runtime/logs/tail.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import { programFiles } from "../handlers/program-files.ts";
 import { CallFailedError } from "./call.ts";
-import type { Handler } from "./handler.ts";
+import { type Handler, withInstallation } from "./handler.ts";
 import type { StartedWorker } from "./pool.ts";
 import { ShellLink } from "./shell-link.ts";
 import type { Worker } from "./worker.ts";
@@ -101,14 +101,14 @@ export class WorkerStarter {
     args: readonly string[],
     workingDir: string,
     signal: AbortSignal,
-    { quiet = false } = {},
+    { quiet = false, installation }: { readonly quiet?: boolean; readonly installation?: string } = {},
   ): Promise<CommandResult> {
     const { base, random, log } = this.#deps;
     const operation = `command-${random.uuid()}`;
     const tail = new Tail(commandTailBytes);
     const maskers = { stdout: log.createMasker(), stderr: log.createMasker() };
     const kill = () => void this.#end(operation).catch(() => {}); // the attempt's end also kills it
-    await this.#calls.execute({ ...base, operation, workingDir, args });
+    await this.#calls.execute({ ...withInstallation(base, installation), operation, workingDir, args });
     signal.addEventListener("abort", kill);
     try {
       if (signal.aborted) kill();
@@ -184,7 +184,7 @@ export class WorkerStarter {
   }
 
   async #execute(
-    { program, interpreter, pathPrefix }: Handler,
+    { program, interpreter, pathPrefix, installation }: Handler,
     operation: string,
     args: readonly string[],
     platformEnv: Readonly<Record<string, string>>,
@@ -192,7 +192,7 @@ export class WorkerStarter {
   ): Promise<void> {
     const { base, programs } = this.#deps;
     const request: ExecuteRequest = {
-      ...base,
+      ...withInstallation(base, installation),
       operation,
       script: `${programs}/${program}`,
       interpreter,

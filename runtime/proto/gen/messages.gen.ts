@@ -37,6 +37,7 @@ export interface ExecuteRequest {
   readonly pathPrefix: string;
   readonly description: string;
   readonly readIntervalMs: number;
+  readonly allowedPaths: readonly string[];
 }
 
 export interface Terminal {
@@ -167,6 +168,12 @@ export interface HealthResponse {
   readonly oomGroup: boolean;
   readonly largestBefore: string;
   readonly openAttempts: readonly Attempt[];
+  readonly confinement?: Confinement | undefined;
+}
+
+export interface Confinement {
+  readonly abi: number;
+  readonly problem: string;
 }
 
 export interface Attempt {
@@ -255,6 +262,7 @@ export interface Messages {
   readonly ForgetResponse: ForgetResponse;
   readonly HealthRequest: HealthRequest;
   readonly HealthResponse: HealthResponse;
+  readonly Confinement: Confinement;
   readonly Attempt: Attempt;
   readonly FunctionRef: FunctionRef;
   readonly RegisterFunctionRequest: RegisterFunctionRequest;

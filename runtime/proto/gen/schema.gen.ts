@@ -20,6 +20,7 @@ export const schema: Schema = {
       {"number":14,"name":"pathPrefix","type":"string"},
       {"number":15,"name":"description","type":"string"},
       {"number":16,"name":"readIntervalMs","type":"uint32"},
+      {"number":17,"name":"allowedPaths","type":"string","repeated":true},
     ],
     Terminal: [
       {"number":1,"name":"columns","type":"int32"},
@@ -127,6 +128,11 @@ export const schema: Schema = {
       {"number":7,"name":"oomGroup","type":"bool"},
       {"number":8,"name":"largestBefore","type":"string"},
       {"number":9,"name":"openAttempts","type":"message","of":"Attempt","repeated":true},
+      {"number":10,"name":"confinement","type":"message","of":"Confinement"},
+    ],
+    Confinement: [
+      {"number":1,"name":"abi","type":"int32"},
+      {"number":2,"name":"problem","type":"string"},
     ],
     Attempt: [
       {"number":1,"name":"runUid","type":"string"},

@@ -1,0 +1,66 @@
+/** Decides which programs share a Landlock domain, and for how long. */
+import { type ExecuteRequest, type ExecutionId, executionKey } from "#runtime/executor-client.ts";
+import type { Domain, Landlock } from "./landlock.ts";
+import { type SharedPaths, withDirectories } from "./paths.ts";
+
+interface AttemptDomain {
+  readonly attempt: string;
+  readonly owner: string | undefined;
+  readonly domain: Domain;
+}
+
+export class Domains {
+  readonly #landlock: Landlock;
+  readonly #shared: SharedPaths;
+  readonly #attempts = new Map<string, AttemptDomain>();
+  /** These domains restrict only signals, so that a step can stop a server that an earlier step of its job started. */
+  readonly #owners = new Map<string, Domain>();
+
+  constructor(landlock: Landlock, shared: SharedPaths) {
+    this.#landlock = landlock;
+    this.#shared = shared;
+  }
+
+  /** The operations of an attempt share a domain, so that a command of a session can find and stop an earlier command. */
+  of({ runUid, attempt: number, backgroundOwner: owner, allowedPaths = [] }: ExecuteRequest): Domain {
+    const attempt = executionKey({ runUid, attempt: number });
+    const key = [attempt, ...allowedPaths].join("\0");
+    const known = this.#attempts.get(key);
+    if (known !== undefined) return known.domain;
+    const parent = owner === undefined ? undefined : this.#ofOwner(owner);
+    const domain = withDirectories(allowedPaths, (own) =>
+      this.#landlock.createDomain([...this.#shared.current(), ...own], parent),
+    );
+    this.#attempts.set(key, { attempt, owner, domain });
+    return domain;
+  }
+
+  #ofOwner(owner: string): Domain {
+    const domain = this.#owners.get(owner) ?? withDirectories(["/"], this.#landlock.createDomain);
+    this.#owners.set(owner, domain);
+    return domain;
+  }
+
+  /** Releases the domains of an attempt. Its remaining processes stay confined. */
+  forget(id: ExecutionId): void {
+    const forgotten = executionKey(id);
+    for (const [key, { attempt, domain }] of this.#attempts) {
+      if (attempt === forgotten && this.#attempts.delete(key)) domain.thread.end();
+    }
+  }
+
+  /** Releases the domains of all other owners that have no attempt. */
+  keepOwners(owners: readonly string[]): void {
+    const used = new Set([...owners, ...this.#attempts.values().map(({ owner }) => owner)]);
+    for (const [owner, domain] of this.#owners) {
+      if (!used.has(owner) && this.#owners.delete(owner)) domain.thread.end();
+    }
+  }
+
+  close(): void {
+    for (const { domain } of this.#attempts.values()) domain.thread.end();
+    this.#attempts.clear();
+    this.keepOwners([]);
+    this.#shared.close();
+  }
+}

@@ -1,0 +1,64 @@
+/** Adapter: opens the paths to which Landlock rules refer. */
+import { closeSync, constants, fstatSync, openSync, readdirSync, realpathSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { tryOrUndefined } from "#api/fallback.ts";
+
+export interface OpenPath {
+  readonly fd: number;
+  readonly isDirectory: boolean;
+}
+
+const O_PATH = 0o10000000;
+
+/** Links are not followed, because a link could extend a rule to any directory. */
+const open = (path: string, flags = 0) => openSync(path, O_PATH | constants.O_NOFOLLOW | flags);
+
+/** @throws if a path is not a directory */
+export function withDirectories<T>(paths: readonly string[], use: (opened: readonly OpenPath[]) => T): T {
+  const opened: OpenPath[] = [];
+  try {
+    for (const path of paths) {
+      const fd = tryOrUndefined(() => open(path, constants.O_DIRECTORY));
+      if (fd === undefined) throw new Error(`could not open the Run's directory ${path}`);
+      opened.push({ fd, isDirectory: true });
+    }
+    return use(opened);
+  } finally {
+    for (const { fd } of opened) closeSync(fd);
+  }
+}
+
+const ancestorsOf = (path: string): string[] => (path === "/" ? [] : [dirname(path), ...ancestorsOf(dirname(path))]);
+
+/** All files except some directories. A rule cannot exclude a directory, so these are the other entries of its ancestors. */
+export class SharedPaths {
+  readonly #excluded: readonly string[];
+  readonly #ancestors: readonly string[];
+  #opened: OpenPath[] = [];
+  #version = "";
+
+  constructor(excluded: readonly string[]) {
+    this.#excluded = excluded.map((path) => realpathSync(path));
+    this.#ancestors = [...new Set(this.#excluded.flatMap(ancestorsOf))];
+  }
+
+  /** The result is valid until the next call. */
+  current(): readonly OpenPath[] {
+    // For example, a postStart hook can create a directory after the executor has started.
+    const version = this.#ancestors.map((path) => statSync(path).mtimeMs).join();
+    if (version === this.#version) return this.#opened;
+    this.close();
+    for (const path of this.#ancestors.flatMap((parent) => readdirSync(parent).map((name) => join(parent, name)))) {
+      if (this.#excluded.includes(path) || this.#ancestors.includes(path)) continue;
+      const fd = tryOrUndefined(() => open(path)); // it was just removed
+      if (fd !== undefined) this.#opened.push({ fd, isDirectory: fstatSync(fd).isDirectory() });
+    }
+    this.#version = version;
+    return this.#opened;
+  }
+
+  close(): void {
+    this.#version = "";
+    for (const { fd } of this.#opened.splice(0)) closeSync(fd);
+  }
+}
