@@ -11,6 +11,7 @@ import {
 } from "#process/flags.ts";
 import type { PreviousCluster } from "#stores/port.ts";
 import { previousClustersFlag } from "#stores/previous-clusters.ts";
+import type { ArchiveSettings } from "./archive/controller.ts";
 import type { ClusterSettings } from "./runtime-pool/index.ts";
 
 export interface ControllerFlags {
@@ -28,6 +29,7 @@ export interface ControllerFlags {
   readonly deprecatedFields: "honour" | "ignore";
   /** How long a WorkflowAction is kept after it has been processed, in seconds. */
   readonly actionTtlSeconds: number;
+  readonly archive?: ArchiveSettings;
   /** The endpoint that receives traces. Absent if tracing is disabled. */
   readonly tracingEndpoint?: string;
 }
@@ -56,6 +58,8 @@ export function parseFlags(
     "istio",
     "host-network-callers",
     "action-ttl",
+    "archive-retention",
+    "archive-cluster-retention",
     "tracing-endpoint",
     "deprecated-spec-fields",
   ] as const;
@@ -64,7 +68,13 @@ export function parseFlags(
     choiceFlag(component, name, values[name] ?? "false", ["true", "false"]) === "true";
   const pullPolicy = values["image-pull-policy"];
   const tracingEndpoint = values["tracing-endpoint"];
+  const { "archive-retention": retention, "archive-cluster-retention": clusterRetention } = values;
+  const archive = {
+    ...(retention && { retentionSeconds: seconds("archive-retention", retention) }),
+    ...(clusterRetention && { clusterRetentionSeconds: seconds("archive-cluster-retention", clusterRetention) }),
+  };
   return {
+    ...((retention || clusterRetention) && { archive }),
     ...(tracingEndpoint && { tracingEndpoint }),
     component: componentFlags(component, values, env),
     pool: {

@@ -1,4 +1,5 @@
 import type { Controller } from "#kube/controller.ts";
+import { type Archiver, type ArchiveSettings, createArchiver } from "./archive/controller.ts";
 import { createBatchController } from "./batch/controller.ts";
 import { createFunctionController } from "./function/index.ts";
 import { type ControllerDeps, createInformers, type Informers, startInformers } from "./informers.ts";
@@ -15,6 +16,7 @@ export interface ControllerSettings {
   readonly pool: PoolSettings;
   readonly workflow: WorkflowSettings;
   readonly actions: ActionSettings;
+  readonly archive?: ArchiveSettings | undefined;
 }
 
 export interface Controllers {
@@ -24,11 +26,13 @@ export interface Controllers {
   stop(): Promise<void>;
   readonly all: readonly Controller[];
   readonly informers: Informers;
+  readonly archiver: Archiver;
 }
 
 /** Creates all controllers of the `controller` process, which share one set of caches. */
 export function createControllers(deps: ControllerDeps, settings: ControllerSettings): Controllers {
   const informers = createInformers(deps);
+  const archiver = createArchiver(deps, informers, settings.archive);
   const all = [
     createRuntimePool(deps, informers, settings.pool),
     createRunRecovery(deps, informers),
@@ -42,11 +46,13 @@ export function createControllers(deps: ControllerDeps, settings: ControllerSett
     createRunTtl(deps, informers),
     createSnapshotTtl(deps, informers),
     createBatchTtl(deps, informers),
-    createWorkflowRunTtl(deps, informers),
+    createWorkflowRunTtl(deps, informers, deps.archive && settings.archive?.clusterRetentionSeconds),
+    ...archiver.controllers,
   ];
   return {
     all,
     informers,
+    archiver,
     async start(signal) {
       await startInformers(informers, signal);
       for (const controller of all) controller.start(signal);

@@ -36,7 +36,7 @@ export interface ControllerDeps {
   readonly tally?: Tally;
   readonly onPass?: (controller: string, ms: number) => void;
   /** Absent if the archive is disabled. */
-  readonly archive?: Archive;
+  readonly archive?: Archive | undefined;
 }
 
 /** The caches that the controllers of one process share. Index values are `namespace/name`, except for owners, which are UIDs. */
@@ -64,8 +64,9 @@ function usesOf(workflow: Workflow): string[] {
 export function createInformers(deps: ControllerDeps) {
   const { client } = deps;
   const runtime = (object: KubeObject) => inNamespace(object, object.metadata.labels?.[labels.runtime]);
+  const namespace = ({ metadata }: KubeObject) => [metadata.namespace ?? ""];
   const ofWork = { ...deps, ignore: isIgnoredAfterRestore };
-  const ofPools = { ...deps, labelSelector: labels.runtime, indexes: { runtime, owner: controllerOf } };
+  const ofPools = { ...deps, labelSelector: labels.runtime, indexes: { runtime, namespace, owner: controllerOf } };
   return {
     /** The `pod` and `workspace` indexes contain only unfinished Runs, because there can be very many finished Runs. */
     runs: createInformer(client, runs, {
@@ -114,8 +115,11 @@ export function createInformers(deps: ControllerDeps) {
     }),
     actions: createInformer(client, actions, deps),
     sessionSnapshots: createInformer(client, sessionSnapshots, deps),
-    pods: createInformer<Pod, "runtime" | "owner">(client, pods, { ...ofPools, transform: withoutContainers }),
-    replicaSets: createInformer<ReplicaSet, "runtime" | "owner">(client, replicaSets, ofPools),
+    pods: createInformer<Pod, "runtime" | "namespace" | "owner">(client, pods, {
+      ...ofPools,
+      transform: withoutContainers,
+    }),
+    replicaSets: createInformer<ReplicaSet, "runtime" | "namespace" | "owner">(client, replicaSets, ofPools),
   };
 }
 

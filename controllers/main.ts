@@ -1,3 +1,4 @@
+import { archiveFromEnv } from "#archive/from-env.ts";
 import { namespaces } from "#kube/builtin.ts";
 import { createLogger, systemClock, systemRandom } from "#kube/system.ts";
 import { runComponent, untilAborted } from "#process/component.ts";
@@ -24,14 +25,16 @@ export async function main(args: readonly string[]): Promise<void> {
     async work({ signal, started, showMetrics, ...deps }) {
       // This namespace's UID identifies the cluster. It marks the cluster's artifacts in a store that other clusters may share.
       const system = await deps.client.of(namespaces).get({ name: "kube-system" }, signal);
+      const archive = await archiveFromEnv(process.env);
       const tally = createTally();
       const passes = seconds("kruntimes_controller_reconcile_seconds", "Duration of a reconcile pass.", "controller");
       const controllers = createControllers(
-        { ...deps, tally, onPass: (controller, ms) => passes.observe({ controller }, ms / 1000) },
+        { ...deps, archive, tally, onPass: (controller, ms) => passes.observe({ controller }, ms / 1000) },
         {
           pool: { ...flags.pool, clusterUid: system.metadata.uid },
           workflow: { workspaceTtlSeconds: flags.workspaceTtlSeconds, deprecatedFields: flags.deprecatedFields },
           actions: { ttlSeconds: flags.actionTtlSeconds },
+          archive: flags.archive,
         },
       );
       for (const { name } of controllers.all) passes.zero({ controller: name });
@@ -41,7 +44,12 @@ export async function main(args: readonly string[]): Promise<void> {
         if (!signal.aborted) throw error;
       }
       const ofRuns = runMetrics(controllers.informers, deps.clock);
-      showMetrics(() => [...controllerExposition(controllers.all, tally), passes, ...ofRuns()]);
+      showMetrics(() => [
+        ...controllerExposition(controllers.all, tally),
+        passes,
+        ...ofRuns(),
+        ...controllers.archiver.metrics(),
+      ]);
       const { tracingEndpoint } = flags;
       const tracing =
         tracingEndpoint === undefined

@@ -9,6 +9,8 @@ import { type OnExchange, recordApi, recordHttp } from "#apiserver/http/recorder
 import { type ApiServer, createApiServer } from "#apiserver/index.ts";
 import { clientLibraryModels } from "#apiserver/openapi/model-files.ts";
 import { createModels } from "#apiserver/openapi/models.ts";
+import { keepPrivate } from "#apiserver/sqlite/private-file.ts";
+import type { Archive } from "#archive/port.ts";
 import { type ControllerSettings, createControllers } from "#controllers/index.ts";
 import { createScheduler } from "#controllers/scheduler/index.ts";
 import { groups } from "#extension-api/groups.ts";
@@ -35,6 +37,7 @@ import { podPort } from "./pod-ports.ts";
 import { localResults } from "./results.ts";
 import { localPortUrls, serveLocalPorts } from "./session-ports.ts";
 import { sessionUpgrades } from "./session-upgrades.ts";
+import { stateLayout } from "./state/layout.ts";
 import { openState, type StorageChoice } from "./state/state.ts";
 import { localUploads } from "./uploads.ts";
 
@@ -52,6 +55,8 @@ export interface ClusterOptions {
   readonly jobWorkspaceTtlSeconds?: number;
   /** How often artifact stores are swept, and which other clusters' data they may contain. */
   readonly pool?: Pick<ControllerSettings["pool"], "sweepIntervalMs" | "previousClusters">;
+  /** The retention of archived runs. Only a cluster with `sqlite` storage has an archive. */
+  readonly archive?: ControllerSettings["archive"];
   /** Called with every API request and its response, for diagnostics and recordings. */
   readonly onExchange?: OnExchange;
 }
@@ -94,9 +99,17 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   }
 }
 
+async function openArchive(stateDirectory: string): Promise<Archive> {
+  const file = stateLayout(stateDirectory).archive;
+  keepPrivate(file);
+  return (await import("#archive/sqlite.ts")).sqliteArchive(file);
+}
+
 async function start(options: ClusterOptions, begun: AsyncDisposableStack): Promise<Cluster> {
   const state = openState(options.stateDirectory, options.storage ?? "memory", options);
   begun.defer(() => state.release());
+  const archive = options.storage === "sqlite" ? await openArchive(options.stateDirectory) : undefined;
+  begun.defer(() => archive?.close());
   const { clock, random, logger } = options;
   const ending = new AbortController();
   const client = createClient(
@@ -154,11 +167,12 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
   const recorder = createRecorder({ ...deps, component: "kruntimes.io/controller", instance: "local" });
   begun.defer(() => recorder.close());
   const controllers = createControllers(
-    { ...deps, client: createClient(memoryTransport(ofController, clock)), recorder },
+    { ...deps, client: createClient(memoryTransport(ofController, clock)), recorder, archive },
     {
       pool: { ...options.pool, image: platformImage, clusterUid: system.metadata.uid },
       workflow: { workspaceTtlSeconds: options.jobWorkspaceTtlSeconds ?? defaultJobWorkspaceTtlSeconds },
       actions: { ttlSeconds: actionTtlSeconds },
+      archive: options.archive,
     },
   );
   const replicaSets = createReplicaSetController(deps);

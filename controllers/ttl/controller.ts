@@ -1,11 +1,15 @@
 import { isBatchDone } from "#api/batches.ts";
+import type { Batch } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { batches, runs, sessionSnapshots, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { holdRecheckMs, isHeld } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { familyOf, ownerOf } from "#controllers/workflow-run/family.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import type { Informer } from "#kube/informer.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
@@ -36,9 +40,11 @@ export function createRunTtl(deps: ControllerDeps, informers: Informers): Contro
       seen.set(uid, deps.clock.now());
     }
   });
-  return createTtl("run-ttl", deps, runs, informers.runs, (run) => {
-    if (!isTerminal(run.status?.phase) || isStep(run)) return undefined;
-    return seen.get(run.metadata.uid) ?? parseTime(run.status?.completionTime);
+  return createTtl("run-ttl", deps, runs, informers.runs, {
+    finishedAt(run) {
+      if (!isTerminal(run.status?.phase) || isStep(run)) return undefined;
+      return seen.get(run.metadata.uid) ?? parseTime(run.status?.completionTime);
+    },
   });
 }
 
@@ -48,13 +54,19 @@ const isStep = ({ metadata }: Run) =>
 /**
  * Deletes WorkflowRuns `ttlSecondsAfterFinished` after they end. The TTL counts from when this controller first observed the
  * end, if that is later, so users can still find runs that ended during an outage.
+ *
+ * @param retentionSeconds how long a top-level run stays at most, with or without a TTL
  */
-export function createWorkflowRunTtl(deps: ControllerDeps, informers: Informers): Controller {
+export function createWorkflowRunTtl(
+  deps: ControllerDeps,
+  informers: Informers,
+  retentionSeconds?: number,
+): Controller {
   const firstSeen = new Map<string, number>();
   informers.workflowRuns.onChange((old, next) => {
     if (next === undefined && old?.metadata.uid !== undefined) firstSeen.delete(old.metadata.uid);
   });
-  return createTtl("workflow-run-ttl", deps, workflowRuns, informers.workflowRuns, (run) => {
+  const finishedAt = (run: WorkflowRun) => {
     const uid = run.metadata.uid;
     const completed = parseTime(run.status?.completionTime);
     if (!hasEnded(run.status?.phase) || completed === undefined) {
@@ -66,21 +78,45 @@ export function createWorkflowRunTtl(deps: ControllerDeps, informers: Informers)
     // The results of these actions exist only here until they are reported.
     if ((run.status?.appliedActions ?? []).length > 0) return undefined;
     return Math.max(completed, seen);
+  };
+  return createTtl("workflow-run-ttl", deps, workflowRuns, informers.workflowRuns, {
+    finishedAt,
+    mustWait: (run) => isHeld(deps, informers, run),
+    // Unlike the TTL, the retention does not start again when the controller restarts.
+    deadlineOf(run) {
+      const completed = parseTime(run.status?.completionTime);
+      if (retentionSeconds === undefined || completed === undefined || ownerOf(run) !== undefined) return undefined;
+      return completed + retentionSeconds * 1000;
+    },
   });
 }
 
 /** Deletes SessionSnapshots `ttlSeconds` after their creation. The agents then sweep their files from the artifact store. */
 export function createSnapshotTtl(deps: ControllerDeps, informers: Informers): Controller {
-  return createTtl("snapshot-ttl", deps, sessionSnapshots, informers.sessionSnapshots, ({ metadata }) =>
-    parseTime(metadata.creationTimestamp),
-  );
+  return createTtl("snapshot-ttl", deps, sessionSnapshots, informers.sessionSnapshots, {
+    finishedAt: ({ metadata }) => parseTime(metadata.creationTimestamp),
+  });
 }
 
 /** Deletes Batches `ttlSecondsAfterFinished` after they end. The agents then sweep their results from the artifact store. */
 export function createBatchTtl(deps: ControllerDeps, informers: Informers): Controller {
-  return createTtl("batch-ttl", deps, batches, informers.batches, (batch) =>
-    isBatchDone(batch) ? parseTime(batch.status?.completionTime) : undefined,
-  );
+  const finishedAt = (batch: Batch) => (isBatchDone(batch) ? parseTime(batch.status?.completionTime) : undefined);
+  return createTtl("batch-ttl", deps, batches, informers.batches, {
+    finishedAt,
+    mustWait: (batch) => isHeld(deps, informers, familyOf(informers).parentOf(batch)),
+  });
+}
+
+interface TtlOptions<T> {
+  /**
+   * Returns when the object ended, in milliseconds since the epoch. Returns undefined if it has not ended, or if this controller
+   * must not delete it.
+   */
+  readonly finishedAt: (object: T) => number | undefined;
+  /** Whether an expired object must stay for now. */
+  readonly mustWait?: (object: T) => boolean;
+  /** Returns the time at which the object expires regardless of its TTL, in milliseconds since the epoch. */
+  readonly deadlineOf?: (object: T) => number | undefined;
 }
 
 function createTtl<T extends Finishable>(
@@ -88,16 +124,12 @@ function createTtl<T extends Finishable>(
   deps: ControllerDeps,
   resource: ResourceType<T>,
   informer: Informer<T>,
-  /**
-   * Returns when the object ended, in milliseconds since the epoch. Returns undefined if it has not ended, or if this controller
-   * must not delete it.
-   */
-  finishedAt: (object: T) => number | undefined,
+  { finishedAt, mustWait, deadlineOf }: TtlOptions<T>,
 ): Controller {
   const client = deps.client.of(resource);
   const controller = createController({ name, reconcile, workers: 4, ...deps });
   informer.onChange((_, next) => {
-    if (next !== undefined && ttlOf(next) !== undefined && finishedAt(next) !== undefined) {
+    if (next !== undefined && (ttlOf(next) ?? deadlineOf?.(next)) !== undefined && finishedAt(next) !== undefined) {
       controller.enqueue(keyOf(next));
     }
   });
@@ -107,12 +139,14 @@ function createTtl<T extends Finishable>(
     if (cached === undefined || dueIn(cached) === undefined) return done;
     const waiting = dueIn(cached) ?? 0;
     if (waiting > 0) return after(waiting, "TTL");
+    if (mustWait?.(cached)) return after(holdRecheckMs, "the archive");
     try {
       // Deletion is permanent, so decide on the live object.
       const live = await client.get(cached.metadata);
       const left = live.metadata.uid === cached.metadata.uid ? dueIn(live) : undefined;
       if (left === undefined) return done;
       if (left > 0) return after(left, "TTL");
+      if (mustWait?.(live)) return after(holdRecheckMs, "the archive");
       const { uid, resourceVersion } = live.metadata;
       await client.delete(live.metadata, { preconditions: { uid, resourceVersion }, propagationPolicy: "Background" });
       informer.noteDelete(live);
@@ -127,9 +161,11 @@ function createTtl<T extends Finishable>(
   function dueIn(object: T): number | undefined {
     const finished = finishedAt(object);
     const ttl = ttlOf(object);
-    if (finished === undefined || ttl === undefined || object.metadata.deletionTimestamp !== undefined)
+    const deadline = deadlineOf?.(object);
+    if (finished === undefined || (ttl ?? deadline) === undefined || object.metadata.deletionTimestamp !== undefined)
       return undefined;
-    return timeLeft(ttl, finished, deps.clock.now());
+    const now = deps.clock.now();
+    return Math.min(timeLeft(ttl ?? Infinity, finished, now), (deadline ?? Infinity) - now);
   }
 
   return controller;

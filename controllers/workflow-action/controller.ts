@@ -3,6 +3,7 @@ import type { AppliedAction } from "#api/kinds/workflow-run.ts";
 import { keyOf } from "#api/meta.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import { parseTime } from "#api/time.ts";
+import { holdRecheckMs, isHeld } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { type Controller, createController } from "#kube/controller.ts";
@@ -96,6 +97,8 @@ export function createWorkflowActionController(
   async function collect(cached: WorkflowAction): Promise<Outcome> {
     const left = leftOf(cached);
     if (left > 0) return after(left, "TTL");
+    const target = informers.workflowRuns.get(`${cached.metadata.namespace}/${cached.spec.workflowRef.name}`);
+    if (isHeld(deps, informers, target)) return after(holdRecheckMs, "the archive");
     try {
       const live = await actions.get(cached.metadata);
       if (live.metadata.uid !== cached.metadata.uid || !hasEnded(live)) return done;

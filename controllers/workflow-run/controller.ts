@@ -4,6 +4,7 @@ import { type KubeObject, keyOf } from "#api/meta.ts";
 import { batches, persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { withStatus } from "#api/status.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { protect } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { gatesWait, recordEvent, workflowEnd } from "#controllers/status-events.ts";
@@ -138,7 +139,8 @@ export function createWorkflowRunController(
           };
           return { status, changed, effects: [answer, ...due, { type: "followUp", status }] };
         },
-        persist: async ({ run }, status) => {
+        persist: async (seen, status) => {
+          const run = await protect(deps, informers, seen.run, status);
           const reported = withKstatus("WorkflowRun", status, clock.now());
           const written = await workflowRunClient.update(withStatus(run, reported), "status");
           informers.workflowRuns.noteWrite(written, run.metadata.resourceVersion);

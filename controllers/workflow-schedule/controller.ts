@@ -8,6 +8,8 @@ import { keyOf } from "#api/meta.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { clip } from "#api/text.ts";
 import { timestamp } from "#api/time.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { holdRecheckMs, isHeld } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import { type Controller, createController } from "#kube/controller.ts";
@@ -45,10 +47,16 @@ export function createWorkflowSchedule(deps: ControllerDeps, informers: Informer
     const { schedule } = plainTriggers(workflow.spec);
     const now = clock.now();
     let last = 0;
+    let maxWaitMs = longestWaitMs;
     for (const entry of schedule.entries()) {
       const { remove, start } = decide(workflow, entry, informers.workflowRuns.byIndex("workflow", key), now);
       for (const run of remove) {
-        await orNothing(client.of(workflowRuns).delete(run.metadata, { preconditions: { uid: run.metadata.uid } }));
+        const { uid, resourceVersion } = run.metadata;
+        const isHistory = hasEnded(run.status?.phase);
+        // A Retry that the cache has not seen yet would make the archived record outdated.
+        const preconditions = isHistory && deps.archive ? { uid, resourceVersion } : { uid };
+        if (isHistory && isHeld(deps, informers, run)) maxWaitMs = holdRecheckMs;
+        else await orNothing(client.of(workflowRuns).delete(run.metadata, { preconditions }));
       }
       if (start === undefined) continue;
       await create(workflow, start.run);
@@ -59,7 +67,7 @@ export function createWorkflowSchedule(deps: ControllerDeps, informers: Informer
       ...(last > 0 && { lastScheduleTime: timestamp(last) }),
     });
     const waits = schedule.flatMap((entry) => nextTime(entry, now) ?? []).map((time) => time - clock.now());
-    return waits.length === 0 ? done : after(Math.min(longestWaitMs, ...waits), "the next scheduled time");
+    return waits.length === 0 ? done : after(Math.min(maxWaitMs, ...waits), "the next scheduled time");
   }
 
   /** Replaces the schedule fields of the status, and writes the status if it has changed. */

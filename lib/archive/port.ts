@@ -12,7 +12,7 @@ export interface ArchiveRecord {
   readonly snapshot?: ControllerRevision;
   /** The called WorkflowRuns of all levels and attempts. */
   readonly calledRuns: readonly WorkflowRun[];
-  /** The Runs of all steps and attempts, including the steps of called runs. */
+  /** The Runs of all steps and attempts, including the steps of called runs. They have no `source`, `mode` or `env`. */
   readonly runs: readonly Run[];
   readonly batches: readonly Batch[];
   readonly actions: readonly WorkflowAction[];
@@ -27,21 +27,26 @@ export type MemberRef = { readonly kind: "WorkflowRun" | "Run" | "Batch" } & (
 /** Selects top-level runs. A run must match all filters. */
 export interface ArchiveQuery {
   /** If not set, the query covers all namespaces, including deleted ones. */
-  readonly namespaceUid?: string;
-  readonly name?: string;
-  readonly uid?: string;
-  readonly workflow?: string;
-  readonly phase?: string;
+  readonly namespaceUid?: string | undefined;
+  /** Restricts a query over all namespaces. */
+  readonly namespaceUids?: readonly string[] | undefined;
+  readonly name?: string | undefined;
+  /** A part of the name. This filter has no index. */
+  readonly nameContains?: string | undefined;
+  readonly uid?: string | undefined;
+  readonly workflow?: string | undefined;
+  readonly phase?: string | undefined;
+  readonly reason?: string | undefined;
   /** The earliest creation time (inclusive), in milliseconds since the epoch. */
-  readonly since?: number;
+  readonly since?: number | undefined;
   /** The latest creation time (exclusive), in milliseconds since the epoch. */
-  readonly until?: number;
+  readonly until?: number | undefined;
   /** Effective inputs, including defaults. A value that is not a string is compared as JSON. */
-  readonly inputs?: Readonly<Record<string, string>>;
-  readonly labelSelector?: string;
+  readonly inputs?: Readonly<Record<string, string>> | undefined;
+  readonly labelSelector?: string | undefined;
   readonly limit: number;
   /** The token of the previous page. */
-  readonly continue?: string;
+  readonly continue?: string | undefined;
 }
 
 export interface ArchivePage {
@@ -69,8 +74,6 @@ export interface Archive {
    * namespace's runs are kept until the runs expire.
    */
   referencedEntries(namespace: string, entries: readonly string[]): Promise<string[]>;
-  /** Returns the digests of the uploads that records refer to. */
-  referencedUploads(namespace: string): Promise<string[]>;
   /** Deletes up to `limit` records of runs that finished before a time, and returns their number. */
   expire(finishedBefore: number, limit: number): Promise<number>;
   /** Lists the UIDs of the namespaces that have had this name and have records. */

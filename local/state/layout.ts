@@ -9,6 +9,8 @@ export interface StateLayout {
   readonly kubeconfig: string;
   /** Objects of a cluster that survives a restart. */
   readonly database: string;
+  /** The archive of finished WorkflowRuns. */
+  readonly archive: string;
   /** Space that is reserved for when the disk is full. */
   readonly reserve: string;
   /** Where the process that runs the cluster serves it. */
@@ -22,6 +24,7 @@ export function stateLayout(directory: string): StateLayout {
     key: `${directory}/tls.key`,
     kubeconfig: `${directory}/kubeconfig`,
     database: `${directory}/cluster.sqlite`,
+    archive: `${directory}/archive.sqlite`,
     reserve: `${directory}/reserve`,
     endpoint: `${directory}/endpoint.json`,
   };

@@ -7,7 +7,7 @@ import { RecordLine } from "#api/record-line.ts";
 import { parseTime } from "#api/time.ts";
 import { readBody } from "#apiserver/http/body.ts";
 import { parseFieldSelector } from "#apiserver/selectors/field.ts";
-import { parseLabelSelector } from "#apiserver/selectors/label.ts";
+import { parseLabelSelector } from "#api/label-selector.ts";
 import { parseManifests } from "#cli/manifests/parse.ts";
 import { compileSelector } from "#controllers/scheduler/label-selector.ts";
 import { decodeCursor } from "#extension-api/logs/cursor.ts";

@@ -8,6 +8,12 @@ export type Labels = Readonly<Record<string, string>> | undefined;
 /** Whether labels are selected. */
 export type LabelSelector = (labels: Labels) => boolean;
 
+export interface LabelRequirement {
+  readonly key: string;
+  readonly operator: "In" | "NotIn" | "Exists" | "DoesNotExist" | "Gt" | "Lt";
+  readonly values: readonly string[];
+}
+
 /** A string is not a valid label selector. The message identifies the unexpected token. */
 export class SelectorError extends Error {
   override readonly name = "SelectorError";
@@ -23,13 +29,27 @@ const tokenPattern = /\s*(!=|==|=|!|>|<|\(|\)|,|[^\s!=<>(),]+)/y;
  * @throws SelectorError
  */
 export function parseLabelSelector(text: string): LabelSelector {
+  const requirements = parseLabelRequirements(text);
+  return (labels) => requirements.every((requirement) => matches(requirement, labelOf(labels, requirement.key)));
+}
+
+function matches({ operator, values }: LabelRequirement, value: string | undefined): boolean {
+  if (value === undefined) return operator === "NotIn" || operator === "DoesNotExist";
+  if (operator === "In" || operator === "NotIn") return values.includes(value) === (operator === "In");
+  if (operator === "Exists" || operator === "DoesNotExist") return operator === "Exists";
+  if (!/^-?\d+$/.test(value)) return false;
+  return operator === "Gt" ? Number(value) > Number(values[0]) : Number(value) < Number(values[0]);
+}
+
+/** @throws SelectorError */
+export function parseLabelRequirements(text: string): LabelRequirement[] {
   const tokens = tokenize(text);
-  const requirements: LabelSelector[] = [];
+  const requirements: LabelRequirement[] = [];
   let position = 0;
   const peek = (): string => tokens[position] ?? "";
   const next = (): string => tokens[position++] ?? "";
 
-  if (tokens.length === 0) return () => true;
+  if (tokens.length === 0) return [];
   for (;;) {
     requirements.push(requirement());
     if (position === tokens.length) break;
@@ -37,30 +57,22 @@ export function parseLabelSelector(text: string): LabelSelector {
     if (separator !== ",") throw new SelectorError(`found '${separator}', expected: ',' or 'end of string'`);
     if (position === tokens.length) throw new SelectorError("found '', expected: identifier after ','");
   }
-  return (labels) => requirements.every((matches) => matches(labels));
+  return requirements;
 
-  function requirement(): LabelSelector {
+  function requirement(): LabelRequirement {
     if (peek() === "!") {
       next();
-      const key = labelKey(next());
-      return (labels) => labelOf(labels, key) === undefined;
+      return { key: labelKey(next()), operator: "DoesNotExist", values: [] };
     }
     const key = labelKey(next());
     switch (peek()) {
       case "":
       case ",":
-        return (labels) => labelOf(labels, key) !== undefined;
+        return { key, operator: "Exists", values: [] };
       case "=":
-      case "==": {
-        next();
-        const value = optionalValue();
-        return (labels) => labelOf(labels, key) === value;
-      }
-      case "!=": {
-        next();
-        const value = optionalValue();
-        return (labels) => labelOf(labels, key) !== value;
-      }
+      case "==":
+      case "!=":
+        return { key, operator: next() === "!=" ? "NotIn" : "In", values: [optionalValue()] };
       case ">":
       case "<": {
         const greater = next() === ">";
@@ -70,22 +82,11 @@ export function parseLabelSelector(text: string): LabelSelector {
             `values[0][${key}]: Invalid value: "${text}": for 'Gt', 'Lt' operators, the value must be an integer`,
           );
         }
-        const limit = Number(text);
-        return (labels) => {
-          const value = labelOf(labels, key);
-          if (value === undefined || !/^-?\d+$/.test(value)) return false;
-          return greater ? Number(value) > limit : Number(value) < limit;
-        };
+        return { key, operator: greater ? "Gt" : "Lt", values: [text] };
       }
       case "in":
-      case "notin": {
-        const positive = next() === "in";
-        const values = valueSet();
-        return (labels) => {
-          const value = labelOf(labels, key);
-          return (value !== undefined && values.has(value)) === positive;
-        };
-      }
+      case "notin":
+        return { key, operator: next() === "in" ? "In" : "NotIn", values: [...valueSet()] };
       default:
         throw new SelectorError(`found '${peek()}', expected: in, notin, =, ==, !=, gt, lt`);
     }

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { parseLabelSelector, SelectorError } from "./label.ts";
+import { parseLabelSelector, SelectorError } from "./label-selector.ts";
 
 const labels = { app: "web", tier: "front", "example.com/n": "5", empty: "" };
 

@@ -1,0 +1,47 @@
+import type { Archive } from "#archive/port.ts";
+import { type Controller, createController } from "#kube/controller.ts";
+import { after, type Outcome, retry } from "#kube/outcome.ts";
+import type { BasePorts } from "#kube/ports.ts";
+
+export interface Maintenance {
+  readonly controller: Controller;
+  /** False if the last check failed. */
+  isUp(): boolean;
+  /** Requests an early check. */
+  check(): void;
+}
+
+const intervalMs = 30_000;
+/** The number of runs that one transaction deletes. */
+const batchSize = 100;
+
+/** Deletes expired records. The same statement checks that the database accepts writes, so it also runs if nothing expires. */
+export function createMaintenance(
+  deps: BasePorts,
+  archive: Archive,
+  retentionSeconds: number | undefined,
+  onRecovery: () => void,
+): Maintenance {
+  const controller = createController({ name: "archive-maintenance", reconcile, maxDelayMs: 10_000, ...deps });
+  const check = () => controller.enqueue("database");
+  let isUp = true;
+
+  async function reconcile(): Promise<Outcome> {
+    try {
+      const finishedBefore =
+        retentionSeconds === undefined ? 0 : Math.floor(deps.clock.now() - retentionSeconds * 1000);
+      // After a failure, delete a single run, in case a batch of very large runs exceeded the statement timeout.
+      const limit = isUp ? batchSize : 1;
+      const deleted = await archive.expire(finishedBefore, limit);
+      if (!isUp) onRecovery();
+      isUp = true;
+      return after(deleted < limit ? intervalMs : 0, "archive retention");
+    } catch (error) {
+      isUp = false;
+      return retry(error);
+    }
+  }
+
+  check();
+  return { controller, isUp: () => isUp, check };
+}

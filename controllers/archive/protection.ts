@@ -1,0 +1,69 @@
+/** Keeps the objects of a WorkflowRun in the cluster until the archive has them. */
+import { sweepsWithoutArchive } from "#api/archive-references.ts";
+import { archiveFinalizer, hasArchiveFinalizer, isArchived } from "#api/archive-state.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { KubeObject } from "#api/meta.ts";
+import { workflowRuns } from "#api/resources.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { familyOf, ownerOf } from "#controllers/workflow-run/family.ts";
+import { maxLevels } from "#workflows/uses.ts";
+
+/** How often postponed cleanup is checked again, in milliseconds. */
+export const holdRecheckMs = 15_000;
+
+export const awaitsArchive = (run: WorkflowRun): boolean =>
+  hasEnded(run.status?.phase) && ownerOf(run) === undefined && !isArchived(run);
+
+/**
+ * Adds the finalizer if the run needs archiving with the given status. Call this before storing a final status, because a client
+ * may delete the run as soon as it sees the result. Running runs have no finalizer, so deleting them needs no controller.
+ *
+ * @returns the current object
+ */
+export async function protect(
+  deps: ControllerDeps,
+  informers: Informers,
+  run: WorkflowRun,
+  status = run.status,
+): Promise<WorkflowRun> {
+  if (deps.archive === undefined || hasArchiveFinalizer(run) || !awaitsArchive(status ? { ...run, status } : run))
+    return run;
+  return patchMetadata(deps, informers, run, { finalizers: [...(run.metadata.finalizers ?? []), archiveFinalizer] });
+}
+
+/** Fails with a conflict if the run has changed. */
+export async function patchMetadata(
+  { client }: ControllerDeps,
+  informers: Informers,
+  { metadata }: WorkflowRun,
+  change: object,
+): Promise<WorkflowRun> {
+  const { uid, resourceVersion } = metadata;
+  const written = await client.of(workflowRuns).patch(metadata, { metadata: { uid, resourceVersion, ...change } });
+  if (written.metadata.deletionTimestamp === undefined) informers.workflowRuns.noteWrite(written, resourceVersion);
+  return written;
+}
+
+/** Whether automatic cleanup must keep a run and the objects that belong to it. */
+export function isHeld({ archive }: ControllerDeps, informers: Informers, run: WorkflowRun | undefined): boolean {
+  if (archive === undefined || run === undefined) return false;
+  const { parentOf } = familyOf(informers);
+  let root = run;
+  for (let level = 1; level < maxLevels; level++) root = parentOf(root) ?? root;
+  return !isArchived(root) || hasUnawareAgents(informers, root);
+}
+
+/** An agent that does not ask the archive would sweep the logs and artifacts of a run that has left the cluster. */
+function hasUnawareAgents({ pods, replicaSets }: Informers, { metadata: { namespace = "" } }: KubeObject): boolean {
+  return (
+    pods
+      .byIndex("namespace", namespace)
+      .some(
+        (pod) => sweepsWithoutArchive(pod) && pod.status?.phase !== "Failed" && pod.status?.phase !== "Succeeded",
+      ) ||
+    replicaSets
+      .byIndex("namespace", namespace)
+      .some(({ spec }) => spec.replicas !== 0 && sweepsWithoutArchive(spec.template))
+  );
+}

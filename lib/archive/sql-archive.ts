@@ -1,0 +1,175 @@
+/** Implements the archive for both PostgreSQL and SQLite. */
+import { gunzipSync, gzipSync } from "node:zlib";
+import { type Dialect, Kysely, sql } from "kysely";
+import { parseTime } from "#api/time.ts";
+import { listRuns, withTerm } from "./list.ts";
+import type { Archive, ArchiveRecord } from "./port.ts";
+import { membersOf, mergeRecords, summaryOf } from "./record.ts";
+import { type Engine, migrate, type Tables } from "./schema.ts";
+import { entryTerm, memberTerm, termsOf } from "./terms.ts";
+
+type Database = Kysely<Tables>;
+
+/** Connects and migrates on first use, so that a component starts while the database is down. */
+export function sqlArchive(dialect: Dialect, engine: Engine): Archive {
+  const database: Database = new Kysely({ dialect });
+  let migrated: Promise<void> | undefined;
+
+  async function use<T>(work: (db: Database) => Promise<T>): Promise<T> {
+    migrated ??= migrate(database, engine);
+    await migrated.catch((error: unknown) => {
+      migrated = undefined;
+      throw error;
+    });
+    return work(database);
+  }
+  const atomically = <T>(work: (db: Database) => Promise<T>) => use((db) => db.transaction().execute(work));
+
+  const archive: Archive = {
+    put: (namespaceUid, record) => atomically((db) => put(db, namespaceUid, record)),
+
+    list: (query) => use((db) => listRuns(db, query)),
+
+    async find(namespaceUid, member) {
+      const row = await use((db) =>
+        withTerm(db, memberTerm(namespaceUid, member))
+          .innerJoin("kruntimes_runs as r", "r.id", "t.run_id")
+          .select("r.record")
+          .limit(1)
+          .executeTakeFirst(),
+      );
+      const record = row && decode(row.record);
+      const { name, uid } = member;
+      if (record === undefined || name === undefined || uid === undefined) return record;
+      return membersOf(record).some(({ object: { metadata } }) => metadata.uid === uid && metadata.name === name)
+        ? record
+        : undefined;
+    },
+
+    delete: (namespaceUid, uid) =>
+      atomically(async (db) => {
+        const run = db.deleteFrom("kruntimes_runs").where("uid", "=", uid).where("namespace_uid", "=", namespaceUid);
+        return (await deleteTerms(db, await run.returning("id").execute())) > 0;
+      }),
+
+    expire: (finishedBefore, limit) =>
+      atomically(async (db) => {
+        const oldest = db
+          .selectFrom("kruntimes_runs")
+          .select("id")
+          .where("finished", "<", finishedBefore)
+          .orderBy("finished")
+          .limit(limit);
+        // PostgreSQL rechecks only the outer condition if a run is archived again during this statement.
+        const expired = db
+          .deleteFrom("kruntimes_runs")
+          .where("id", "in", oldest)
+          .where("finished", "<", finishedBefore);
+        return deleteTerms(db, await expired.returning("id").execute());
+      }),
+
+    async referencedEntries(namespace, entries) {
+      const found = new Set<string>();
+      for (const terms of chunks(entries.map((entry) => entryTerm(namespace, entry)))) {
+        const rows = await use((db) =>
+          db.selectFrom("kruntimes_terms").select("term").distinct().where("term", "in", terms).execute(),
+        );
+        for (const { term } of rows) found.add(term.join());
+      }
+      return entries.filter((entry) => found.has(entryTerm(namespace, entry).join()));
+    },
+
+    namespaceUids: (namespace) =>
+      use((db) =>
+        db
+          .selectFrom("kruntimes_runs")
+          .where("namespace", "=", namespace)
+          .select(["namespace_uid as uid", sql<number>`count(*)`.as("runs"), db.fn.max("finished").as("lastFinished")])
+          .groupBy("namespace_uid")
+          .orderBy("lastFinished", "desc")
+          .execute(),
+      ),
+
+    async reassign(fromUid, toUid) {
+      let token: string | undefined;
+      do {
+        const page = await archive.list({ namespaceUid: fromUid, limit: 100, continue: token });
+        for (const { workflowRun } of page.items) {
+          await atomically((db) => update(db, toUid, workflowRun.metadata.uid, (stored) => stored));
+        }
+        token = page.continue;
+      } while (token !== undefined);
+    },
+
+    close: () => database.destroy(),
+  };
+  return archive;
+}
+
+const decode = (bytes: Uint8Array): ArchiveRecord => JSON.parse(gunzipSync(bytes).toString());
+
+export function rowOf(namespaceUid: string, record: ArchiveRecord): Omit<Tables["kruntimes_runs"], "id"> {
+  const { metadata, status } = record.workflowRun;
+  return {
+    uid: metadata.uid,
+    name: metadata.name,
+    namespace: metadata.namespace ?? "",
+    namespace_uid: namespaceUid,
+    finished: Math.floor(parseTime(status?.completionTime ?? metadata.creationTimestamp) ?? 0),
+    summary: JSON.stringify(summaryOf(record.workflowRun)),
+    record: gzipSync(JSON.stringify(record), { level: 3 }),
+  };
+}
+
+async function put(db: Database, namespaceUid: string, record: ArchiveRecord): Promise<void> {
+  const inserted = await db
+    .insertInto("kruntimes_runs")
+    .values(rowOf(namespaceUid, record))
+    .onConflict((conflict) => conflict.column("uid").doNothing())
+    .returning("id")
+    .executeTakeFirst();
+  if (inserted !== undefined) return insertTerms(db, inserted.id, namespaceUid, record);
+  const attemptOf = ({ workflowRun }: ArchiveRecord) => workflowRun.status?.attempt ?? 1;
+  return update(db, namespaceUid, record.workflowRun.metadata.uid, (stored) =>
+    attemptOf(stored) > attemptOf(record) ? stored : mergeRecords(stored, record),
+  );
+}
+
+async function update(
+  db: Database,
+  namespaceUid: string,
+  uid: string,
+  change: (stored: ArchiveRecord) => ArchiveRecord,
+): Promise<void> {
+  const row = db.updateTable("kruntimes_runs").where("uid", "=", uid);
+  // This locks the row. SQLite has no SELECT FOR UPDATE.
+  const stored = await row.set({ uid }).returning(["id", "record"]).executeTakeFirst();
+  if (stored === undefined) throw new Error(`run ${uid} was deleted from the archive during an update; try again`);
+  const record = change(decode(stored.record));
+  await row.set(rowOf(namespaceUid, record)).execute();
+  await deleteTerms(db, [stored]);
+  await insertTerms(db, stored.id, namespaceUid, record);
+}
+
+async function insertTerms(db: Database, id: number, namespaceUid: string, record: ArchiveRecord): Promise<void> {
+  const created = Math.floor(parseTime(record.workflowRun.metadata.creationTimestamp) ?? 0);
+  for (const terms of chunks(termsOf(namespaceUid, record))) {
+    await db
+      .insertInto("kruntimes_terms")
+      .values(terms.map((term) => ({ term, created, run_id: id })))
+      .onConflict((conflict) => conflict.doNothing())
+      .execute();
+  }
+}
+
+/** Returns the number of runs. */
+async function deleteTerms(db: Database, runs: readonly { id: number }[]): Promise<number> {
+  for (const ids of chunks(runs.map(({ id }) => id)))
+    await db.deleteFrom("kruntimes_terms").where("run_id", "in", ids).execute();
+  return runs.length;
+}
+
+/** Both databases limit the number of parameters in a statement. */
+function* chunks<T>(items: readonly T[], size = 1000): Generator<T[]> {
+  for (let start = 0; start < items.length; start += size) yield items.slice(start, start + size);
+}

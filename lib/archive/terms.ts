@@ -1,0 +1,112 @@
+/**
+ * A term is the hash of a scope and of one fact about a record, such as its phase or a label. Hashing gives values of any size and
+ * content a short key. Terms are stored, so changing how they are computed requires a migration.
+ */
+import { hash } from "node:crypto";
+import { errorMessage } from "#api/error-message.ts";
+import { type LabelRequirement, parseLabelRequirements } from "#api/label-selector.ts";
+import { plainTriggers } from "#workflows/plain/triggers.ts";
+import { givenInputs } from "#workflows/run-inputs.ts";
+import { readSnapshot } from "#workflows/snapshot.ts";
+import { type ArchiveQuery, type ArchiveRecord, InvalidQueryError, type MemberRef } from "./port.ts";
+import { membersOf, entriesOf } from "./record.ts";
+
+const termOf = (scope: string, ...fact: string[]): Buffer =>
+  hash("sha256", JSON.stringify([scope, ...fact]), "buffer").subarray(0, 15);
+
+const allNamespaces = "*";
+
+export const entryTerm = (namespace: string, entry: string): Buffer => termOf(namespace, "entry", entry);
+
+export const memberTerm = (namespaceUid: string, { kind, name = "", uid }: MemberRef): Buffer =>
+  uid === undefined ? termOf(namespaceUid, kind, "name", name) : termOf(namespaceUid, kind, "uid", uid);
+
+type Filters = Omit<ArchiveQuery, "limit">;
+
+function factsOf({ name, uid, workflow, phase, reason, inputs = {} }: Filters): string[][] {
+  return [
+    ["name", name],
+    ["uid", uid],
+    // A busy Workflow may rarely fail while others often do. Neither term alone would then narrow the search.
+    ["workflow", workflow, phase],
+    ["workflow", workflow],
+    ["phase", phase],
+    ["reason", reason],
+    ...Object.entries(inputs).map((input) => ["input", ...input]),
+  ].filter((fact): fact is string[] => !fact.includes(undefined));
+}
+
+function inputsOf({ workflowRun, snapshot }: ArchiveRecord): Record<string, string> {
+  const read = snapshot && readSnapshot(snapshot, workflowRun);
+  const declared = read?.ok && read.snapshot.workflow ? plainTriggers(read.snapshot.workflow.spec).inputs : {};
+  const defaults = Object.entries(declared).map(([name, input]) => [name, input?.default] as const);
+  return Object.fromEntries(
+    [...defaults, ...Object.entries(givenInputs(workflowRun))]
+      .filter(([, value]) => value !== undefined)
+      .map(([name, value]) => [name, typeof value === "string" ? value : JSON.stringify(value)]),
+  );
+}
+
+/** Returns all terms of a record. The result can contain duplicates. */
+export function termsOf(namespaceUid: string, record: ArchiveRecord): Buffer[] {
+  const { metadata, spec, status } = record.workflowRun;
+  const { name, uid, namespace = "", labels = {} } = metadata;
+  const facts = [
+    [],
+    ...factsOf({
+      name,
+      uid,
+      workflow: spec.workflowRef?.name,
+      phase: status?.phase,
+      reason: status?.reason,
+      inputs: inputsOf(record),
+    }),
+    ...Object.entries(labels).flatMap(([key, value]) => [
+      ["label", key],
+      ["label", key, value],
+    ]),
+  ];
+  return [
+    ...facts.flatMap((fact) => [termOf(namespaceUid, ...fact), termOf(allNamespaces, ...fact)]),
+    ...membersOf(record).flatMap(({ kind, object }) =>
+      (["name", "uid"] as const).map((key) => termOf(namespaceUid, kind.resource.kind, key, object.metadata[key])),
+    ),
+    ...entriesOf(record).map((entry) => entryTerm(namespace, entry)),
+  ];
+}
+
+/** A run matches if it has one term of each group in `required`, and no term of `excluded`. */
+export interface TermFilter {
+  /** Never empty. */
+  readonly required: readonly (readonly Buffer[])[];
+  readonly excluded: readonly Buffer[];
+}
+
+/** Bounds the work that one request can cause. */
+const maxQueryTerms = 100;
+
+/** @throws InvalidQueryError */
+export function filterOf(query: Filters): TermFilter {
+  const term = (...fact: string[]) => termOf(query.namespaceUid ?? allNamespaces, ...fact);
+  const required = factsOf(query).map((fact) => [term(...fact)]);
+  const excluded: Buffer[] = [];
+  for (const { key, operator, values } of requirementsOf(query.labelSelector ?? "")) {
+    const terms = values.length === 0 ? [term("label", key)] : values.map((value) => term("label", key, value));
+    if (operator === "In" || operator === "Exists") required.push(terms);
+    else if (operator === "NotIn" || operator === "DoesNotExist") excluded.push(...terms);
+    else
+      throw new InvalidQueryError(`labelSelector: the archive cannot compare "${key}" with < or >; use "in" instead`);
+  }
+  if (required.flat().length + excluded.length > maxQueryTerms) {
+    throw new InvalidQueryError(`the selectors have more than ${maxQueryTerms} values; split the request`);
+  }
+  return { required: required.length > 0 ? required : [[term()]], excluded };
+}
+
+function requirementsOf(selector: string): LabelRequirement[] {
+  try {
+    return parseLabelRequirements(selector);
+  } catch (error) {
+    throw new InvalidQueryError(`labelSelector: ${errorMessage(error)}`);
+  }
+}

@@ -1,0 +1,41 @@
+import type { Run } from "#api/kinds/run.ts";
+import type { WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { apiVersion } from "#api/labels.ts";
+import type { ObjectMeta } from "#api/meta.ts";
+import { timestamp } from "#api/time.ts";
+import type { ArchiveRecord } from "../port.ts";
+
+export interface RecordOptions extends Partial<Omit<ArchiveRecord, "workflowRun">> {
+  /** The creation time in milliseconds since the epoch. The run finishes a second later. */
+  readonly created?: number;
+  readonly metadata?: Partial<ObjectMeta>;
+  readonly spec?: WorkflowRunSpec;
+  readonly status?: Partial<WorkflowRunStatus>;
+}
+
+/** Returns the record of a successful run of the Workflow `build`. Its UID is `uid-NAME`. */
+export function archiveRecord(
+  name: string,
+  { created = 1000, metadata, spec, status, ...members }: RecordOptions = {},
+): ArchiveRecord {
+  return {
+    workflowRun: {
+      apiVersion,
+      kind: "WorkflowRun",
+      metadata: { name, namespace: "default", uid: `uid-${name}`, creationTimestamp: timestamp(created), ...metadata },
+      spec: { workflowRef: { name: "build" }, ...spec },
+      status: { phase: "Succeeded", completionTime: timestamp(created + 1000), ...status },
+    },
+    calledRuns: [],
+    runs: [],
+    batches: [],
+    actions: [],
+    ...members,
+  };
+}
+
+export const stepRun = (name: string): Run => ({
+  metadata: { name, namespace: "default", uid: `uid-${name}` },
+  spec: { runtime: "bash" },
+  status: { phase: "Succeeded" },
+});
