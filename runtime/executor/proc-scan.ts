@@ -1,5 +1,5 @@
 /** Adapter that lists and signals the processes in `/proc`. In a Pod, these are the container's processes. */
-import { readdirSync, readFileSync } from "node:fs";
+import { closeSync, openSync, readdirSync, readSync } from "node:fs";
 import { constants } from "node:os";
 import { tryOrUndefined } from "#api/fallback.ts";
 import { type Marks, marksIn } from "#runtime/executor/environment.ts";
@@ -21,7 +21,7 @@ export const isProcessSignal = (name: string): name is ProcessSignal => Object.h
 
 /** The system access that is needed to kill processes. */
 export interface Processes {
-  /** Returns all processes except zombies, PID 1 and this process. */
+  /** Returns all processes except zombies, kernel threads, PID 1 and this process. */
   scan(): readonly ProcessEntry[];
   /** False when no such process (or group, for a negative number) is left, or it cannot be signalled. */
   signal(pid: number, signal: ProcessSignal): boolean;
@@ -56,7 +56,10 @@ export const systemProcesses: Processes = {
   },
 };
 
-/** Returns undefined if the process has exited or is a zombie. */
+/** PF_KTHREAD. A local cluster sees the kernel's threads, which are often most of the entries in `/proc`. */
+const kernelThreadFlag = 0x200000;
+
+/** Returns undefined if the process has exited, or is a zombie or a kernel thread. */
 function readProcess(pid: number): ProcessEntry | undefined {
   const stat = readProcFile(pid, "stat");
   if (stat === undefined) return undefined;
@@ -70,6 +73,7 @@ function readProcess(pid: number): ProcessEntry | undefined {
   // The main thread can be a zombie while other threads still run and keep the ports of the process open.
   const threads = Number(fields[17]);
   if (state === undefined || state === "X" || (state === "Z" && threads <= 1)) return undefined;
+  if (Number(fields[6]) & kernelThreadFlag) return undefined;
   const environ = readProcFile(pid, "environ");
   return {
     pid,
@@ -93,6 +97,21 @@ function readTag(pid: number): bigint | undefined {
   }
 }
 
-function readProcFile(pid: number, file: string): Buffer | undefined {
-  return tryOrUndefined(() => readFileSync(`/proc/${pid}/${file}`)); // the process has exited, or cannot be read
+/** Files in `/proc` report no size, so `readFileSync` would allocate large buffers for each of them. */
+const scratch = Buffer.allocUnsafe(64 * 1024);
+
+/** Returns undefined if the process has exited, or cannot be read. */
+function readProcFile(pid: number, name: string): Buffer | undefined {
+  return tryOrUndefined(() => {
+    const file = openSync(`/proc/${pid}/${name}`, "r");
+    try {
+      const parts: Buffer[] = [];
+      for (let size = readSync(file, scratch); size > 0; size = readSync(file, scratch)) {
+        parts.push(Buffer.from(scratch.subarray(0, size)));
+      }
+      return Buffer.concat(parts);
+    } finally {
+      closeSync(file);
+    }
+  });
 }
