@@ -148,13 +148,13 @@ function isOpen(status: JobStatus | undefined): boolean {
  * Finds an artifact that a rerun job needs from a kept job and that no longer exists. Returns undefined if none is missing. In a
  * partially rerun matrix, the kept instances must still have their artifacts.
  *
- * @param runUids UIDs of the WorkflowRun's Runs that still exist
+ * @param runUids UIDs of the WorkflowRun's Runs that still exist, or undefined if no artifact depends on its Run
  */
 export function missingArtifact(
   plan: WorkflowPlan,
   jobs: Jobs,
   set: ReadonlyMap<string, Rerun>,
-  runUids: ReadonlySet<string>,
+  runUids: ReadonlySet<string> | undefined,
 ): string | undefined {
   for (const id of set.keys()) {
     const job = plan.jobs.get(id);
@@ -177,7 +177,7 @@ function missingOf(
   rerun: Rerun | undefined,
   producer: string,
   name: string,
-  runUids: ReadonlySet<string>,
+  runUids: ReadonlySet<string> | undefined,
 ): string | undefined {
   if (rerun === "all") return undefined;
   const kept = rerun?.flatMap(({ from, runs }) => (from === undefined || runs ? [] : [from]));
@@ -190,7 +190,7 @@ function missingOf(
     return canStillCome ? undefined : "which is not being retried and did not produce that artifact";
   const isGone = (ref: ArtifactRef) => {
     const [, uid = ""] = /runs\/([^/]+)\/artifacts\//.exec(JSON.stringify(ref.location)) ?? [];
-    return !runUids.has(uid);
+    return runUids?.has(uid) === false;
   };
   return refs.some(isGone) ? "but the Run that produced it has been deleted" : undefined;
 }

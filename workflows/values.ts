@@ -3,6 +3,7 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import { whyBad } from "#machines/workflow-run-status.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
 import type { JobPlan, RunValues, StrategyPlan, WorkflowPlan } from "./plan.ts";
+import { originalUidOf } from "./restored-run.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>> | undefined;
 
@@ -36,7 +37,8 @@ export function resultOf(member: Pick<JobStatus | StepStatus, "phase" | "continu
 /** @param inputs from `inputValues` */
 export function runValues(run: WorkflowRun, inputs: RunValues["inputs"], plan?: WorkflowPlan): RunValues {
   if (plan?.runValues) return plan.runValues(run, inputs);
-  const { name, namespace = "", uid } = run.metadata;
+  const { name, namespace = "" } = run.metadata;
+  const uid = originalUidOf(run);
   const workflow = run.spec.workflowRef?.name ?? "";
   const { phase, attempt = 1, reason = "", message = "" } = run.status ?? {};
   // In other phases, the reason describes a finished run or what the run is waiting for.

@@ -20,7 +20,7 @@ import {
   usedBy,
 } from "#workflows/collect-templates.ts";
 import { compilingWorkflow } from "#workflows/compile-workflow.ts";
-import type { Templates } from "#workflows/plan.ts";
+import type { Templates, WorkflowPlan } from "#workflows/plan.ts";
 import { inputsOfRun } from "#workflows/run-inputs.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { readSnapshot, type Snapshot, snapshotOf } from "#workflows/snapshot.ts";
@@ -33,6 +33,8 @@ export interface Sources {
   of(run: WorkflowRun): Promise<Source>;
   /** Snapshots the templates that the run refers to. If another owner's object has that name, the next pass finds it. */
   freeze(run: WorkflowRun, name: string): Promise<void>;
+  /** Compiles a top-level run that has left the cluster. Returns undefined if its definition is missing or no longer valid. */
+  archivedPlan(run: WorkflowRun, snapshot: ControllerRevision | undefined): Promise<WorkflowPlan | undefined>;
   forget(uid: string): void;
 }
 
@@ -144,6 +146,13 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
       } catch (error) {
         if (!isAlreadyExists(error)) throw error;
       }
+    },
+    async archivedPlan(run, snapshot) {
+      const { jobs } = run.spec;
+      const source = await (snapshot
+        ? frozen(run, run, snapshot)
+        : jobs && compile(run, { jobs }, templatesIn(nothing)));
+      return source?.kind === "plan" && source.compiled.ok ? source.compiled.plan : undefined;
     },
     forget(uid) {
       compiled.delete(uid);

@@ -58,7 +58,8 @@ export const requestObservers: Observers<typeof workflowActionMachine, ActionReq
       jobIds: [...set.keys()],
       changedInputs: [...changed],
       outputsUseChangedInputs: outputsUseInputs(plan, changed),
-      missingArtifact: missingArtifact(plan, jobs, set, request.runUids),
+      // A restored run has no Runs for the jobs that it kept, but the archive has preserved their artifacts.
+      missingArtifact: missingArtifact(plan, jobs, set, request.run.status?.restoredFrom ? undefined : request.runUids),
       addedBytes,
       freeBytes: request.budget.left,
     };

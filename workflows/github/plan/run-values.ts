@@ -4,6 +4,7 @@ import type { GithubCaller, GithubSettings } from "#api/kinds/github.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { convertInput, type InputValue } from "../../inputs.ts";
 import type { GithubPlan, WorkflowPlan } from "../../plan.ts";
+import { originalUidOf } from "../../restored-run.ts";
 import { givenInputs } from "../../run-inputs.ts";
 import type { JsonObject } from "../../runner-protocol.ts";
 import { evaluateEarly } from "./early.ts";
@@ -47,7 +48,7 @@ function ownSettings(run: WorkflowRun, values: Inputs, workflow: WorkflowPlan, p
   const { settings = {}, overrides = {} } = plan;
   const attempt = String(run.status?.attempt ?? 1);
   let contexts: Readonly<Record<string, unknown>> = {
-    github: { run_id: run.metadata.uid, ...settings.context, run_attempt: attempt },
+    github: { run_id: originalUidOf(run), ...settings.context, run_attempt: attempt },
     vars: settings.vars ?? {},
   };
   for (const [input, path] of Object.entries(overrides)) {
