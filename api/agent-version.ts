@@ -16,7 +16,9 @@ export const agentVersions = {
   relocation: 4,
   /** Removes the condition `Reconciling` from a Run that has finished or become ready. */
   kstatus: 4,
-  current: 4,
+  /** Enforces `resources.limits`. */
+  limits: 5,
+  current: 5,
 } as const;
 
 interface Container {
@@ -50,11 +52,12 @@ export function agentVersionOf(pod: AgentPod): number {
  * a job that is in progress during an upgrade must finish on its Pod.
  */
 export function requiredAgentVersion({
-  spec: { source, mode, paused, isolation },
+  spec: { source, mode, paused, isolation, resources },
   status,
 }: Pick<Run, "spec" | "status">): number {
   const { task, session, function: handler } = mode ?? {};
   const isAnySet = (...fields: readonly unknown[]) => fields.some((field) => field !== undefined && field !== false);
+  if (isAnySet(resources?.limits)) return agentVersions.limits;
   if (isAnySet(status?.snapshot, session?.snapshot, isolation === "Pod" && session?.home))
     return agentVersions.relocation;
   if (

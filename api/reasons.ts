@@ -36,6 +36,22 @@ const failures = {
     "The Pod ran out of memory, and the kernel killed all of its Runs. The first three occurrences do not count against the retry limit.",
     "Look for a Run that failed with OutOfMemory. Increase the memory limit in the Runtime's template, or lower the Runtime's capacity.",
   ],
+  MemoryLimitExceeded: [
+    "The Run's processes used more memory than its limit allows.",
+    "Reduce the program's memory use, or increase resources.limits.memory of the Run or job. The default is in the Runtime's defaultLimits.",
+  ],
+  DiskLimitExceeded: [
+    "The Run's files, including its workspace, used more disk space than its limit allows.",
+    "Write less data, or increase resources.limits.disk of the Run or job. The default is in the Runtime's defaultLimits.",
+  ],
+  ProcessLimitExceeded: [
+    "The Run had more processes and threads than its limit allows.",
+    "Reduce the program's parallelism, or increase resources.limits.processes of the Run or job. The default is in the Runtime's defaultLimits.",
+  ],
+  DiskPressure: [
+    "The Pod's storage was nearly full, and this Run was filling it. The Run was stopped to protect the other Runs in the Pod.",
+    "Write less data, delete unused workspaces, or increase the size of the storage that the message names.",
+  ],
   AttemptLost: [
     "The executor, which starts programs in the Pod, restarted during the attempt.",
     "Set a retryPolicy. To find out why the executor restarted, check the last state of the Pod's runtime container.",
@@ -43,7 +59,7 @@ const failures = {
   PodDeleted: ["The Pod that was executing the Run was deleted.", "Set a retryPolicy to retry the Run on another Pod."],
   PodEvicted: [
     "The Pod that was executing the Run was evicted.",
-    "Check the node for resource pressure, and set a retryPolicy.",
+    "The message gives the cause. If a volume or the ephemeral storage exceeded its limit, increase that limit or set defaultLimits.disk in the Runtime. Otherwise, set a retryPolicy.",
   ],
   NodeLost: [
     "The kruntimes agent in the Run's Pod has been unresponsive for too long.",

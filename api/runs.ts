@@ -74,6 +74,7 @@ export function isRetried(retry: Retry, attempt: number, reason: RunFailureReaso
 const kindOf: Partial<Record<RunFailureReason, readonly RunFailureReason[]>> = {
   OutOfMemory: ["ExitNonZero", "AttemptLost"],
   PodOutOfMemory: ["AttemptLost"],
+  DiskPressure: ["PodEvicted"],
 };
 
 /**

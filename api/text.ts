@@ -10,3 +10,16 @@ export function clip(message: string, length = maxMessageLength): string {
   // Never split a surrogate pair, because the API server rejects invalid UTF-8.
   return `${message.slice(0, length - 1).replace(/[\uD800-\uDBFF]$/, "")}…`;
 }
+
+const units = ["B", "KiB", "MiB", "GiB", "TiB"] as const;
+
+/** Formats a byte count, such as `0 B`, `812 B` or `1.5 KiB`. */
+export function size(bytes: number): string {
+  let value = bytes;
+  let unit = 0;
+  while (value >= 1024 && unit < units.length - 1) {
+    value /= 1024;
+    unit++;
+  }
+  return `${unit === 0 ? value : value.toFixed(1)} ${units[unit]}`;
+}

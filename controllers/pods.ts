@@ -45,3 +45,10 @@ const evictions: ReadonlySet<string | undefined> = new Set([
  * status, but the condition may remain.
  */
 export const isEvicted = (pod: Pod): boolean => pod.status?.reason === "Evicted" || evictions.has(disruptionOf(pod));
+
+/** Explains why a Pod has ended. The condition keeps the cause of an eviction even if the kubelet loses its own message. */
+export const describeEnd = ({ status }: Pod): string =>
+  status?.message ??
+  conditionOf(status?.conditions, "DisruptionTarget")?.message ??
+  status?.reason ??
+  `phase ${status?.phase}`;

@@ -27,7 +27,7 @@ test("a Run is counted once, with its waits, its reason and the delay in observi
     { phase: "Scheduled", assignmentEpoch: 1 },
     { phase: "Running", attempt: 1 },
     { message: "again" },
-    { phase: "Failed", reason: "ExitNonZero", completionTime },
+    { phase: "Failed", reason: "ExitNonZero", completionTime, usage: { cpuMilliseconds: 1500, peakMemoryBytes: 4096 } },
   ]) {
     await plane.elapse(1000);
     await plane.client.of(runs).patch(metadata, { status }, { subresource: "status" });
@@ -42,6 +42,10 @@ test("a Run is counted once, with its waits, its reason and the delay in observi
     "run_start_seconds_count 1",
     "watch_lag_seconds_sum 0.5",
     "watch_lag_seconds_count 1",
+    'run_cpu_seconds_sum{runtime_namespace="default",runtime="a"} 1.5',
+    'run_cpu_seconds_count{runtime_namespace="default",runtime="a"} 1',
+    'run_peak_memory_bytes_sum{runtime_namespace="default",runtime="a"} 4096',
+    'run_peak_memory_bytes_count{runtime_namespace="default",runtime="a"} 1',
     'runs_finished_total{phase="Failed"} 1',
     'run_failures_total{reason="ExitNonZero"} 1',
     'slots{state="ready"} 8',

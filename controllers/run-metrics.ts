@@ -5,7 +5,7 @@ import { parseTime } from "#api/time.ts";
 import { conditionOf } from "#kube/builtin.ts";
 import type { Clock } from "#kube/ports.ts";
 import { by, type Metric, type Shown } from "#process/metrics.ts";
-import { seconds } from "#process/registry.ts";
+import { bytes, seconds } from "#process/registry.ts";
 import type { Informers } from "./informers.ts";
 
 /** Counts by a label with known values, each starting at zero. Any other value in a status counts as `Other`. */
@@ -35,6 +35,17 @@ export function runMetrics({ runs, runtimes }: Pick<Informers, "runs" | "runtime
     "kruntimes_watch_lag_seconds",
     "Time from the completion of a Run, by its node's clock, until the controller observes it.",
   );
+  const ofRuntime = ["runtime_namespace", "runtime"];
+  const cpu = seconds("kruntimes_run_cpu_seconds", "CPU time of finished Runs, including steps.", ...ofRuntime);
+  const memory = bytes(
+    "kruntimes_run_peak_memory_bytes",
+    "Peak memory of finished Runs, including steps.",
+    ...ofRuntime,
+  );
+  runtimes.onChange((old, next) => {
+    if (old === undefined || next !== undefined) return;
+    for (const histogram of [cpu, memory]) histogram.remove(old.metadata.namespace ?? "", old.metadata.name);
+  });
   const finished = counts(["Succeeded", "Failed", "Timeout", "Cancelled"]);
   const failures = counts(runFailureReasons);
   const created = new Map<string, number>();
@@ -52,6 +63,11 @@ export function runMetrics({ runs, runtimes }: Pick<Informers, "runs" | "runtime
     }
     if (!isTerminal(phase) || isTerminal(old?.status?.phase)) return;
     finished.add(phase);
+    if (next?.status?.usage !== undefined) {
+      const runtime = [next.metadata.namespace ?? "", next.spec.runtime];
+      cpu.labels(...runtime).observe(next.status.usage.cpuMilliseconds / 1000);
+      memory.labels(...runtime).observe(next.status.usage.peakMemoryBytes);
+    }
     if (phase === "Failed" || phase === "Timeout") failures.add(reason);
     lag.observe(Math.max(0, clock.now() - (parseTime(completionTime) ?? clock.now())) / 1000);
   });
@@ -83,6 +99,8 @@ export function runMetrics({ runs, runtimes }: Pick<Informers, "runs" | "runtime
       queue,
       start,
       lag,
+      cpu,
+      memory,
       by(
         "phase",
         "kruntimes_runs_finished_total",

@@ -501,7 +501,7 @@ spec:
                         minLength: 1
                         maxLength: 4096
                 resources:
-                  description: Named resources that the Run reserves while it runs, such as `runs` or a number of licenses. They count against the Runtime's `spec.capacity`.
+                  description: Named resources that the Run reserves while it runs, such as `runs` or a number of licenses, and limits on what it can use.
                   type: object
                   properties:
                     requests:
@@ -513,6 +513,28 @@ spec:
                         anyOf:
                           - type: integer
                           - type: string
+                    limits:
+                      description: Limits above which the Run fails. Each limit overrides the same entry of the Runtime's `spec.defaultLimits`.
+                      type: object
+                      properties:
+                        memory:
+                          description: Maximum memory of all processes together, such as `512Mi`.
+                          x-kubernetes-int-or-string: true
+                          anyOf:
+                            - type: integer
+                            - type: string
+                        disk:
+                          description: Maximum size of the working, home and temporary directories, such as `2Gi`.
+                          x-kubernetes-int-or-string: true
+                          anyOf:
+                            - type: integer
+                            - type: string
+                        processes:
+                          description: Maximum number of processes. Each thread counts as one.
+                          x-kubernetes-int-or-string: true
+                          anyOf:
+                            - type: integer
+                            - type: string
                 priority:
                   description: Scheduling priority. Runs with a higher priority are scheduled first. Defaults to 0.
                   type: integer

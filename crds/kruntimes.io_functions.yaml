@@ -937,7 +937,7 @@ spec:
                                               - kruntimes.io/runtime-pod
                                               - kubernetes.io/hostname
                         resources:
-                          description: Named resources that the Run reserves while it runs, such as `runs` or a number of licenses. They count against the Runtime's `spec.capacity`.
+                          description: Named resources that the Run reserves while it runs, such as `runs` or a number of licenses, and limits on what it can use.
                           type: object
                           properties:
                             requests:
@@ -949,6 +949,28 @@ spec:
                                 anyOf:
                                   - type: integer
                                   - type: string
+                            limits:
+                              description: Limits above which the Run fails. Each limit overrides the same entry of the Runtime's `spec.defaultLimits`.
+                              type: object
+                              properties:
+                                memory:
+                                  description: Maximum memory of all processes together, such as `512Mi`.
+                                  x-kubernetes-int-or-string: true
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                disk:
+                                  description: Maximum size of the working, home and temporary directories, such as `2Gi`.
+                                  x-kubernetes-int-or-string: true
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                processes:
+                                  description: Maximum number of processes. Each thread counts as one.
+                                  x-kubernetes-int-or-string: true
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
                         isolation:
                           description: Set this to `Pod` to give the Run a dedicated Pod. If not set, the Run shares a Pod with other Runs as capacity allows.
                           type: string
@@ -1089,6 +1111,10 @@ spec:
                                   - ExitNonZero
                                   - OutOfMemory
                                   - PodOutOfMemory
+                                  - MemoryLimitExceeded
+                                  - DiskLimitExceeded
+                                  - ProcessLimitExceeded
+                                  - DiskPressure
                                   - AttemptLost
                                   - PodDeleted
                                   - PodEvicted

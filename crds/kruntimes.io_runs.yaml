@@ -888,7 +888,7 @@ spec:
                                       - kruntimes.io/runtime-pod
                                       - kubernetes.io/hostname
                 resources:
-                  description: Named resources that the Run reserves while it runs, such as `runs` or a number of licenses. They count against the Runtime's `spec.capacity`.
+                  description: Named resources that the Run reserves while it runs, such as `runs` or a number of licenses, and limits on what it can use.
                   type: object
                   properties:
                     requests:
@@ -900,6 +900,28 @@ spec:
                         anyOf:
                           - type: integer
                           - type: string
+                    limits:
+                      description: Limits above which the Run fails. Each limit overrides the same entry of the Runtime's `spec.defaultLimits`.
+                      type: object
+                      properties:
+                        memory:
+                          description: Maximum memory of all processes together, such as `512Mi`.
+                          x-kubernetes-int-or-string: true
+                          anyOf:
+                            - type: integer
+                            - type: string
+                        disk:
+                          description: Maximum size of the working, home and temporary directories, such as `2Gi`.
+                          x-kubernetes-int-or-string: true
+                          anyOf:
+                            - type: integer
+                            - type: string
+                        processes:
+                          description: Maximum number of processes. Each thread counts as one.
+                          x-kubernetes-int-or-string: true
+                          anyOf:
+                            - type: integer
+                            - type: string
                 isolation:
                   description: Set this to `Pod` to give the Run a dedicated Pod. If not set, the Run shares a Pod with other Runs as capacity allows.
                   type: string
@@ -1040,6 +1062,10 @@ spec:
                           - ExitNonZero
                           - OutOfMemory
                           - PodOutOfMemory
+                          - MemoryLimitExceeded
+                          - DiskLimitExceeded
+                          - ProcessLimitExceeded
+                          - DiskPressure
                           - AttemptLost
                           - PodDeleted
                           - PodEvicted
@@ -1266,6 +1292,21 @@ spec:
                         description: Time at which the artifact was stored.
                         type: string
                         format: date-time
+                usage:
+                  description: Resources that the last attempt used. It is set when the Run finishes, unless its Pod was lost.
+                  type: object
+                  required:
+                    - cpuMilliseconds
+                    - peakMemoryBytes
+                  properties:
+                    cpuMilliseconds:
+                      description: User and system CPU time of all processes.
+                      type: integer
+                      format: int64
+                    peakMemoryBytes:
+                      description: Highest memory use of all processes together.
+                      type: integer
+                      format: int64
                 chunk:
                   description: Items that a chunk of a Batch has finished, and whose results are stored.
                   type: object

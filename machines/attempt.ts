@@ -1,5 +1,6 @@
 import { emit, type SnapshotFrom, setup } from "xstate";
 import type { RunStatus } from "#api/kinds/run.ts";
+import { limitReasons } from "#api/limits.ts";
 import { parseTime } from "#api/time.ts";
 import type { AttemptEffect, AttemptEvent } from "./attempt-events.ts";
 import * as moves from "./attempt-moves.ts";
@@ -208,7 +209,7 @@ const chart = base.createStateConfig({
                   target: "Killing",
                   actions: [remember(moves.fail), "kill"],
                   description:
-                    "The program did not start, the executor lost track of it, or a chunk could not store its results. The agent first stops any remaining processes.",
+                    "The program did not start or exceeded a limit, the executor lost track of it, or a chunk could not store its results. The agent first stops any remaining processes.",
                   meta: {
                     writer: "agent",
                     reason: [
@@ -217,6 +218,7 @@ const chart = base.createStateConfig({
                       "AttemptLost",
                       "OutOfMemory",
                       "PodOutOfMemory",
+                      ...limitReasons,
                       "ArtifactStoreUnavailable",
                     ],
                   },

@@ -4,6 +4,7 @@ import { removeCondition, setCondition } from "#api/conditions.ts";
 import { formatDuration } from "#api/duration.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { ChunkReport } from "#api/kinds/chunk.ts";
+import type { RunUsage } from "#api/kinds/limits.ts";
 import type { RunEndpoint, RunStatus } from "#api/kinds/run.ts";
 import type { Condition } from "#api/meta.ts";
 import type { Reason, RunFailureReason, WaitingReason } from "#api/reasons.ts";
@@ -19,12 +20,16 @@ export const attemptHistory = 10;
 
 type Outputs = Readonly<Record<string, string>>;
 
-interface Failure {
+/** What a program leaves in the status, whether or not it succeeds. */
+interface Results {
+  readonly outputs?: Outputs;
+  readonly usage?: RunUsage;
+}
+
+interface Failure extends Results {
   readonly reason: RunFailureReason;
   readonly message: string;
   readonly exitCode?: number;
-  /** The outputs that the program wrote before it failed. */
-  readonly outputs?: Outputs;
   readonly now: number;
 }
 
@@ -121,13 +126,13 @@ export function failToResume(fields: RunFields, { message }: { message: string }
 /** Ends a Run that succeeded. */
 export function succeed(
   fields: RunFields,
-  result: { exitCode: number; outputs?: Outputs; artifactRefs?: ArtifactRef[]; chunk?: ChunkReport; now: number },
+  result: Results & { exitCode: number; artifactRefs?: ArtifactRef[]; chunk?: ChunkReport; now: number },
 ): RunFields {
-  const { exitCode, outputs, artifactRefs, chunk, now } = result;
+  const { exitCode, artifactRefs, chunk, now } = result;
   return {
     ...ended(silent(fields), "True", "Completed", "the program exited with code 0", now),
     exitCode,
-    ...written(outputs),
+    ...written(result),
     ...(artifactRefs !== undefined && artifactRefs.length > 0 && { artifactRefs }),
     ...(chunk !== undefined && { chunk }),
   };
@@ -140,27 +145,27 @@ export function checkpoint(fields: RunFields, { chunk }: { chunk: ChunkReport })
 
 /** Ends a Run that failed permanently. */
 export function fail(fields: RunFields, failure: Failure): RunFields {
-  const { reason, exitCode, outputs, now } = failure;
+  const { reason, exitCode, now } = failure;
   const message = clip(failure.message);
   return {
     ...ended(silent(fields), "False", reason, message, now),
     reason,
     message,
     ...(exitCode !== undefined && { exitCode }),
-    ...written(outputs),
+    ...written(failure),
   };
 }
 
 /** Ends a Run that was terminated on request. */
-export function cancel(fields: RunFields, asked: { message: string; outputs?: Outputs; now: number }): RunFields {
-  const { outputs, now } = asked;
+export function cancel(fields: RunFields, asked: Results & { message: string; now: number }): RunFields {
+  const { now } = asked;
   const message = clip(asked.message);
   const done = ended(silent(fields), "False", "Cancelled", message, now);
-  return { ...done, reason: "Cancelled", message, ...written(outputs) };
+  return { ...done, reason: "Cancelled", message, ...written(asked) };
 }
 
-function written(outputs: Outputs = {}): { outputs?: Record<string, string> } {
-  return Object.keys(outputs).length > 0 ? { outputs: { ...outputs } } : {};
+function written({ outputs = {}, usage }: Results): Pick<RunFields, "outputs" | "usage"> {
+  return { ...(Object.keys(outputs).length > 0 && { outputs: { ...outputs } }), ...(usage && { usage }) };
 }
 
 /** Removes the waiting reason from the status. */

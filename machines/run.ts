@@ -2,7 +2,9 @@ import { type SnapshotFrom, setup } from "xstate";
 import { jsonEqual } from "#api/json.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { ChunkReport } from "#api/kinds/chunk.ts";
+import type { RunUsage } from "#api/kinds/limits.ts";
 import { type RunEndpoint, RunStatus } from "#api/kinds/run.ts";
+import { limitReasons } from "#api/limits.ts";
 import type { RunFailureReason, WaitingReason } from "#api/reasons.ts";
 import { isRetried, type Retry, withExcused } from "#api/runs.ts";
 import { flatten } from "./lib/flatten.ts";
@@ -34,6 +36,7 @@ export type RunEvent =
       outputs?: Record<string, string>;
       artifactRefs?: ArtifactRef[];
       chunk?: ChunkReport;
+      usage?: RunUsage;
       now: number;
     }
   /** Agent: a slow item holds up a chunk of a Batch, so the chunk reports its other items early. */
@@ -56,11 +59,12 @@ export type RunEvent =
       exitCode?: number;
       /** The outputs that the program wrote before it failed. They are kept only for the last attempt. */
       outputs?: Record<string, string>;
+      usage?: RunUsage;
       retry: Retry;
       now: number;
     }
   /** Scheduler while Pending, controller while Paused, agent otherwise: termination was requested, and nothing is running. */
-  | { type: "CANCEL"; message: string; outputs?: Record<string, string>; now: number }
+  | { type: "CANCEL"; message: string; usage?: RunUsage; outputs?: Record<string, string>; now: number }
   /** Controller: the Pod is permanently lost, or its agent has been unresponsive for too long. */
   | { type: "POD_LOST"; reason: LostReason; message: string; retry: Retry; now: number }
   /** Scheduler: the Run's requests can never be satisfied. */
@@ -259,6 +263,7 @@ const chart = base.createStateConfig({
                 "ExitNonZero",
                 "OutOfMemory",
                 "PodOutOfMemory",
+                ...limitReasons,
                 "AttemptLost",
                 "ArtifactStoreUnavailable",
               ],
@@ -285,6 +290,7 @@ const chart = base.createStateConfig({
                 "ExitNonZero",
                 "OutOfMemory",
                 "PodOutOfMemory",
+                ...limitReasons,
                 "AttemptLost",
                 "OutputsInvalid",
                 "OutputsTooLarge",
@@ -391,6 +397,7 @@ const chart = base.createStateConfig({
             meta: {
               writer: "agent",
               reason: [
+                ...limitReasons,
                 "AttemptLost",
                 "OutputsInvalid",
                 "OutputsTooLarge",

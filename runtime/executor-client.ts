@@ -4,6 +4,8 @@
  * described as data under a {@link Clock}.
  */
 import type { ConfinementReport } from "#api/confinement.ts";
+import type { RunUsage } from "#api/kinds/limits.ts";
+import type { LimitAmounts, LimitReason } from "#api/limits.ts";
 
 /** One attempt of one Run. An attempt number never starts twice. */
 export interface ExecutionId {
@@ -46,8 +48,20 @@ export interface SignalRequest extends ExecutionId {
   readonly requestId: string;
 }
 
+export interface AccountRequest extends ExecutionId {
+  /** Overrides the executor's default limits. The files in `directories` belong to the attempt. */
+  readonly limits?: (LimitAmounts & { readonly directories: readonly string[] }) | undefined;
+}
+
+/** Why the executor killed the processes of an attempt. */
+export interface Breach {
+  readonly reason: LimitReason;
+  /** Gives the limit and the usage. */
+  readonly message: string;
+}
+
 /** What to start. With `script` the command is interpreter + script + args; without it `args` is the whole command. */
-export interface ExecuteRequest extends ExecutionId {
+export interface ExecuteRequest extends AccountRequest {
   /** The boot id that was read before the claim. An executor that has restarted since throws {@link BootIdChangedError}. */
   readonly bootId: string;
   /** Absolute path; must exist. */
@@ -109,6 +123,10 @@ export interface ExecutionExit {
   readonly leftoverProcesses: number;
   /** A human-readable explanation. Empty if it would add nothing to the exit code and signal. */
   readonly message: string;
+  /** What a task has used. Absent for an operation. */
+  readonly usage?: RunUsage;
+  /** Set if the attempt exceeded a limit during this execution. */
+  readonly breach?: Breach;
 }
 
 export type OutputStream = "stdout" | "stderr";
@@ -170,6 +188,10 @@ export interface ExecutorHealth {
   readonly oomGroup?: boolean;
   /** The UID of the Run that used the most memory when the previous boot ended. Empty or absent if it is unknown. */
   readonly largestBefore?: string;
+  /** The latest breach of each attempt that has one. */
+  readonly breaches?: readonly (ExecutionId & { readonly breach: Breach })[];
+  /** Describes the storage that is nearly full. Empty or absent if there is enough space. */
+  readonly diskPressure?: string;
   /** Present if the Runtime has turned confinement on. */
   readonly confinement?: ConfinementReport | undefined;
 }
@@ -217,6 +239,12 @@ export interface ExecutorClient {
    * watch} is only checked when an event arrives, and a paused program produces no events.
    */
   acknowledge(id: ExecutionId, seq: number): Promise<void>;
+
+  /**
+   * Returns what an attempt has used so far, or undefined if that is unknown. With `limits`, it also begins to enforce them for an
+   * attempt that has no execution yet.
+   */
+  account(request: AccountRequest): Promise<RunUsage | undefined>;
 
   /** All executions, running and finished, that were not forgotten. */
   list(): Promise<readonly ExecutionSummary[]>;

@@ -19,6 +19,7 @@ export interface ChildRunInput {
   /** Id of the job or matrix instance. */
   readonly job: string;
   readonly runtime: string;
+  readonly resources?: RunSpec["resources"] | undefined;
   readonly step: StepPlan;
   /** For a step of an Action, the name of the step that uses the Action. */
   readonly parent?: string | undefined;
@@ -93,6 +94,7 @@ export function stepRun(input: Omit<ChildRunInput, "language" | "values" | "env"
     spec: {
       runtime,
       ...spec,
+      ...(input.resources && { resources: input.resources }),
       workspace: { name: input.workspace, kind: "PersistentWorkspace", apiGroup: apiVersion },
       ...(step.timeout === undefined ? {} : { timeout: step.timeout }),
       ...(step.retry === undefined

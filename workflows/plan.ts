@@ -1,6 +1,6 @@
 import type { FieldError } from "#api/field-error.ts";
 import type { GithubCaller, WorkflowGithub } from "#api/kinds/github.ts";
-import type { JobBatch } from "#api/kinds/job.ts";
+import type { JobBatch, JobSpec } from "#api/kinds/job.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Condition, Template } from "./expressions/compile.ts";
@@ -141,6 +141,8 @@ export interface StepsWork {
   readonly runsOn: Template;
   /** Set if the value is the `container` image, whose letters and digits identify a Runtime. */
   readonly isImage?: true;
+  /** Copied to the Run of each step. */
+  readonly resources?: JobSpec["resources"];
   readonly steps: readonly StepPlan[];
 }
 
@@ -163,7 +165,7 @@ export interface BatchWork {
   readonly pipefail: boolean;
   readonly items?: Template;
   /** The fields that are copied to the Batch. */
-  readonly settings: Omit<JobBatch, "run" | "items">;
+  readonly settings: Omit<JobBatch, "run" | "items"> & Pick<JobSpec, "resources">;
 }
 
 export interface JobPlan {

@@ -2,6 +2,7 @@ import { type Static, Type } from "@sinclair/typebox";
 import { maxInlineItemsBytes, maxItems, maxParallelism } from "../batch-limits.ts";
 import { AnyValue, AtomicList, Duration, Enum, MapOf, Opaque, WorkingPath } from "../schema.ts";
 import { itemSettings } from "./chunk.ts";
+import { Limits } from "./limits.ts";
 
 /** The pattern for job IDs and step names. */
 export const identifierPattern = "^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$";
@@ -272,6 +273,16 @@ export const JobSpec = Type.Object(
           ),
         },
         { description: "Runs several instances of the job with different values." },
+      ),
+    ),
+    resources: Type.Optional(
+      Type.Object(
+        {
+          limits: Limits(
+            "Limits above which a step fails. They include the files and background processes of earlier steps.",
+          ),
+        },
+        { description: "Resources that the job can use." },
       ),
     ),
     retry: Retry(),

@@ -23,6 +23,7 @@ import {
 import { ArtifactRef } from "./artifact-ref.ts";
 import { ChunkReport } from "./chunk.ts";
 import { HistoryFields } from "./history.ts";
+import { Limits, RunUsage } from "./limits.ts";
 import { Mode, Source } from "./run-program.ts";
 
 export type RunPhase = (typeof runPhases)[number];
@@ -224,10 +225,15 @@ export const RunSpec = Type.Object(
               maxProperties: 16,
             }),
           ),
+          limits: Type.Optional(
+            Limits(
+              "Limits above which the Run fails. Each limit overrides the same entry of the Runtime's `spec.defaultLimits`.",
+            ),
+          ),
         },
         {
           description:
-            "Named resources that the Run reserves while it runs, such as `runs` or a number of licenses. They count against the Runtime's `spec.capacity`.",
+            "Named resources that the Run reserves while it runs, such as `runs` or a number of licenses, and limits on what it can use.",
         },
       ),
     ),
@@ -418,6 +424,7 @@ export const RunStatus = Type.Object(
     artifactRefs: Type.Optional(
       AtomicList(ArtifactRef, { description: "Artifacts that the Run stored.", maxItems: 32 }),
     ),
+    usage: Type.Optional(RunUsage),
     chunk: Type.Optional(ChunkReport),
     endpoint: Type.Optional(RunEndpoint),
     snapshot: Type.Optional<typeof ArtifactRef>({

@@ -12,6 +12,7 @@ import {
   patterns,
   Quantity,
 } from "../schema.ts";
+import { Limits } from "./limits.ts";
 
 /** The core/v1 volume sources that a workspace may use. Kubernetes defines their contents. */
 export const workspaceVolumeSources = [
@@ -369,6 +370,7 @@ export const RuntimeSpec = Type.Object(
           "Whether Landlock keeps the Runs of a shared Pod from reading or deleting each other's files. On a node without Landlock, a Pod executes Runs unconfined with `BestEffort`, and does not become ready with `Required`. A change replaces the Pods. Defaults to `Disabled`.",
       }),
     ),
+    defaultLimits: Type.Optional(Limits("Limits for each Run that does not set its own. A change replaces the Pods.")),
     workspace: Type.Optional(Workspace),
     artifactStore: Type.Optional(ArtifactStore),
     serviceAccount: Type.Optional(

@@ -1,4 +1,5 @@
 import { type FieldError, fieldPath } from "../field-error.ts";
+import type { Limits } from "../kinds/limits.ts";
 import { qualifiedName } from "../names.ts";
 import { wholeNumber } from "../quantity.ts";
 import { invalid } from "./rule.ts";
@@ -25,5 +26,18 @@ export function checkAmounts(
     }
     if (name !== "runs" || value >= 1) return [];
     return [invalid(field, "runs must be at least 1", "Specify 1 or more, or omit runs.")];
+  });
+}
+
+/** Checks the limits at a field path. A size below 1Mi is almost always a number that lacks its unit. */
+export function checkLimits(path: string, limits: Limits | undefined): FieldError[] {
+  return Object.entries(limits ?? {}).flatMap(([name, amount]) => {
+    const [minimum, what, advice] =
+      name === "processes"
+        ? [1, "a positive integer", "Use a number such as 500."]
+        : [2 ** 20, "a whole number of bytes of at least 1Mi", "Use a size such as 512Mi or 2Gi."];
+    return (wholeNumber(amount) ?? 0) >= minimum
+      ? []
+      : [invalid(`${path}.${name}`, `${amount} is not ${what}`, advice)];
   });
 }

@@ -3,7 +3,7 @@ import type { FieldError } from "../field-error.ts";
 import type { Run } from "../kinds/run.ts";
 import { checkRelativePath, pathsOverlap, withoutDotPrefix } from "../paths.ts";
 import { maxBackoffMs } from "../runs.ts";
-import { checkAmounts } from "./amounts.ts";
+import { checkAmounts, checkLimits } from "./amounts.ts";
 import { checkDuration } from "./duration.ts";
 import type { Rule } from "./rule.ts";
 import { duplicate, forbidden, invalid, required } from "./rule.ts";
@@ -66,8 +66,10 @@ function checkPath(field: string, path: string | undefined): FieldError[] {
   return violation === undefined ? [] : [invalid(field, violation.message, violation.advice)];
 }
 
-export const runResources: Rule<Run> = ({ spec }) =>
-  checkAmounts(["spec", "resources", "requests"], spec.resources?.requests);
+export const runResources: Rule<Run> = ({ spec }) => [
+  ...checkAmounts(["spec", "resources", "requests"], spec.resources?.requests),
+  ...checkLimits("spec.resources.limits", spec.resources?.limits),
+];
 
 /** The state that Runs share is stored next to their workspace. */
 export const runSharing: Rule<Run> = ({ spec }) =>

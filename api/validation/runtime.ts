@@ -1,14 +1,16 @@
 import type { Runtime } from "../kinds/runtime.ts";
 import { group } from "../labels.ts";
 import { isReservedVolume, reservedMount } from "../pod-layout.ts";
-import { checkAmounts } from "./amounts.ts";
+import { checkAmounts, checkLimits } from "./amounts.ts";
 import { checkDuration } from "./duration.ts";
 import { containersOf, listOf, objectOf } from "./pod-template.ts";
 import type { Rule } from "./rule.ts";
 import { forbidden, invalid } from "./rule.ts";
 
-export const runtimeCapacity: Rule<Runtime> = ({ spec }) =>
-  checkAmounts(["spec", "capacity", "resources"], spec.capacity?.resources);
+export const runtimeCapacity: Rule<Runtime> = ({ spec }) => [
+  ...checkAmounts(["spec", "capacity", "resources"], spec.capacity?.resources),
+  ...checkLimits("spec.defaultLimits", spec.defaultLimits),
+];
 
 /** One day. A Pod that takes longer to replace has been forgotten rather than drained. */
 const maxDrainMs = 24 * 3_600_000;

@@ -12,6 +12,7 @@ import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./c
 interface Flags extends ClusterFlags {
   readonly runtime: string;
   readonly env?: Readonly<Record<string, string>>;
+  readonly limit?: Readonly<Record<string, string>>;
   readonly isolated?: true;
   readonly timeout?: number;
   readonly retries?: number;
@@ -33,6 +34,7 @@ export const addRun: AddCommand = (parent, env, end) => {
     .option("-r, --runtime <name>", "Runtime to use", "bash")
     .option("--file <file>", "script file to run, or - to read the script from standard input")
     .option("--env <name=value>", "set an environment variable for the program (repeatable)", pairs)
+    .option("--limit <name=amount>", "limit memory, disk or processes, e.g. memory=512Mi (repeatable)", pairs)
     .option("--isolated", "run in a fresh Pod, and delete the Pod afterwards")
     .option("--timeout <duration>", "time limit for each attempt, e.g. 90s", duration)
     .option("--retries <number>", "number of times to retry a failed Run (default: 0)", wholeNumber(0))
@@ -76,6 +78,9 @@ export function runOf(args: readonly string[], script: string | undefined, flags
   }
   if (script?.trim() === "")
     throw new CliError(`${flags.file} is empty`, { advice: "Provide a script with at least one command." });
+  const unknown = Object.keys(flags.limit ?? {}).find((key) => !["memory", "disk", "processes"].includes(key));
+  if (unknown !== undefined)
+    throw new CliError(`unknown --limit "${unknown}"`, { advice: "Use memory, disk or processes." });
   const { env, timeout, retries = 0, runtime, name } = flags;
   const metadata = name === undefined ? { generateName: "run-" } : { name };
   return {
@@ -85,6 +90,7 @@ export function runOf(args: readonly string[], script: string | undefined, flags
       ...(script === undefined ? {} : { source: { inline: script } }),
       ...(args.length === 0 ? {} : { mode: { task: { args: [...args] } } }),
       ...(env === undefined ? {} : { env: Object.entries(env).map(([key, value]) => ({ name: key, value })) }),
+      ...(flags.limit && { resources: { limits: flags.limit } }),
       ...(flags.isolated && { isolation: "Pod" }),
       ...(timeout === undefined ? {} : { timeout: formatDuration(timeout) }),
       ...(retries === 0 ? {} : { retryPolicy: { maxAttempts: retries + 1 } }),

@@ -1,3 +1,4 @@
+import { formatDuration } from "#api/duration.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Event } from "#kube/builtin.ts";
 import { age } from "#kube/human-duration.ts";
@@ -23,6 +24,12 @@ export function describeRun(run: Run, events: readonly Event[], now: number): st
       ["Runtime", spec.runtime],
       ["Source", sourceOf(run)],
       ["Workspace", spec.workspace?.name],
+      [
+        "Limits",
+        Object.entries(spec.resources?.limits ?? {})
+          .map((pair) => pair.join("="))
+          .join(", "),
+      ],
       ["Timeout", spec.timeout],
       ["Retries", policy === undefined ? undefined : `${(policy.maxAttempts ?? 1) - 1}`],
       [
@@ -38,6 +45,8 @@ export function describeRun(run: Run, events: readonly Event[], now: number): st
       ["Started", status?.startTime],
       ["Ended", status?.completionTime],
       ["Duration", status?.duration],
+      ["CPU time", status?.usage && formatDuration(status.usage.cpuMilliseconds)],
+      ["Peak memory", status?.usage && size(status.usage.peakMemoryBytes)],
       ["Exit code", status?.exitCode],
     ]),
     ...section(

@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import { retryOf, silenceMs, timeoutOf } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
-import { hasEnded, isEvicted, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
+import { describeEnd, hasEnded, isEvicted, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { LostReason, runMachine } from "#machines/run.ts";
@@ -57,8 +57,6 @@ function lostPod({ pod }: Seen, status: RunFields, now: number): Lost | undefine
 }
 
 const endReason = (pod: Pod): LostReason => (isEvicted(pod) ? "PodEvicted" : "PodDeleted");
-
-const describeEnd = (pod: Pod) => pod.status?.message ?? pod.status?.reason ?? `phase ${pod.status?.phase}`;
 
 function silent(seen: Seen, status: RunFields, now: number): Lost | undefined {
   const deadline = silenceDeadline(seen, status);

@@ -31,6 +31,7 @@ import { observeReader, readerHash, readerTemplate } from "./reader.ts";
 import { minAvailableOf } from "./rollout-status.ts";
 import { observeStartup } from "./startup.ts";
 import { statusOf } from "./status.ts";
+import { observeStuckPods } from "./stuck-pods.ts";
 import { poolUsage } from "./usage.ts";
 
 /** A status that differs only in its counts of Runs and slots is written at most this often. */
@@ -136,6 +137,7 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     const [sizing, ...others] = shared;
     const plans: Plan[] = split && sizing ? [withCordoned(sizing, split, clock.now()), ...others] : shared;
     if (plans.every(({ changes }) => changes.length === 0)) plans.push(observeQuota(split?.actual.set, clock.now()));
+    if (plans.every(({ changes }) => changes.length === 0)) plans.push(observeStuckPods(split?.actual, clock.now()));
     const { mountHome } = runtime.spec.isolatedPods ?? {};
     const isolatedHash = mountHome ? hash8([hash, "mountHome"]) : hash;
     const isolated = gatherIsolated(runtime, isolatedHash);

@@ -88,7 +88,7 @@ const withMovedVolume = ({ volumeMounts = [] }: Container): VolumeMount[] =>
 
 /**
  * Returns the pool's template without the parts that Pods or their programs would share: a workspace volume that outlives them,
- * and the artifact port. `/workspace` becomes a directory for the user, and the only Run needs no confinement.
+ * and the artifact port. `/workspace` becomes a directory for the user, and the only Run has no neighbours to protect.
  */
 export function isolatedTemplate({ metadata, spec }: PodTemplateSpec, mountHome = false): PodTemplateSpec {
   const initContainers = (spec.initContainers ?? []).map((one) =>
@@ -124,7 +124,7 @@ export function isolatedTemplate({ metadata, spec }: PodTemplateSpec, mountHome 
     one.name === podContainers.runtime
       ? {
           ...one,
-          ...(one.args && { args: one.args.filter((arg) => !/^--(confinement|workspace-root)=/.test(arg)) }),
+          ...(one.args && { args: one.args.filter((arg) => !/^--(confinement|workspace-root|storage)=/.test(arg)) }),
           volumeMounts: [...withMovedVolume(one), workspace, ...(mountHome ? [home] : [])],
         }
       : one,

@@ -9,6 +9,7 @@ import { storeAccess } from "#stores/descriptors.ts";
 import type { PreviousCluster } from "#stores/port.ts";
 import { previousClustersArgs } from "#stores/previous-clusters.ts";
 import { identityName } from "./identity.ts";
+import { limitArgs } from "./limit-args.ts";
 import {
   agentOnCluster,
   type ClusterSettings,
@@ -191,6 +192,7 @@ function server(runtime: Runtime, container: Container, cluster: ClusterSettings
       ...(command === undefined
         ? [`--interpreter=${interpreter ?? "bash"}`]
         : command.map((arg) => `--command=${arg}`)),
+      ...limitArgs(runtime.spec, cluster),
       ...(confinement === "Disabled" ? [] : [`--confinement=${confinement}`, `--workspace-root=${podPaths.workspace}`]),
     ],
     volumeMounts: [

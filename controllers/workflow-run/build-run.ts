@@ -1,7 +1,7 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { resolveArtifacts } from "#workflows/artifacts.ts";
 import { type ChildRunResult, childRun, childRunNameOf, stepRun } from "#workflows/child-run.ts";
-import type { StepPlan } from "#workflows/plan.ts";
+import { chainOf, type StepPlan } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { headOf, type JobContext, runtimeNameOf, workspaceNameOf } from "./job-context.ts";
 import { ownValues, type StepListContext, stepEnv } from "./steps/context.ts";
@@ -45,6 +45,7 @@ export function buildRun(
     owner: seen.run,
     job: job.id,
     runtime: runtime.value,
+    resources: chainOf(job)?.resources,
     step,
     parent: parent?.name,
     jobAttempt: status.attempt ?? 1,

@@ -14,6 +14,16 @@ const buckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10, 30, 120, 
 export const seconds = (name: string, help: string, ...labelNames: string[]): Histogram =>
   new Histogram({ name, help, labelNames, buckets, registers: [] });
 
+/** Creates a histogram of sizes, with a bucket for each power of two from 4 MiB to 32 GiB. */
+export const bytes = (name: string, help: string, ...labelNames: string[]): Histogram =>
+  new Histogram({
+    name,
+    help,
+    labelNames,
+    buckets: Array.from({ length: 14 }, (_, at) => 2 ** (22 + at)),
+    registers: [],
+  });
+
 /** Returns the response to a scrape. */
 export function exposition(metrics: readonly Shown[]): Promise<string> {
   const registry = new Registry();

@@ -20,6 +20,7 @@ import { createRemovalCheck } from "./removal-check.ts";
 import { type RunModeDeps, runModes } from "./run-modes.ts";
 import { Semaphore } from "./semaphore.ts";
 import type { Service } from "./services/service.ts";
+import { isAwaited } from "./storage/awaited-workspaces.ts";
 import { removeStrayFiles } from "./storage/stray-files.ts";
 import { runSweeper } from "./storage/sweeper.ts";
 import { runWorkspaceSweeper } from "./storage/workspace-sweep.ts";
@@ -232,7 +233,13 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
         runner.refuse(`Pod ${self.pod} is being removed`);
         return;
       }
-      const { healthy, message, bootId } = await executor.health(life.signal);
+      let health = await executor.health(life.signal);
+      // A Run that is handed back would return at once. If the wait lasts, the scheduler takes the Run back and prefers other Pods.
+      while (health.diskPressure && runner.workspace === undefined && runner.waiting && !life.signal.aborted) {
+        await sleep(clock, healthIntervalMs, life.signal);
+        health = await executor.health(life.signal);
+      }
+      const { healthy, message, bootId } = health;
       if (healthy) runner.admit(bootId);
       else runner.refuse(`the executor of Pod ${self.pod} is not healthy: ${message}`);
     } catch (error) {
@@ -334,12 +341,15 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
 
   /** The agent is ready when the executor is healthy and the first sync is done. An API outage does not affect readiness. */
   async function watchHealth(): Promise<void> {
+    let pressure: string | undefined;
     while (!life.signal.aborted) {
       let healthy = false;
       try {
         const health = await executor.health(life.signal);
-        healthy = health.healthy;
-        for (const runner of runners.values()) runner.noteExecutor(health.bootId);
+        if (health.diskPressure && !pressure) logger.warn("not accepting new work", { problem: health.diskPressure });
+        pressure = health.diskPressure;
+        healthy = health.healthy && (!pressure || [...workspaceInformer.values()].some(isAwaited));
+        for (const runner of runners.values()) runner.noteExecutor(health);
         // Handles workspaces that ended while no agent was running, or before their last Run ended.
         for (const owner of health.backgroundOwners ?? []) ender.enqueue(owner);
       } catch (error) {

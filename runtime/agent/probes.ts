@@ -21,7 +21,9 @@ export function agentRoutes(
   storeErrors: StoreErrors,
 ): Routes {
   const notReady = () =>
-    agent.ready ? undefined : "the executor is not healthy, or the initial sync has not finished";
+    agent.ready
+      ? undefined
+      : "the executor is not healthy, the disk is nearly full, or the initial sync has not finished";
   const routes = probeRoutes({
     notReady,
     metrics: () => [

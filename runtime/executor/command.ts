@@ -2,6 +2,7 @@
 
 import { parseArgs } from "node:util";
 import { confinementModes } from "#api/confinement.ts";
+import type { LimitAmounts, StorageBudget } from "#api/limits.ts";
 import { type ExecutorOptions, runExecutor } from "#runtime/executor/main.ts";
 import { containerEnvironment } from "#runtime/injector/kept-variables.ts";
 
@@ -24,6 +25,8 @@ export function parseFlags(args: readonly string[]): ExecutorOptions {
       socket: { type: "string" },
       interpreter: { type: "string" },
       command: { type: "string", multiple: true },
+      "default-limits": { type: "string" },
+      storage: { type: "string", multiple: true },
       confinement: { type: "string" },
       "workspace-root": { type: "string" },
     },
@@ -33,7 +36,13 @@ export function parseFlags(args: readonly string[]): ExecutorOptions {
   if (command !== undefined && name !== undefined) {
     throw new Error("kruntimes executor: specify --interpreter or --command, not both");
   }
-  const common = { socketPath, ...parseConfinement(values.confinement, values["workspace-root"]) };
+  const { "default-limits": limits, storage } = values;
+  const common = {
+    socketPath,
+    ...(limits && { defaultLimits: JSON.parse(limits) as LimitAmounts }),
+    ...(storage && { storage: { budgets: storage.map((text) => JSON.parse(text) as StorageBudget) } }),
+    ...parseConfinement(values.confinement, values["workspace-root"]),
+  };
   if (command !== undefined) return { ...common, command };
   const interpreter = interpreters.find((known) => known === name);
   if (interpreter === undefined) {

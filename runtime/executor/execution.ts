@@ -15,7 +15,10 @@ import { type ProcessListener, type RunningProcess, startProcess } from "#runtim
 import { ReadPacer } from "#runtime/executor/read-pacer.ts";
 import type { ProcessTags } from "#runtime/executor/tags.ts";
 import { startOnTerminal } from "#runtime/executor/terminal.ts";
+import type { Account } from "#runtime/executor/usage/account.ts";
+import type { Accounts } from "#runtime/executor/usage/accounts.ts";
 import {
+  type Breach,
   type ExecuteRequest,
   type ExecutionExit,
   type ExecutionId,
@@ -41,6 +44,7 @@ export interface ExecutionWorld extends KillWorld {
   readonly interpreter: readonly string[];
   readonly retainedBytes: number;
   readonly memory: Memory;
+  readonly accounts: Accounts;
   readonly background: Background;
   readonly tags: ProcessTags;
   readonly confinement?: Confinement | undefined;
@@ -76,6 +80,8 @@ export class Execution implements ProcessListener {
   readonly #world: ExecutionWorld;
   readonly #startTime: number;
   readonly #memory: MemoryAccount;
+  readonly #account: Account;
+  readonly #earlierBreach: Breach | undefined;
   readonly #pacer: ReadPacer | undefined;
   readonly #closed = Promise.withResolvers<void>();
   readonly #ended = Promise.withResolvers<void>();
@@ -97,7 +103,9 @@ export class Execution implements ProcessListener {
     this.#request = request;
     this.#world = world;
     this.#startTime = world.clock.now();
-    this.#memory = world.memory.open(this.id);
+    this.#account = world.accounts.open(request);
+    this.#earlierBreach = this.#account.breach;
+    this.#memory = world.memory.open(this.id, this.#account);
     this.log = new EventLog(world.retainedBytes, () => this.#continue());
     const { readIntervalMs } = request;
     this.#pacer = readIntervalMs ? new ReadPacer(world.clock, readIntervalMs, () => this.#applyPauses()) : undefined;
@@ -187,6 +195,10 @@ export class Execution implements ProcessListener {
     // Decide the cause now, because killing processes after the first process has exited does not change its result.
     const cause = this.#killing?.cause ?? "exited";
     this.#leaderExited.abort("exited"); // without an explicit reason it would build an exception each time
+    const { libc, accounts, clock } = this.#world;
+    const pid = this.#process?.pid ?? -1;
+    const usage = libc?.usageOf(pid);
+    if (usage !== undefined) accounts.noteExit(this.#account, pid, usage, clock.now() - this.#startTime);
     this.#pacer?.stop();
     if (this.#pacer !== undefined) this.#applyPauses();
     void this.#settle(cause, signal === null ? { exitCode: code ?? 0 } : { signal });
@@ -246,7 +258,16 @@ export class Execution implements ProcessListener {
     this.#takeResidue();
     await this.#closedWithin(residueMs);
     this.#process?.abandonOutput();
-    this.#end({ cause, ...end, outOfMemory, leftoverProcesses, message: leftoverMessage(leftoverProcesses) });
+    const isTask = this.id.operation === undefined;
+    if (cause === "exited") await this.#world.accounts.settle(this.#account, isTask);
+    const breach = this.#account.breach === this.#earlierBreach ? undefined : this.#account.breach;
+    this.#end({
+      ...{ cause, ...end, leftoverProcesses },
+      outOfMemory: outOfMemory || breach?.reason === "MemoryLimitExceeded",
+      message: breach?.message ?? leftoverMessage(leftoverProcesses),
+      ...(isTask && { usage: this.#account.usage }),
+      ...(breach && { breach }),
+    });
   }
 
   /**

@@ -1,4 +1,6 @@
 /** All executions of one executor, and the rules of starting, cancelling and forgetting them. */
+
+import type { RunUsage } from "#api/kinds/limits.ts";
 import { checkRequest } from "#runtime/executor/check-request.ts";
 import type { Marks } from "#runtime/executor/environment.ts";
 import type { EventLog } from "#runtime/executor/event-log.ts";
@@ -6,6 +8,7 @@ import { Execution, type ExecutionWorld } from "#runtime/executor/execution.ts";
 import { killAll } from "#runtime/executor/kill.ts";
 import { OverAttempts } from "#runtime/executor/over-attempts.ts";
 import {
+  type AccountRequest,
   AttemptOverError,
   BootIdChangedError,
   type ExecuteRequest,
@@ -69,6 +72,16 @@ export class Executions {
     void execution.ended.then(() => this.#planSweep());
     await execution.start();
     return { alreadyRunning: false };
+  }
+
+  /** See `account` of the port {@link ExecutorClient}. */
+  account(request: AccountRequest): RunUsage | undefined {
+    const { accounts } = this.#world;
+    if (request.limits !== undefined && !this.#stopping && !this.#over.has(request)) {
+      const { id } = accounts.open(request);
+      this.#openAttempts.set(executionKey(id), id);
+    }
+    return accounts.get(request)?.usage;
   }
 
   /** @throws {ExecutionNotFoundError} */
@@ -135,6 +148,7 @@ export class Executions {
     const wasOpen = this.#openAttempts.delete(executionKey(id));
     if (known.length > 0 || wasOpen) this.#over.add(id);
     if (wasOpen) this.#planSweep();
+    if (id.operation === undefined) this.#world.accounts.close(id);
     this.#world.confinement?.domains?.forget(id);
     for (const execution of known) {
       this.#table.delete(executionKey(execution.id));

@@ -25,7 +25,19 @@ export interface Launch {
 /** posix_spawn(3). It returns 0 and stores the PID if the process has started. */
 export type PosixSpawn = (pid: Int32Array, launch: Launch, actions: Buffer, attributes: Buffer) => number;
 
+/** What a process has used, together with the descendants that it waited for (getrusage(2)). */
+export interface ResourceUsage {
+  readonly cpuMs: number;
+  readonly writtenBytes: number;
+  /** The peak of the largest process. */
+  readonly maxResidentBytes: number;
+  /** 4 KiB for each page fault. */
+  readonly touchedBytes: number;
+}
+
 export interface Libc {
+  /** Returns the usage of a process while its `exited` callback runs. Undefined if {@link spawn} did not start the process. */
+  usageOf(pid: number): ResourceUsage | undefined;
   /**
    * Creates a pipe that is closed in every program that is not given it.
    * @throws if there are no descriptors left
@@ -86,7 +98,7 @@ async function load(): Promise<Libc> {
   const pipe2 = library.func("int pipe2(int *, int)");
   const fcntl = library.func("int fcntl(int, int, int)");
   const kill = library.func("int kill(int, int)");
-  const waitpid = library.func("int waitpid(int, int *, int)");
+  const wait4 = library.func("int wait4(int, int *, int, void *)");
   const posixSpawn = library.func("int posix_spawn(int *, const char *, void *, void *, const char **, const char **)");
   const begin = library.func("int posix_spawn_file_actions_init(void *)");
   const addOpen = library.func("int posix_spawn_file_actions_addopen(void *, int, const char *, int, int)");
@@ -131,17 +143,27 @@ async function load(): Promise<Libc> {
   }
 
   const answer = new Int32Array(2);
+  const rusage = new BigInt64Array(18);
+  let reaped = 0;
   const children = new Map<number, (status: number) => void>();
   // One signal can cover several exits. Wait for each child by PID, because the other children belong to Node.js.
   process.on("SIGCHLD", () => {
     for (const [pid, exited] of children) {
-      if (waitpid(pid, answer, WNOHANG) !== pid) continue;
+      if (wait4(pid, answer, WNOHANG, rusage) !== pid) continue;
+      reaped = pid;
       children.delete(pid);
       exited(answer[0] ?? 0);
     }
   });
 
   return {
+    usageOf(pid) {
+      if (pid !== reaped) return undefined;
+      // struct rusage: two times in seconds and microseconds, then ru_maxrss (4), ru_minflt (8) and ru_oublock (12).
+      const at = (index: number) => Number(rusage[index]);
+      const cpuMs = (at(0) + at(2)) * 1000 + (at(1) + at(3)) / 1000;
+      return { cpuMs, maxResidentBytes: at(4) * 1024, touchedBytes: at(8) * 4096, writtenBytes: at(12) * 512 };
+    },
     pipe() {
       if (pipe2(answer, O_CLOEXEC) !== 0) throw new Error(`could not open a pipe (errno ${koffi.errno()})`);
       const [readEnd = -1, writeEnd = -1] = answer;

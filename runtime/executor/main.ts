@@ -5,6 +5,8 @@ import { readlinkSync, statSync, symlinkSync } from "node:fs";
 import { constants } from "node:os";
 import { dirname, resolve } from "node:path";
 import { errorMessage } from "#api/error-message.ts";
+import type { LimitAmounts, StorageBudget } from "#api/limits.ts";
+import { podPaths } from "#api/pod-layout.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import { systemClock } from "#kube/system-clock.ts";
 import { Background } from "#runtime/executor/background.ts";
@@ -20,6 +22,10 @@ import { serve } from "#runtime/executor/server.ts";
 import { type Links, tmpShortener } from "#runtime/executor/short-tmp.ts";
 import { createStderrLogger } from "#runtime/executor/stderr-logger.ts";
 import { ProcessTags } from "#runtime/executor/tags.ts";
+import { Accounts } from "#runtime/executor/usage/accounts.ts";
+import { DiskGuard } from "#runtime/executor/usage/disk-guard.ts";
+import { systemDiskReader } from "#runtime/executor/usage/disk-reader.ts";
+import { ProcessSampler } from "#runtime/executor/usage/sampler.ts";
 import { defaultWatchdogMs, startWatchdog } from "#runtime/executor/watchdog.ts";
 import type { ExecutorHealth } from "#runtime/executor-client.ts";
 import { retainedBytes } from "#runtime/proto/limits.ts";
@@ -30,6 +36,9 @@ export type ExecutorOptions = {
   /** Whether to serve on an abstract socket too. Default: only where the agent needs it, which is under gVisor. */
   readonly abstractSocket?: boolean;
   readonly confinement?: ConfinementOptions;
+  readonly defaultLimits?: LimitAmounts;
+  /** The storage to keep from filling up. `root` is the path of the workspace volume, by default `/workspace`. */
+  readonly storage?: { readonly budgets: readonly StorageBudget[]; readonly root?: string };
   /** Environment of the container. Default: this process's own. */
   readonly containerEnv?: Readonly<Record<string, string | undefined>>;
   /** Retained output for each execution before its program is paused, in bytes. Default: the contract's 256 KiB. */
@@ -101,7 +110,16 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
   const confinement =
     options.confinement && (await setUpConfinement(options.confinement, dirname(socketPath), withoutLibc));
   if (confinement?.report.problem) log.warn("Runs cannot be confined", { problem: confinement.report.problem });
+  const { budgets = [], root = podPaths.workspace } = options.storage ?? {};
+  const accounts = new Accounts({
+    ...{ clock, processes, memory, background },
+    executor: socketPath,
+    defaults: options.defaultLimits ?? {},
+    sampler: new ProcessSampler(socketPath, tags, watchdog?.renew),
+    disk: new DiskGuard({ clock, reader: systemDiskReader(bootTime), budgets, root }),
+  });
   const world: ExecutionWorld = {
+    accounts,
     clock,
     processes,
     pipes,
@@ -137,6 +155,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
       backgroundOwners: background.owners,
       openAttempts: executions.openAttempts,
       ...ofMemory,
+      ...accounts.health,
       confinement: confinement?.report,
     };
   };
@@ -147,6 +166,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
   };
   const server = await serve({ ...sockets, executions, health, log, clock }).catch(async (error) => {
     watchdog?.stop();
+    accounts.stop();
     await pipes.close();
     throw error;
   });
@@ -157,6 +177,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
     bootId,
     stop(graceMs) {
       memory.stop?.();
+      accounts.stop();
       stopping ??= executions
         .stop(graceMs)
         .then(() => server.close(goodbyeMs))

@@ -59,16 +59,21 @@ export const systemProcesses: Processes = {
 /** PF_KTHREAD. A local cluster sees the kernel's threads, which are often most of the entries in `/proc`. */
 const kernelThreadFlag = 0x200000;
 
-/** Returns undefined if the process has exited, or is a zombie or a kernel thread. */
-function readProcess(pid: number): ProcessEntry | undefined {
+/** Returns the fields of `/proc/PID/stat` that follow the name, or undefined if the process has been reaped. */
+export function statFields(pid: number): string[] | undefined {
   const stat = readProcFile(pid, "stat");
   if (stat === undefined) return undefined;
   // The format is "pid (name) state ppid pgrp session ...". The name can contain spaces and parentheses, so use the last
   // parenthesis.
-  const fields = stat
+  return stat
     .toString("latin1")
     .slice(stat.lastIndexOf(")") + 2)
     .split(" ");
+}
+
+/** Returns undefined if the process has exited, or is a zombie or a kernel thread. */
+export function readProcess(pid: number): ProcessEntry | undefined {
+  const fields = statFields(pid) ?? [];
   const [state, parent, group, session] = fields;
   // The main thread can be a zombie while other threads still run and keep the ports of the process open.
   const threads = Number(fields[17]);

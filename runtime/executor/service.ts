@@ -53,6 +53,7 @@ export function runtimeService({ executions, health, log, clock }: ServiceOption
         await executions.signal(request);
         return {};
       },
+      Account: (request) => ({ usage: executions.account(request) }),
       Health() {
         const { bootTime, ...rest } = health();
         const absent = {
@@ -61,6 +62,8 @@ export function runtimeService({ executions, health, log, clock }: ServiceOption
           largestBefore: "",
           backgroundOwners: [],
           openAttempts: [],
+          breaches: [],
+          diskPressure: "",
         };
         return { ...absent, ...rest, bootTimeMicros: toMicros(bootTime) };
       },

@@ -42,7 +42,7 @@ export class ProcessTags {
 
   /** Returns a view in which each process with a tag of this executor has the marks of its execution. */
   identify(processes: Processes): Processes {
-    return { ...processes, scan: () => processes.scan().map((entry) => ({ ...entry, marks: this.#marksOf(entry) })) };
+    return { ...processes, scan: () => processes.scan().map((entry) => ({ ...entry, marks: this.marksOf(entry) })) };
   }
 
   /** Call this after each sweep. It drops the tags that no process has had for two sweeps, because one scan can miss a fork. */
@@ -52,7 +52,7 @@ export class ProcessTags {
     }
   }
 
-  #marksOf({ tag, marks }: ProcessEntry): Marks | undefined {
+  marksOf({ tag, marks }: ProcessEntry): Marks | undefined {
     if (tag === undefined || tag >> 32n !== this.#prefix) return marks;
     const owner = this.#owners.get(tag);
     // An earlier executor on the same socket started the process, so it belongs to no current execution.

@@ -1,7 +1,10 @@
 /** The executor client that uses a channel to its server. */
+
 import { status } from "@grpc/grpc-js";
 import { errorMessage } from "#api/error-message.ts";
+import type { RunUsage } from "#api/kinds/limits.ts";
 import {
+  type AccountRequest,
   AttemptOverError,
   BootIdChangedError,
   type ExecuteRequest,
@@ -20,13 +23,21 @@ import {
   StillRunningError,
 } from "#runtime/executor-client.ts";
 import type { CallError, Channel } from "#runtime/link/channel.ts";
-import { eventFromWire, idToWire, killCauseToWire, requestToWire, summaryFromWire } from "#runtime/proto/convert.ts";
+import {
+  breachFromWire,
+  eventFromWire,
+  idToWire,
+  killCauseToWire,
+  limitsToWire,
+  requestToWire,
+  summaryFromWire,
+} from "#runtime/proto/convert.ts";
 import { services } from "#runtime/proto/gen/schema.gen.ts";
 import { KeptEvents } from "#runtime/proto/kept-events.ts";
 import { acknowledgeEveryBytes } from "#runtime/proto/limits.ts";
 import { fromMicros } from "#runtime/proto/time.ts";
 
-const { Execute, Watch, Acknowledge, List, Cancel, Forget, Input, Signal, Health } = services.Runtime;
+const { Execute, Watch, Acknowledge, List, Cancel, Forget, Input, Signal, Health, Account } = services.Runtime;
 
 /** A local call takes about a millisecond. These deadlines are for an executor that hangs. */
 const healthDeadlineMs = 2_000;
@@ -53,7 +64,15 @@ export class RemoteExecutor implements ExecutorClient {
     const { bootTimeMicros, ...rest } = await this.#channel
       .call(Health, {}, healthDeadlineMs, signal)
       .catch(unavailable);
-    return { ...rest, bootTime: fromMicros(bootTimeMicros) };
+    const breaches = rest.breaches.flatMap(({ breach, ...id }) =>
+      breach ? [{ ...id, breach: breachFromWire(breach) }] : [],
+    );
+    return { ...rest, breaches, bootTime: fromMicros(bootTimeMicros) };
+  }
+
+  async account({ runUid, attempt, limits }: AccountRequest): Promise<RunUsage | undefined> {
+    const request = { runUid, attempt, limits: limitsToWire(limits) };
+    return (await this.#channel.call(Account, request, healthDeadlineMs).catch(unavailable)).usage;
   }
 
   async execute(request: ExecuteRequest): Promise<{ readonly alreadyRunning: boolean }> {

@@ -1,5 +1,8 @@
 /** Converts between the messages of runtime.proto and the types of ExecutorClient. Both the server and the client use it. */
+
+import { limitReasons } from "#api/limits.ts";
 import type {
+  Breach,
   ExecuteRequest,
   ExecutionEvent,
   ExecutionExit,
@@ -46,6 +49,7 @@ export function requestToWire(request: ExecuteRequest): Wire.ExecuteRequest {
     operation: request.operation ?? "",
     input: request.input ?? false,
     terminal: request.terminal,
+    limits: limitsToWire(request.limits),
     pathPrefix: request.pathPrefix ?? "",
     allowedPaths: request.allowedPaths ?? [],
     readIntervalMs: request.readIntervalMs ?? 0,
@@ -159,5 +163,17 @@ function exitFromWire(exit: Wire.Exited): ExecutionExit {
     outOfMemory,
     leftoverProcesses,
     message,
+    ...(exit.usage && { usage: exit.usage }),
+    ...(exit.breach && { breach: breachFromWire(exit.breach) }),
   };
+}
+
+export const limitsToWire = (limits: ExecuteRequest["limits"]): Wire.Limits | undefined =>
+  limits && { memory: 0, disk: 0, processes: 0, ...limits };
+
+/** @throws {ContractViolation} */
+export function breachFromWire({ reason: name, message }: Wire.Breach): Breach {
+  const reason = limitReasons.find((known) => known === name);
+  if (reason === undefined) throw new ContractViolation(`"${name}" is not a reason for exceeding a limit`);
+  return { reason, message };
 }

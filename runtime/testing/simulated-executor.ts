@@ -106,6 +106,9 @@ export class SimulatedExecutor implements ExecutorClient {
     }));
   }
 
+  /** Simulated programs use no resources. */
+  async account(): Promise<undefined> {}
+
   execute(request: ExecuteRequest): Promise<{ readonly alreadyRunning: boolean }> {
     return this.#call("execute", request, () => {
       if (request.bootId !== this.#bootId) throw new BootIdChangedError(request.bootId);

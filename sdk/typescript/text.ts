@@ -62,15 +62,4 @@ export function cut(text: string, width: number): string {
   return width < 1 ? "" : `${characters.slice(0, width - 1).join("")}…`;
 }
 
-const units = ["B", "KiB", "MiB", "GiB", "TiB"] as const;
-
-/** Formats a byte count, such as `0 B`, `812 B` or `1.5 KiB`. */
-export function size(bytes: number): string {
-  let value = bytes;
-  let unit = 0;
-  while (value >= 1024 && unit < units.length - 1) {
-    value /= 1024;
-    unit++;
-  }
-  return `${unit === 0 ? value : value.toFixed(1)} ${units[unit]}`;
-}
+export { size } from "#api/text.ts";

@@ -1,5 +1,6 @@
 /** Runs an executor with a modest Run and a greedy Run, and prints how they end. */
 import { writeFileSync } from "node:fs";
+import type { LimitAmounts } from "#api/limits.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { startExecutor } from "#runtime/executor/main.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
@@ -11,11 +12,19 @@ const { bootId, oomGroup, largestBefore } = await client.health();
 const print = (value: object) => process.stdout.write(`${JSON.stringify(value)}\n`);
 print({ oomGroup, largestBefore });
 
-async function run(runUid: string, script: string): Promise<void> {
+async function run(runUid: string, script: string, amounts: LimitAmounts = {}): Promise<void> {
   const id = { runUid, attempt: 1 };
-  await client.execute({ ...id, bootId, workingDir: "/tmp", args: ["sh", "-c", script], env: {} });
+  await client.execute({
+    ...id,
+    bootId,
+    workingDir: "/tmp",
+    args: ["sh", "-c", script],
+    env: {},
+    limits: { ...amounts, directories: [] },
+  });
   await client.watch(id, 0, (event) => {
-    if (event.kind === "exited")
+    if (event.kind === "exited" && event.exit.breach) print({ runUid, ...event.exit.breach });
+    else if (event.kind === "exited")
       print({ runUid, end: event.exit.signal ?? event.exit.exitCode, outOfMemory: event.exit.outOfMemory });
   });
 }
@@ -33,6 +42,11 @@ if (scene !== "restarted") {
   );
   writeFileSync(`/tmp/${scene}`, "");
   await modest;
+}
+if (scene === "writable") {
+  await run("memory", "dd if=/dev/zero of=/dev/null bs=60M count=1", { memory: 20 * 2 ** 20 });
+  await run("processes", "for n in $(seq 50); do sleep 1000 & done; wait", { processes: 5 });
+  await run("within", "true | true", { memory: 20 * 2 ** 20, processes: 5 });
 }
 client.close();
 await executor.stop(0);

@@ -4,7 +4,7 @@
 export PATH=/bin
 mount -t proc proc /proc && mount -t sysfs sys /sys && mount -t devtmpfs dev /dev
 mount -t cgroup2 -o nsdelegate cgroup /sys/fs/cgroup
-echo +memory >/sys/fs/cgroup/cgroup.subtree_control
+echo +memory +pids >/sys/fs/cgroup/cgroup.subtree_control
 echo
 
 # container NAME rw|ro

@@ -131,8 +131,11 @@ test("the kubelet evicts a Pod whose workspace exceeds its sizeLimit, and its Ru
   await readyRuntime(client, bashRuntime(namespace.name, { workspace: { emptyDir: { sizeLimit: "10Mi" } } }));
   const fits = await client.of(runs).create(bashRun(namespace.name, "fits", "head -c 1M /dev/zero >file"));
   expect((await finished(client, fits)).status?.phase).toBe("Succeeded");
-  const big = await client.of(runs).create(bashRun(namespace.name, "big", "head -c 30M /dev/zero >file; sleep 600"));
-  const { status } = await finished(client, big, 180_000);
+  const quiet = await client.of(runs).create(bashRun(namespace.name, "quiet", "sleep 600"));
+  await running(client, quiet.metadata);
+  // Stopping this Run frees nothing, because the file is outside its directories.
+  await client.of(runs).create(bashRun(namespace.name, "big", "fallocate -l 30M /workspace/file"));
+  const { status } = await finished(client, quiet, 180_000);
   expect(status, status?.message).toMatchObject({ phase: "Failed", reason: "PodEvicted" });
   expect(status?.message).toContain('Usage of EmptyDir volume "workspace" exceeds the limit');
 });

@@ -233,7 +233,7 @@ const losses: Record<string, Loss> = {
   },
   "is evicted by the kubelet": {
     change: { workspace: { emptyDir: { sizeLimit: "10Mi" } } },
-    script: "head -c 30M /dev/zero >big; sleep 600",
+    script: "fallocate -l 30M /workspace/big; sleep 600",
     lose: async () => {},
     reason: /^BoundPod(Failed|Deleting|Deleted)$/,
     run: "Failed",

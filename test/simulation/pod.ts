@@ -123,6 +123,7 @@ export class SimPod implements PodFacts {
     return {
       health: (signal) => executor.health(signal),
       execute: (request) => executor.execute(request),
+      account: () => executor.account(),
       watch: (id, fromSeq, onEvent, signal, taken) =>
         executor.watch(
           id,

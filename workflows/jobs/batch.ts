@@ -28,7 +28,8 @@ export const batchJob: JobKind<BatchWork> = {
 
 function* compile(job: PlainJob, { id, path, scopes }: JobCompileContext): Work<CompiledWork<BatchWork>> {
   yield;
-  const { run, items: list, ...settings }: JobBatch = job.batch ?? { run: "" };
+  const { run, items: list, ...rest }: JobBatch = job.batch ?? { run: "" };
+  const settings = { ...rest, ...(job.resources && { resources: job.resources }) };
   const at = under(path, "runs-on");
   const runsOn = compileTemplate(job["runs-on"] ?? "", scopes.head, at);
   const items = list === undefined ? undefined : compileTemplate(list, scopes.head, under(path, "batch", "items"));

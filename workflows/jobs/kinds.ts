@@ -1,3 +1,4 @@
+import { checkLimits } from "#api/validation/amounts.ts";
 import { invalid, required } from "#api/validation/rule.ts";
 import type { Work } from "#api/work.ts";
 import { foreignErrors, under } from "../field-error.ts";
@@ -41,5 +42,6 @@ export function* compileJobWork(spec: PlainJob, context: JobCompileContext): Wor
     return { work: nothing, errors: [invalid(path, `job "${id}" has both ${field} and ${more[0]}`, advice)] };
   const kind: JobKind<JobWork> = byField[field];
   const { work, errors } = yield* kind.compile(spec, context);
-  return { work, errors: [...foreignErrors(spec, kind.foreign, `a job with ${field}`, path), ...errors] };
+  const ofLimits = checkLimits(under(path, "resources", "limits"), spec.resources?.limits);
+  return { work, errors: [...foreignErrors(spec, kind.foreign, `a job with ${field}`, path), ...ofLimits, ...errors] };
 }

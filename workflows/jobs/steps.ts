@@ -44,5 +44,9 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
     errors.push(...wrong);
     return { ...step, artifacts: references };
   });
-  return { work: { kind: "steps", runsOn, ...(isImage && { isImage }), steps: withArtifacts }, errors };
+  const { resources } = job;
+  return {
+    work: { kind: "steps", runsOn, ...(resources && { resources }), ...(isImage && { isImage }), steps: withArtifacts },
+    errors,
+  };
 }

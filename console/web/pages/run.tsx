@@ -19,6 +19,7 @@ import { Phase } from "../parts/phase.tsx";
 import { SessionFiles } from "../parts/session-files.tsx";
 import { SessionTerminal } from "../parts/session-terminal.tsx";
 import { Ago, Duration } from "../parts/time.tsx";
+import { Usage } from "../parts/usage.tsx";
 import { Artifacts, Outputs } from "../parts/values.tsx";
 import { Why } from "../parts/why.tsx";
 
@@ -54,6 +55,7 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
               {status?.assignedPod !== undefined && <span>Pod {status.assignedPod}</span>}
               {(status?.attempt ?? 1) > 1 && <span>attempt {status?.attempt}</span>}
               {status?.exitCode !== undefined && <span>exit code {status.exitCode}</span>}
+              <Usage of={run} />
               {spec.workspace !== undefined && <span>workspace {spec.workspace.name}</span>}
               {owner !== undefined && (
                 <span>

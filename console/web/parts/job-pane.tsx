@@ -13,6 +13,7 @@ import { LogView } from "./log-view.tsx";
 import { Markdown } from "./markdown.tsx";
 import { Phase, PhaseSign } from "./phase.tsx";
 import { Duration } from "./time.tsx";
+import { StepUsage } from "./usage.tsx";
 import { Outputs } from "./values.tsx";
 
 interface Props {
@@ -41,6 +42,7 @@ export function JobPane({ run, job, step, summary, isLoading, links, mayAct, onA
         </h2>
         <Phase phase={(step ?? job.status).phase} />
         {step?.exitCode !== undefined && step.exitCode !== 0 && <span class="dim">exit code {step.exitCode}</span>}
+        {step?.runName !== undefined && <StepUsage key={step.runName} namespace={namespace} name={step.runName} />}
         {(step ?? job.status).continued && <span class="dim">tolerated by continue-on-error</span>}
         {step?.runName !== undefined && <a href={objectPath("runs", namespace, step.runName)}>view Run</a>}
         {workflowRunName !== undefined && <a href={runPath(namespace, workflowRunName)}>{workflowRunName}</a>}

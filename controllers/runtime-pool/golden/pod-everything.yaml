@@ -10,7 +10,7 @@ metadata:
     kruntimes.io/keeps-logs: "true"
   annotations:
     cluster-autoscaler.kubernetes.io/safe-to-evict: "true"
-    kruntimes.io/agent-version: "4"
+    kruntimes.io/agent-version: "5"
     kruntimes.io/capacity: '{"gpu":1,"runs":4}'
 spec:
   containers:
@@ -53,6 +53,7 @@ spec:
         - --socket=/run/kruntimes/executor.sock
         - --command=python3
         - --command=-u
+        - --storage={"bytes":1073741824,"name":"volume workspace","paths":["/workspace"]}
     - name: database
       image: postgres
       securityContext:

@@ -13,7 +13,7 @@ import {
   newAttempt,
 } from "#machines/attempt.ts";
 import { step } from "#machines/lib/settle.ts";
-import type { ExecutionId } from "#runtime/executor-client.ts";
+import type { ExecutionId, ExecutorHealth } from "#runtime/executor-client.ts";
 import { maskedLogger } from "#runtime/logs/text-mask.ts";
 import { collect, stage, upload } from "../artifacts/transfer.ts";
 import { killGraceMs } from "../deps.ts";
@@ -311,8 +311,14 @@ export class AttemptRunner {
     return phase === "Scheduled" || phase === "Running" ? this.#opened.promise : undefined;
   }
 
-  /** Handles the executor's current boot ID. If the executor has restarted, a service has lost its processes. */
-  noteExecutor(bootId: string): void {
+  /** Handles the executor's health. A service has lost its processes if it has exceeded a limit or the executor has restarted. */
+  noteExecutor({ bootId, breaches }: ExecutorHealth): void {
+    const { breach } =
+      breaches?.find(({ runUid, attempt }) => runUid === this.runUid && attempt === this.id.attempt) ?? {};
+    if (breach !== undefined && this.#snapshot.value === "Executing" && this.mode.failsWith?.(breach)) {
+      this.mode.host?.close(breach.message);
+      this.#send({ type: "FAILED", ...breach });
+    }
     if (this.mode.host === undefined || bootId === this.#attempt.bootId) return;
     this.#send({ type: "FAILED", reason: "AttemptLost", message: "the Runtime container restarted" });
   }

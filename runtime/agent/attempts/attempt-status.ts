@@ -47,8 +47,10 @@ export async function reportOutcome(
   outcome: AttemptOutcome,
   howKilled: string | undefined,
 ): Promise<AttemptEvent> {
-  const { clock, random, logger } = context.deps;
+  const { clock, random, logger, executor } = context.deps;
   const signal = context.life;
+  // The result matters more than the usage, so this call is not retried.
+  if (outcome.kind !== "HandedBack") attempt.usage ??= await executor.account(attempt.id).catch(() => undefined);
   try {
     const isKilled = outcome.kind === "Cancelled" && howKilled !== undefined;
     const result = isKilled ? { ...outcome, message: `${outcome.message}; ${howKilled}` } : outcome;
@@ -68,7 +70,8 @@ async function writeOutcome(context: AttemptContext, attempt: Attempt, outcome: 
     context,
     attempt,
     (now) => {
-      const event = outcomeEvent(outcome, retryOf(attempt.run.spec), now);
+      const { usage } = attempt;
+      const event = { ...outcomeEvent(outcome, retryOf(attempt.run.spec), now), ...(usage && { usage }) };
       return event.type === "SUCCEED" && attempt.chunk ? { ...event, chunk: attempt.chunk } : event;
     },
     // After the claim, either this agent or the controller that reassigned the Run may have written the status.

@@ -1,4 +1,5 @@
 import type { ChunkReport } from "#api/kinds/chunk.ts";
+import type { RunUsage } from "#api/kinds/limits.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { keyOf } from "#api/meta.ts";
 import type { RunLayout } from "#files/layout.ts";
@@ -30,6 +31,8 @@ export class Attempt {
   layout: RunLayout;
   /** Set when a chunk of a Batch has run to its end. It is written together with the success of the Run. */
   chunk: ChunkReport | undefined;
+  /** Set when all processes have exited. It is written together with the result. */
+  usage: RunUsage | undefined;
   readonly #deps: AgentDeps;
 
   constructor(run: Run, deps: AgentDeps) {

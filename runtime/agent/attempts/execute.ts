@@ -2,6 +2,7 @@ import { constants } from "node:os";
 import { posix } from "node:path";
 import { errorMessage } from "#api/error-message.ts";
 import type { Run } from "#api/kinds/run.ts";
+import { limitAmounts } from "#api/limits.ts";
 import { podContainers } from "#api/pod-layout.ts";
 import { parseTime } from "#api/time.ts";
 import { sleep } from "#kube/ports.ts";
@@ -32,6 +33,7 @@ export function executeRequest(
   { script, variables, shared }: Omit<Prepared, "event">,
 ): ExecuteRequest {
   const backgroundOwner = sharesIn(run);
+  const own = [layout.workingDirectory, layout.runDirectory, ...(layout.workspace ? [layout.workspace.reserved] : [])];
   return {
     ...(backgroundOwner !== undefined && { backgroundOwner }),
     runUid: run.metadata.uid,
@@ -41,11 +43,11 @@ export function executeRequest(
     ...(script === undefined ? {} : { script }),
     args: run.spec.mode?.task?.args ?? [],
     env: variables?.env ?? {},
-    allowedPaths: [
-      layout.workingDirectory,
-      layout.runDirectory,
-      ...(layout.workspace ? [layout.workspace.reserved] : []),
-    ],
+    allowedPaths: own,
+    limits: {
+      ...limitAmounts(run.spec.resources?.limits),
+      directories: run.spec.isolation === "Pod" ? [deps.files.realRoot] : own,
+    },
     ...shared,
     platformEnv: {
       KRUNTIME_OUTPUTS: layout.outputs,
@@ -174,6 +176,7 @@ export async function lossEvent(
 
 /** Converts a program's exit to an event of the attempt statechart. */
 export function exitEvent(exit: ExecutionExit, log: RunLog): AttemptEvent {
+  if (exit.breach !== undefined) return { type: "FAILED", ...exit.breach };
   if (exit.cause === "start-failed") return { type: "FAILED", reason: "StartFailed", message: exit.message };
   if (exit.cause === "executor-stopped") {
     return { type: "FAILED", reason: "AttemptLost", message: "the executor shut down and terminated the program" };

@@ -37,6 +37,8 @@ export const chunkMode = (context: ChunkModeContext, attempt: Attempt): RunMode 
     // The results that are not reported yet exist only in the agent's memory.
     isResumable: false,
     isService: false,
+    // Killing the worker frees its memory and processes, so only the current item fails. Files remain until the chunk ends.
+    failsWith: ({ reason }) => reason === "DiskLimitExceeded" || reason === "DiskPressure",
     // A chunk starts its workers as it needs them.
     async start(prepared) {
       inputs = prepared;

@@ -216,7 +216,7 @@ export class ItemWorker {
     if (item === undefined || (marked?.note === "end" && (this.#stopping || this.#finished > 0))) return;
     const returned = this.#hasEnded && exit.exitCode === 0 && marked ? this.#endIn(marked) : undefined;
     const message = `the process that ran the item ${how}${this.#hasEnded ? " while it finished its background work" : ""}`;
-    const crash = failure(exit.outOfMemory ? "OutOfMemory" : "WorkerFailed", message);
+    const crash = failure(exit.outOfMemory ? "OutOfMemory" : "WorkerFailed", exit.breach?.message ?? message);
     if (!this.#hasEnded) this.#progressAt = this.#context.deps.clock.monotonic();
     this.#finished++;
     onItem(item, { ...(this.#verdict ?? returned ?? crash), stdout, stderr });

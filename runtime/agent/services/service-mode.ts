@@ -31,6 +31,7 @@ export interface ServiceDefinition extends Pick<RunMode, "stage">, Partial<Pick<
 export class ServiceMode implements RunMode {
   readonly isResumable = true;
   readonly isService = true;
+  readonly failsWith = () => true;
   host: ServiceHost | undefined;
   readonly #context: AttemptContext;
   readonly #attempt: Attempt;
@@ -48,6 +49,8 @@ export class ServiceMode implements RunMode {
 
   async start(prepared: Omit<Prepared, "event">, signal: AbortSignal): Promise<AttemptEvent> {
     const request = executeRequest(this.#context.deps, this.#attempt, prepared);
+    // A session can receive files before it runs a command. If this call fails, the first command opens the account.
+    await this.#context.deps.executor.account(request).catch(() => undefined);
     const base = (await this.#definition.configure?.(request, signal)) ?? request;
     signal.throwIfAborted();
     this.host = this.#createHost(base);

@@ -20,6 +20,7 @@ async function followTask(context: AttemptContext, attempt: Attempt, control: At
     if ("exit" in end && end.exit.cause === "exited" && end.exit.leftoverProcesses > 0) {
       await log.system(`${end.exit.message}: background processes are stopped when the program exits`);
     }
+    if ("exit" in end) attempt.usage = end.exit.usage;
     await attempt.log.end(attempt.run, attempt.layout);
     if ("exit" in end && end.exit.cause === "executor-stopped" && !context.isLeaving()) {
       // The kubelet also stops the executor's container when it evicts the Pod, and it signals the agent last.

@@ -20,7 +20,8 @@ export function oomGroup(): string | undefined {
   return textOf(`${directory}/memory.oom.group`).trim() === "1" ? directory : undefined;
 }
 
-const sumOf = (text: string, lines: RegExp) => text.matchAll(lines).reduce((sum, [, size]) => sum + Number(size), 0);
+export const sumOf = (text: string, lines: RegExp): number =>
+  text.matchAll(lines).reduce((sum, [, size]) => sum + Number(size), 0);
 
 /** Returns the memory that the kernel cannot reclaim, and the limit. Without a cgroup limit, the limit is the machine's memory. */
 export function usageOf(cgroup: string): { readonly used: number; readonly limit: number } {
@@ -33,5 +34,8 @@ export function usageOf(cgroup: string): { readonly used: number; readonly limit
 }
 
 /** Returns the memory that killing a process would free. */
-export const sizeOf = (pid: number): number =>
-  sumOf(textOf(`/proc/${pid}/status`), /^Rss(?:Anon|Shmem):\s*(\d+)/gm) * 1024;
+export function sizeOf(pid: number): number {
+  const status = textOf(`/proc/${pid}/status`);
+  // gVisor reports only the total.
+  return (sumOf(status, /^Rss(?:Anon|Shmem):\s*(\d+)/gm) || sumOf(status, /^VmRSS:\s*(\d+)/gm)) * 1024;
+}

@@ -2,8 +2,10 @@
  * Adapter that creates a cgroup for each execution, if the container can write to its own cgroup. The kernel then kills all of
  * the execution that ran out of memory, and no other.
  */
+
 import { mkdirSync, rmdirSync, writeFileSync } from "node:fs";
 import { textOf, usageOf } from "./cgroup.ts";
+import { LimitCgroup } from "./limit-cgroup.ts";
 import { countedMemory, countIn } from "./oom.ts";
 import { type Memory, reserveOf } from "./port.ts";
 
@@ -37,13 +39,19 @@ export function ownCgroups(root: string): Memory | undefined {
     writeFileSync(`${root}/memory.oom.group`, "0");
   });
   if (!isDivided) return undefined;
+  for (const cgroup of [root, runs]) succeeds(() => writeFileSync(`${cgroup}/cgroup.subtree_control`, "+pids"));
+  const limited = new Map<string, LimitCgroup>();
   const shared = countedMemory(() => countIn(`${home}/memory.events`));
   /** The cgroups that still had processes when their execution ended. */
   const left = new Set<string>();
   let made = 0;
   return {
-    open(id) {
-      const own = `${runs}/${made++}`;
+    takeBreach: (scope) => limited.get(scope)?.takeBreach(),
+    open(id, { scope, limits } = { scope: "", limits: {} }) {
+      if ((limits.memory || limits.processes) && !limited.has(scope))
+        limited.set(scope, new LimitCgroup(`${runs}/${made++}`));
+      const parent = limited.get(scope);
+      const own = `${parent?.path ?? runs}/${made++}`;
       const atHome = shared.open(id);
       succeeds(() => {
         mkdirSync(own);
@@ -51,12 +59,15 @@ export function ownCgroups(root: string): Memory | undefined {
       });
       return {
         within(start) {
+          // The limits must not apply to the executor while it is in the cgroup.
+          parent?.apply({});
           // A child that is moved afterwards may have forked by then.
           move(process.pid, own);
           try {
             return start();
           } finally {
             move(process.pid, home);
+            parent?.apply(limits);
           }
         },
         wasOomKilled: (end) => (countIn(`${own}/memory.events`) ?? 0) > 0 || atHome.wasOomKilled(end),
@@ -64,6 +75,7 @@ export function ownCgroups(root: string): Memory | undefined {
           for (const one of left.add(own)) {
             if (succeeds(() => rmdirSync(one)) || textOf(`${one}/cgroup.events`) === "") left.delete(one);
           }
+          for (const [name, { path }] of limited) if (succeeds(() => rmdirSync(path))) limited.delete(name);
         },
       };
     },

@@ -1,4 +1,5 @@
-import type { ExecutionId } from "#runtime/executor-client.ts";
+import type { LimitAmounts } from "#api/limits.ts";
+import type { Breach, ExecutionId } from "#runtime/executor-client.ts";
 
 /** The memory of one execution, from before its start to its end. */
 export interface MemoryAccount {
@@ -11,7 +12,10 @@ export interface MemoryAccount {
 
 /** Ensures that an execution that uses all of the container's memory is the only one killed. */
 export interface Memory {
-  open(id: ExecutionId): MemoryAccount;
+  /** @param shared the limits that all executions with the same scope share */
+  open(id: ExecutionId, shared?: { readonly scope: string; readonly limits: LimitAmounts }): MemoryAccount;
+  /** Returns the limit of a scope that the kernel has enforced since the last call. Absent if the kernel enforces none. */
+  takeBreach?(scope: string): Breach | undefined;
   stop?(): void;
 }
 

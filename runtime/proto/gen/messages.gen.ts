@@ -38,6 +38,40 @@ export interface ExecuteRequest {
   readonly description: string;
   readonly readIntervalMs: number;
   readonly allowedPaths: readonly string[];
+  readonly limits?: Limits | undefined;
+}
+
+export interface Limits {
+  readonly memory: number;
+  readonly disk: number;
+  readonly processes: number;
+  readonly directories: readonly string[];
+}
+
+export interface Usage {
+  readonly cpuMilliseconds: number;
+  readonly peakMemoryBytes: number;
+}
+
+export interface Breach {
+  readonly reason: string;
+  readonly message: string;
+}
+
+export interface AttemptBreach {
+  readonly runUid: string;
+  readonly attempt: number;
+  readonly breach?: Breach | undefined;
+}
+
+export interface AccountRequest {
+  readonly runUid: string;
+  readonly attempt: number;
+  readonly limits?: Limits | undefined;
+}
+
+export interface AccountResponse {
+  readonly usage?: Usage | undefined;
 }
 
 export interface Terminal {
@@ -109,6 +143,8 @@ export interface Exited {
   readonly outOfMemory: boolean;
   readonly leftoverProcesses: number;
   readonly message: string;
+  readonly usage?: Usage | undefined;
+  readonly breach?: Breach | undefined;
 }
 
 export interface AcknowledgeRequest {
@@ -168,6 +204,8 @@ export interface HealthResponse {
   readonly oomGroup: boolean;
   readonly largestBefore: string;
   readonly openAttempts: readonly Attempt[];
+  readonly breaches: readonly AttemptBreach[];
+  readonly diskPressure: string;
   readonly confinement?: Confinement | undefined;
 }
 
@@ -239,6 +277,12 @@ export type UnregisterFunctionResponse = Readonly<Record<string, never>>;
 /** Every message by its name. */
 export interface Messages {
   readonly ExecuteRequest: ExecuteRequest;
+  readonly Limits: Limits;
+  readonly Usage: Usage;
+  readonly Breach: Breach;
+  readonly AttemptBreach: AttemptBreach;
+  readonly AccountRequest: AccountRequest;
+  readonly AccountResponse: AccountResponse;
   readonly Terminal: Terminal;
   readonly InputRequest: InputRequest;
   readonly InputResponse: InputResponse;

@@ -21,6 +21,34 @@ export const schema: Schema = {
       {"number":15,"name":"description","type":"string"},
       {"number":16,"name":"readIntervalMs","type":"uint32"},
       {"number":17,"name":"allowedPaths","type":"string","repeated":true},
+      {"number":20,"name":"limits","type":"message","of":"Limits"},
+    ],
+    Limits: [
+      {"number":1,"name":"memory","type":"int64"},
+      {"number":2,"name":"disk","type":"int64"},
+      {"number":3,"name":"processes","type":"int64"},
+      {"number":4,"name":"directories","type":"string","repeated":true},
+    ],
+    Usage: [
+      {"number":1,"name":"cpuMilliseconds","type":"int64"},
+      {"number":2,"name":"peakMemoryBytes","type":"int64"},
+    ],
+    Breach: [
+      {"number":1,"name":"reason","type":"string"},
+      {"number":2,"name":"message","type":"string"},
+    ],
+    AttemptBreach: [
+      {"number":1,"name":"runUid","type":"string"},
+      {"number":2,"name":"attempt","type":"int32"},
+      {"number":3,"name":"breach","type":"message","of":"Breach"},
+    ],
+    AccountRequest: [
+      {"number":1,"name":"runUid","type":"string"},
+      {"number":2,"name":"attempt","type":"int32"},
+      {"number":3,"name":"limits","type":"message","of":"Limits"},
+    ],
+    AccountResponse: [
+      {"number":1,"name":"usage","type":"message","of":"Usage"},
     ],
     Terminal: [
       {"number":1,"name":"columns","type":"int32"},
@@ -80,6 +108,8 @@ export const schema: Schema = {
       {"number":4,"name":"outOfMemory","type":"bool"},
       {"number":5,"name":"leftoverProcesses","type":"int32"},
       {"number":6,"name":"message","type":"string"},
+      {"number":20,"name":"usage","type":"message","of":"Usage"},
+      {"number":21,"name":"breach","type":"message","of":"Breach"},
     ],
     AcknowledgeRequest: [
       {"number":1,"name":"runUid","type":"string"},
@@ -128,6 +158,8 @@ export const schema: Schema = {
       {"number":7,"name":"oomGroup","type":"bool"},
       {"number":8,"name":"largestBefore","type":"string"},
       {"number":9,"name":"openAttempts","type":"message","of":"Attempt","repeated":true},
+      {"number":20,"name":"breaches","type":"message","of":"AttemptBreach","repeated":true},
+      {"number":21,"name":"diskPressure","type":"string"},
       {"number":10,"name":"confinement","type":"message","of":"Confinement"},
     ],
     Confinement: [
@@ -202,6 +234,7 @@ export const services = {
     Forget: {"path":"/kruntimes.runtime.v1alpha1.Runtime/Forget","request":"ForgetRequest","response":"ForgetResponse","responseStream":false},
     Input: {"path":"/kruntimes.runtime.v1alpha1.Runtime/Input","request":"InputRequest","response":"InputResponse","responseStream":false},
     Signal: {"path":"/kruntimes.runtime.v1alpha1.Runtime/Signal","request":"SignalRequest","response":"SignalResponse","responseStream":false},
+    Account: {"path":"/kruntimes.runtime.v1alpha1.Runtime/Account","request":"AccountRequest","response":"AccountResponse","responseStream":false},
     Health: {"path":"/kruntimes.runtime.v1alpha1.Runtime/Health","request":"HealthRequest","response":"HealthResponse","responseStream":false},
   },
   FunctionRuntime: {

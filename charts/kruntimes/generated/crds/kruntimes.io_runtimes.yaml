@@ -243,6 +243,28 @@ spec:
                     - Disabled
                     - BestEffort
                     - Required
+                defaultLimits:
+                  description: Limits for each Run that does not set its own. A change replaces the Pods.
+                  type: object
+                  properties:
+                    memory:
+                      description: Maximum memory of all processes together, such as `512Mi`.
+                      x-kubernetes-int-or-string: true
+                      anyOf:
+                        - type: integer
+                        - type: string
+                    disk:
+                      description: Maximum size of the working, home and temporary directories, such as `2Gi`.
+                      x-kubernetes-int-or-string: true
+                      anyOf:
+                        - type: integer
+                        - type: string
+                    processes:
+                      description: Maximum number of processes. Each thread counts as one.
+                      x-kubernetes-int-or-string: true
+                      anyOf:
+                        - type: integer
+                        - type: string
                 workspace:
                   description: Volume to mount at `/workspace`, as a core/v1 VolumeSource. At most one source can be set. Defaults to `emptyDir`.
                   type: object

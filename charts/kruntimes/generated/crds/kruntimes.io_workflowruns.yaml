@@ -193,6 +193,34 @@ spec:
                           fail-fast:
                             description: If true, the other instances are cancelled when one fails. Defaults to true.
                             type: boolean
+                      resources:
+                        description: Resources that the job can use.
+                        type: object
+                        required:
+                          - limits
+                        properties:
+                          limits:
+                            description: Limits above which a step fails. They include the files and background processes of earlier steps.
+                            type: object
+                            properties:
+                              memory:
+                                description: Maximum memory of all processes together, such as `512Mi`.
+                                x-kubernetes-int-or-string: true
+                                anyOf:
+                                  - type: integer
+                                  - type: string
+                              disk:
+                                description: Maximum size of the working, home and temporary directories, such as `2Gi`.
+                                x-kubernetes-int-or-string: true
+                                anyOf:
+                                  - type: integer
+                                  - type: string
+                              processes:
+                                description: Maximum number of processes. Each thread counts as one.
+                                x-kubernetes-int-or-string: true
+                                anyOf:
+                                  - type: integer
+                                  - type: string
                       retry:
                         description: How to retry after a failure.
                         type: object

@@ -1,0 +1,69 @@
+/** The executor's flags for the Runtime's default limits, and for the storage that it must keep from filling up. */
+import { stableJson } from "#api/json.ts";
+import type { RuntimeSpec } from "#api/kinds/runtime.ts";
+import { limitAmounts, type StorageBudget } from "#api/limits.ts";
+import { podPaths, podVolumes } from "#api/pod-layout.ts";
+import { wholeNumber } from "#api/quantity.ts";
+import type { Container, PodSpec, Volume } from "#kube/builtin.ts";
+import { type ClusterSettings, platformContainer } from "./on-cluster.ts";
+
+/** The executor cannot see container logs, which count as ephemeral storage. By default, the kubelet keeps five files of 10 MiB. */
+const logBytes = 50 * 2 ** 20;
+
+export function limitArgs(spec: RuntimeSpec, cluster: ClusterSettings | undefined): string[] {
+  const budgets = cluster === undefined ? [] : storageBudgets(spec, cluster);
+  return [
+    ...(spec.defaultLimits ? [`--default-limits=${stableJson(limitAmounts(spec.defaultLimits))}`] : []),
+    ...budgets.map((budget) => `--storage=${stableJson(budget)}`),
+  ];
+}
+
+/** Kubernetes also accepts sizes that are not a whole number of bytes, such as `0.1Gi`. */
+function bytesOf(quantity: string | number = 0): number {
+  const [, amount, unit] = /^([\d.]+)(.*)$/.exec(String(quantity)) ?? [];
+  return wholeNumber(quantity) ?? Math.floor((Number(amount) * (wholeNumber(`1000${unit}`) ?? 0)) / 1000);
+}
+
+const limitOf = (container?: Partial<Container>) => bytesOf(container?.resources?.limits?.["ephemeral-storage"]);
+const isOnNode = ({ emptyDir }: Pick<Volume, "emptyDir">) => emptyDir !== undefined && !emptyDir.medium;
+
+/** Mirrors the checks of `localStorageEviction` in the kubelet (pkg/kubelet/eviction/eviction_manager.go). */
+function storageBudgets(spec: RuntimeSpec, cluster: ClusterSettings): StorageBudget[] {
+  const { containers, initContainers = [], volumes = [] } = spec.template.spec as PodSpec;
+  const source = Object.keys(spec.workspace ?? {}).length > 0 ? spec.workspace : { emptyDir: {} };
+  const workspace = {
+    ...(source as Pick<Volume, "emptyDir">),
+    name: podVolumes.workspace,
+    paths: [podPaths.workspace],
+  };
+  const mounts = containers[0]?.volumeMounts ?? [];
+  const pathsOf = ({ name }: Volume) => {
+    const own = mounts.filter((mount) => mount.name === name);
+    const whole = own.find(({ subPath }) => !subPath);
+    return (whole ? [whole] : own).map(({ mountPath }) => mountPath);
+  };
+  const onNode = [workspace, ...volumes.map((volume) => ({ ...volume, paths: pathsOf(volume) }))].filter(isOnNode);
+  const sidecars = initContainers.filter(({ restartPolicy }) => restartPolicy === "Always");
+  const running = [...containers, ...sidecars, platformContainer(cluster, spec)];
+  const podBytes = Math.max(
+    running.reduce((sum, container) => sum + limitOf(container), 0),
+    ...initContainers.map(limitOf),
+  );
+  const sized = [
+    ...onNode.map(({ name, paths, emptyDir }) => ({
+      name: `volume ${name}`,
+      paths,
+      bytes: bytesOf(emptyDir?.sizeLimit),
+    })),
+    {
+      name: "the Pod's ephemeral storage",
+      paths: ["/", podPaths.executor, ...onNode.flatMap(({ paths }) => paths)],
+      bytes: podBytes - Math.min(logBytes, Math.floor(podBytes / 10)),
+    },
+    { name: "the container's ephemeral storage", paths: ["/"], bytes: limitOf(containers[0]) },
+  ];
+  return [
+    ...(isOnNode(workspace) ? [] : [{ name: `volume ${workspace.name}`, paths: workspace.paths }]),
+    ...sized.filter(({ paths, bytes }) => bytes > 0 && paths.length > 0),
+  ];
+}

@@ -1,0 +1,66 @@
+/** What the processes of one attempt have used, and whether the attempt was stopped for it. */
+import type { RunUsage } from "#api/kinds/limits.ts";
+import type { LimitAmounts } from "#api/limits.ts";
+import { type Breach, type ExecutionId, executionKey } from "#runtime/executor-client.ts";
+import type { Counters, ProcessSample } from "./sampler.ts";
+
+const zero: Counters = { cpuMs: 0, writtenBytes: 0 };
+
+const total = (all: readonly Counters[]): Counters =>
+  all.reduce((a, b) => ({ cpuMs: a.cpuMs + b.cpuMs, writtenBytes: a.writtenBytes + b.writtenBytes }), zero);
+
+export class Account {
+  readonly id: ExecutionId;
+  /** Accounts with the same scope share their limits, like a step and the servers that earlier steps of its job left running. */
+  readonly scope: string;
+  readonly limits: LimitAmounts;
+  readonly directories: readonly string[];
+  peakMemoryBytes = 0;
+  /** How much the directories have grown during the attempt. */
+  grownBytes = 0;
+  /** The latest breach. A chunk of a Batch continues after a breach, so it can have several. */
+  breach: Breach | undefined;
+  /** Whether the attempt has ended. Its background processes may still be running. */
+  isOver = false;
+  processes: readonly ProcessSample[] = [];
+  /** The counters of the processes that have exited, except for those that a running parent has taken over. */
+  #exited = zero;
+
+  constructor(id: ExecutionId, limits: LimitAmounts, directories: readonly string[], scope = executionKey(id)) {
+    this.id = id;
+    this.scope = scope;
+    this.limits = limits;
+    this.directories = directories;
+  }
+
+  get counters(): Counters {
+    return total([this.#exited, ...this.processes]);
+  }
+
+  get usage(): RunUsage {
+    return { cpuMilliseconds: Math.round(this.counters.cpuMs), peakMemoryBytes: this.peakMemoryBytes };
+  }
+
+  /**
+   * Replaces the known processes. A parent that waits for its child takes over the child's counters. The counters of any other
+   * process that has exited, such as a daemon or the child of a killed shell, are kept here.
+   *
+   * @param reaped the PID and the final counters of a main process that has exited
+   */
+  update(processes: readonly ProcessSample[], reaped?: Counters & { readonly pid: number }): void {
+    const next = new Map<number, Counters>([...processes, ...(reaped ? [reaped] : [])].map((one) => [one.pid, one]));
+    const last = new Map(this.processes.map((one) => [one.pid, one]));
+    const heirOf = ({ parent }: ProcessSample): number => {
+      const above = last.get(parent);
+      return above === undefined || next.has(parent) ? parent : heirOf(above);
+    };
+    const gone = this.processes.filter(({ pid }) => !next.has(pid));
+    const lost = [...Map.groupBy(gone, heirOf)].map(([heir, children]): Counters => {
+      const [expected, found] = [total([last.get(heir) ?? zero, ...children]), next.get(heir) ?? zero];
+      const missing = (name: keyof Counters) => Math.max(0, expected[name] - found[name]);
+      return { cpuMs: missing("cpuMs"), writtenBytes: missing("writtenBytes") };
+    });
+    this.#exited = total([this.#exited, reaped ?? zero, ...lost]);
+    this.processes = processes;
+  }
+}

@@ -1,0 +1,155 @@
+/** Measures all attempts of an executor periodically, and kills the processes of an attempt that exceeds a limit. */
+import type { LimitAmounts } from "#api/limits.ts";
+import type { Cancel } from "#kube/ports.ts";
+import type { Background } from "#runtime/executor/background.ts";
+import type { Marks } from "#runtime/executor/environment.ts";
+import { type KillWorld, killAll } from "#runtime/executor/kill.ts";
+import type { ResourceUsage } from "#runtime/executor/libc.ts";
+import type { Memory } from "#runtime/executor/memory/port.ts";
+import {
+  type AccountRequest,
+  type Breach,
+  type ExecutionId,
+  type ExecutorHealth,
+  executionKey,
+} from "#runtime/executor-client.ts";
+import { Account } from "./account.ts";
+import { memoryBreach, processBreach } from "./breaches.ts";
+import type { DiskGuard } from "./disk-guard.ts";
+import { exceedsOwnPeak, memoryOf, type ProcessSampler } from "./sampler.ts";
+
+export interface AccountsDeps extends KillWorld {
+  /** Marks the processes of this executor. */
+  readonly executor: string;
+  readonly defaults: LimitAmounts;
+  readonly background: Background;
+  readonly memory: Memory;
+  readonly sampler: ProcessSampler;
+  readonly disk: DiskGuard;
+}
+
+/** The pause between two samples is `factor` times as long as a sample took, within these bounds. */
+const enforcing = { minMs: 100, maxMs: 1000, factor: 50 };
+const observing = { minMs: 250, maxMs: 2000, factor: 100 };
+const idleMs = 1000;
+/** The samples are likely to miss the peak of a program that ends within this time. */
+const briefMs = 500;
+
+const keyOf = ({ runUid, attempt }: ExecutionId) => executionKey({ runUid, attempt });
+
+export class Accounts {
+  readonly #deps: AccountsDeps;
+  readonly #accounts = new Map<string, Account>();
+  /** The accounts whose processes are being killed. */
+  readonly #killing = new Map<Account, Promise<unknown>>();
+  #cancel: Cancel | undefined;
+  #isIdle = true;
+
+  constructor(deps: AccountsDeps) {
+    this.#deps = deps;
+    this.#check();
+  }
+
+  get health(): Required<Pick<ExecutorHealth, "breaches" | "diskPressure">> {
+    const breaches = [...this.#accounts.values()].flatMap(({ id, breach }) => (breach ? [{ ...id, breach }] : []));
+    return { breaches, diskPressure: this.#deps.disk.pressure };
+  }
+
+  get(id: ExecutionId): Account | undefined {
+    return this.#accounts.get(keyOf(id));
+  }
+
+  /** Returns the account of an attempt, and creates it if necessary. */
+  open(request: AccountRequest & { readonly backgroundOwner?: string }): Account {
+    const known = this.get(request);
+    if (known !== undefined) return known;
+    const { runUid, attempt, limits: own, backgroundOwner } = request;
+    const limit = (name: keyof LimitAmounts) => own?.[name] || (this.#deps.defaults[name] ?? 0);
+    const limits = { memory: limit("memory"), disk: limit("disk"), processes: limit("processes") };
+    const account = new Account({ runUid, attempt }, limits, own?.directories ?? [], backgroundOwner);
+    this.#accounts.set(keyOf(request), account);
+    this.#deps.disk.noteUse(account);
+    if (this.#isIdle) this.#schedule(enforcing.minMs);
+    this.#isIdle = false;
+    return account;
+  }
+
+  close(id: ExecutionId): void {
+    const account = this.get(id);
+    if (account !== undefined) account.isOver = true;
+  }
+
+  /** Records what the kernel reported about a main process and the descendants that it waited for. */
+  noteExit(account: Account, pid: number, usage: ResourceUsage, durationMs: number): void {
+    const left = account.processes.filter((one) => one.pid !== pid && this.#deps.sampler.isRunning(one.pid));
+    account.update(left, { ...usage, pid });
+    const estimate = durationMs < briefMs ? Math.min(usage.touchedBytes, usage.maxResidentBytes) : 0;
+    const peak = exceedsOwnPeak(usage.maxResidentBytes) ? usage.maxResidentBytes : estimate;
+    account.peakMemoryBytes = Math.max(account.peakMemoryBytes, peak);
+  }
+
+  /** Checks the limits once more when a program has ended, and waits for the kill that follows a breach. */
+  async settle(account: Account, isTask: boolean): Promise<void> {
+    const { memory, disk } = this.#deps;
+    const breach = memory.takeBreach?.(account.scope) ?? (isTask ? await disk.checkNow(account) : undefined);
+    if (breach !== undefined && !(isTask && account.breach)) this.#kill(account.scope, breach);
+    await this.#killing.get(account);
+  }
+
+  stop(): void {
+    this.#cancel?.();
+  }
+
+  #schedule(ms: number): void {
+    this.#cancel?.();
+    this.#cancel = this.#deps.clock.after(ms, () => this.#check());
+  }
+
+  #check(): void {
+    const { clock, sampler, disk, background } = this.#deps;
+    const start = clock.monotonic();
+    for (const [key, { isOver, id }] of this.#accounts) if (isOver && !background.has(id)) this.#accounts.delete(key);
+    const accounts = [...this.#accounts.values()];
+    this.#isIdle = accounts.length === 0;
+    const samples = Map.groupBy(this.#isIdle ? [] : sampler.sample(), ({ owner }) => keyOf(owner));
+    for (const [key, account] of this.#accounts) {
+      account.update(samples.get(key) ?? []);
+      account.peakMemoryBytes = Math.max(account.peakMemoryBytes, memoryOf(account.processes, account.peakMemoryBytes));
+    }
+    for (const [scope, members] of Map.groupBy(accounts, ({ scope }) => scope)) {
+      const breach = this.#deps.memory.takeBreach?.(scope) ?? breachOf(members);
+      if (breach !== undefined) this.#kill(scope, breach);
+    }
+    disk.check(accounts, ({ scope }, breach) => this.#kill(scope, breach));
+    const isEnforcing = disk.isFilling || accounts.some(({ limits }) => Object.values(limits).some(Boolean));
+    const { minMs, maxMs, factor } = isEnforcing ? enforcing : observing;
+    if (!this.#isIdle) this.#schedule(Math.min(maxMs, Math.max(minMs, factor * (clock.monotonic() - start))));
+    else if (disk.hasBudgets) this.#schedule(idleMs);
+  }
+
+  /** There is no grace period, because the program would continue to use what the other Runs need. */
+  #kill(scope: string, breach: Breach): void {
+    const members = [...this.#accounts.values()].filter((one) => one.scope === scope && !this.#killing.has(one));
+    if (members.length === 0) return;
+    const keys = new Set(members.map(({ id }) => keyOf(id)));
+    const owns = (marks: Marks) => marks.executor === this.#deps.executor && keys.has(keyOf(marks));
+    const killed = killAll({ owns }, { due: 0 }, this.#deps);
+    for (const account of members) {
+      account.breach = breach;
+      this.#killing.set(
+        account,
+        killed.then(() => this.#killing.delete(account)),
+      );
+    }
+  }
+}
+
+function breachOf(members: readonly Account[]): Breach | undefined {
+  const { memory, processes } = members.at(-1)?.limits ?? {};
+  const all = members.flatMap((account) => account.processes);
+  const threads = all.reduce((sum, one) => sum + one.threads, 0);
+  if (processes && threads > processes) return processBreach(threads, processes);
+  // When a process exits or forks during a measurement, shared pages count twice. A second measurement must therefore agree.
+  const used = memory && memoryOf(all, memory) > memory ? memoryOf(all, memory) : 0;
+  return memory && used > memory ? memoryBreach(used, memory) : undefined;
+}

@@ -1,0 +1,89 @@
+import { expect, test } from "vitest";
+import type { StorageBudget } from "#api/limits.ts";
+import { sleep } from "#kube/ports.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { Account } from "./account.ts";
+import { DiskGuard } from "./disk-guard.ts";
+
+const mib = 2 ** 20;
+const volume = { name: "volume workspace", paths: ["/w"], bytes: 1000 * mib };
+
+/** A Pod in virtual time. The directory `/w/runs/huge` has a million files, and takes five seconds to measure. */
+function podWith(budget: StorageBudget) {
+  const clock = new VirtualClock();
+  const sizes = new Map<string, number>();
+  const accounts: Account[] = [];
+  const measured: string[] = [];
+  const reader = {
+    async measure(path: string) {
+      measured.push(path);
+      if (path === "/w/runs/huge") await sleep(clock, 5000);
+      return { bytes: sizes.get(path) ?? 0, entries: 1e6 };
+    },
+    list: async (parent: string) => [...sizes.keys()].filter((path) => path.startsWith(`${parent}/`)),
+    fileSystem: async () => ({ used: sizes.values().reduce((a, b) => a + b, 0), capacity: volume.bytes }),
+  };
+  const guard = new DiskGuard({ clock, reader, budgets: [budget], root: "/w" });
+  return {
+    ...{ guard, sizes, measured },
+    stopped: () => accounts.flatMap(({ id, breach }) => (breach ? [`${id.runUid} ${breach.reason}`] : [])),
+    /** Starts a Run, and returns a function that writes as that Run. */
+    start(runUid: string, disk = 0) {
+      const account = new Account({ runUid, attempt: 1 }, { disk: disk * mib }, [
+        `/w/runs/${runUid}`,
+        `/w/.kruntimes/runs/${runUid}`,
+      ]);
+      accounts.push(account);
+      return (mebibytes: number, path = `/w/runs/${runUid}`) => {
+        if (account.breach) return;
+        sizes.set(path, (sizes.get(path) ?? 0) + mebibytes * mib);
+        account.update([], { pid: 2, cpuMs: 0, writtenBytes: mebibytes * mib });
+      };
+    },
+    async tick(count: number, work = () => {}) {
+      for (let done = 0; done < count; done++) {
+        work();
+        guard.check(accounts, (account, breach) => Object.assign(account, { breach }));
+        await new Promise(setImmediate);
+        await clock.advance(100);
+      }
+    },
+  };
+}
+
+test.for<[string, StorageBudget, string]>([
+  ["an emptyDir", volume, "/w/runs/filler"],
+  ["a claim", { name: volume.name, paths: volume.paths }, "/w/runs/filler"],
+  ["the container's files", { ...volume, paths: ["/", "/w"] }, "/"],
+])("only the Run that fills %s is stopped, and not a larger Run or a slow writer", async ([, budget, path]) => {
+  const pod = podWith(budget);
+  const [filler, slow] = [pod.start("filler"), pod.start("slow")];
+  pod.start("huge")(700);
+  await pod.tick(100);
+  expect(pod.guard.pressure).toBe("");
+  await pod.tick(200, () => [filler(5, path), slow(0.02)]);
+  expect(pod.stopped()).toEqual(["filler DiskPressure"]);
+  expect(pod.guard.pressure).toMatch(/nearly full \(9[5-9]\d\.\d MiB of 1000\.0 MiB\)/);
+  pod.sizes.delete(path);
+  await pod.tick(20);
+  expect(pod.guard.pressure).toBe("");
+});
+
+test("a million files are measured again only when their Run approaches its limit", async () => {
+  const pod = podWith(volume);
+  const write = pod.start("huge", 500);
+  await pod.tick(1000, () => write(0.01));
+  expect(pod.measured.filter((path) => path === "/w/runs/huge")).toHaveLength(1);
+  write(500);
+  await pod.tick(60);
+  expect(pod.stopped()).toEqual(["huge DiskLimitExceeded"]);
+});
+
+test("a file that a Run moves between its directories counts once", async () => {
+  const pod = podWith(volume);
+  pod.start("huge", 700)(600);
+  await pod.tick(100);
+  pod.sizes.set("/w/runs/huge", 0).set("/w/.kruntimes/runs/huge", 600 * mib);
+  await pod.tick(100);
+  expect([pod.stopped(), pod.guard.pressure]).toEqual([[], ""]);
+});

@@ -1,0 +1,202 @@
+/**
+ * Enforces the disk limits of Runs, and stops a Run before it fills storage that the whole Pod needs. Each Run and workspace is
+ * measured separately, so a directory with a million files does not delay the others.
+ */
+import type { StorageBudget } from "#api/limits.ts";
+import { reservedDirectory } from "#api/paths.ts";
+import { runParents } from "#files/layout.ts";
+import type { Clock } from "#kube/ports.ts";
+import type { Breach } from "#runtime/executor-client.ts";
+import type { Account } from "./account.ts";
+import { diskBreach } from "./breaches.ts";
+import { DirectoryMeter } from "./directory-meter.ts";
+import type { DiskReader } from "./disk-reader.ts";
+import { SharedStorage } from "./shared-storage.ts";
+
+export interface DiskGuardDeps {
+  readonly clock: Clock;
+  readonly reader: DiskReader;
+  readonly budgets: readonly StorageBudget[];
+  /** The mount path of the workspace volume. */
+  readonly root: string;
+}
+
+const maxMeasurements = 32;
+/** A directory that takes longer than this to measure is large. It is not measured when a program ends. */
+const largeMs = 100;
+/** A Run that starts above its limit can still write this much, so that a cleanup step can run. */
+const toleratedBytes = 2 ** 20;
+
+export class DiskGuard {
+  readonly #deps: DiskGuardDeps;
+  readonly #storages: readonly SharedStorage[];
+  /** The mount paths whose size is known only by measuring all of their files. */
+  readonly #mounts: ReadonlySet<string>;
+  /** The directories that contain the directories of Runs and workspaces. */
+  readonly #parents: readonly string[];
+  readonly #meters = new Map<string, DirectoryMeter>();
+  #listed: readonly string[] = [];
+  #refreshing: Promise<void> | undefined;
+  /** For each Run that seems to use too much, the time after which its directories must have been measured. */
+  #suspects = new Map<Account, number>();
+  #checkedAt = 0;
+
+  constructor(deps: DiskGuardDeps) {
+    const { budgets, root } = deps;
+    this.#deps = deps;
+    this.#storages = budgets.map((budget) => new SharedStorage(budget));
+    this.#mounts = new Set(budgets.flatMap(({ bytes, paths }) => (bytes === undefined ? [] : paths)));
+    const parents = [...runParents(root), `${root}/persistent`, `${root}/${reservedDirectory}/persistent`];
+    this.#parents = this.#mounts.has(root) ? parents : [];
+  }
+
+  get hasBudgets(): boolean {
+    return this.#storages.length > 0;
+  }
+
+  get isFilling(): boolean {
+    return this.#storages.some(({ used, capacity }) => used > capacity / 2);
+  }
+
+  /** Why the Pod must not accept new work, or an empty string. */
+  get pressure(): string {
+    return this.#storages.find(({ pressure }) => pressure)?.pressure ?? "";
+  }
+
+  /** Call this for each new attempt, because it can end before the next check. */
+  noteUse({ directories }: Account): void {
+    for (const path of [...directories, ...this.#mounts]) {
+      const meter = this.#meters.get(path);
+      if (meter !== undefined) meter.wasUsed = true;
+    }
+  }
+
+  /** Acts on the finished measurements, and starts those that are due. It never waits, because a volume can hang. */
+  check(accounts: readonly Account[], stop: (account: Account, breach: Breach) => void): void {
+    const watched = accounts.filter(({ limits }) => this.hasBudgets || limits.disk);
+    const paths = new Set([...watched.flatMap(({ directories }) => directories), ...this.#mounts, ...this.#listed]);
+    for (const path of this.#meters.keys()) if (!paths.has(path)) this.#meters.delete(path);
+    const meters = [...paths].map((path) => this.#meterOf(path));
+    const active = watched.filter(({ isOver, processes }) => !isOver || processes.length > 0);
+    this.#enforce(active, stop);
+    const sharers = Math.max(1, meters.filter(({ wasUsed, costMs }) => wasUsed && costMs > largeMs / 10).length);
+    let running = meters.filter(({ measuring }) => measuring).length;
+    for (const meter of meters) {
+      if (meter.measuring || running >= maxMeasurements) continue;
+      const writers = this.#writersOf(meter, active);
+      if (!meter.isDue(writers, this.#headroomOf(meter, writers), sharers)) continue;
+      running++;
+      void this.#measure(meter, writers);
+    }
+    this.#refreshing ??= this.#refresh().finally(() => {
+      this.#refreshing = undefined;
+    });
+  }
+
+  /** Checks the limit of a task that has ended, so that the result does not depend on how fast the task wrote. */
+  async checkNow(account: Account): Promise<Breach | undefined> {
+    if (!account.limits.disk) return undefined;
+    const meters = this.#metersOf(account).filter(({ costMs }) => costMs < largeMs);
+    await Promise.all(meters.map(({ measuring }) => measuring));
+    await Promise.all(meters.map((meter) => this.#measure(meter, [account])));
+    // The files may have been removed from a large directory since it was measured.
+    if (this.#breachOf(account)) await Promise.all(this.#metersOf(account).map((one) => this.#measure(one, [account])));
+    return this.#breachOf(account);
+  }
+
+  #enforce(active: readonly Account[], stop: (account: Account, breach: Breach) => void): void {
+    const now = this.#deps.clock.monotonic();
+    const earlier = this.#suspects;
+    this.#suspects = new Map();
+    // A file that a Run has moved counts twice until both directories are measured again.
+    const isConfirmed = (account: Account) => {
+      const since = earlier.get(account) ?? this.#checkedAt;
+      this.#suspects.set(account, since);
+      const stale = this.#metersOf(account).filter(({ measuredAt }) => measuredAt < since);
+      for (const meter of stale) void this.#measure(meter, this.#writersOf(meter, active));
+      return stale.length === 0;
+    };
+    const candidates = active.filter(({ breach, processes }) => breach === undefined || processes.length > 0);
+    for (const account of candidates) {
+      const breach = this.#breachOf(account);
+      if (breach !== undefined && isConfirmed(account)) stop(account, breach);
+    }
+    for (const storage of this.#storages) {
+      if (storage.budget.bytes !== undefined) {
+        storage.used = sizeOf([...this.#meters.values()].filter((meter) => this.#storagesOf(meter).includes(storage)));
+      }
+      const filler = storage.findFiller(candidates, now);
+      if (filler === undefined || !isConfirmed(filler)) continue;
+      stop(filler, { reason: "DiskPressure", message: `${storage.pressure}, and this Run was filling it` });
+      for (const each of this.#storages) each.noteStopped(now);
+    }
+    this.#checkedAt = now;
+  }
+
+  #breachOf(account: Account): Breach | undefined {
+    const { disk } = account.limits;
+    if (!disk || account.grownBytes <= Math.min(toleratedBytes, disk / 2)) return undefined;
+    const used = sizeOf(this.#metersOf(account));
+    return used > disk ? diskBreach(used, disk) : undefined;
+  }
+
+  /** Measures a directory, and charges its growth to the Run that has written the most in the meantime. */
+  #measure(meter: DirectoryMeter, writers: readonly Account[]): Promise<void> {
+    const read = () => this.#deps.reader.measure(meter.path, new Set([...this.#parents, ...this.#mounts]));
+    meter.measuring ??= meter.measure(read, writers, this.#headroomOf(meter, writers)).then(({ growth, written }) => {
+      meter.measuring = undefined;
+      // The last writer is the newest, which is the running step of a job.
+      const top = written.sort((a, b) => a.bytes - b.bytes).at(-1);
+      if (top === undefined) return;
+      const isShared = this.#mounts.has(meter.path);
+      if (!isShared) top.account.grownBytes += growth;
+      for (const one of this.#storagesOf(meter))
+        one.noteGrowth(top.account, isShared ? Math.min(growth, top.bytes) : growth);
+    });
+    return meter.measuring;
+  }
+
+  async #refresh(): Promise<void> {
+    const { reader } = this.#deps;
+    this.#listed = (await Promise.all(this.#parents.map((path) => reader.list(path)))).flat();
+    for (const storage of this.#storages) {
+      const {
+        bytes,
+        paths: [path = ""],
+      } = storage.budget;
+      const found = bytes === undefined ? await reader.fileSystem(path) : undefined;
+      // Some network file systems report no size.
+      if (found?.capacity) Object.assign(storage, found);
+    }
+  }
+
+  #meterOf(path: string): DirectoryMeter {
+    const meter = this.#meters.get(path) ?? new DirectoryMeter(path, this.#deps.clock);
+    this.#meters.set(path, meter);
+    return meter;
+  }
+
+  #metersOf({ directories }: Account): DirectoryMeter[] {
+    return directories.map((path) => this.#meterOf(path));
+  }
+
+  #writersOf({ path }: DirectoryMeter, active: readonly Account[]): readonly Account[] {
+    return this.#mounts.has(path) ? active : active.filter(({ directories }) => directories.includes(path));
+  }
+
+  #storagesOf({ path }: DirectoryMeter): SharedStorage[] {
+    return this.#storages.filter(({ budget }) =>
+      budget.paths.includes(this.#mounts.has(path) ? path : this.#deps.root),
+    );
+  }
+
+  #headroomOf(meter: DirectoryMeter, writers: readonly Account[]): number {
+    const ofRuns = (this.#mounts.has(meter.path) ? [] : writers).flatMap((account) => {
+      const { disk } = account.limits;
+      return disk ? [Math.max(disk / 100, disk - sizeOf(this.#metersOf(account)))] : [];
+    });
+    return Math.min(...ofRuns, ...this.#storagesOf(meter).map(({ headroom }) => headroom));
+  }
+}
+
+const sizeOf = (meters: readonly DirectoryMeter[]) => meters.reduce((sum, { bytes }) => sum + bytes, 0);

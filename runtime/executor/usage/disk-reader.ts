@@ -1,0 +1,61 @@
+/** Adapter that measures directories and file systems. Programs change them at the same time, so unreadable entries are skipped. */
+import { statfs } from "node:fs/promises";
+import { diskOf } from "#files/direct-disk.ts";
+import type { Disk } from "#files/disk.ts";
+
+export interface DiskReader {
+  /** Like `du -x`, which is how the kubelet measures. It follows no links, and leaves out the paths in `skipped`. */
+  measure(path: string, skipped: ReadonlySet<string>): Promise<{ readonly bytes: number; readonly entries: number }>;
+  /** Returns the paths of a directory's entries. */
+  list(path: string): Promise<string[]>;
+  fileSystem(path: string): Promise<{ readonly used: number; readonly capacity: number } | undefined>;
+}
+
+const overlayType = 0x794c7630;
+const ignore = () => undefined;
+/** Names are latin1, which preserves every byte. */
+const raw = (path: string) => Buffer.from(path, "latin1");
+
+async function* entriesOf(disk: Disk, directory: string): AsyncGenerator<string> {
+  try {
+    for await (const name of disk.names(raw(directory))) yield `${directory === "/" ? "" : directory}/${name}`;
+  } catch {
+    // The directory was removed, or is not readable.
+  }
+}
+
+/** @param startTime when the container started, in milliseconds since the epoch. Older files in `/` belong to the image. */
+export const systemDiskReader = (startTime: number): DiskReader => ({
+  async measure(path, skipped) {
+    const found = { bytes: 0, entries: 0 };
+    const disk = await diskOf(path).catch(ignore);
+    const top = await disk?.find(path).catch(ignore);
+    if (disk === undefined || !top?.isDirectory()) return found;
+    const since = path === "/" ? startTime : 0;
+    // overlayfs copies all directories above a changed file, so an older directory contains nothing new.
+    const isOverlay = path === "/" && (await statfs(path)).type === overlayType;
+    const pending = [Buffer.from(path).toString("latin1")];
+    for (let directory = pending.pop(); directory !== undefined; directory = pending.pop()) {
+      for await (const entry of entriesOf(disk, directory)) {
+        found.entries++;
+        const info = skipped.has(entry) ? undefined : await disk.find(raw(entry)).catch(ignore);
+        if (info === undefined || (info.isDirectory() && info.dev !== top.dev)) continue;
+        const isNew = info.ctimeMs >= since;
+        // Each hard link counts for its share of the file, which needs no table of inodes.
+        if (isNew) found.bytes += Math.round((info.blocks * 512) / (info.isDirectory() ? 1 : info.nlink || 1));
+        if (info.isDirectory() && (isNew || !isOverlay)) pending.push(entry);
+      }
+    }
+    return found;
+  },
+  list: (path) =>
+    diskOf(path).then(
+      (disk) => Array.fromAsync(entriesOf(disk, path)),
+      () => [],
+    ),
+  fileSystem: (path) =>
+    statfs(path).then(
+      ({ blocks, bavail, bsize }) => ({ used: (blocks - bavail) * bsize, capacity: blocks * bsize }),
+      ignore,
+    ),
+});
