@@ -1,3 +1,4 @@
+import { archivable, archivedResource, archivedWorkflowRuns, archiveGroup, archiveVersion } from "#api/archive-api.ts";
 import { functionsGroup, functionsVersion } from "#api/function-api.ts";
 import { logsGroup, logsVersion } from "#api/log-api.ts";
 import { batches, runs, runtimes } from "#api/resources.ts";
@@ -19,11 +20,10 @@ function groupOf(
   { kind: parent, plural }: { readonly kind: string; readonly plural: string },
   ...subresources: readonly Subresource[]
 ) {
-  const groupVersion = `${name}/${version}`;
-  const resources = [
+  return groupWith(name, version, [
     // List the parent without verbs. With any verb, `kubectl get runs` would query this server. Without the entry, `auth can-i` would
     // not recognize the subresource.
-    { name: plural, singularName: "", namespaced: true, kind: parent, verbs: [] as string[] },
+    { name: plural, singularName: "", namespaced: true, kind: parent, verbs: [] },
     ...subresources.map(({ subresource, kind, verbs = ["get"] }) => ({
       name: `${plural}/${subresource}`,
       singularName: "",
@@ -31,7 +31,20 @@ function groupOf(
       kind,
       verbs,
     })),
-  ] as const;
+  ]);
+}
+
+interface Resource {
+  /** The plural, or `PLURAL/SUBRESOURCE`. */
+  readonly name: string;
+  readonly singularName: string;
+  readonly namespaced: boolean;
+  readonly kind: string;
+  readonly verbs: readonly string[];
+}
+
+function groupWith(name: string, version: string, resources: readonly Resource[]) {
+  const groupVersion = `${name}/${version}`;
   const listed = { name, versions: [{ groupVersion, version }], preferredVersion: { groupVersion, version } };
   const discovery: Readonly<Record<string, object>> = {
     [`/apis/${name}`]: { kind: "APIGroup", apiVersion: "v1", ...listed },
@@ -57,4 +70,15 @@ export const groups = {
     verbs: ["create"],
   }),
   results: groupOf(resultsGroup, resultsVersion, batches, { subresource: "results", kind: "BatchResults" }),
+  archive: groupWith(archiveGroup, archiveVersion, [
+    ...archivable.map(archivedResource).map(({ kind, plural }) => ({
+      name: plural,
+      singularName: kind.toLowerCase(),
+      namespaced: true,
+      kind,
+      // Without `watch`, the garbage collector ignores the resource, so a run outlives its owner.
+      verbs: kind === archivedWorkflowRuns.kind ? ["delete", "get", "list"] : ["get"],
+    })),
+    { name: "archivedworkflowruns/record", singularName: "", namespaced: true, kind: "ArchiveRecord", verbs: ["get"] },
+  ]),
 };

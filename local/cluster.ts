@@ -13,7 +13,9 @@ import { keepPrivate } from "#apiserver/sqlite/private-file.ts";
 import type { Archive } from "#archive/port.ts";
 import { type ControllerSettings, createControllers } from "#controllers/index.ts";
 import { createScheduler } from "#controllers/scheduler/index.ts";
+import { ArchiveReader } from "#extension-api/archive/reader.ts";
 import { groups } from "#extension-api/groups.ts";
+import { withArchive } from "#kube/archive-client.ts";
 import { namespaces } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { createRecorder } from "#kube/events.ts";
@@ -22,6 +24,7 @@ import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { createReplicaSetController } from "#local/replicaset/index.ts";
 import { localAdmission } from "./admission.ts";
+import { localArchiveApi } from "./archive-api.ts";
 import { startLocalFunctions } from "./functions.ts";
 import { startLocalGateway } from "./gateway.ts";
 import { controllerUser, tokenUser } from "./identities.ts";
@@ -57,6 +60,8 @@ export interface ClusterOptions {
   readonly pool?: Pick<ControllerSettings["pool"], "sweepIntervalMs" | "previousClusters">;
   /** The retention of archived runs. Only a cluster with `sqlite` storage has an archive. */
   readonly archive?: ControllerSettings["archive"];
+  /** Replaces the SQLite archive. The caller closes it. */
+  readonly archiveDatabase?: Archive | undefined;
   /** Called with every API request and its response, for diagnostics and recordings. */
   readonly onExchange?: OnExchange;
 }
@@ -108,8 +113,10 @@ async function openArchive(stateDirectory: string): Promise<Archive> {
 async function start(options: ClusterOptions, begun: AsyncDisposableStack): Promise<Cluster> {
   const state = openState(options.stateDirectory, options.storage ?? "memory", options);
   begun.defer(() => state.release());
-  const archive = options.storage === "sqlite" ? await openArchive(options.stateDirectory) : undefined;
-  begun.defer(() => archive?.close());
+  const ownArchive =
+    options.storage === "sqlite" && !options.archiveDatabase ? await openArchive(options.stateDirectory) : undefined;
+  begun.defer(() => ownArchive?.close());
+  const archive = options.archiveDatabase ?? ownArchive;
   const { clock, random, logger } = options;
   const ending = new AbortController();
   const client = createClient(
@@ -131,11 +138,14 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
   const link = socketLink((podUid) => layout.serviceSocket(podUid));
   const portServer = await serveLocalPorts({ ...deps, link }, state.credentials.token);
   begun.defer(() => portServer.close());
+  const reader = archive && new ArchiveReader(archive, deps);
+  const clientWithArchive = reader === undefined ? client : withArchive(client, reader.get);
   const extensions = {
     ...localPortUrls({ ...deps, portSite: portServer.site }, groups.sessions.discovery),
-    ...localLogs({ ...deps, layout, logs, link }),
+    ...localLogs({ ...deps, client: clientWithArchive, layout, logs, link }),
     ...localUploads({ ...deps, link }, groups.uploads.discovery),
-    ...localResults({ ...deps, link }),
+    ...localResults({ ...deps, client: clientWithArchive, link }),
+    ...(reader && localArchiveApi(reader, clock)),
   };
   const { onExchange } = options;
   const served = withExtensions(api, extensions);

@@ -54,6 +54,8 @@ export const WorkflowRunInfo = Model(
   {
     name: Text("The name of the WorkflowRun."),
     namespace: Text("The namespace of the WorkflowRun."),
+    uid: Type.Optional(Text("The UID of the WorkflowRun. It identifies an archived run even if its name was reused.")),
+    fromArchive: Type.Optional(Flag("Whether the run was read from the archive.")),
     labels: Values("The labels of the WorkflowRun."),
     phase: Enum(workflowRunPhases, { description: "The current phase. A run that was stopped ends as `Failed`." }),
     done: Flag("Whether the run has finished, successfully or not."),

@@ -1,3 +1,4 @@
+import { withArchive } from "#kube/archive-client.ts";
 import type { Connection } from "#sdk/cluster/connection.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { printable } from "#sdk/text.ts";
@@ -25,7 +26,7 @@ export async function inCluster<T>(
   const onWarning = warner(env);
   const connection = await env.connect({ file: flags.kubeconfig, context: flags.context, onWarning });
   const cluster = {
-    client: connection.client,
+    client: withArchive(connection.client),
     server: connection.server,
     credentials: () => connection.credentials(),
     gateway: () => connection.gateway(),

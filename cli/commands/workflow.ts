@@ -17,6 +17,7 @@ import { getNamed } from "./get.ts";
 import { parsePhases } from "./list-options.ts";
 import { type ListFlags, showList } from "./show-list.ts";
 import { addWorkflowActions } from "./workflow-act.ts";
+import { addWorkflowArchive } from "./workflow-archive.ts";
 import { addWorkflowImport } from "./workflow-import.ts";
 import { addWorkflowLint } from "./workflow-lint.ts";
 import { addWorkflowRun } from "./workflow-run.ts";
@@ -43,6 +44,7 @@ export const addWorkflow: AddCommand = (parent, env, end) => {
     addWorkflowGet,
     addWorkflowWatch,
     addWorkflowActions,
+    addWorkflowArchive,
   ])
     add(workflow, env, end);
   rejectUnknownCommands(workflow, env, "workflow", elsewhere);

@@ -1,3 +1,4 @@
+import { archiveColumns, archiveGroup } from "#api/archive-api.ts";
 import { type Column, kindRecords } from "#api/kind-records.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { apiVersionOf } from "#kube/builtin.ts";
@@ -79,7 +80,8 @@ function table(
   wide: boolean,
 ): string[] {
   const kind = Object.values(kindRecords).find((entry) => entry.resource.plural === resource.plural);
-  const columns = (kind?.columns ?? []).filter(({ priority }) => wide || priority === undefined).map(readerOf);
+  const all = resource.group === archiveGroup ? archiveColumns : (kind?.columns ?? []);
+  const columns = all.filter(({ priority }) => wide || priority === undefined).map(readerOf);
   const headers = [...(allNamespaces ? ["NAMESPACE"] : []), "NAME", ...columns.map(({ header }) => header)];
   const rows = objects.map((object) => [
     ...(allNamespaces ? [object.metadata.namespace ?? ""] : []),
@@ -89,7 +91,7 @@ function table(
   return fittedTableLines(headers, rows, width);
 }
 
-function readerOf({ name, type, jsonPath }: Column) {
+function readerOf({ name, type, jsonPath }: Omit<Column, "description">) {
   const find = compilePath(jsonPath);
   const read = (object: KubeObject, now: number): string => {
     const [value] = find(object);

@@ -1,4 +1,5 @@
 import type { FastifyRequest } from "fastify";
+import { withArchive } from "#kube/archive-client.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { tokenExpiredReason } from "../protocol.ts";
@@ -21,7 +22,8 @@ export function callerResolver(cookies: LoginCookies, authenticator: Authenticat
     const login = await cookies.read(headers.cookie);
     if (login === undefined) throw notLoggedIn();
     if (tokenExpiry(login.secret) <= clock.now()) throw tokenExpired(login);
-    return { ...authenticator.callerOf(login.secret), login };
+    const access = authenticator.callerOf(login.secret);
+    return { ...access, client: withArchive(access.client), login };
   };
   return (request) => {
     const caller = callers.get(request) ?? authenticate(request);

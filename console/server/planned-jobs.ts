@@ -1,6 +1,8 @@
+import { isFromArchive } from "#api/archive-api.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
+import { readArchivedFamily } from "#kube/archive-client.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
@@ -71,7 +73,9 @@ const workflowOf = async (client: Client, run: WorkflowRun): Promise<WorkflowSpe
 async function frozenWorkflow(client: Client, run: WorkflowRun): Promise<WorkflowSpec | undefined> {
   const name = run.status?.snapshotRef?.name;
   if (name === undefined) return undefined;
-  const revision = await orNothing(client.of(controllerRevisions).get({ name, namespace: run.metadata.namespace }));
+  const revision = isFromArchive(run)
+    ? (await orNothing(readArchivedFamily(client, run.metadata)))?.snapshot
+    : await orNothing(client.of(controllerRevisions).get({ name, namespace: run.metadata.namespace }));
   const read = revision && readSnapshot(revision, run);
   return read?.ok ? read.snapshot.workflow?.spec : undefined;
 }

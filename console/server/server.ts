@@ -6,6 +6,7 @@ import { contextOf, useKeyPair } from "#process/server-lifecycle.ts";
 import { evictUnprotected, keepAliveMs, limitConnections, serverTimeouts } from "#process/server-limits.ts";
 import type { Refusal } from "../protocol.ts";
 import { addActionRoutes } from "./action-routes.ts";
+import { addArchiveRoutes } from "./archive-routes.ts";
 import { addArtifactRoutes } from "./artifact-routes.ts";
 import type { Assets } from "./assets.ts";
 import { callerResolver } from "./authentication.ts";
@@ -108,6 +109,7 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
   addObjectRoutes(app, callerOf, withGithubValues);
   addActionRoutes(app, callerOf, options);
   addStartRoutes(app, callerOf);
+  addArchiveRoutes(app, callerOf);
   addWorkflowRoutes(app, callerOf, clock);
   addFunctionRoutes(app, callerOf);
   addBatchRoutes(app, callerOf, clock);

@@ -58,6 +58,22 @@ test("both forms of discovery list runs without verbs, and the get verb on its l
         metadata: { name: "results.kruntimes.io" },
         versions: [{ resources: [{ resource: "batches", verbs: [], subresources: [{ subresource: "results" }] }] }],
       },
+      {
+        metadata: { name: "archive.kruntimes.io" },
+        versions: [
+          {
+            resources: [
+              {
+                resource: "archivedworkflowruns",
+                verbs: ["delete", "get", "list"],
+                subresources: [{ subresource: "record" }],
+              },
+              { resource: "archivedruns", verbs: ["get"], subresources: [] },
+              { resource: "archivedbatches", verbs: ["get"] },
+            ],
+          },
+        ],
+      },
     ],
   });
 });

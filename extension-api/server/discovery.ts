@@ -26,22 +26,26 @@ export const aggregatedType = (form: AggregatedForm) =>
 
 /** `GET /apis` as one document with all resources. */
 export function aggregatedDiscovery(form: AggregatedForm): object {
-  const items = Object.values(groups).map(({ name: group, version, resources: [whole, ...parts] }) => {
-    const resource = {
-      resource: whole.name,
-      responseKind: { group, version, kind: whole.kind },
-      scope: "Namespaced",
-      singularResource: whole.kind.toLowerCase(),
-      verbs: whole.verbs,
-      subresources: parts.map((part) => ({
-        subresource: part.name.slice(whole.name.length + 1),
-        responseKind: { group, version, kind: part.kind },
-        verbs: part.verbs,
-      })),
-    };
+  const items = Object.values(groups).map(({ name: group, version, resources: all }) => {
+    const resources = all
+      .filter(({ name }) => !name.includes("/"))
+      .map((whole) => ({
+        resource: whole.name,
+        responseKind: { group, version, kind: whole.kind },
+        scope: "Namespaced",
+        singularResource: whole.kind.toLowerCase(),
+        verbs: whole.verbs,
+        subresources: all
+          .filter(({ name }) => name.startsWith(`${whole.name}/`))
+          .map((part) => ({
+            subresource: part.name.slice(whole.name.length + 1),
+            responseKind: { group, version, kind: part.kind },
+            verbs: part.verbs,
+          })),
+      }));
     return {
       metadata: { name: group, creationTimestamp: null },
-      versions: [{ version, freshness: "Current", resources: [resource] }],
+      versions: [{ version, freshness: "Current", resources }],
     };
   });
   return { kind: "APIGroupDiscoveryList", apiVersion: `apidiscovery.k8s.io/${form}`, metadata: {}, items };

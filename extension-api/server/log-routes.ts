@@ -90,7 +90,8 @@ const goingAway = () =>
     1000,
   );
 
-function single(query: Readonly<Record<string, string | readonly string[]>>): Record<string, string> {
+/** @throws StatusError 400 if a query parameter is repeated */
+export function single(query: Readonly<Record<string, string | readonly string[]>>): Record<string, string> {
   const twice = Object.keys(query).find((name) => typeof query[name] !== "string");
   if (twice !== undefined) throw badRequest(`${twice} is specified more than once`);
   return query as Record<string, string>;

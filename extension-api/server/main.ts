@@ -1,5 +1,7 @@
 import { tlsLink } from "#agent-link/links.ts";
 import { SessionRelay } from "#agent-link/session-relay.ts";
+import { archiveFromEnv } from "#archive/from-env.ts";
+import { withArchive } from "#kube/archive-client.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import type { CertificateUse } from "#process/certificate-expiry.ts";
@@ -7,6 +9,8 @@ import { single } from "#process/metrics.ts";
 import { lingerMs } from "#process/server-limits.ts";
 import { servingComponent } from "#process/serving-component.ts";
 import { FunctionRouter } from "#serving/functions/router.ts";
+import { ArchiveReader } from "../archive/reader.ts";
+import { addArchiveRoutes } from "../archive/routes.ts";
 import { functionApi } from "../functions/routes.ts";
 import { groups } from "../groups.ts";
 import { keptLogs } from "../kept-logs/kept-logs.ts";
@@ -47,7 +51,11 @@ export async function main(args: readonly string[]): Promise<void> {
   const sessions = new SessionRelay(client, link);
   const router = new FunctionRouter({ ...ports, client, link, installation, replica: pod });
   const kept = installation && keptLogs({ client, clock, link });
-  const service = createLogService({ clock, runs: clusterRuns({ client, ...ports }), logs, ...(kept && { kept }) });
+  const archive = await archiveFromEnv(process.env);
+  const reader = archive && new ArchiveReader(archive, { client, ...ports });
+  const clientWithArchive = reader === undefined ? client : withArchive(client, reader.get);
+  const runs = clusterRuns({ client: clientWithArchive, ...ports });
+  const service = createLogService({ clock, runs, logs, ...(kept && { kept }) });
   const probes = await component.serveProbes({
     notReady: () =>
       isReady ? undefined : "the aggregation layer's authentication configuration has not been loaded yet",
@@ -87,7 +95,8 @@ export async function main(args: readonly string[]): Promise<void> {
         }),
       );
       addUploadRoutes(app, { client, clock, link });
-      addResultsRoute(app, { client, clock, link });
+      addResultsRoute(app, { client: clientWithArchive, clock, link });
+      addArchiveRoutes(app, reader, clock);
       const documents = { ...groups.uploads.discovery, ...groups.results.discovery };
       for (const [path, document] of Object.entries(documents)) app.get(path, () => document);
       addLogRoutes(app, {

@@ -5,10 +5,10 @@
 
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { archivedWorkflowRuns } from "#api/archive-api.ts";
 import { Closed, Count, Flag, PassedOn } from "#api/contract.ts";
 import { ResultsPage, ResultsQuery } from "#api/gateway/batches.ts";
 import { type KindRecord, kindRecords, type Verb } from "#api/kind-records.ts";
-import { apiVersion } from "#api/labels.ts";
 import { batches } from "#api/resources.ts";
 import { resultsPath } from "#api/results-api.ts";
 import { Enum } from "#api/schema.ts";
@@ -50,8 +50,8 @@ const mergePatch = "application/merge-patch+json";
 const Json = (description: string) => PassedOn(Type.Object({}, { description }));
 const returning = (code: number, description: string) => ({ [code]: { description, schema: Json(description) } });
 
-function routeOf({ kind, plural }: KindRecord["resource"], verb: Verb): Route {
-  const all = { url: `/apis/${apiVersion}/namespaces/:namespace/${plural}`, params: inNamespace };
+function routeOf({ group, version, kind, plural }: KindRecord["resource"], verb: Verb): Route {
+  const all = { url: `/apis/${group}/${version}/namespaces/:namespace/${plural}`, params: inNamespace };
   const one = { url: `${all.url}/:name`, params: named };
   const object = `The ${kind}, as the Kubernetes API represents it.`;
   const about = (summary: string) => ({ operationId: `${verb}${kind}Resource`, summary });
@@ -124,7 +124,7 @@ function upstreamOf(route: Route, { method, params, query, body }: FastifyReques
   };
 }
 
-/** Adds the routes for the `gatewayVerbs` of each kind, and for the results of Batches. */
+/** Adds the routes for the `gatewayVerbs` of each kind, for the archive, and for the results of Batches. */
 export function addResourceRoutes(gateway: FastifyInstance, deps: Omit<TaskRouteDeps, "random">): void {
   addRoute(gateway, resultsRoute, ({ params: { namespace, name }, query, raw }) =>
     deps.callers.as(tokenOf(authorizationOf(raw)), async (client) => {
@@ -137,7 +137,8 @@ export function addResourceRoutes(gateway: FastifyInstance, deps: Omit<TaskRoute
   const routes = Object.values(kindRecords).flatMap(({ resource, gatewayVerbs }) =>
     gatewayVerbs.map((verb) => routeOf(resource, verb)),
   );
-  for (const route of [...routes, selfReviewRoute]) {
+  const archiveRoutes = (["get", "list", "delete"] as const).map((verb) => routeOf(archivedWorkflowRuns, verb));
+  for (const route of [...routes, ...archiveRoutes, selfReviewRoute]) {
     addRoute(gateway, route, (request: FastifyRequest, reply: FastifyReply) =>
       deps.callers.as(tokenOf(authorizationOf(request.raw)), async ({ transport }) => {
         const upstream = upstreamOf(route, request);

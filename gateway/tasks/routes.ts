@@ -6,6 +6,7 @@ import { formatDuration, parseDuration } from "#api/duration.ts";
 import { IdempotencyHeaders, RunRequest, Task, WaitQuery } from "#api/gateway/tasks.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
+import { withArchive } from "#kube/archive-client.ts";
 import type { Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
@@ -206,7 +207,7 @@ export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): vo
       asCaller(request, async (client) => {
         const { namespace, name, artifact } = request.params;
         const { job } = request.query;
-        const entries = artifactsOfWorkflowRun(await client.of(workflowRuns).get({ namespace, name }));
+        const entries = artifactsOfWorkflowRun(await withArchive(client).of(workflowRuns).get({ namespace, name }));
         const entry = findArtifact(entries, job === undefined ? artifact : `${job}/${artifact}`, `WorkflowRun ${name}`);
         return sendArtifact(entry, reply, { client, clock });
       }),

@@ -108,3 +108,4 @@ export type { ActionOptions, ResumeOptions, RetryOptions, StopOptions } from "#s
 export { ActionError } from "#sdk/workflows/action-request.ts";
 export type { StepLogLine, WorkflowClient, WorkflowSettings } from "#sdk/workflows/client.ts";
 export { WorkflowFailedError } from "#sdk/workflows/info.ts";
+export type { ArchiveListOptions } from "./workflows/archive.ts";

@@ -21,8 +21,8 @@ export class ConsoleWorld {
     this.console = running;
   }
 
-  static async start(): Promise<ConsoleWorld> {
-    const cluster = await TestCluster.start();
+  static async start(options?: Parameters<typeof TestCluster.start>[0]): Promise<ConsoleWorld> {
+    const cluster = await TestCluster.start(options);
     await cluster.create(persistentVolumeClaims, claim);
     await cluster.create(runtimes, bashRuntime());
     await cluster.ready("bash", 1);

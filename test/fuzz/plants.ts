@@ -1,13 +1,13 @@
 /** A deliberately buggy implementation for each target. A target that misses this bug would not find real bugs either. */
 
 import { parseDuration } from "#api/duration.ts";
+import { parseFieldSelector } from "#api/field-selector.ts";
+import { parseLabelSelector } from "#api/label-selector.ts";
 import { recordsIn } from "#api/log-lines.ts";
 import { wholeNumber } from "#api/quantity.ts";
 import { RecordLine } from "#api/record-line.ts";
 import { parseTime } from "#api/time.ts";
 import { readBody } from "#apiserver/http/body.ts";
-import { parseFieldSelector } from "#apiserver/selectors/field.ts";
-import { parseLabelSelector } from "#api/label-selector.ts";
 import { parseManifests } from "#cli/manifests/parse.ts";
 import { compileSelector } from "#controllers/scheduler/label-selector.ts";
 import { decodeCursor } from "#extension-api/logs/cursor.ts";

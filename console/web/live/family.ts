@@ -1,4 +1,5 @@
 import { useMemo, useRef } from "preact/hooks";
+import { type ArchivedFamily, isFromArchive, lookupName } from "#api/archive-api.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
@@ -13,6 +14,7 @@ export interface LiveFamily extends RunFamily {
   /** Whether the plans and the called WorkflowRuns have arrived, or have failed to. */
   readonly isLoaded: boolean;
   readonly error: ApiStatus | undefined;
+  readonly archiveError: string | undefined;
 }
 
 const ownedBy = (owners: readonly WorkflowRun[]) =>
@@ -27,35 +29,48 @@ const mayHaveChildren = ({ status }: WorkflowRun) =>
  * @param pinnedJob the ID of a job for which the URL names an attempt. The Runs of its earlier attempts are followed too.
  */
 export function useFamily(run: WorkflowRun, pinnedJob: string | undefined): LiveFamily {
-  const { namespace = "", name } = run.metadata;
+  const { namespace = "", uid } = run.metadata;
+  const isArchived = isFromArchive(run);
+  const archivePath = pathTo("archived-family", namespace, uid);
+  const archived = useFetched<ArchivedFamily>(isArchived ? [archivePath] : []).get(archivePath);
   // Workflows nest at most four levels deep, including the top level.
-  const second = useChildren(namespace, [run]);
+  const second = useChildren(namespace, isArchived ? [] : [run]);
   const third = useChildren(namespace, [...second.objects.values()]);
   const fourth = useChildren(namespace, [...third.objects.values()]);
   const levels = [second, third, fourth];
-  const called = levels.flatMap(({ objects }) => [...objects.values()]);
-  const retried = [run, ...called].filter(({ status }) => (status?.jobs?.[pinnedJob ?? ""]?.attempts?.length ?? 0) > 0);
+  const called = archived?.value?.calledRuns ?? levels.flatMap(({ objects }) => [...objects.values()]);
+  const retried = (isArchived ? [] : [run, ...called]).filter(
+    ({ status }) => (status?.jobs?.[pinnedJob ?? ""]?.attempts?.length ?? 0) > 0,
+  );
   const labelSelector = `${ownedBy(retried)},${labels.job}=${pinnedJob}`;
   const stepRuns = useObjects<Run>(retried.length === 0 ? undefined : { resource: "runs", namespace, labelSelector });
 
   // All runs of one Workflow have the same plan, so the first run stands for the others.
   const planPaths = useRef(new Map<string, string>()).current;
   for (const one of [run, ...called])
-    if (!planPaths.has(planKey(one))) planPaths.set(planKey(one), pathTo("plan", namespace, one.metadata.name));
+    if (!planPaths.has(planKey(one))) planPaths.set(planKey(one), pathTo("plan", namespace, lookupName(one)));
   const plans = useFetched<PlannedJob[]>([...planPaths.values()]);
-  const inputsPath = `${pathTo("inputs", namespace, name)}?attempt=${run.status?.attempt ?? 1}`;
+  const inputsPath = `${pathTo("inputs", namespace, lookupName(run))}?attempt=${run.status?.attempt ?? 1}`;
   const inputs = useFetched<Record<string, unknown>>([inputsPath]).get(inputsPath);
 
   return useMemo(
     () => ({
       called: new Map(called.map((one) => [one.metadata.name, one])),
-      stepRuns: retried.length === 0 || stepRuns.synced ? [...stepRuns.objects.values()] : undefined,
+      stepRuns: isArchived
+        ? archived?.value?.runs
+        : retried.length === 0 || stepRuns.synced
+          ? [...stepRuns.objects.values()]
+          : undefined,
       plans: new Map([...planPaths].map(([key, path]) => [key, plans.get(path)?.value ?? []])),
       inputs: inputs?.value ?? ((run.status?.inputs ?? run.spec.inputs ?? {}) as Record<string, unknown>),
-      isLoaded: planPaths.values().every((path) => plans.has(path)) && levels.every((one) => one.synced || one.error),
+      isLoaded:
+        (!isArchived || archived !== undefined) &&
+        planPaths.values().every((path) => plans.has(path)) &&
+        levels.every((one) => one.synced || one.error),
+      archiveError: archived?.error,
       error: [...levels, stepRuns].find(({ error }) => error !== undefined)?.error,
     }),
-    [run, ...levels, stepRuns, plans, inputs],
+    [run, ...levels, stepRuns, plans, inputs, archived],
   );
 }
 

@@ -1,4 +1,5 @@
 /** The rules by which lists are filtered and sorted. */
+import { archiveSelector } from "#api/archive-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { valueText } from "./titles.ts";
@@ -26,10 +27,34 @@ export function dayRange(from: string, to: string): readonly [start: number, end
   return start < end ? [start, end] : "The From date is after the To date.";
 }
 
+const exactInput = /^([\w-]+)=(.*)$/s;
+
+/** Converts the filters in the URL of the list to field selectors for the archive. A run can match any of them. */
+export function archiveSelectors(query: Readonly<Record<string, string>>): string[] {
+  const { q = "", phase = "", from = "", to = "", input = "", workflow, waiting } = query;
+  const days = dayRange(from, to);
+  const reason = phase === "Stopped" || phase === "Terminated" ? phase : undefined;
+  const ended = reason ? "Failed" : phase || undefined;
+  if (typeof days === "string" || waiting || (ended !== undefined && ended !== "Succeeded" && ended !== "Failed"))
+    return [];
+  const [since, until] = days.map((ms) => (Number.isFinite(ms) ? new Date(ms) : undefined));
+  const [, name, value] = exactInput.exec(input) ?? [];
+  const filters = {
+    workflow: workflow || undefined,
+    phase: ended,
+    since,
+    until,
+    inputs: name ? { [name]: value } : {},
+  } as const;
+  const word = q.trim().toLowerCase() || undefined;
+  const searches = [{ nameContains: word }, ...(word && !workflow ? [{ "spec.workflowRef.name": word }] : [])];
+  return searches.map((search) => archiveSelector(filters, { "status.reason": reason, ...search }));
+}
+
 /** Whether a run was given an input. `name=value` must match exactly. Other text matches a part of any name or value. */
 export function hasInput({ spec, status }: WorkflowRun, filter: string): boolean {
   const inputs = Object.entries(status?.inputs ?? spec.inputs ?? {});
-  const [, name, value] = /^([\w-]+)=(.*)$/s.exec(filter) ?? [];
+  const [, name, value] = exactInput.exec(filter) ?? [];
   if (name !== undefined) return inputs.some(([key, given]) => key === name && valueText(given) === value);
   return inputs.some(([key, given]) => `${key}\n${valueText(given)}`.toLowerCase().includes(filter.toLowerCase()));
 }

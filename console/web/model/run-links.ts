@@ -17,7 +17,9 @@ export interface RunLinks {
   toLog(job: JobNode, step: ShownStep, line?: number, stepAttempt?: number): string;
 }
 
-export function linksOf({ metadata: { namespace = "", name } }: WorkflowRun): RunLinks {
+/** @param name the name or UID by which the page was opened */
+export function linksOf({ metadata }: WorkflowRun, name = metadata.name): RunLinks {
+  const { namespace = "" } = metadata;
   const pinned = (job: JobNode, attempts: readonly number[], step?: ShownStep) =>
     withQuery(runPath(namespace, name, job.path, step?.path), { attempt: attempts.join(".") });
   return {

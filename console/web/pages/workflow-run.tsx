@@ -1,5 +1,6 @@
 import { useMemo, useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
+import { isFromArchive } from "#api/archive-api.ts";
 import { timelineOf } from "#api/history/timeline.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
@@ -14,7 +15,7 @@ import { linksOf, pinsIn } from "../model/run-links.ts";
 import { chosenStep, type ShownStep } from "../model/steps.ts";
 import type { ChartProps } from "../parts/chart.tsx";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
-import { ErrorMessage } from "../parts/error-message.tsx";
+import { ArchiveError, ErrorMessage } from "../parts/error-message.tsx";
 import { Failures } from "../parts/failures.tsx";
 import { Gates } from "../parts/gate.tsx";
 import { JobGraph } from "../parts/job-graph.tsx";
@@ -56,7 +57,7 @@ function RunDetails({
   const { query, url, route } = useLocation();
   const { act: mayAct } = usePermissions(namespace);
   const family = useFamily(run, query.attempt === undefined ? undefined : jobPath?.split("/").at(-1));
-  const links = linksOf(run);
+  const links = linksOf(run, name);
   const latest = useMemo(() => jobTree(run, family), [family]);
   const shown = useMemo(
     () => (query.attempt === undefined ? latest : jobTree(run, family, pinsIn(jobPath, query.attempt))),
@@ -83,8 +84,10 @@ function RunDetails({
   const hasGates = jobs.some(({ steps }) => steps.some(({ phase }) => phase === "Suspended"));
   const { reason, suspended } = run.status ?? {};
   const isFailureListed = reason === "JobFailed" && (failures.length > 0 || !family.isLoaded);
+  // A Retry brings an archived run back under its name, but with a new UID.
+  const liveUrl = url.replace(runPath(namespace, name), runPath(namespace, run.metadata.name));
   const showLatestAttempt = () =>
-    route(withQuery(url, { attempt: undefined, try: undefined, run: undefined, line: undefined }), true);
+    route(withQuery(liveUrl, { attempt: undefined, try: undefined, run: undefined, line: undefined }), true);
   const [revisits, setRevisits] = useState(0);
   const navigate = (href: string) => {
     // A link to the line that is already selected opens the log again, so that the line comes back into view.
@@ -104,6 +107,7 @@ function RunDetails({
         onAction={showLatestAttempt}
       />
       {family.error !== undefined && <ErrorMessage error={family.error} />}
+      <ArchiveError error={family.archiveError} />
       <Gates jobs={jobs} mayAct={mayAct} />
       <Failures failures={failures} jobs={jobs} reports={reports} links={links} />
       <div class="run-body">
@@ -123,7 +127,7 @@ function RunDetails({
         ) : (
           <div class="overview-pane">
             {jobPath !== undefined && family.isLoaded && <p class="notice">This run has no job "{jobPath}".</p>}
-            <Graph run={run} family={family} />
+            <Graph run={run} name={name} family={family} />
             <Timeline run={run} jobs={latest} links={links} />
             <StepReports
               steps={finished}
@@ -153,7 +157,7 @@ function RunDetails({
         commands={[
           `krt workflow watch ${name} -n ${namespace}`,
           `krt logs workflowrun/${name} -n ${namespace} --follow`,
-          `kubectl get workflowrun ${name} -n ${namespace} -o yaml`,
+          `kubectl get ${isFromArchive(run) ? "archived" : ""}workflowrun ${name} -n ${namespace} -o yaml`,
         ]}
       />
     </div>
@@ -190,8 +194,16 @@ function interceptLink(event: MouseEvent, base: string, navigate: (href: string)
   navigate(href);
 }
 
-function Graph({ run, family }: { readonly run: WorkflowRun; readonly family: LiveFamily }) {
-  const { namespace = "", name } = run.metadata;
+function Graph({
+  run,
+  name,
+  family,
+}: {
+  readonly run: WorkflowRun;
+  readonly name: string;
+  readonly family: LiveFamily;
+}) {
+  const { namespace = "" } = run.metadata;
   const planned = family.plans.get(planKey(run)) ?? [];
   const graph = useMemo(() => layOutJobs(jobsOf(planned, run.status?.jobs ?? {}), planned), [family]);
   // Without the plan the jobs would appear in other positions for a moment.

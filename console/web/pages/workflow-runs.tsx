@@ -1,15 +1,18 @@
-import { useMemo } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
+import { isFromArchive, lookupName } from "#api/archive-api.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRunPhases } from "#api/workflow-phases.ts";
 import type { Permissions } from "#console/protocol.ts";
 import { pathTo } from "../browser/api.ts";
+import { useWorkflowRuns } from "../live/archive.ts";
 import { useFetched } from "../live/fetched.ts";
 import { useObjects } from "../live/objects.ts";
-import { hasInput, parentUid, type WaitingGate, waitingGates } from "../model/list-filters.ts";
+import { archiveSelectors, hasInput, parentUid, type WaitingGate, waitingGates } from "../model/list-filters.ts";
 import { listPath, objectPath, runPath } from "../model/paths.ts";
 import { runOutcome } from "../model/phases.ts";
+import { ArchiveError } from "../parts/error-message.tsx";
 import { FilteredList, LinkedFilter, useSetFilter } from "../parts/object-list.tsx";
 import { Phase } from "../parts/phase.tsx";
 import type { Column } from "../parts/table.tsx";
@@ -42,8 +45,9 @@ function Name({ run, gates }: { readonly run: WorkflowRun; readonly gates: reado
   const gatePath = gate?.run === run ? runPath(namespace, name, gate.job, gate.step) : runPath(namespace, name);
   return (
     <>
-      <a href={runPath(namespace, name)}>{title ?? name}</a>
+      <a href={runPath(namespace, lookupName(run))}>{title ?? name}</a>
       {title !== undefined && <small> {name}</small>}
+      {isFromArchive(run) && <small> archived</small>}
       {gate !== undefined && (
         <a class="waits" href={gatePath}>
           {gates.length > 1 ? `${gates.length} gates` : "Gate"}: {gate.message ?? `${gate.job}/${gate.step}`}
@@ -53,12 +57,18 @@ function Name({ run, gates }: { readonly run: WorkflowRun; readonly gates: reado
   );
 }
 
+/** The number of archived runs that are loaded at a time, and in all. */
+const archiveStep = 200;
+const maxArchived = 2000;
+
 const outcomes = [...workflowRunPhases, "Stopped", "Terminated"];
 
 export function WorkflowRuns({ namespace }: { readonly namespace?: string }) {
-  const { q = "", workflow = "", input = "", waiting } = useLocation().query;
+  const { query } = useLocation();
+  const { q = "", workflow = "", input = "", waiting } = query;
   const setFilter = useSetFilter();
-  const list = useObjects<WorkflowRun>({ resource: "workflowruns", ...(namespace && { namespace }) });
+  const [limit, setLimit] = useState(archiveStep);
+  const list = useWorkflowRuns(namespace, archiveSelectors(query), limit);
   const gates = useMemo(() => waitingGates([...list.objects.values()]), [list.objects]);
   // A run with a `run-name` does not record the `name` of its Workflow, so a search also needs the Workflows.
   const workflows = useObjects<Workflow>(
@@ -92,6 +102,20 @@ export function WorkflowRuns({ namespace }: { readonly namespace?: string }) {
         ...(gates.get(metadata.uid) ?? []).map(({ message }) => message),
       ]}
       hasDates
+      notice={
+        list.archive?.hasMore ? (
+          <p class="dim">
+            The archive has older runs, which you can find with the filters.{" "}
+            {limit < maxArchived && (
+              <button type="button" onClick={() => setLimit(limit + archiveStep)}>
+                Load more
+              </button>
+            )}
+          </p>
+        ) : (
+          <ArchiveError error={list.archive?.error} />
+        )
+      }
       matches={(run) =>
         (workflow === "" || run.spec.workflowRef?.name === workflow) &&
         (input === "" || hasInput(run, input)) &&

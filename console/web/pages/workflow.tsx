@@ -1,16 +1,17 @@
 import { useMemo, useRef } from "preact/hooks";
+import { archiveSelector } from "#api/archive-api.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { WorkflowOutline } from "#console/protocol.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { pathTo } from "../browser/api.ts";
+import { useWorkflowRuns } from "../live/archive.ts";
 import { useFetched } from "../live/fetched.ts";
-import { useObjects } from "../live/objects.ts";
 import { newestFirst, waitingGates } from "../model/list-filters.ts";
 import { listPath, withQuery } from "../model/paths.ts";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
-import { ErrorMessage } from "../parts/error-message.tsx";
+import { ArchiveError, ErrorMessage } from "../parts/error-message.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
+import { plottedRuns, RunPlot } from "../parts/run-plot.tsx";
 import { Scheduled } from "../parts/scheduled.tsx";
 import { StartForm } from "../parts/start-form.tsx";
 import { Table } from "../parts/table.tsx";
@@ -79,7 +80,11 @@ function WorkflowDetails({ workflow: { metadata, spec, status } }: { readonly wo
 }
 
 function RecentRuns({ namespace, name }: WorkflowPageProps) {
-  const { objects, synced, error } = useObjects<WorkflowRun>({ resource: "workflowruns", namespace });
+  const { objects, synced, error, archive } = useWorkflowRuns(
+    namespace,
+    [archiveSelector({ workflow: name })],
+    plottedRuns,
+  );
   const all = useMemo(() => [...objects.values()], [objects]);
   const gates = useMemo(() => waitingGates(all), [all]);
   const runs = all.filter(({ spec }) => spec.workflowRef?.name === name).sort(newestFirst);
@@ -89,6 +94,8 @@ function RecentRuns({ namespace, name }: WorkflowPageProps) {
         <h2>Recent runs</h2>
         <a href={withQuery(listPath(namespace, "workflowruns"), { workflow: name })}>View all runs</a>
       </div>
+      <ArchiveError error={archive?.error} />
+      {synced && <RunPlot runs={runs} />}
       {error === undefined ? (
         <Table
           columns={workflowRunColumns(gates).filter(({ title }) => title !== "Workflow")}

@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
+import { lookupName } from "#api/archive-api.ts";
 import { errorMessage } from "#api/error-message.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { ask, pathTo } from "../browser/api.ts";
@@ -49,7 +50,7 @@ interface ConfirmProps {
   readonly onClose: (message?: string) => void;
 }
 
-function Confirm({ verb, run: { metadata }, subject, onClose }: ConfirmProps) {
+function Confirm({ verb, run, subject, onClose }: ConfirmProps) {
   const { label, action, meaning, ends } = verb;
   const dialog = useRef<HTMLDialogElement>(null);
   const result = useRef<string>(undefined);
@@ -63,7 +64,7 @@ function Confirm({ verb, run: { metadata }, subject, onClose }: ConfirmProps) {
     setState({ busy: true });
     try {
       const parameters = message === "" ? verb.parameters : { stop: { ...verb.parameters?.stop, message } };
-      const path = pathTo("actions", metadata.namespace ?? "", metadata.name);
+      const path = pathTo("actions", run.metadata.namespace ?? "", lookupName(run));
       const done = await ask<{ message?: string }>("POST", path, { action, parameters });
       result.current = done.message ?? `${label} succeeded`;
       close();

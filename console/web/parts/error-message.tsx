@@ -12,3 +12,6 @@ export function ErrorMessage({ error }: { readonly error: Pick<ApiStatus, "code"
     </div>
   );
 }
+
+export const ArchiveError = ({ error }: { readonly error: string | undefined }) =>
+  error === undefined ? null : <p class="notice bad">Could not load archived runs: {error}</p>;

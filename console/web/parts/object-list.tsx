@@ -24,6 +24,8 @@ interface Props<T extends KubeObject> {
   /** The controls of additional filters, which `matches` applies. */
   readonly children?: ComponentChildren;
   readonly matches?: (object: T) => boolean;
+  /** Shown between the filters and the table. */
+  readonly notice?: ComponentChildren;
   /** The advice to show when the list is empty. */
   readonly empty: ComponentChildren;
 }
@@ -101,6 +103,7 @@ export function FilteredList<T extends KubeObject>(props: Props<T> & { readonly 
           {synced ? `${found.length} of ${objects.size}` : `${objects.size} so far…`}
         </span>
       </search>
+      {props.notice}
       {error === undefined ? (
         <Table
           columns={[...columns.slice(0, 2), ...inAll, ...columns.slice(2)]}

@@ -1,3 +1,4 @@
+import { isFromArchive } from "#api/archive-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { lackOf } from "#sdk/workflows/tree-model.ts";
@@ -51,7 +52,11 @@ export function RunHead({ run, inputs, mayAct, isExplained, onAction }: Props) {
           <span>
             started <Ago time={status?.startTime ?? metadata.creationTimestamp} />
           </span>
-          <a href={withQuery(listPath(namespace, "runs"), { workflowRun: name })}>view all Runs</a>
+          {isFromArchive(run) ? (
+            <span>archived</span>
+          ) : (
+            <a href={withQuery(listPath(namespace, "runs"), { workflowRun: name })}>view all Runs</a>
+          )}
           {actor !== undefined && <span>last action by {actor}</span>}
         </p>
         <Inputs inputs={inputs} />

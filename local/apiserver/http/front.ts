@@ -81,9 +81,16 @@ export function createFront(options: FrontOptions): HttpHandler {
   async function beside(extension: Extension, request: HttpRequest): Promise<HttpAnswer> {
     const { path, query, signal } = request;
     const { body, contentType } = readRequest(request, undefined);
-    const asked = { method: verbMethod(request.method), path, query, signal, contentType };
+    const asked = {
+      method: verbMethod(request.method),
+      path,
+      query,
+      signal,
+      contentType,
+      accept: request.headers.accept ?? "*/*",
+    };
     if (isTrue(query.follow)) {
-      const batches = await extension.lines({ ...asked, accept: request.headers.accept ?? "*/*" });
+      const batches = await extension.lines(asked);
       const headers = { "content-type": "application/x-ndjson" };
       return { code: 200, headers, body: gather(lines(batches, (batch) => `${batch.join("\n")}\n`)) };
     }

@@ -1,7 +1,7 @@
+import { parseFieldSelector } from "#api/field-selector.ts";
+import { parseLabelSelector, SelectorError } from "#api/label-selector.ts";
 import { badRequest } from "../errors.ts";
 import type { Kind, StoredObject } from "../types.ts";
-import { parseFieldSelector } from "./field.ts";
-import { parseLabelSelector, SelectorError } from "#api/label-selector.ts";
 
 /** Whether an object belongs to a list or watch. */
 export type Match = (object: StoredObject) => boolean;

@@ -1,6 +1,7 @@
 import { errorMessage } from "#api/error-message.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
+import { withArchive } from "#kube/archive-client.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, isNotFound, StatusError, TransportError } from "#kube/transport.ts";
 import {
@@ -137,7 +138,7 @@ async function recordedRef(
 ): Promise<ArtifactRef> {
   const { kind, name } = asked.holder;
   try {
-    const refs = await refsOf(deps, asked, signal);
+    const refs = await refsOf({ ...deps, client: withArchive(deps.client) }, asked, signal);
     const found = refs.find((ref) => isRefOf(ref, asked));
     if (found !== undefined) return found;
   } catch (error) {

@@ -1,3 +1,4 @@
+import { lookupName } from "#api/archive-api.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -17,6 +18,7 @@ export interface ArtifactEntry {
 export interface ArtifactHolder {
   readonly kind: "Run" | "WorkflowRun";
   readonly namespace: string;
+  /** For a WorkflowRun from the archive, this is its UID. */
   readonly name: string;
 }
 
@@ -27,8 +29,9 @@ export function artifactsOfRun({ metadata, status }: Run): ArtifactEntry[] {
 }
 
 /** The artifacts of all jobs of a WorkflowRun, in the order of jobs and names. */
-export function artifactsOfWorkflowRun({ metadata, status }: WorkflowRun): ArtifactEntry[] {
-  const holder = { kind: "WorkflowRun", namespace: metadata.namespace ?? "", name: metadata.name } as const;
+export function artifactsOfWorkflowRun(run: WorkflowRun): ArtifactEntry[] {
+  const { metadata, status } = run;
+  const holder = { kind: "WorkflowRun", namespace: metadata.namespace ?? "", name: lookupName(run) } as const;
   return Object.entries(status?.jobs ?? {}).flatMap(([job, { artifacts = {} }]) =>
     Object.entries(artifacts).map(([name, ref]) => ({ name, job, holder, ref })),
   );

@@ -1,6 +1,7 @@
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { withArchive } from "#kube/archive-client.ts";
 import type { ResourceClient, ResourceType } from "#kube/resource.ts";
 import { systemClock } from "#kube/system-clock.ts";
 import { systemRandom } from "#kube/system-random.ts";
@@ -93,6 +94,7 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
     return connection.close();
   }
   const route = apiServerRoute(retried, context, calls);
+  const archived = { ...context, client: withArchive(client) };
   const sessions = apiServerSessions(context, retried);
   return {
     ...kruntimesClient({ context: retried, once: context, route }, sessions, close),
@@ -108,9 +110,9 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
       options.signal?.throwIfAborted();
       const prefix = `${spec.workflowRef?.name ?? "workflow"}-`;
       const { metadata } = await createWorkflowRun({ metadata: metadataOf(prefix, options), spec }, context);
-      return createHandle(executedWorkflowRun, metadata.name, context, options.signal);
+      return createHandle(executedWorkflowRun, metadata.name, archived, options.signal);
     },
-    workflowRun: (name) => createHandle(executedWorkflowRun, name, context),
+    workflowRun: (name) => createHandle(executedWorkflowRun, name, archived),
     of: (resource) => client.of(resource),
   };
 }

@@ -72,7 +72,7 @@ export class ActionError extends Error {
 
 export interface ActionRequest {
   readonly namespace: string;
-  /** The WorkflowRun. */
+  /** The name of the WorkflowRun or, if the client reads the archive, the UID of an archived run. */
   readonly name: string;
   readonly action: WorkflowActionVerb;
   readonly parameters?: Pick<WorkflowActionSpec, "resume" | "stop" | "retry">;
@@ -115,8 +115,12 @@ export async function performAction(
   { timeoutMs = answerTimeoutMs, wait = true, signal }: RequestOptions = {},
 ): Promise<Performed> {
   const { client } = deps;
-  const [uid, creator] = await Promise.all([uidOf(request, client), orUnknown(userOf(client))]);
-  const created = await createAction(actionFor(request, uid, creator), request, client);
+  const [target, creator] = await Promise.all([targetOf(request, client), orUnknown(userOf(client))]);
+  const created = await createAction(
+    actionFor({ ...request, name: target.name }, target.uid, creator),
+    request,
+    client,
+  );
   if (!wait) return { action: created };
   const action = await answered(created, deps, timeoutMs, signal);
   const { reason, message = "", causes = [], phase } = action.status ?? { phase: "Pending" };
@@ -128,8 +132,10 @@ export async function performAction(
       ...(reason !== undefined && { reason }),
     });
   }
-  const run = await orUnknown(client.of(workflowRuns).get({ name: request.name, namespace: request.namespace }));
-  return { action, ...(run !== undefined && { run }) };
+  // Retrying an archived run creates a new object.
+  const { name, uid } = action.status?.resultingWorkflow ?? target;
+  const run = await orUnknown(client.of(workflowRuns).get({ name, namespace: request.namespace }));
+  return { action, ...(run !== undefined && run.metadata.uid === (uid ?? run.metadata.uid) && { run }) };
 }
 
 /**
@@ -235,14 +241,17 @@ function abandoned(action: string, why: unknown): ActionError {
 }
 
 /** The UID pins the target, so that a later run with the same name is not affected. */
-async function uidOf({ name, namespace }: ActionRequest, client: Client): Promise<string | undefined> {
+async function targetOf(
+  { name, namespace }: ActionRequest,
+  client: Client,
+): Promise<WorkflowActionSpec["workflowRef"]> {
   try {
-    return (await client.of(workflowRuns).get({ name, namespace })).metadata.uid;
+    return (await client.of(workflowRuns).get({ name, namespace })).metadata;
   } catch (error) {
     if (isNotFound(error)) {
       throw new ActionError("NotFound", `WorkflowRun "${name}" not found in namespace ${namespace}`, { cause: error });
     }
-    if (error instanceof StatusError && error.code === 403) return undefined;
+    if (error instanceof StatusError && error.code === 403) return { name };
     throw error;
   }
 }

@@ -5,6 +5,7 @@ import type { Gate, WorkflowRunInfo } from "#api/gateway/workflows.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { withArchive } from "#kube/archive-client.ts";
 import { listAll } from "#kube/client.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { sleep } from "#kube/ports.ts";
@@ -20,6 +21,7 @@ import { type ListOptions, labelSelectorOf, oldestFirst, rejectUnknownOptions } 
 import { type RunOptions, runOptionNames } from "#sdk/tasks/client.ts";
 import { type ActionClient, actionClient } from "./action-client.ts";
 import { stopWorkflowRun } from "./action-request.ts";
+import { type ArchiveClient, archiveClient } from "./archive.ts";
 import { createWorkflowRun } from "./handle.ts";
 import { WorkflowFailedError, workflowRunInfoOf } from "./info.ts";
 import { readWorkflowLog } from "./log.ts";
@@ -43,7 +45,7 @@ export interface StepLogLine extends LogLine {
 }
 
 /** Runs workflows and acts on their runs. A request that the cluster rejects throws a StatusError. */
-export interface WorkflowClient extends ActionClient {
+export interface WorkflowClient extends ActionClient, ArchiveClient {
   /**
    * Runs a workflow and waits for it to finish. A run that fails does not throw unless you set `check`.
    *
@@ -56,7 +58,7 @@ export interface WorkflowClient extends ActionClient {
     workflow: string | WorkflowRunSpec,
     options?: WorkflowSettings & SubmitOptions,
   ): Promise<WorkflowRunInfo>;
-  /** Returns the current state of a WorkflowRun. */
+  /** Returns the current state of a WorkflowRun. A run that has left the cluster is read from the archive. */
   getWorkflowRun(name: string): Promise<WorkflowRunInfo>;
   /** Lists the WorkflowRuns in the namespace, oldest first. */
   listWorkflowRuns(options?: ListOptions): Promise<WorkflowRunInfo[]>;
@@ -88,7 +90,7 @@ export interface WorkflowClient extends ActionClient {
    * @throws ArtifactDamagedError if the size or digest does not match
    */
   downloadWorkflowRunArtifact(name: string, artifact: string, path: string): Promise<void>;
-  /** Deletes a WorkflowRun, with its steps and artifacts. Running steps are cancelled. */
+  /** Deletes a WorkflowRun, with its steps and artifacts. Running steps are cancelled. An archived copy is kept. */
   deleteWorkflowRun(name: string): Promise<void>;
 }
 
@@ -110,19 +112,24 @@ function specOf(workflow: string | WorkflowRunSpec, settings: WorkflowSettings):
 const activeChildren = ({ jobs }: WorkflowRunInfo): string[] =>
   Object.values(jobs).flatMap(({ phase, workflowRun }) => (hasEnded(phase) ? [] : (workflowRun ?? [])));
 
-export function workflowClient({ context, once, route }: ClientDeps): WorkflowClient {
+export function workflowClient({ context: live, once, route }: ClientDeps): WorkflowClient {
+  const context = { ...live, client: withArchive(live.client) };
   const { client, namespace, clock, random } = context;
   const get = (name: string) => client.of(workflowRuns).get({ name, namespace });
   const getWorkflowRun = async (name: string) => workflowRunInfoOf(await get(name));
-  const until = async (name: string, holds: (run: WorkflowRunInfo) => boolean, signal: AbortSignal | undefined) =>
-    workflowRunInfoOf(await waitFor(workflowRuns, name, (run) => holds(workflowRunInfoOf(run)), signal, context));
+  const until = async (name: string, holds: (run: WorkflowRunInfo) => boolean, signal: AbortSignal | undefined) => {
+    // Only the first read uses the archive, so an earlier result is never reported for a run that is deleted while it runs.
+    const first = workflowRunInfoOf(await client.of(workflowRuns).get({ name, namespace }, signal));
+    if (holds(first)) return first;
+    return workflowRunInfoOf(await waitFor(workflowRuns, name, (run) => holds(workflowRunInfoOf(run)), signal, live));
+  };
   const untilDone = (name: string, signal: AbortSignal | undefined) => until(name, ({ done }) => done, signal);
 
   async function submit(workflow: string | WorkflowRunSpec, options: WorkflowSettings & SubmitOptions) {
     const { key = random.uuid() } = options;
     const spec = specOf(workflow, options);
     const submission = { ...options, key, spec, defaultName: keyedName(spec.workflowRef?.name ?? "workflow", key) };
-    const { object } = await createOnce(workflowRuns, submission, (run) => createWorkflowRun(run, context), context);
+    const { object } = await createOnce(workflowRuns, submission, (run) => createWorkflowRun(run, live), live);
     return workflowRunInfoOf(object);
   }
 
@@ -130,7 +137,7 @@ export function workflowClient({ context, once, route }: ClientDeps): WorkflowCl
     if (run.gates.length > 0) return run.gates[0];
     for (const name of activeChildren(run)) {
       // The status names a child before the child is created.
-      const child = await orNothing(getWorkflowRun(name));
+      const child = await orNothing(live.client.of(workflowRuns).get({ name, namespace }).then(workflowRunInfoOf));
       const gate = child && (await firstGate(child));
       if (gate !== undefined) return gate;
     }
@@ -148,6 +155,7 @@ export function workflowClient({ context, once, route }: ClientDeps): WorkflowCl
 
   return {
     ...actionClient(context),
+    ...archiveClient(context),
     getWorkflowRun,
     async runWorkflow(workflow, options = {}) {
       rejectUnknownOptions(options, [...settingNames, ...runOptionNames]);

@@ -1,7 +1,9 @@
+import { isFromArchive } from "#api/archive-api.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
+import { readArchivedFamily } from "#kube/archive-client.ts";
 import { listAll } from "#kube/client.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
@@ -19,6 +21,10 @@ export async function readFamily(
   run: WorkflowRun,
   { client, namespace }: Pick<ClientContext, "client" | "namespace">,
 ): Promise<Family & { readonly hidden: readonly string[] }> {
+  if (isFromArchive(run)) {
+    const family = await readArchivedFamily(client, run.metadata);
+    return { runs: family.runs, workflowRuns: family.calledRuns, hidden: [] };
+  }
   const hidden = new Set<string>();
   const children = async <T extends KubeObject>(resource: ResourceType<T>, parents: readonly WorkflowRun[]) => {
     const read = async (parent: WorkflowRun): Promise<readonly T[]> => {

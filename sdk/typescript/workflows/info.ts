@@ -1,4 +1,5 @@
 /** Converts a WorkflowRun to the view that the SDK returns. */
+import { isFromArchive } from "#api/archive-api.ts";
 import type { JobInfo, StepInfo, WorkflowRunInfo } from "#api/gateway/workflows.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
@@ -24,6 +25,8 @@ export function workflowRunInfoOf(run: WorkflowRun): WorkflowRunInfo {
   return {
     name,
     namespace,
+    uid: run.metadata.uid,
+    fromArchive: isFromArchive(run),
     labels,
     phase,
     done: hasEnded(phase),

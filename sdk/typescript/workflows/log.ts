@@ -2,6 +2,7 @@ import { once, setMaxListeners } from "node:events";
 import { PassThrough } from "node:stream";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { withArchive } from "#kube/archive-client.ts";
 import { isNotFound, StatusError } from "#kube/transport.ts";
 import type { LogOptions, OutputItem } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";
@@ -21,7 +22,7 @@ export async function* readWorkflowLog(
   { follow = true, signal }: LogOptions = {},
 ): AsyncGenerator<OutputItem> {
   const { client, namespace } = context;
-  const run = await client.of(workflowRuns).get({ name, namespace }, signal);
+  const run = await withArchive(client).of(workflowRuns).get({ name, namespace }, signal);
   const { steps: begun } = stepRuns(run, await readFamily(run, context));
   if (!follow || hasEnded(run.status?.phase)) {
     for (const step of begun) yield* readStepLog(step, context, { follow: false, signal });

@@ -1,6 +1,8 @@
+import { isFromArchive } from "#api/archive-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { workflowRuns } from "#api/resources.ts";
+import { readArchivedFamily } from "#kube/archive-client.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { StatusError } from "#kube/transport.ts";
@@ -21,6 +23,10 @@ export async function readUsedRuns(
   context: Pick<ClientContext, "client" | "namespace">,
 ): Promise<UsedRuns> {
   const { client, namespace } = context;
+  if (isFromArchive(run) && usesWorkflows(run)) {
+    const { calledRuns } = await readArchivedFamily(client, run.metadata);
+    return new Map(calledRuns.map((called) => [called.metadata.name, called]));
+  }
   const used = new Map<string, WorkflowRun>();
   let parents = [run].filter(usesWorkflows);
   for (let level = 1; level < maxLevels && parents.length > 0; level++) {

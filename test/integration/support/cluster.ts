@@ -72,7 +72,9 @@ export class TestCluster {
     return (await readFile(`${this.directory}/token`, "utf8")).trim();
   }
 
-  static async start(change: Pick<ClusterOptions, "jobWorkspaceTtlSeconds" | "pool"> = {}): Promise<TestCluster> {
+  static async start(
+    change: Pick<ClusterOptions, "jobWorkspaceTtlSeconds" | "pool" | "storage" | "archive" | "archiveDatabase"> = {},
+  ): Promise<TestCluster> {
     const directory = await mkdtemp(join(tmpdir(), "krt-"));
     const cluster = await startCluster({
       stateDirectory: directory,

@@ -29,6 +29,12 @@
 - apiGroups: [authorization.k8s.io]
   resources: [subjectaccessreviews]
   verbs: [create]
+{{- if (.Values.archive).secretName }}
+# Archived runs belong to the UID of their namespace.
+- apiGroups: [""]
+  resources: [namespaces]
+  verbs: [get]
+{{- end }}
 {{- end -}}
 {{- define "kruntimes.extensionApi.ownRules" -}}
 # To warn when the certificate is about to expire.

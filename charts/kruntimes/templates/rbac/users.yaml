@@ -27,6 +27,9 @@ rules:
   - apiGroups: [functions.kruntimes.io]
     resources: [runs/metrics]
     verbs: [get]
+  - apiGroups: [archive.kruntimes.io]
+    resources: [archivedworkflowruns, archivedworkflowruns/record, archivedruns, archivedbatches]
+    verbs: [get, list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -40,6 +43,9 @@ rules:
   - apiGroups: [kruntimes.io]
     resources: [{{ include "kruntimes.resources" . }}]
     verbs: [create, update, patch, delete, deletecollection]
+  - apiGroups: [archive.kruntimes.io]
+    resources: [archivedworkflowruns]
+    verbs: [delete]
   # To call functions.
   - apiGroups: [kruntimes.io]
     resources: [runs]

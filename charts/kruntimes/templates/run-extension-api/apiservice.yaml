@@ -1,6 +1,9 @@
 {{- if .Values.runExtensionAPI.enabled }}
 {{- $api := dict "root" . "component" "run-extension-api" }}
 {{- $groups := list "logs.kruntimes.io" "sessions.kruntimes.io" "functions.kruntimes.io" "uploads.kruntimes.io" "results.kruntimes.io" }}
+{{- if (.Values.archive).secretName }}
+{{- $groups = append $groups "archive.kruntimes.io" }}
+{{- end }}
 {{- range $groups }}
 {{- $name := printf "v1alpha1.%s" . }}
 {{- $existing := lookup "apiregistration.k8s.io/v1" "APIService" "" $name }}

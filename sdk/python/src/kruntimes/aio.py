@@ -8,6 +8,7 @@ from types import TracebackType
 from . import endpoints
 from .aio_api import AsyncApi
 from .aio_artifacts import AsyncArtifactMethods
+from .aio_archive import AsyncArchiveMethods
 from .aio_batches import AsyncBatchMethods
 from .aio_calls import AsyncCallMethods
 from .aio_functions import AsyncFunctionMethods
@@ -25,6 +26,7 @@ class AsyncCluster(
     AsyncTaskMethods,
     AsyncWorkflowMethods,
     AsyncWorkflowActionMethods,
+    AsyncArchiveMethods,
     AsyncSessionMethods,
     AsyncSnapshotMethods,
     AsyncFunctionMethods,

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from .aio_api import AsyncApi, AsyncFeature
+from .aio_archive import read_workflow_run
 from .arguments import seconds
 from .errors import StatusError
 from .models import ActionResult
@@ -109,11 +110,14 @@ async def perform_action(
 ) -> ActionResult:
     timeout = seconds("timeout_seconds", timeout_seconds)
     try:
-        run = await read_object(api, "workflowruns", name, 403)
+        run = await read_workflow_run(api, name)
+        name = run["metadata"]["name"]
     except StatusError as error:
-        if error.code != 404:
+        if error.code == 404:
+            raise ActionError("NotFound", f'WorkflowRun "{name}" not found in namespace {api.namespace}') from error
+        if error.code != 403:
             raise
-        raise ActionError("NotFound", f'WorkflowRun "{name}" not found in namespace {api.namespace}') from error
+        run = None
     # The UID pins the target, so that a later run with the same name is not affected.
     target = without_none(name=name, uid=run and run["metadata"]["uid"])
     spec = {"workflowRef": target, "action": verb, **({verb.lower(): parameters} if parameters else {})}
@@ -125,7 +129,11 @@ async def perform_action(
     processed = await _processed(api, action, timeout)
     if processed["status"]["phase"] == "Failed":
         raise rejection_of(processed)
-    run = await read_object(api, "workflowruns", name, 403, 404)
+    # Retrying an archived run creates a new object.
+    result = processed["status"].get("resultingWorkflow", target)
+    run = await read_object(api, "workflowruns", result["name"], 403, 404)
+    if run and result.get("uid") not in (None, run["metadata"]["uid"]):
+        run = None
     return ActionResult(action=action, message=processed["status"].get("message"), run=run and info_of(run))
 
 

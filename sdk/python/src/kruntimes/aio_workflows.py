@@ -11,6 +11,7 @@ from time import monotonic
 from typing import Any
 
 from .aio_api import AsyncFeature
+from .aio_archive import read_workflow_run
 from .aio_artifacts import download_ref
 from .aio_concurrency import sleep, uninterrupted
 from .aio_objects import list_all
@@ -81,8 +82,8 @@ class AsyncWorkflowMethods(AsyncFeature):
         return await self._submit_workflow(wanted, name is not None)
 
     async def get_workflow_run(self, name: str) -> WorkflowRunInfo:
-        """Returns the current state of a WorkflowRun."""
-        return info_of(await read_object(self._api, "workflowruns", name))
+        """Returns the current state of a WorkflowRun. A run that has left the cluster is read from the archive."""
+        return info_of(await read_workflow_run(self._api, name))
 
     async def list_workflow_runs(self, *, labels: Mapping[str, str] | None = None) -> list[WorkflowRunInfo]:
         """Lists the WorkflowRuns in the namespace that have all of these labels, oldest first."""
@@ -129,12 +130,12 @@ class AsyncWorkflowMethods(AsyncFeature):
         If several jobs use the same name, specify the artifact as `JOB/NAME`. The file appears only after its digest
         has been verified. Raises `StatusError` with the code 404 if the run has no such artifact.
         """
-        job, artifact, ref = find_artifact(await read_object(self._api, "workflowruns", name), artifact)
+        job, artifact, ref = find_artifact(await read_workflow_run(self._api, name), artifact)
         route = Request("GET", gateway_path(self.namespace, "workflowruns", name, "artifacts", artifact), {"job": job})
         await download_ref(self._api, ref, {"workflowRun": name}, route, path)
 
     async def delete_workflow_run(self, name: str) -> None:
-        """Deletes a WorkflowRun, with its steps and artifacts. Running steps are cancelled."""
+        """Deletes a WorkflowRun, with its steps and artifacts. Running steps are cancelled. An archived copy is kept."""
         await self._api.json(Request("DELETE", resource_path(self.namespace, "workflowruns", name)))
 
     async def _submit_workflow(self, wanted: Mapping[str, Any], is_named: bool) -> WorkflowRunInfo:
@@ -153,6 +154,9 @@ class AsyncWorkflowMethods(AsyncFeature):
         self, name: str, holds: Callable[[WorkflowRunInfo], bool], timeout: float | None
     ) -> WorkflowRunInfo:
         """Returns the run when it meets the condition, or in its current state after the timeout."""
+        # Only the first read uses the archive, so an earlier result is never reported for a run that is deleted while it runs.
+        if holds(first := await self.get_workflow_run(name)):
+            return first
         try:
             return info_of(await self._api.wait_for("workflowruns", name, lambda run: holds(info_of(run)), timeout))
         except TimeoutError:

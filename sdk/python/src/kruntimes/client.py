@@ -9,6 +9,7 @@ from types import TracebackType
 from . import endpoints
 from .sync_api import Api
 from .sync_artifacts import ArtifactMethods
+from .sync_archive import ArchiveMethods
 from .sync_batches import BatchMethods
 from .sync_calls import CallMethods
 from .sync_functions import FunctionMethods
@@ -26,6 +27,7 @@ class Cluster(
     TaskMethods,
     WorkflowMethods,
     WorkflowActionMethods,
+    ArchiveMethods,
     SessionMethods,
     SnapshotMethods,
     FunctionMethods,

@@ -824,6 +824,10 @@ class WorkflowRunInfo:
     """Whether the run has finished, successfully or not."""
     succeeded: bool
     """Whether the phase is `Succeeded`."""
+    uid: str | None = None
+    """The UID of the WorkflowRun. It identifies an archived run even if its name was reused."""
+    from_archive: bool | None = None
+    """Whether the run was read from the archive."""
     labels: dict[str, str] = field(default_factory=dict)
     """The labels of the WorkflowRun."""
     reason: str | None = None
@@ -852,6 +856,8 @@ class WorkflowRunInfo:
             phase=value["phase"],
             done=value["done"],
             succeeded=value["succeeded"],
+            uid=value.get("uid"),
+            from_archive=value.get("fromArchive"),
             labels=value.get("labels", {}),
             reason=value.get("reason"),
             message=value.get("message"),

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import re
+import sys
 from collections.abc import Mapping
 from typing import Any
 
@@ -16,23 +17,28 @@ PAGE = 500
 
 def list_all(api: Api, plural: str, labels: Mapping[str, str] | None = None, fields: str = "") -> list[dict[str, Any]]:
     """Lists the kruntimes objects that have all these labels, oldest first. `fields` is a field selector."""
+    found = list_at(api, resource_path(api.namespace, plural), label_selector(labels), fields)
+    return sorted(found, key=lambda one: one["metadata"]["creationTimestamp"])
+
+
+def label_selector(labels: Mapping[str, str] | None) -> str:
     pairs = [f"{name}={value}" for name, value in (labels or {}).items()]
     for pair in pairs:
         # A comma or an operator would change the meaning of the selector.
         if not re.fullmatch(r"[\w./-]+=[\w.-]*", pair, re.ASCII):
             raise TypeError(f"the label {pair!r} is not valid; use only letters, digits and . _ -")
-    found = list_at(api, resource_path(api.namespace, plural), ",".join(pairs), fields)
-    return sorted(found, key=lambda one: one["metadata"]["creationTimestamp"])
+    return ",".join(pairs)
 
 
-def list_at(api: Api, path: str, selector: str = "", fields: str = "") -> list[dict[str, Any]]:
+def list_at(api: Api, path: str, selector: str = "", fields: str = "", limit: int = sys.maxsize) -> list[dict[str, Any]]:
     found: list[dict[str, Any]] = []
-    params = {name: value for name, value in {"limit": str(PAGE), "labelSelector": selector, "fieldSelector": fields}.items() if value}
+    wanted = {"limit": str(min(PAGE, limit)), "labelSelector": selector, "fieldSelector": fields}
+    params = {name: value for name, value in wanted.items() if value}
     while True:
         page = api.json(Request("GET", path, params))
         found += page["items"]
-        if not page["metadata"].get("continue"):
-            return found
+        if not page["metadata"].get("continue") or len(found) >= limit:
+            return found[:limit]
         params = {**params, "continue": page["metadata"]["continue"]}
 
 

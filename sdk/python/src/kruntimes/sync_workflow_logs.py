@@ -9,12 +9,13 @@ from typing import Any
 
 from . import requests
 from .sync_api import Api
+from .sync_archive import archive_path, archived_instead, read_workflow_run
 from .sync_concurrency import sleep
 from .sync_logs import require_logs
 from .sync_objects import list_all
 from .errors import StatusError, TransportError
 from .requests import Request, resource_path
-from .workflows import ENDED, LABELS, StepLogLine, jobs_of
+from .workflows import ENDED, LABELS, StepLogLine, is_from_archive, jobs_of
 
 POLL_SECONDS = 0.5
 
@@ -31,14 +32,16 @@ class _Step:
 class WorkflowLog:
     def __init__(self, api: Api) -> None:
         self._api = api
+        self._from_archive = False
         self._cursors: dict[str, str] = {}
         self._complete: set[str] = set()
         self._children: dict[tuple[Any, ...], list[dict[str, Any]]] = {}
 
     def lines(self, name: str, follow: bool) -> Iterator[StepLogLine]:
         require_logs(self._api)
+        run = read_workflow_run(self._api, name)
+        self._from_archive = is_from_archive(run)
         while True:
-            run = self._get(name)
             is_last = not follow or run.get("status", {}).get("phase") in ENDED
             for step in self._steps_of(run, ()):
                 if step.run not in self._complete:
@@ -47,8 +50,16 @@ class WorkflowLog:
             if is_last:
                 return
             sleep(POLL_SECONDS)
+            try:
+                run = self._get(name)
+            except StatusError as error:
+                # The run may have finished and left the cluster since the last poll.
+                run = archived_instead(self._api, run["metadata"]["uid"], error)
+                self._from_archive = True
 
     def _get(self, name: str) -> Any:
+        if self._from_archive:
+            return self._api.json(Request("GET", archive_path(self._api, name)))
         return self._api.json(Request("GET", resource_path(self._api.namespace, "workflowruns", name)))
 
     def _new_lines(self, step: _Step, is_last: bool) -> Iterator[StepLogLine]:
@@ -108,7 +119,10 @@ class WorkflowLog:
         key = (uid, *(job.get("attempt", 1) for job in jobs_of(run).values()))
         if key not in self._children:
             found: list[dict[str, Any]] = []
-            for plural in ("runs", "workflowruns"):
+            if self._from_archive:
+                record = self._api.json(Request("GET", archive_path(self._api, uid, "record")))
+                found = record["runs"] + record["calledRuns"]
+            for plural in () if self._from_archive else ("runs", "workflowruns"):
                 try:
                     found += list_all(self._api, plural, {f"{LABELS}/workflow-run-uid": uid})
                 except StatusError as error:

@@ -136,6 +136,10 @@ def active_children(run: WorkflowRunInfo) -> list[str]:
     return [job.workflow_run for job in run.jobs.values() if job.workflow_run and job.phase not in ENDED]
 
 
+def is_from_archive(run: Mapping[str, Any]) -> bool:
+    return run.get("kind") == "ArchivedWorkflowRun"
+
+
 def info_of(run: Mapping[str, Any]) -> WorkflowRunInfo:
     metadata, status = run["metadata"], {"phase": "Pending", "outputs": {}, **run.get("status", {})}
     jobs = jobs_of(run)
@@ -144,6 +148,8 @@ def info_of(run: Mapping[str, Any]) -> WorkflowRunInfo:
             **status,
             "name": metadata["name"],
             "namespace": metadata["namespace"],
+            "uid": metadata.get("uid"),
+            "fromArchive": is_from_archive(run),
             "labels": metadata.get("labels", {}),
             "done": status["phase"] in ENDED,
             "succeeded": status["phase"] == "Succeeded",

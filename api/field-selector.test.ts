@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { parseFieldSelector } from "./field.ts";
-import { SelectorError } from "#api/label-selector.ts";
+import { parseFieldSelector } from "./field-selector.ts";
+import { SelectorError } from "./label-selector.ts";
 
 const cases: Record<string, { field: string; equal: boolean; value: string }[]> = {
   "": [],

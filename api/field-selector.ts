@@ -1,4 +1,4 @@
-import { SelectorError } from "#api/label-selector.ts";
+import { SelectorError } from "./label-selector.ts";
 
 /** Field selectors as in URLs: `status.phase=Running,spec.nodeName!=`; a backslash escapes `,`, `=` and itself. */
 
