@@ -311,6 +311,16 @@ const pool = {
     "Add capacity, or follow the advice in the status message.",
   ],
   PodsFailing: ["The Runtime's Pods cannot start.", "See the status message for the state of the Pods."],
+  Confined: ["Runs that share a Pod cannot use each other's files or signal each other.", "No action is needed."],
+  PartlyConfined: [
+    "Runs that share a Pod cannot read or delete each other's files, but the kernel is too old to block signals.",
+    "For full confinement, use nodes that have Linux 6.12 or later.",
+  ],
+  ConfinementPending: ["The Runtime's Pods do not confine Runs yet.", "Wait for new Pods to start."],
+  LandlockUnavailable: [
+    "A Pod cannot confine Runs, because it cannot use Landlock.",
+    "Use nodes that have Linux 5.19 or later with Landlock enabled, or change spec.confinement.",
+  ],
 } as const;
 
 const rollout = {

@@ -4,6 +4,9 @@ artifacts:
   included:
     enabled: true
 
+# Where the kernel allows it, Runs that share a Pod cannot read or delete each other's files.
+confinement: BestEffort
+
 # Each Runtime requests the disk space that its workspace can use. GKE Autopilot also uses the request as the limit.
 runtimes:
   bash:

@@ -78,6 +78,9 @@ test:
     requests: { cpu: 10m, memory: 128Mi }
     limits: { cpu: 500m, memory: 512Mi }
 
+# Keeps Runs that share a Pod from reading or deleting each other's files: `Disabled`, `BestEffort` or `Required`. Empty means `Disabled`.
+confinement: ""
+
 # The Runtimes to create, by name. You can add your own. Every Runtime accepts the values that are listed for `bash`.
 runtimes:
   # A Runtime for Bash scripts.
@@ -155,6 +158,8 @@ runtimes:
     topologySpreadConstraints: []
     # Adds probes to the container that executes Runs, for clusters whose policies require them.
     defaultProbes: false
+    # Overrides `confinement` for this Runtime.
+    confinement: ""
   # A Runtime for Python scripts.
   python:
     # Creates this Runtime.

@@ -1,4 +1,5 @@
 import { StatusError } from "#kube/transport.ts";
+import { confinement } from "./confinement.ts";
 import { type CheckContext, type Finding, read } from "./finding.ts";
 import { autoscalers, istio, restoredData, restoredWork, signingKey } from "./integrations.ts";
 import { clientSubjects, eksAccess, nodeRestrictions } from "./managed.ts";
@@ -33,6 +34,7 @@ export async function* examine(context: CheckContext): AsyncGenerator<Finding & 
     webhook,
     storage,
     Runtimes: pools,
+    confinement,
   };
   for (const [check, look] of Object.entries(checks)) {
     try {

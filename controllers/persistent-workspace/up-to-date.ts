@@ -1,5 +1,6 @@
 import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
+import { labels } from "#api/labels.ts";
 import { listedKeys } from "#api/references.ts";
 import { referencesOfPod } from "#controllers/scheduler/pod-view.ts";
 import type { PodTemplateSpec } from "#kube/builtin.ts";
@@ -14,6 +15,7 @@ export function isUpToDate(template: PodTemplateSpec, runtime: RuntimeSpec): boo
   return (
     agentVersionOf(template) >= agentVersions.batches &&
     describeStore(storeOfPod(template)) === describeStore(runtime.artifactStore) &&
+    (runtime.confinement !== "Required" || template.metadata?.labels?.[labels.confinement] === "Required") &&
     listedKeys(runtime).every((key) => mounted.includes(key))
   );
 }

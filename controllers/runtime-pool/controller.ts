@@ -16,6 +16,8 @@ import { type Controller, createController } from "#kube/controller.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import { autoscale, type SeenScaled } from "./autoscale.ts";
 import type { Backlog } from "./backlog.ts";
+import { observeConfinement, withConfinement } from "./confinement.ts";
+import { confinementReportOf, watchConfinement } from "./confinement-watch.ts";
 import { observeCordons, type PlacedSet, placementOf, splitCordoned, withCordoned } from "./cordon.ts";
 import { poolEffects } from "./effects.ts";
 import { eventsOf, scalingEventsOf } from "./events.ts";
@@ -65,6 +67,7 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
   const wake = (key: string) => controller.enqueue(key);
   const identities = settings.cluster && createIdentityKeeper(deps, settings.cluster, wake);
   const nodes = settings.cluster && watchNodes(deps, informers, wake);
+  const reports = watchConfinement(deps, wake);
   informers.runtimes.onChange((old, next) => {
     const object = next ?? old;
     const isStatusUpdate = old !== undefined && old.metadata.generation === next?.metadata.generation;
@@ -122,6 +125,7 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     await nodes?.whenSynced(signal);
+    if (informers.runtimes.get(key)?.spec.confinement !== undefined) await reports.whenSynced(signal);
     const runtime = informers.runtimes.get(key);
     if (runtime === undefined || runtime.metadata.deletionTimestamp !== undefined) {
       for (const memory of [countWritten, unneededSince, worklessSince]) memory.delete(key);
@@ -166,15 +170,20 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
       clock.now(),
     );
     const cordoned = split ? [{ set: split.actual.set, pods: split.cordoned }] : [];
+    const sharedPods = [split?.actual, ...seen.old].flatMap((set) => set?.pods ?? []).map(({ pod }) => pod);
+    const confinement = observeConfinement(runtime, sharedPods, (pod) => confinementReportOf(reports, pod));
     const status = {
-      ...statusOf(runtime, { ...seen, replicas, startup: startup.problem, warning }, clock.now(), trouble, [
-        ...isolated.sets,
-        ...cordoned,
-      ]),
+      ...statusOf(
+        runtime,
+        { ...seen, replicas, startup: confinement.problem ?? startup.problem, warning },
+        clock.now(),
+        trouble,
+        [...isolated.sets, ...cordoned],
+      ),
       usedSlots: runs.reduce((sum, { requests }) => sum + (requests.runs ?? 0), 0),
       ...usage.waitingOf(runtime, backlog),
     };
-    const again = await writeStatus(key, runtime, status);
+    const again = await writeStatus(key, runtime, withConfinement(status, confinement, clock.now()));
     const deadlines = [...plans, apart, reader, eviction, backlog, startup].map(({ nextDeadlineMs }) => nextDeadlineMs);
     // No event reports that a rejected write would now succeed, or that failing Pods have stalled.
     return next(...deadlines, again, isTrue(status.conditions, "Degraded") ? problemRetryMs : undefined);
@@ -279,7 +288,7 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
   return {
     ...controller,
     start(signal) {
-      for (const one of [identities, nodes]) one?.start(signal ?? new AbortController().signal);
+      for (const one of [identities, nodes, reports]) one?.start(signal ?? new AbortController().signal);
       controller.start(signal);
     },
   };

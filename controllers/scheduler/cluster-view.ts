@@ -127,6 +127,7 @@ function viewRuntime(runtime: Runtime): RuntimeView {
     references: listedKeys(runtime.spec),
     store: describeStore(runtime.spec.artifactStore),
     ...(runtime.spec.autoscaling !== undefined && { packs: true }),
+    ...(runtime.spec.confinement === "Required" && { requiresConfinement: true }),
   };
 }
 

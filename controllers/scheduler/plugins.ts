@@ -1,6 +1,7 @@
 import { agentVersion } from "./filters/agent-version.ts";
 import { artifactStore } from "./filters/artifact-store.ts";
 import { capacity } from "./filters/capacity.ts";
+import { confinement } from "./filters/confinement.ts";
 import { isolation } from "./filters/isolation.ts";
 import { podAvailable } from "./filters/pod-available.ts";
 import { references } from "./filters/references.ts";
@@ -17,6 +18,16 @@ import { responsive } from "./scores/responsive.ts";
  * help.
  */
 export const defaultPlugins: Plugins = {
-  filters: [podAvailable, isolation, workspacePod, agentVersion, artifactStore, references, runAffinity, capacity],
+  filters: [
+    podAvailable,
+    isolation,
+    workspacePod,
+    agentVersion,
+    confinement,
+    artifactStore,
+    references,
+    runAffinity,
+    capacity,
+  ],
   scores: [responsive, preferredAffinity, leastLoaded, mostLoaded],
 };

@@ -35,6 +35,8 @@ export interface PodView {
   readonly capacity: Amounts;
   /** The Pod serves exactly one Run with `isolation: Pod`. */
   readonly isolated?: true;
+  /** The Pod is ready only if it confines its Runs. */
+  readonly requiresConfinement?: true;
   /** Keys of the Secrets and ConfigMaps that its agent can read. */
   readonly references: readonly string[];
   /** The location of the artifact store that its agent uses. */
@@ -81,6 +83,7 @@ export function viewPod(
     availability: availabilityOf(pod, replicaSet, runtimeUID),
     capacity: capacityOfPod(pod),
     ...(isIsolated(pod) && { isolated: true }),
+    ...(pod.metadata.labels?.[labels.confinement] === "Required" && { requiresConfinement: true }),
     references: referencesOfPod(pod),
     store: describeStore(storeOfPod(pod)),
     agentVersion: agentVersionOf(pod),

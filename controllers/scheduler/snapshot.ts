@@ -18,6 +18,7 @@ export interface RuntimeView {
   readonly store?: string | undefined;
   /** Set if the Runtime has autoscaling. Its Runs go to the fullest Pods, so that other Pods can become idle. */
   readonly packs?: true;
+  readonly requiresConfinement?: true;
 }
 
 /** A required term and the Pods that satisfy it. With `seed`, every Pod satisfies it, because the Run may start the cohort. */

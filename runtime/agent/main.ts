@@ -32,6 +32,7 @@ import { maxAnswerBytes } from "./functions/create.ts";
 import { listenForWorkers } from "./functions/worker-port.ts";
 import { LogKeeper } from "./logs/log-keeper.ts";
 import { agentRoutes } from "./probes.ts";
+import { reportConfinement } from "./report-confinement.ts";
 import { openServices } from "./services/open-services.ts";
 import { linkSessionRoot } from "./sessions/stable-root.ts";
 
@@ -130,6 +131,7 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
     await serveKubelet(agent, { ...ports, self: flags.self, storeErrors }, flags.drainMs, { port: flags.port, early });
   }
   await agent.start();
+  void reportConfinement({ ...ports, executor, self: flags.self });
 }
 
 /**

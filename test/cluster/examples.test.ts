@@ -2,7 +2,7 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
-import { parseAllDocuments } from "yaml";
+import { parseAllDocuments, stringify } from "yaml";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
@@ -76,6 +76,10 @@ async function textsOf(name: string): Promise<string[]> {
 const objectsOf = (texts: readonly string[]) =>
   texts.flatMap((text) => parseAllDocuments(text).map((document) => document.toJS() as KubeObject));
 
+/** The examples must also work on the Runtimes of the recommended installation. */
+const withConfinement = (object: KubeObject & { readonly spec?: object }) =>
+  object.kind === "Runtime" ? { ...object, spec: { ...object.spec, confinement: "BestEffort" } } : object;
+
 /** Returns the output of the Runs on all Pods in the namespace. */
 async function printed(namespace: string): Promise<string> {
   // A Pod that is not ready yet has printed nothing.
@@ -117,7 +121,10 @@ test.concurrent.each(names)("example %s", { timeout: 180_000 }, async (name) => 
   const claims = objects.filter(({ kind }) => kind === "PersistentVolumeClaim");
   // The claims of the examples do not specify a storage class.
   await using _ = claims[0] && (await volumeFor(namespace.name, claims[0].metadata.name, { storageClassName: "" }));
-  await apply(texts.join("\n---\n"), namespace.name);
+  await apply(
+    objects.map((object) => stringify(withConfinement(object), { version: "1.1" })).join("\n---\n"),
+    namespace.name,
+  );
 
   const named = (wanted: string) => objects.filter(({ kind }) => kind === wanted).map(({ metadata }) => metadata.name);
   const given = named("WorkflowRun");

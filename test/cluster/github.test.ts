@@ -54,7 +54,10 @@ test.runIf(ownCluster)(
     };
     const template = { spec: podSpec({ containers: [container], volumes: [{ name: "cache", emptyDir: {} }] }) };
     const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "artifacts" } } as const;
-    await readyRuntime(adminClient(), bashRuntime(own.name, { template, artifactStore }, "ubuntu-latest"));
+    await readyRuntime(
+      adminClient(),
+      bashRuntime(own.name, { confinement: "BestEffort", template, artifactStore }, "ubuntu-latest"),
+    );
     const rules = [{ apiGroups: ["kruntimes.io", "logs.kruntimes.io"], resources: ["*"], verbs: ["*"] }];
     await using krt = await KrtUser.make(async () => ({ token: await tokenWith(own.name, "author", rules) }));
 

@@ -5,10 +5,16 @@ import { readFileSync } from "node:fs";
 import { readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { landlockAbis } from "#api/confinement.ts";
+import { systemClock } from "#kube/system-clock.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
 import { incompleteMarker } from "#runtime/injector/copy.ts";
+import { directChannel } from "#runtime/link/direct-channel.ts";
+import { grpcChannel } from "#runtime/link/grpc-channel.ts";
+import { RemoteExecutor } from "#runtime/link/remote-executor.ts";
 import { runConformance } from "#runtime/testing/conformance.ts";
 import { eventsOf, exitOf, outputOf } from "#runtime/testing/conformance-tools.ts";
+import { landlockAbi } from "#runtime/testing/landlock.ts";
 import { Roots, runInRoot, startInRoot } from "./roots.ts";
 
 const inject = [
@@ -49,11 +55,12 @@ async function startExecutor(
   root: string,
   env: Readonly<Record<string, string>> = {},
   meanwhile?: (pid: number) => Promise<void>,
+  flags: readonly string[] = [],
 ) {
   const work = await roots.writable(`work-${Math.random().toString(36).slice(2)}`);
   const socket = join(work, "s");
   const command = ["/kruntimes/tini", "--", "/kruntimes/kruntimes", "executor", `--socket=${socket}`, "--command=sh"];
-  const child = startInRoot(root, command, {
+  const child = startInRoot(root, [...command, ...flags], {
     env: { PATH: "/usr/local/bin:/usr/bin:/bin", ...env },
     mounts: { "/kruntimes": programs, [work]: work },
   });
@@ -118,6 +125,21 @@ describe.each(["debian", "no-libstdc++", "musl"])("in the root %s", (name) => {
   test("the executor starts programs with its bundled C library", async () => {
     await using executor = await startExecutor(root);
     expect(executor.log).not.toContain("withoutLibc");
+  });
+
+  test.runIf(landlockAbi >= landlockAbis.files)("the executor confines programs", async () => {
+    await using executor = await startExecutor(root, {}, undefined, [
+      "--confinement=Required",
+      "--workspace-root=/dev/shm",
+    ]);
+    const client = new RemoteExecutor(directChannel(executor.socket, grpcChannel(executor.socket), systemClock));
+    const { bootId } = await client.health();
+    const id = { runUid: "confined", attempt: 1 };
+    const args = ["sh", "-c", `cat ${executor.socket}.key 2>&1`];
+    await client.execute({ ...id, bootId, workingDir: "/", args, env: {} });
+    const events = await eventsOf(client, id);
+    client.close();
+    expect(outputOf(events).toString()).toContain("Permission denied");
   });
 
   test("the image's variables reach its programs, whatever their names, but not the bundled Node", async () => {

@@ -86,6 +86,7 @@ const table: Record<string, Permissions> = {
       "networkpolicies.networking.k8s.io [list watch create patch delete]",
       "poddisruptionbudgets.policy [list watch create patch delete]",
       "nodes [list watch]",
+      "leases.coordination.k8s.io [list watch]",
       "rolebindings.rbac.authorization.k8s.io [list watch create patch delete]",
       `clusterroles.rbac.authorization.k8s.io [${release}-agent] [bind list watch]`,
       "namespaces [kube-system] [get]",

@@ -16,7 +16,7 @@ let namespace: TestNamespace;
 beforeAll(async () => {
   await installPlatform();
   namespace = await testNamespace("sessions");
-  await readyRuntime(adminClient(), bashRuntime(namespace.name));
+  await readyRuntime(adminClient(), bashRuntime(namespace.name, { confinement: "BestEffort" }));
 });
 afterAll(() => namespace[Symbol.asyncDispose]());
 

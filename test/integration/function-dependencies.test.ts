@@ -22,7 +22,7 @@ let git: GitServer;
 let index: Awaited<ReturnType<typeof startPackageIndex>>;
 beforeAll(async () => {
   [server, index] = await Promise.all([TestCluster.start(), startPackageIndex()]);
-  const { artifactStore: _, ...spec } = bashRuntime().spec;
+  const { artifactStore: _, ...spec } = bashRuntime({ confinement: "BestEffort" }).spec;
   await server.create(secrets, { metadata: { name: "index", namespace }, stringData: { password } });
   const login = { username: "ci", password: "a-token" };
   const commits = ["old", "new"].map((age) => ({

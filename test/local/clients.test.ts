@@ -16,7 +16,10 @@ let throughGateway: Target;
 beforeAll(async () => {
   const cluster = cleanup.adopt(await TestCluster.start(), (started) => started.stop());
   await cluster.create(persistentVolumeClaims, claim);
-  await cluster.create(runtimes, bashRuntime({ capacity: { resources: { runs: 64 } } }, "python"));
+  await cluster.create(
+    runtimes,
+    bashRuntime({ confinement: "BestEffort", capacity: { resources: { runs: 64 } } }, "python"),
+  );
   await Promise.all([cluster.ready("python", 1), pythonDependencies()]);
 
   const settings = { kubeconfig: join(cluster.directory, "kubeconfig"), namespace };

@@ -23,6 +23,9 @@ spec:
   {{- if $runtime.defaultProbes }}
   defaultProbes: true
   {{- end }}
+  {{- with $runtime.confinement | default $.Values.confinement }}
+  confinement: {{ . }}
+  {{- end }}
   server:
     interpreter: {{ $runtime.interpreter | default "bash" }}
   capacity:

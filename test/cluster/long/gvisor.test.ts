@@ -57,8 +57,9 @@ beforeAll(async () => {
   const onlyIsolated = { replicas: 0, isolatedPods: { warm: 1 } };
   // The Pods that cannot start are created now, because they are reported only after a minute.
   await apply([
-    sandboxed(namespace, "bash", { artifactStore }),
+    sandboxed(namespace, "bash", { artifactStore, confinement: "BestEffort" }),
     sandboxed(namespace, "untrusted", { ...onlyIsolated, artifactStore }),
+    sandboxed(broken, "no-landlock", { confinement: "Required" }),
     sandboxed(broken, "no-class", onlyIsolated, "absent"),
     sandboxed(broken, "no-handler", onlyIsolated, broken),
     sandboxed(broken, "no-interpreter", { ...onlyIsolated, server: { command: ["absent"] } }),
@@ -200,4 +201,14 @@ test("the conditions and krt doctor explain isolated Pods that never become read
   for (const cause of Object.values(causes)) expect(out).toMatch(cause);
   expect(out).toMatch(/the kubelet reports: .*no runtime for "absent" is configured/);
   expect((await doctor(namespace)).out).toContain("Runtimes: 2 available");
+});
+
+test("without Landlock, BestEffort reports that Runs are not confined, and Required has no ready Pod", async () => {
+  const reports =
+    (type: string) =>
+    ({ status }: Runtime) =>
+      conditionOf(status?.conditions, type)?.reason === "LandlockUnavailable";
+  await until(client, runtimes, { namespace, name: "bash" }, reports("Confined"));
+  const required = await until(client, runtimes, { namespace: broken, name: "no-landlock" }, reports("Degraded"));
+  expect(required.status?.readyReplicas).toBe(0);
 });

@@ -44,6 +44,10 @@
 - apiGroups: [""]
   resources: [nodes]
   verbs: [list, watch]
+# Agents report the confinement of their Pods in Leases.
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  verbs: [list, watch]
 # The objects that Runtime Pods depend on. They are deleted after the last Pod of a deleted Runtime.
 - apiGroups: [""]
   resources: [serviceaccounts]

@@ -1,0 +1,15 @@
+import { conditionOf } from "#kube/builtin.ts";
+import { type Check, fine, warning } from "./finding.ts";
+import { allRuntimes } from "./work.ts";
+
+const advice = "Use nodes that have Linux 5.19 or later with Landlock enabled, or set isolation: Pod on the Runs.";
+
+/** Reports what is in force for each Runtime that has turned confinement on. */
+export const confinement: Check = async (context) =>
+  (await allRuntimes(context)).flatMap(({ metadata: { namespace, name }, status }) => {
+    const condition = conditionOf(status?.conditions, "Confined");
+    if (condition === undefined) return [];
+    const text = `${namespace}/${name}: ${condition.message}`;
+    if (condition.status !== "False") return fine(text);
+    return warning(text, condition.reason === "LandlockUnavailable" ? advice : "Wait for the rollout to finish.");
+  });
