@@ -23,6 +23,7 @@ export const components: Readonly<Record<string, (args: readonly string[]) => Pr
     ]);
     return main(args, containerEnvironment(process.env));
   },
+  "restore-archive": async (args) => (await import("../../controllers/archive/restore-command.ts")).main(args),
   inject: async (args) => (await import("../../runtime/injector/main.ts")).main(args),
 };
 

@@ -22,6 +22,19 @@ controlPlane:
   # templates, set this to `false` for the second release.
   enabled: true
 
+# The archive stores finished WorkflowRuns in PostgreSQL.
+archive:
+  # Name of a Secret in the release's namespace that contains the connection string. The Secret is mounted at `/archive`, so it
+  # can also provide certificates. If empty, the archive is disabled. Enabling or disabling it replaces all Runtime Pods.
+  secretName: ""
+  # Key of the connection string in the Secret. The format is `postgresql://USER:PASSWORD@HOST/DATABASE?sslmode=verify-full`.
+  secretKey: uri
+  # How long an archived run stays in the cluster after it finishes, for example `24h`. If empty, the run stays as long as it
+  # would without the archive.
+  clusterRetention: ""
+  # How long a run stays in the archive after it finishes, for example `2160h`. If empty, the run and its artifacts are kept forever.
+  retention: ""
+
 # OpenTelemetry tracing.
 tracing:
   # URL to which the controller sends a trace of each WorkflowRun, using OTLP over HTTP. For example,

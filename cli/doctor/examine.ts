@@ -1,5 +1,6 @@
 import { StatusError } from "#kube/transport.ts";
 import { confinement } from "./confinement.ts";
+import { archive } from "./archive.ts";
 import { type CheckContext, type Finding, read } from "./finding.ts";
 import { autoscalers, istio, restoredData, restoredWork, signingKey } from "./integrations.ts";
 import { clientSubjects, eksAccess, nodeRestrictions } from "./managed.ts";
@@ -33,6 +34,7 @@ export async function* examine(context: CheckContext): AsyncGenerator<Finding & 
     }),
     webhook,
     storage,
+    archive,
     Runtimes: pools,
     confinement,
   };

@@ -15,11 +15,12 @@ export async function startLocal(
   storage: NonNullable<ClusterOptions["storage"]>,
   { clock, random, entry, invokedAs }: Environment,
   logger: Logger,
+  archive?: ClusterOptions["archive"],
 ): Promise<Cluster> {
   // Loaded lazily, so that help and manifest errors appear quickly.
   const { startCluster } = await import("#local/cluster.ts");
   try {
-    return await startCluster({ stateDirectory: directory, storage, entry, clock, random, logger });
+    return await startCluster({ stateDirectory: directory, storage, entry, clock, random, logger, archive });
   } catch (error) {
     if (isDiskFull(error)) throw directoryError(directory, error);
     if (!(error instanceof Error && error.name === "StateInUseError")) throw error;

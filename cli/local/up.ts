@@ -2,7 +2,7 @@ import { sleep } from "#kube/ports.ts";
 import type { RunningCluster } from "#local/state/endpoint.ts";
 import { aborted } from "../aborted.ts";
 import { inCluster } from "../cluster/context.ts";
-import { type AddCommand, withExamples } from "../commands/command.ts";
+import { type AddCommand, duration, withExamples } from "../commands/command.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -16,6 +16,9 @@ interface Flags extends StateFlags {
   readonly detach?: true;
   readonly runtimes?: string;
   readonly verbose?: true;
+  /** Both retentions are in milliseconds. */
+  readonly archiveRetention?: number;
+  readonly clusterRetention?: number;
 }
 
 type Runtimes = ReturnType<typeof parseRuntimes>;
@@ -40,12 +43,18 @@ export const addUp: AddCommand = (parent, env, end) => {
     )
     .option("-d, --detach", "run the cluster in the background, and print the path to its kubeconfig")
     .option("--runtimes <names>", "comma-separated Runtimes to create in the default namespace: bash, python or node")
+    .option(
+      "--archive-retention <duration>",
+      "how long finished workflow runs stay in the archive (default: forever)",
+      duration,
+    )
+    .option("--cluster-retention <duration>", "how long archived workflow runs also stay in the cluster", duration)
     .option("--verbose", "also show the cluster's log (ignored with --detach)")
     .action(async (flags: Flags) => {
       const directory = stateDirectory(flags.stateDir, env.variables);
       const runtimes = flags.runtimes === undefined ? [] : parseRuntimes(flags.runtimes);
       const up = flags.detach ? detached : foreground;
-      end(await up(directory, runtimes, flags.verbose === true, env));
+      end(await up(directory, runtimes, flags, env));
     });
   withExamples(withStateOption(command), env, "local up", [
     ["Start a cluster in the background, with a bash Runtime", "local up --detach --runtimes bash"],
@@ -57,14 +66,17 @@ export const addUp: AddCommand = (parent, env, end) => {
 async function foreground(
   directory: string,
   runtimes: Runtimes,
-  verbose: boolean,
+  { verbose, archiveRetention, clusterRetention }: Flags,
   env: Environment,
 ): Promise<ExitCode> {
   const path = await env.machine.makeDirectory(directory);
   await livingCluster(path, env);
-  const log = await env.openLogFile(logOf(path), verbose);
+  const log = await env.openLogFile(logOf(path), verbose === true);
   try {
-    const cluster = await startLocal(path, "sqlite", env, log.logger);
+    const cluster = await startLocal(path, "sqlite", env, log.logger, {
+      ...(archiveRetention && { retentionSeconds: archiveRetention / 1000 }),
+      ...(clusterRetention && { clusterRetentionSeconds: clusterRetention / 1000 }),
+    });
     try {
       await provideRuntimes(runtimes, { ...env, client: cluster.client }, env.interrupted);
       if (!env.interrupted.aborted) env.out.write(readyText(cluster.kubeconfig));
@@ -81,10 +93,18 @@ async function foreground(
 const readyText = (kubeconfig: string) =>
   `The cluster is ready. Press Ctrl-C to stop it. To use it, run this in another terminal:\n  export KUBECONFIG=${kubeconfig}\n`;
 
-async function detached(directory: string, runtimes: Runtimes, _verbose: boolean, env: Environment): Promise<ExitCode> {
+async function detached(directory: string, runtimes: Runtimes, flags: Flags, env: Environment): Promise<ExitCode> {
   const path = await env.machine.makeDirectory(directory);
   const before = await livingCluster(path, env);
-  if (before === undefined) await spawnCluster(path, env);
+  const retentions = Object.entries({ archive: flags.archiveRetention, cluster: flags.clusterRetention }).flatMap(
+    ([name, ms]) => (ms ? [`--${name}-retention=${ms}ms`] : []),
+  );
+  if (before !== undefined && retentions.length > 0) {
+    throw new CliError("cannot change the retention of a running cluster", {
+      advice: `Stop it first with \`${env.invokedAs} local down\`.`,
+    });
+  }
+  if (before === undefined) await spawnCluster(path, retentions, env);
   else env.err.write(`The cluster is already running as process ${before.pid}.\n`);
   await inCluster({ kubeconfig: kubeconfigOf(path) }, env, ({ client }) =>
     provideRuntimes(runtimes, { ...env, client }, env.interrupted),
@@ -105,9 +125,9 @@ async function livingCluster(path: string, { clock, machine }: Environment): Pro
 }
 
 /** Starts the cluster in a separate process, and resolves when it responds. */
-async function spawnCluster(path: string, env: Environment): Promise<RunningCluster> {
+async function spawnCluster(path: string, args: readonly string[], env: Environment): Promise<RunningCluster> {
   const { clock, machine } = env;
-  const { pid, ended } = machine.spawn(["local", "up", "--state-dir", path], logOf(path));
+  const { pid, ended } = machine.spawn(["local", "up", "--state-dir", path, ...args], logOf(path));
   let end: string | undefined;
   void ended.then((why) => {
     end = why;

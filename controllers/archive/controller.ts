@@ -97,7 +97,10 @@ export function createArchiver(deps: ControllerDeps, informers: Informers, setti
       if ((await orNothing(client.of(workflowRuns).get(run.metadata)))?.metadata.uid !== uid) return done;
     }
     try {
-      await to.put(scope.uid, record);
+      // A Retry from the archive does not recreate the Runs of the jobs that it keeps, but their logs must stay available.
+      const originUid = run.status?.restoredFrom?.uid;
+      const origin = originUid ? await to.find(scope.uid, { kind: "WorkflowRun", uid: originUid }) : undefined;
+      await to.put(scope.uid, mergeRecords(origin && { ...origin, calledRuns: [] }, record));
     } catch (error) {
       maintenance.check();
       throw error;

@@ -108,7 +108,7 @@ export function sqlArchive(dialect: Dialect, engine: Engine): Archive {
 
 const decode = (bytes: Uint8Array): ArchiveRecord => JSON.parse(gunzipSync(bytes).toString());
 
-export function rowOf(namespaceUid: string, record: ArchiveRecord): Omit<Tables["kruntimes_runs"], "id"> {
+function rowOf(namespaceUid: string, record: ArchiveRecord): Omit<Tables["kruntimes_runs"], "id"> {
   const { metadata, status } = record.workflowRun;
   return {
     uid: metadata.uid,

@@ -11,6 +11,7 @@ interface Benchmark {
 /** Only the selected benchmark is loaded, because a large process starts other processes more slowly. */
 const detailed: Readonly<Record<string, () => Promise<Benchmark>>> = {
   actions: () => import("./actions.ts"),
+  archive: () => import("./archive.ts"),
   console: () => import("./console.ts"),
   e2b: () => import("./e2b.ts"),
   executor: () => import("./executor.ts"),

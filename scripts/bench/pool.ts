@@ -54,7 +54,10 @@ type Phased = KubeObject & {
 };
 
 /** Creates objects and follows them all with a single watch. */
-export async function follower<T extends Phased>({ client, namespace }: Site, resource: ResourceType<T>) {
+export async function follower<T extends Phased>(
+  { client, namespace }: Pick<Site, "client" | "namespace">,
+  resource: ResourceType<T>,
+) {
   const ending = new AbortController();
   setMaxListeners(0, ending.signal);
   const informer = createInformer(client, resource, { clock, random, logger, namespace });

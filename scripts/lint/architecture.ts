@@ -82,6 +82,8 @@ export const adapters: readonly string[] = [
   "kube/proxy.ts",
   "kube/secure-contexts.ts",
   "kube/web-socket.ts",
+  "lib/archive/postgres.ts",
+  "lib/archive/sqlite.ts",
   "lib/process/api-access.ts",
   "lib/process/certificate-files.ts",
   "lib/process/http-server.ts",

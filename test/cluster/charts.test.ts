@@ -69,6 +69,7 @@ const renderings: Record<string, { chart: Chart; values: object }> = {
         priorityClassName: "system-cluster-critical",
       },
       controller: { jobWorkspaceTTL: "30m" },
+      archive: { secretName: "database", clusterRetention: "24h", retention: "2160h" },
       webhook: { ...given, failurePolicy: "Ignore", clientCAConfigMap: "api-server-callers" },
       runExtensionAPI: {
         replicas: 3,

@@ -54,6 +54,18 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations: { summary: "The controller is falling behind." }
+      - alert: KruntimesArchiveFailing
+        expr: >-
+          min(kruntimes_archive_up) == 0 or max(kruntimes_archive_oldest_waiting_seconds) > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "Finished WorkflowRuns are not being archived, so they are not cleaned up." }
+      - alert: KruntimesRunsNotArchived
+        expr: >-
+          sum(increase(kruntimes_archive_lost_runs_total[1h])) > 0
+        for: 0m
+        labels: { severity: warning }
+        annotations: { summary: "Finished WorkflowRuns were deleted without being archived." }
       - alert: KruntimesCertificateExpires
         expr: >-
           min({__name__=~"kruntimes_.+_certificate_expiry_timestamp_seconds"}) - time() < 14 * 86400

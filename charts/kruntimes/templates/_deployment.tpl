@@ -15,6 +15,14 @@ if it differs from the component's name), ports, volumes, volumeMounts (lists), 
 {{- $annotations = merge $annotations (dict "traffic.sidecar.istio.io/excludeOutboundPorts" "10845") -}}
 {{- end -}}
 {{- end -}}
+{{- $volumes := .volumes | default list -}}
+{{- $mounts := .volumeMounts | default list -}}
+{{- $usesArchive := and (.root.Values.archive).secretName (has .component (list "controller" "run-extension-api")) -}}
+{{- if $usesArchive -}}
+{{- /* Optional, so that a missing Secret stops only the archive. */ -}}
+{{- $volumes = append $volumes (dict "name" "archive" "secret" (dict "secretName" .root.Values.archive.secretName "optional" true)) -}}
+{{- $mounts = append $mounts (dict "name" "archive" "mountPath" "/archive" "readOnly" true) -}}
+{{- end -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -37,6 +45,9 @@ spec:
     metadata:
       labels:
         {{- include "kruntimes.labels" . | nindent 8 }}
+        {{- if $usesArchive }}
+        kruntimes.io/archive-client: "true"
+        {{- end }}
         {{- with $values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -81,6 +92,9 @@ spec:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
             - { name: POD_UID, valueFrom: { fieldRef: { fieldPath: metadata.uid } } }
+            {{- if $usesArchive }}
+            - { name: KRUNTIMES_ARCHIVE_URL_FILE, value: /archive/{{ .root.Values.archive.secretKey | default "uri" }} }
+            {{- end }}
           ports:
             - { name: http, containerPort: {{ $network.metricsPort }} }
             {{- with .ports }}
@@ -106,11 +120,11 @@ spec:
             capabilities: { drop: [ALL] }
           resources:
             {{- toYaml $values.resources | nindent 12 }}
-          {{- with .volumeMounts }}
+          {{- with $mounts }}
           volumeMounts:
             {{- toYaml . | nindent 12 }}
           {{- end }}
-      {{- with .volumes }}
+      {{- with $volumes }}
       volumes:
         {{- toYaml . | nindent 8 }}
       {{- end }}

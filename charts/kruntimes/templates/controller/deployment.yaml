@@ -12,6 +12,17 @@
 {{- with (.Values.tracing).endpoint }}
 {{- $args = append $args (printf "--tracing-endpoint=%s" .) }}
 {{- end }}
+{{- if (.Values.archive).secretName }}
+{{- if not .Values.runExtensionAPI.enabled }}
+{{- fail "archive.secretName requires runExtensionAPI.enabled=true, because clients and agents read the archive through that API" }}
+{{- end }}
+{{- with .Values.archive.clusterRetention }}
+{{- $args = append $args (printf "--archive-cluster-retention=%s" .) }}
+{{- end }}
+{{- with .Values.archive.retention }}
+{{- $args = append $args (printf "--archive-retention=%s" .) }}
+{{- end }}
+{{- end }}
 {{- $previous := list }}
 {{- range (.Values.restore).previousClusters }}
 {{- $previous = append $previous (printf "%s:%s" .uid (.takeOwnership | default false | ternary "own" "read")) }}

@@ -70,6 +70,12 @@
   resources: [namespaces]
   resourceNames: [kube-system]
   verbs: [get]
+{{- if (.Values.archive).secretName }}
+# Archived runs belong to the UID of their namespace.
+- apiGroups: [""]
+  resources: [namespaces]
+  verbs: [get]
+{{- end }}
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, patch]

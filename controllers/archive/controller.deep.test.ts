@@ -1,0 +1,239 @@
+import { beforeEach, expect, test } from "vitest";
+import { archiveFinalizer } from "#api/archive-state.ts";
+import { labels } from "#api/labels.ts";
+import { runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import type { Archive } from "#archive/port.ts";
+import { sqliteArchive } from "#archive/sqlite.ts";
+import { type Controllers, createControllers } from "#controllers/index.ts";
+import { namespaces, pods } from "#kube/builtin.ts";
+import { silentLogger as logger } from "#kube/silent-logger.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { type ArchiveSettings, deletionTimeoutMs } from "./controller.ts";
+import { restoreNamespace } from "./restore-command.ts";
+
+let world: ActionWorld;
+let database: Archive;
+let controllers: Controllers;
+let life: AbortController | undefined;
+let reasons: string[];
+/** `full` rejects only new records. `crash` stores a record and never responds. */
+let failure: "down" | "full" | "crash" | undefined;
+
+const containers = [{ name: "runtime", image: "x" }];
+
+beforeEach(async () => {
+  world = new ActionWorld();
+  database = sqliteArchive(":memory:");
+  failure = undefined;
+  reasons = [];
+  await world.plane.create(runtimes, {
+    metadata: { name: "bash", namespace },
+    spec: { replicas: 0, template: { spec: { containers } } },
+  });
+  return async () => {
+    life?.abort();
+    world.stop();
+    await database.close();
+  };
+});
+
+/** Starts or restarts all controllers. */
+async function start(settings: ArchiveSettings = {}, isEnabled = true): Promise<void> {
+  life?.abort();
+  life = new AbortController();
+  const archive: Archive = {
+    ...database,
+    expire: (...args) => (failure === "down" ? Promise.reject(new Error(failure)) : database.expire(...args)),
+    async put(...args) {
+      if (failure === "down" || failure === "full") throw new Error(failure);
+      await database.put(...args);
+      if (failure === "crash") await new Promise(() => {});
+    },
+  };
+  const { client, clock } = world.plane;
+  const recorder = { event: (_about: unknown, _type: string, reason: string) => void reasons.push(reason) };
+  controllers = createControllers(
+    { client, clock, logger, recorder, random: seededRandom(1), ...(isEnabled && { archive }) },
+    {
+      pool: { image: "x", clusterUid: "c" },
+      workflow: { workspaceTtlSeconds: 1 },
+      actions: { ttlSeconds: 10 },
+      archive: settings,
+    },
+  );
+  await controllers.start(life.signal);
+  await elapse(0);
+}
+
+const elapse = (ms: number) => world.plane.elapse(ms);
+const live = (name = "a") => world.plane.find(workflowRuns, name);
+const remove = () => world.plane.client.of(workflowRuns).delete({ namespace, name: "a" });
+const uidOf = async (name: string) => (await world.plane.client.of(namespaces).get({ name })).metadata.uid;
+const archived = async (name = "a", scope = namespace) =>
+  database.find(await uidOf(scope), { kind: "WorkflowRun", name });
+const metric = (suffix: string) =>
+  controllers.archiver.metrics().find(({ name }) => name.endsWith(suffix))?.samples[0]?.value;
+
+async function failedRun(spec: Parameters<ActionWorld["run"]>[2] = {}): Promise<void> {
+  await world.run("a", { build: job(["s"]) }, spec);
+  await world.finish("a", "build", "s", "Failed");
+}
+
+test("a run is archived with its definition, called runs, steps and actions, and stays in the cluster", async () => {
+  await start();
+  await world.plane.create(workflows, {
+    metadata: { name: "inner", namespace },
+    spec: { jobs: { build: job(["s"]) } },
+  });
+  await world.run("a", { call: { uses: "inner" } });
+  await elapse(1000);
+  await world.ask("a", "Suspend");
+  await world.ask("a", "Resume", {}, { name: "resume" });
+  await elapse(60_000); // longer than the TTL of actions
+  await world.finish((await world.status("a")).jobs?.call?.workflowRunName ?? "", "build", "s");
+  await elapse(60_000);
+  const record = await archived();
+  expect(record).toMatchObject({
+    workflowRun: { status: { phase: "Succeeded" } },
+    snapshot: { data: { workflows: [{ name: "inner" }] } },
+    calledRuns: [{ status: { phase: "Succeeded" } }],
+    runs: [{ status: { phase: "Succeeded" } }],
+  });
+  expect(record?.actions.map(({ spec }) => spec.action).sort()).toEqual(["Resume", "Suspend"]);
+  expect(record?.runs[0]?.spec).not.toHaveProperty("env");
+  expect((await world.target("a")).metadata.finalizers ?? []).toEqual([]);
+  expect(await world.plane.find(workflowActions, "resume")).toBeUndefined();
+});
+
+test("a run leaves the cluster and the archive after their retentions", async () => {
+  await start({ clusterRetentionSeconds: 60, retentionSeconds: 200 });
+  await failedRun({ ttlSecondsAfterFinished: 1000 });
+  await elapse(59_000);
+  expect(await live()).toBeDefined();
+  await elapse(2000);
+  expect([await live(), await archived()]).toEqual([undefined, expect.anything()]);
+  await elapse(180_000);
+  expect(await archived()).toBeUndefined();
+});
+
+test.each(["down", "full", "crash"] as const)(
+  "the TTL waits for the latest attempt to be archived (%s)",
+  async (how) => {
+    await start();
+    await failedRun({ ttlSecondsAfterFinished: 5 });
+    failure = how;
+    await world.ask("a", "Retry");
+    await elapse(1000);
+    await world.finish("a", "build", "s");
+    await elapse(2 * deletionTimeoutMs);
+    expect((await world.target("a")).metadata.deletionTimestamp).toBeUndefined();
+    expect([metric("up"), metric("waiting_runs")]).toEqual([how === "down" ? 0 : 1, 1]);
+    failure = undefined;
+    if (how === "crash") await start();
+    await elapse(90_000);
+    expect(await live()).toBeUndefined();
+    expect((await database.list({ limit: 9 })).items).toMatchObject([
+      { workflowRun: { status: { phase: "Succeeded" } } },
+    ]);
+    expect((await archived())?.runs).toHaveLength(2);
+  },
+);
+
+test("a schedule's history limit waits for the archive", async () => {
+  failure = "down";
+  await start();
+  const spec = {
+    on: { schedule: [{ cron: "0 0 1 6 *", successfulJobsHistoryLimit: 0 }] },
+    jobs: { build: job(["s"], { if: "false" }) },
+  };
+  await world.plane.create(workflows, { metadata: { name: "yearly", namespace }, spec });
+  await world.plane.create(workflowRuns, {
+    metadata: { name: "a", namespace, labels: { [labels.schedule]: "0" } },
+    spec: { workflowRef: { name: "yearly" } },
+  });
+  await elapse(2 * deletionTimeoutMs);
+  failure = undefined;
+  await elapse(60_000);
+  expect([await live(), await archived()]).toEqual([undefined, expect.anything()]);
+});
+
+test("an archived run stays while an agent that does not know the archive is in its namespace", async () => {
+  const metadata = { name: "old", namespace, labels: { [labels.runtime]: "other" } };
+  await world.plane.create(pods, { metadata, spec: { containers } });
+  await start({ clusterRetentionSeconds: 0 });
+  await failedRun();
+  await elapse(60_000);
+  expect([await live(), await archived()]).not.toContain(undefined);
+  await world.plane.client.of(pods).delete(metadata, { gracePeriodSeconds: 0 });
+  await elapse(60_000);
+  expect(await live()).toBeUndefined();
+});
+
+test.each(["down", "full"] as const)(
+  "an explicit deletion waits for a limited time, and is reported (%s)",
+  async (how) => {
+    failure = how;
+    await start();
+    await failedRun();
+    await remove();
+    await elapse(deletionTimeoutMs - 2000);
+    expect(await live()).toBeDefined();
+    await elapse(3000);
+    expect([await live(), metric("lost_runs_total"), reasons.at(-1)]).toEqual([undefined, 1, "NotArchived"]);
+  },
+);
+
+test("a deleted run is archived with its deleted steps if the database returns in time", async () => {
+  failure = "down";
+  await start();
+  await failedRun();
+  await world.plane.client.of(workflowRuns).delete({ namespace, name: "a" }, { propagationPolicy: "Foreground" });
+  await elapse(30_000);
+  expect((await world.plane.client.of(runs).list()).items).toEqual([]);
+  failure = undefined;
+  await elapse(30_000);
+  expect([await live(), (await archived())?.runs.length]).toEqual([undefined, 1]);
+});
+
+test("turning the archive off removes the finalizer and ignores the retention, and turning it on catches up", async () => {
+  failure = "down";
+  await start();
+  await failedRun();
+  expect((await live())?.metadata.finalizers).toEqual([archiveFinalizer]);
+  await start({ clusterRetentionSeconds: 0 }, false);
+  expect((await world.target("a")).metadata.finalizers ?? []).toEqual([]);
+  failure = undefined;
+  await start();
+  expect(await archived()).toBeDefined();
+});
+
+test("a run that a user deleted from the archive is not archived again", async () => {
+  await start();
+  await failedRun();
+  expect(await database.delete(await uidOf(namespace), (await world.target("a")).metadata.uid)).toBe(true);
+  await start();
+  await remove();
+  await elapse(60_000);
+  expect([await live(), await archived()]).toEqual([undefined, undefined]);
+});
+
+test("a recreated namespace has the earlier runs only after a restore", async () => {
+  await start();
+  const { client } = world.plane;
+  const metadata = { name: "team" };
+  const { uid } = (await client.of(namespaces).create({ metadata })).metadata;
+  await client
+    .of(workflowRuns)
+    .create({ metadata: { name: "a", namespace: "team" }, spec: { workflowRef: { name: "missing" } } });
+  await world.plane.until(async () => (await archived("a", "team")) !== undefined);
+  await client.of(namespaces).delete(metadata);
+  await elapse(10_000);
+  await expect(restoreNamespace(client, database, "team", uid)).rejects.toThrow("create it first");
+  await client.of(namespaces).create({ metadata });
+  expect(await restoreNamespace(client, database, "team")).toContain(`${uid}  runs: 1`);
+  await expect(restoreNamespace(client, database, namespace, uid)).rejects.toThrow("no earlier namespace");
+  expect(await archived("a", "team")).toBeUndefined();
+  await restoreNamespace(client, database, "team", uid);
+  expect(await archived("a", "team")).toBeDefined();
+});
