@@ -13,6 +13,7 @@ import { batches } from "./parts/batches.ts";
 import { backlog, idle, taskRuns, workflows } from "./parts/runs.ts";
 import { firstCommand, sessions } from "./parts/sessions.ts";
 import { stepRunner } from "./parts/step-runner.ts";
+import { hugeRun, matrices, stepLatency } from "./parts/steps.ts";
 import { scheduler } from "./scheduler.ts";
 import { openSite, type Site } from "./site.ts";
 import type { Table } from "./table.ts";
@@ -27,6 +28,9 @@ const onCluster: Record<string, (site: Site, table: Table, repeats: number, opti
   runs: taskRuns,
   backlog,
   workflows,
+  steps: stepLatency,
+  matrices,
+  "huge-run": hugeRun,
   batches,
   sessions,
   "first-command": firstCommand,
