@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { PersistentWorkspaceSpec } from "#api/kinds/persistent-workspace.ts";
 import { annotations, labels, workspaceFinalizer } from "#api/labels.ts";
-import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
+import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
 import { controllerReference, type Pod, pods, replicaSets } from "#kube/builtin.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
@@ -80,6 +80,28 @@ async function agentCleansUp() {
   await plane.client.of(persistentWorkspaces).patch({ name: "ws", namespace }, { metadata: { finalizers: [] } });
   await plane.settle();
 }
+
+test("the short steps of a job do not write its workspace, and the end of the job records the last use", async () => {
+  await pod("p", await pool());
+  const owner = await plane.create(workflowRuns, {
+    metadata: { name: "ci", namespace },
+    spec: { workflowRef: { name: "w" } },
+  });
+  const metadata = { name: "ws", namespace, ownerReferences: [controllerReference(workflowRuns, owner)] };
+  await plane.create(persistentWorkspaces, { metadata, spec: { runtime: "bash" } });
+  await plane.settle();
+  const bound = await read();
+  for (const name of ["a", "b", "c"]) {
+    await run(name);
+    await plane.elapse(500);
+    await endRun(name);
+    await plane.elapse(3000);
+  }
+  expect(await read()).toEqual(bound);
+  await plane.client.of(persistentWorkspaces).patch(metadata, { spec: { ttlSecondsAfterUnused: 60 } });
+  await plane.settle();
+  expect((await read())?.status?.lastUsedTime).toBe((await plane.find(runs, "c"))?.status?.completionTime);
+});
 
 test("a workspace waits for a ready Pod, gets its finalizer, and is bound with Pod, UID and path", async () => {
   const set = await pool();

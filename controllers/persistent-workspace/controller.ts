@@ -121,6 +121,8 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
     const { namespace, uid } = workspace.metadata;
     const runtime = `${namespace}/${workspace.spec.runtime}`;
     const activeRuns = informers.runs.byIndex("workspace", key).length;
+    // Each step counts separately, so a job with short steps causes no write.
+    if (activeRuns === 0 && isOfRunningJob(workspace)) pace.forget(uid);
     const status = workspace.status ?? persistentWorkspaceStatus(restorePersistentWorkspace(undefined));
     const ready = isPending(workspace)
       ? informers.pods.byIndex("runtime", runtime).filter(isCandidate).filter(isOfPool)

@@ -3,12 +3,12 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { workspaceFinalizer } from "#api/labels.ts";
 import { workspacePath } from "#api/names.ts";
 import { parseTime, timestamp } from "#api/time.ts";
-import { hasEnded, isDeleting, isReady } from "#controllers/pods.ts";
+import { describeEnd, hasEnded, isDeleting, isEvicted, isReady } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { persistentWorkspaceMachine } from "#machines/persistent-workspace.ts";
 import type { LoseReason, Retention, WorkspaceFields } from "#machines/persistent-workspace-status.ts";
-import { maxGrowthWaitMs } from "./jobs.ts";
+import { isOfRunningJob, maxGrowthWaitMs } from "./jobs.ts";
 
 export interface Seen {
   readonly workspace: PersistentWorkspace;
@@ -29,8 +29,11 @@ export interface Seen {
   readonly usageDue: number;
 }
 
-/** How long a workspace must be unused before that is recorded. The next step of a job starts within this time. */
+/** How long a workspace must be unused before that is recorded, so that a sequence of Runs causes only one write. */
 export const unusedDelayMs = 1000;
+
+/** The same delay while the workspace's job is running. The steps of a large workflow can be seconds apart. */
+const betweenStepsMs = 30_000;
 
 export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Seen & { readonly now: number }> = {
   DELETED: ({ workspace, now }) => (isDeleted(workspace) ? { now } : undefined),
@@ -114,7 +117,11 @@ export function lossOfPod(
     return { reason: "BoundPodReplaced", message: `Pod ${name} was replaced by another Pod with the same name` };
   }
   if (isDeleting(pod)) return { reason: "BoundPodDeleting", message: `Pod ${name} is being deleted` };
-  if (hasEnded(pod)) return { reason: "BoundPodFailed", message: `Pod ${name} has ended` };
+  if (hasEnded(pod))
+    return {
+      reason: "BoundPodFailed",
+      message: `Pod ${name} has ended${isEvicted(pod) ? `: ${describeEnd(pod)}` : ""}`,
+    };
   return undefined;
 }
 
@@ -130,8 +137,13 @@ export function retentionOf({ workspace, activeRuns, lastCompletion = 0 }: Seen)
 }
 
 /** Returns when to report that the last Run has ended, which is never if a Run is active or the status shows that end. */
-export function unusedDue({ activeRuns, lastCompletion }: Seen, status: WorkspaceFields, now: number): number {
+export function unusedDue(
+  { workspace, activeRuns, lastCompletion }: Seen,
+  status: WorkspaceFields,
+  now: number,
+): number {
   const recorded = parseTime(status.lastUsedTime) ?? 0;
   if (activeRuns > 0 || (!status.activeRuns && (lastCompletion ?? 0) <= recorded)) return Number.POSITIVE_INFINITY;
-  return Math.max(lastCompletion ?? now - unusedDelayMs, recorded) + unusedDelayMs;
+  const delayMs = isOfRunningJob(workspace) ? betweenStepsMs : unusedDelayMs;
+  return Math.max(lastCompletion ?? now - delayMs, recorded) + delayMs;
 }

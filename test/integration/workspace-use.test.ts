@@ -88,6 +88,16 @@ test("in-memory files are lost in a node restart, even for a Run that was waitin
   expect(await world.untilOver("reader")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });
 
+test("lost files are detected before the controller has recorded that the workspace was used", async () => {
+  await world.assign("writer");
+  await world.untilOver("writer");
+  await world.files.remove("/workspace/persistent");
+  await cleanOwned();
+  await restart();
+  await world.assign("reader");
+  expect(await world.untilOver("reader")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+});
+
 test("a Run on an earlier Pod with the same name does not count as a use of this Pod's workspace", async () => {
   const now = world.clock.now();
   await world.move("writer", { type: "ASSIGN", pod: world.identity.name, podUID: "earlier", now });

@@ -102,16 +102,16 @@ export class Workspaces {
    * Whether a Run has used the workspace. `lastUsedTime` shows only that a Run referenced it, and that Run may have ended
    * before it started. If this process has seen no Run, the only proof is a finished Run that was claimed here.
    *
-   * Without `lastUsedTime`, a missing directory is treated as new, which is the common case and needs no request. An existing
-   * directory is about to be emptied, so it is checked carefully: the controller may not have recorded its use yet.
+   * The common case needs no request: the workspace is newer than this process, and has no directory and no `lastUsedTime`.
+   * All other cases are checked, because the controller may not have recorded the use yet.
    */
   async #wasUsed({ metadata, status }: PersistentWorkspace, isThere: boolean): Promise<boolean> {
     if (this.#used.has(metadata.uid)) return true;
-    if (status?.lastUsedTime === undefined && !isThere) return false;
+    const made = parseTime(metadata.creationTimestamp) ?? 0;
+    if (status?.lastUsedTime === undefined && !isThere && made > this.#since) return false;
     const { client, self } = this.#deps;
     const fieldSelector = `status.assignedPod=${self.pod}`;
     const { items } = await client.of(runs).list({ namespace: self.namespace, fieldSelector });
-    const made = parseTime(metadata.creationTimestamp) ?? 0;
     const bound = parseTime(status?.boundTime) ?? 0;
     // This process would know if a Run that it claimed had created the directory. Such a Run was cancelled or failed before that
     // point.
