@@ -25,6 +25,11 @@ test.each(["kruntimes.io", "bench.kruntimes.io"])(
   },
 );
 
+test.each(["WorkflowRun", "PersistentWorkspace"])("a new %s loses its managedFields", (kind) => {
+  const { patch } = ask({ managedFields: [written] }, { kind });
+  expect(JSON.parse(atob(patch))).toEqual([{ op: "remove", path: "/metadata/managedFields" }]);
+});
+
 test.each([
   ["a Run of a server-side apply", { managedFields: [written, applied] }, {}],
   ["a Run without that record, whose removal would fail the creation", {}, {}],

@@ -1,4 +1,4 @@
-import { type Static, Type } from "@sinclair/typebox";
+import { CloneType, type Static, Type } from "@sinclair/typebox";
 import type { Resource } from "../meta.ts";
 import {
   AtomicList,
@@ -23,6 +23,16 @@ import { Jobs } from "./job.ts";
 export type { JobPhase, StepPhase, WorkflowRunPhase } from "../workflow-phases.ts";
 export { jobPhases, stepPhases };
 
+/**
+ * The API server evaluates the rules of the spec at every status write, and rules that visit each step almost double its cost. The
+ * webhook validates the steps and rejects changes to them instead.
+ */
+function withoutStepRules<T extends ReturnType<typeof Jobs>>(jobs: T): T {
+  const copy = CloneType(jobs);
+  delete copy.additionalProperties.properties.steps.items["x-kubernetes-validations"];
+  return copy;
+}
+
 export const WorkflowRunSpec = Type.Object(
   {
     workflowRef: Type.Optional(
@@ -32,7 +42,7 @@ export const WorkflowRunSpec = Type.Object(
       ),
     ),
     inputs: Type.Optional(Opaque({ description: "Values for the Workflow's inputs, by name.", maxProperties: 64 })),
-    jobs: Type.Optional(Jobs("Jobs to run, by ID. This is an alternative to `workflowRef`.")),
+    jobs: Type.Optional(withoutStepRules(Jobs("Jobs to run, by ID. This is an alternative to `workflowRef`."))),
     caller: Type.Optional(GithubCaller),
     parallelism: Type.Optional(
       Type.Integer({ description: "Maximum number of jobs that run at the same time.", minimum: 1, maximum: 256 }),
@@ -67,7 +77,7 @@ export const WorkflowRunSpec = Type.Object(
         message: "inputs requires workflowRef",
         fieldPath: ".inputs",
       },
-      ...immutable("workflowRef", "inputs", "jobs", "caller", "parallelism", "timeout"),
+      ...immutable("workflowRef", "inputs", "caller", "parallelism", "timeout"),
     ],
   },
 );

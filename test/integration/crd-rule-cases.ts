@@ -306,11 +306,6 @@ const workflowRunCases: Record<string, RuleCase> = {
   "another workflow later": workflowRun({ workflowRef: { name: "v" } }, by("spec.workflowRef", immutable), {
     workflowRef: { name: "w" },
   }),
-  "another script later": workflowRun(
-    jobs({ steps: [step({ run: "false" }), step({ run: "true" }, "b")] }),
-    by("spec.jobs", immutable),
-    inline,
-  ),
   "an input later": workflowRun({ workflowRef: { name: "w" }, inputs: { a: 2 } }, by("spec.inputs", immutable), {
     workflowRef: { name: "w" },
     inputs: { a: 1 },

@@ -215,6 +215,9 @@ test("without a webhook, Runs in workspaces are rejected under any failurePolicy
     );
     expect(ended.status).toMatchObject({ phase: "Failed", reason: "InvalidWorkflow" });
     expect(ended.status?.message).toContain("spec.jobs.a.needs[0]");
+    const change = (spec: object) => admin.of(workflowRuns).patch(taken.metadata, { spec });
+    await expect(change({ jobs: { a: { needs: null } } })).rejects.toThrow("inline-jobs.kruntimes.io");
+    await change({ ttlSecondsAfterFinished: 600 });
   } finally {
     await scale(2);
   }

@@ -101,10 +101,6 @@ spec:
                   message: inputs cannot be changed; create a new object instead
                   fieldPath: .inputs
                   reason: FieldValueForbidden
-                - rule: has(self.jobs) == has(oldSelf.jobs) && (!has(self.jobs) || self.jobs == oldSelf.jobs)
-                  message: jobs cannot be changed; create a new object instead
-                  fieldPath: .jobs
-                  reason: FieldValueForbidden
                 - rule: has(self.caller) == has(oldSelf.caller) && (!has(self.caller) || self.caller == oldSelf.caller)
                   message: caller cannot be changed; create a new object instead
                   fieldPath: .caller
@@ -245,9 +241,6 @@ spec:
                         x-kubernetes-list-type: atomic
                         items:
                           type: object
-                          x-kubernetes-validations:
-                            - rule: "(has(self.run) ? 1 : 0) + (has(self.uses) ? 1 : 0) + (has(self.suspend) ? 1 : 0) + (has(self.github) ? 1 : 0) == 1"
-                              message: exactly one of run, uses and suspend must be set
                           properties:
                             id:
                               description: Identifier of the step, unique within its job.

@@ -58,6 +58,8 @@ webhooks:
 {{- $webhooks = concat $webhooks (list
   (dict "name" "schedules.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "workflows")
     "matchConditions" (list $changed (dict "name" "has-triggers" "expression" "'on' in object.spec || 'true' in object.spec")))
+  (dict "name" "inline-jobs.kruntimes.io" "failurePolicy" "Fail" "operations" (list "UPDATE") "resources" (list "workflowruns")
+    "matchConditions" (list (dict "name" "jobs-changed" "expression" "object.spec.?jobs != oldObject.spec.?jobs")))
   (dict "name" "workflows.kruntimes.io" "failurePolicy" "Ignore" "operations" (list "CREATE" "UPDATE")
     "resources" $resources.revalidated "matchConditions" (list $changed))) }}
 {{- range $webhooks }}
@@ -83,7 +85,7 @@ webhooks:
 {{- $trims := or (kindIs "invalid" .Values.webhook.trimRuns) .Values.webhook.trimRuns }}
 {{- $controller := include "kruntimes.username" (dict "root" . "component" "controller") }}
 {{- $unrecorded := printf "request.userInfo.username != '%s'" $controller }}
-{{- if $trims }}{{ $unrecorded = printf "%s && request.resource.resource != 'runs'" $unrecorded }}{{ end }}
+{{- if $trims }}{{ $unrecorded = printf "%s && !(request.resource.resource in ['runs', 'workflowruns'])" $unrecorded }}{{ end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
@@ -118,7 +120,7 @@ webhooks:
           ({{ include "kruntimes.hasNewAuthor" . }} || !({{ include "kruntimes.keepsShare" . }}))
   {{- if $trims }}
   {{- $_ := set $service "path" "/trim" }}
-  # This webhook also records the submitter of a new Run.
+  # This webhook also records the submitter of a new object.
   - name: trim-runs.kruntimes.io
     admissionReviewVersions: [v1]
     sideEffects: None
@@ -131,7 +133,7 @@ webhooks:
         apiVersions: [v1alpha1]
         scope: Namespaced
         operations: [CREATE]
-        resources: [runs]
+        resources: [runs, workflowruns, persistentworkspaces]
   {{- end }}
 {{- end }}
 {{- end }}
