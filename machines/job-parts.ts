@@ -23,6 +23,8 @@ import { type ChainEvent, chainGuards, hasFailed, type StepsFinished } from "./w
 export type JobEvent =
   | JobTurnEvent
   | QueueEvent
+  /** Started jobs are waiting for the API server, or for a slot in this job's full Runtime. `backlog` is their number. */
+  | { type: "BACKLOG_SEEN"; backlog: number; inGroup: boolean }
   /** The job's Runtime name and artifacts are known. `steps` lists the step names in order. */
   | { type: "INPUTS_RESOLVED"; steps: readonly string[]; now: number }
   /** Nothing holds the queued job back. */
@@ -72,6 +74,9 @@ export const charts = setup({
     ...chainGuards,
     ...needsGuards,
     ...queueGuards,
+    /** At least 40 started jobs are waiting instead of executing, and the job has no concurrency group that it would block. */
+    backlogIsFull: (_, { backlog, inGroup }: { backlog: number; inGroup: boolean }) =>
+      backlog >= maxBacklog && !inGroup,
     /** A step or an artifact differs from the stored status. */
     stepsChanged: ({ context }, event: { steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }) =>
       moves.stepsChanged(context.status, event),
@@ -105,3 +110,6 @@ export const charts = setup({
     hasNamesLeft: ({ context }) => hasNamesLeft(context.status),
   },
 });
+
+/** With a smaller backlog, too few steps share a status write. With a larger one, the first jobs finish later. */
+export const maxBacklog = 40;

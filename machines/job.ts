@@ -25,7 +25,7 @@ export const jobMachine = charts.createMachine({
   initial: "Waiting",
   states: {
     Waiting: {
-      description: "The job is waiting for the jobs in `needs` to finish.",
+      description: "The job is waiting for the jobs in `needs` to finish, or for its turn.",
       on: {
         ...awaitsNeeds,
         IF_EVALUATED: [
@@ -38,6 +38,11 @@ export const jobMachine = charts.createMachine({
           failsByIf,
         ],
         GROUP_NOT_HELD: awaitsGroup,
+        BACKLOG_SEEN: {
+          guard: { type: "backlogIsFull", params: ({ event }) => event },
+          description: "The job lets the started jobs finish first. It has no workspace yet.",
+          meta: { writer: "controller" },
+        },
         CANNOT_START: failsToStart(moves.close),
         INPUTS_RESOLVED: {
           target: "Queued",

@@ -1,7 +1,7 @@
 import { formatDuration } from "#api/duration.ts";
 import type { Run, RunArtifactInput, RunSpec } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { apiVersion, workflowSecrets } from "#api/labels.ts";
+import { annotations, apiVersion, workflowSecrets } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { childRunName } from "#api/names.ts";
 import { runs } from "#api/resources.ts";
@@ -23,6 +23,8 @@ export interface ChildRunInput {
   readonly step: StepPlan;
   /** For a step of an Action, the name of the step that uses the Action. */
   readonly parent?: string | undefined;
+  /** How far the job has advanced, so that started jobs get slots before new jobs. */
+  readonly sequence?: number;
   /** The job's attempt, starting at 1. */
   readonly jobAttempt: number;
   /** The number of names already tried that belonged to other objects. */
@@ -83,13 +85,13 @@ export type StepRunSpec = Omit<RunSpec, "runtime" | "workspace">;
 
 /** Builds the child Run of a step of any kind. */
 export function stepRun(input: Omit<ChildRunInput, "language" | "values" | "env">, spec: StepRunSpec): New<Run> {
-  const { owner, job, runtime, step, parent = step.name, jobAttempt } = input;
+  const { owner, job, runtime, step, parent = step.name, jobAttempt, sequence = 0 } = input;
   return {
     apiVersion,
     kind: runs.kind,
     metadata: {
       ...childMeta(childRunNameOf(input), "workflow-step", { owner, job, jobAttempt, runtime, step: parent }),
-      annotations: shareAnnotations(owner),
+      annotations: { ...shareAnnotations(owner), ...(sequence > 0 && { [annotations.sequence]: `${sequence}` }) },
     },
     spec: {
       runtime,

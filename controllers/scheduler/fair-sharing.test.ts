@@ -69,6 +69,14 @@ test("a submitter's groups take turns, and do not increase the submitter's share
   expect(pod.finish(8)).toEqual(["x0", "b0", "y0", "b1", "a0", "b2", "x1", "b3"]);
 });
 
+test("a sequence number moves a Run ahead only within its group", () => {
+  const pod = new OnePod();
+  pod.submit("running", 1, {});
+  pod.submit("b", 3, (sequence) => ({ ...bob, sequence }));
+  pod.submit("x", 3, (sequence) => ({ ...alice, group: "x", sequence, spec: { workspace: { name: `w${sequence}` } } }));
+  expect(pod.finish(6)).toEqual(["b0", "x2", "b1", "x1", "b2", "x0"]);
+});
+
 test("different workspaces and labels do not increase a submitter's share or reorder their Runs", () => {
   const pod = new OnePod();
   pod.submit("a", 40, (i) => ({ ...alice, labels: { n: `${i}` }, spec: { workspace: { name: `w${i}` } } }));

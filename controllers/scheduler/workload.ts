@@ -44,6 +44,8 @@ export interface Workload {
   readonly submitter: string;
   /** An opaque name that divides the submitter's share. It is empty for the Runs that the submitter created directly. */
   readonly group: string;
+  /** The position of the Run in a sequence of Runs. It is 0 outside a group. */
+  readonly sequence: number;
   /** The creation time, in milliseconds since the epoch. */
   readonly createdAt: number;
   /** The order in which this scheduler first observed the Run. Creation times have a resolution of only one second. */
@@ -75,6 +77,7 @@ export const poolKey = (namespace: string | undefined, runtime: string): string 
 export function workloadOf(run: Run, arrival: number): Workload {
   const { uid, namespace = "", name, labels, creationTimestamp } = run.metadata;
   const { source, mode, artifactInputs = [] } = run.spec;
+  const { [annotations.shareGroup]: group = "", [annotations.sequence]: sequence } = run.metadata.annotations ?? {};
   return {
     uid,
     key: `${namespace}/${name}`,
@@ -89,7 +92,8 @@ export function workloadOf(run: Run, arrival: number): Workload {
     workspace: run.spec.workspace?.name,
     priority: run.spec.priority ?? 0,
     submitter: run.metadata.annotations?.[annotations.submitter] ?? "",
-    group: run.metadata.annotations?.[annotations.shareGroup] ?? "",
+    group,
+    sequence: group === "" ? 0 : Number(sequence) || 0,
     createdAt: parseTime(creationTimestamp) ?? 0,
     arrival,
     affinity: affinityOf(run),
@@ -121,9 +125,10 @@ function affinityOf(run: Run): Affinity {
   };
 }
 
-/** Orders the Runs of one share. Higher priority comes first, and then the older Run. */
+/** Orders the Runs of one share. Higher priority comes first, then the Run that is further in its sequence, then the older Run. */
 export function isBefore(a: Workload, b: Workload): boolean {
   if (a.priority !== b.priority) return a.priority > b.priority;
+  if (a.sequence !== b.sequence) return a.sequence > b.sequence;
   if (a.createdAt !== b.createdAt) return a.createdAt < b.createdAt;
   return a.arrival < b.arrival;
 }

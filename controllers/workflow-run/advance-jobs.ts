@@ -10,6 +10,7 @@ import { settle } from "#machines/lib/settle.ts";
 import { instanceKey } from "#workflows/matrix.ts";
 import type { JobPlan, StrategyPlan, WorkflowPlan } from "#workflows/plan.ts";
 import { type Instance, limitsOf, memberOf } from "#workflows/values.ts";
+import { type Backlog, backlogOf, currentRunName } from "./backlog.ts";
 import { Budget } from "./budget.ts";
 import { type GroupMemberships, whySuperseded } from "./concurrency/memberships.ts";
 import { instancesIn, newInstance } from "./instances.ts";
@@ -37,6 +38,7 @@ export interface Pass {
   readonly add: (effect: EffectOfJob) => void;
   /** The number of running jobs. Each matrix instance counts separately. */
   running: number;
+  readonly backlog: Backlog;
 }
 
 /**
@@ -57,6 +59,7 @@ export function* advanceJobs(
     jobs: { ...before },
     budget: new Budget(seen.run.status),
     running: Object.values(before).filter(occupiesSlot).length,
+    backlog: yield* backlogOf(seen, Object.values(before), over.now),
   };
   let changed = false;
   for (const id of plan.order) {
@@ -100,7 +103,7 @@ function advanceOne(pass: Pass, job: JobPlan, of: InstanceOf = {}): boolean {
     isSuspended,
     isAboutToEnd,
   };
-  const passContext = { stored: memberOf(seen.run.status?.jobs, id), ending, slots, budget };
+  const passContext = { stored: memberOf(seen.run.status?.jobs, id), ending, slots, budget, backlog: pass.backlog };
   const next = reconcileJob(context, old, passContext, (effect) => {
     if (effect.type !== "joinGroup") pass.add({ ...effect, job: id });
     else if (job.concurrency && hasFreeSlot(slots))
@@ -108,6 +111,7 @@ function advanceOne(pass: Pass, job: JobPlan, of: InstanceOf = {}): boolean {
   });
   if (next === old) return false;
   pass.running += Number(occupiesSlot(next)) - Number(occupiesSlot(old));
+  if (!occupiesSlot(old) && currentRunName(next) !== undefined) pass.backlog.inTransit++;
   pass.jobs[id] = next;
   return true;
 }

@@ -50,6 +50,7 @@ export function buildRun(
     parent: parent?.name,
     jobAttempt: status.attempt ?? 1,
     collision,
+    sequence: (parent?.index ?? 0) + step.index,
     workspace: workspaceNameOf(context, status),
   };
   const artifacts = resolveArtifacts(job, jobs, headOf(context));

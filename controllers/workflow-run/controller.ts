@@ -17,6 +17,7 @@ import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import type { ResourceClient } from "#kube/resource.ts";
 import { isActive } from "#machines/derive.ts";
 import { isChildOf } from "#workflows/child-meta.ts";
+import { isPlaceholder } from "#workflows/restored-run.ts";
 import { createActionInbox } from "./actions/inbox.ts";
 import { advancing, type Effect } from "./advance.ts";
 import { namedBatches, namedChildren, namedRuns, namedWorkspaces } from "./children.ts";
@@ -25,6 +26,7 @@ import { deadlines } from "./deadlines.ts";
 import { createEffects, effectsAtOnce } from "./effects.ts";
 import { familyOf, ownerOf, waitsForResume } from "./family.ts";
 import { isUnasked, lacksTtl } from "./follow-ups.ts";
+import { gatheringMs, isRoutine, isWide } from "./pace.ts";
 import type { Found, Seen, Source } from "./seen.ts";
 import { createSources } from "./source.ts";
 import { deprecatedUse } from "./spec-fields.ts";
@@ -45,13 +47,6 @@ interface Memory {
   /** The number of running jobs after the last pass. */
   activeJobs: number;
 }
-
-/**
- * For a run with this many running jobs, child events are batched for this many milliseconds, so that hundreds of events do not
- * each cause a large status write. A run with fewer jobs continues immediately.
- */
-const wideJobs = 8;
-const gatheringMs = 100;
 
 /** Creates the controller that advances every WorkflowRun through its graph. It is the only writer of WorkflowRun status. */
 export function createWorkflowRunController(
@@ -80,11 +75,15 @@ export function createWorkflowRunController(
   informers.workflowRuns.onChange((old, next) => {
     wakeOwner(next ?? old);
     if (next !== undefined) {
-      controller.enqueue(keyOf(next));
+      const isProgress =
+        old?.status?.phase === "Running" &&
+        next.status?.phase === "Running" &&
+        old.metadata.generation === next.metadata.generation;
+      controller.enqueue(keyOf(next), { afterMs: isProgress ? gatheringMs : 0 });
       for (const child of family.below(next)) controller.enqueue(keyOf(child));
     } else if (old?.metadata.uid !== undefined) forget(old.metadata.uid);
   });
-  informers.runs.onChange((old, next) => wakeOwner(next ?? old));
+  informers.runs.onChange((old, next) => wakeOwner(next ?? old, isRoutine(old, next)));
   informers.batches.onChange((old, next) => wakeOwner(next ?? old));
   informers.workspaces.onChange((old, next) => wakeOwner(next ?? old));
   informers.workflowActions.onChange((_, next) => {
@@ -92,8 +91,8 @@ export function createWorkflowRunController(
     controller.enqueue(`${next.metadata.namespace}/${next.spec.workflowRef.name}`);
   });
   informers.runtimes.onChange((old, next) => {
-    if (old !== undefined || next === undefined) return;
-    // New Runtimes are rare, and any run in the namespace may be waiting for this one.
+    if (next === undefined || (old && (old.status?.readyReplicas ?? 0) >= (next.status?.readyReplicas ?? 0))) return;
+    // Any run in the namespace may be waiting for a new Runtime, or holding back jobs that a new Pod can run.
     for (const run of informers.workflowRuns.values()) {
       if (run.metadata.namespace === next.metadata.namespace && !hasEnded(run.status?.phase)) {
         controller.enqueue(keyOf(run));
@@ -101,11 +100,11 @@ export function createWorkflowRunController(
     }
   });
 
-  function wakeOwner(child: KubeObject | undefined): void {
+  function wakeOwner(child: KubeObject | undefined, canWait = false): void {
     const owner = ownerOf(child);
     if (owner === undefined) return;
-    const isWide = (memories.get(owner.uid)?.activeJobs ?? 0) >= wideJobs;
-    controller.enqueue(`${child?.metadata.namespace}/${owner.name}`, { afterMs: isWide ? gatheringMs : 0 });
+    const gathers = canWait || isWide(memories.get(owner.uid)?.activeJobs ?? 0);
+    controller.enqueue(`${child?.metadata.namespace}/${owner.name}`, { afterMs: gathers ? gatheringMs : 0 });
   }
 
   function forget(uid: string): void {
@@ -179,7 +178,8 @@ export function createWorkflowRunController(
 
   async function gather(key: string): Promise<Seen | undefined> {
     const cached = informers.workflowRuns.get(key);
-    if (cached === undefined || cached.metadata.deletionTimestamp !== undefined) return undefined;
+    if (cached === undefined || cached.metadata.deletionTimestamp !== undefined || isPlaceholder(cached))
+      return undefined;
     const isBusy = actionInbox.isBusy(cached);
     // An action's result is permanent, even if no write could conflict, so decide on the live object.
     const run = isBusy ? await orNothing(workflowRunClient.get(cached.metadata)) : cached;

@@ -1,7 +1,10 @@
 import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
+import { isActive } from "#machines/derive.ts";
 import { cleanupDeadline } from "#machines/job-cancel.ts";
+import { maxBacklog } from "#machines/job-parts.ts";
 import { stepsOf } from "#workflows/plan.ts";
+import { executingAfterMs } from "./backlog.ts";
 import { jobContext } from "./job-context.ts";
 import { jobDeadline } from "./observe-job.ts";
 import { timeoutDeadline } from "./observe-run.ts";
@@ -19,7 +22,17 @@ export function deadlines(seen: Seen, status: WorkflowRunStatus, now: number): n
     const since = found.kind === "owned" ? seen.sightings.get(found.object.metadata.uid) : undefined;
     if (since !== undefined && since + sightingDelayMs > now) times.push(since + sightingDelayMs);
   }
+  if (Object.values(status.jobs ?? {}).filter(isActive).length >= maxBacklog) times.push(...backlogTimes(seen, now));
   return times.filter((time) => time !== undefined);
+}
+
+/** No event reports that a step has run for long enough to leave the backlog. */
+function* backlogTimes({ runs }: Seen, now: number): Generator<number> {
+  for (const found of runs.values()) {
+    const status = found.kind === "owned" ? found.object.status : undefined;
+    const time = status?.phase === "Running" ? (parseTime(status.startTime) ?? 0) + executingAfterMs : 0;
+    if (time > now) yield time;
+  }
 }
 
 function jobTimes(seen: Seen, id: string, job: JobStatus, now: number): (number | undefined)[] {

@@ -144,22 +144,22 @@ test("a Run of a timed-out WorkflowRun gets the timeout in its termination messa
   expect((await children())[0]?.spec.termination?.message).toBe("the run took longer than 10s");
 });
 
-test("64 jobs that end within a second cause only a few writes of the WorkflowRun", async () => {
+test("40 jobs that end within a second cause only a few writes of the WorkflowRun", async () => {
   await createRuntime();
   await start();
   const jobs = Object.fromEntries(
-    Array.from({ length: 64 }, (_, n) => [`job${n}`, { "runs-on": "bash", steps: steps("s") }]),
+    Array.from({ length: 40 }, (_, n) => [`job${n}`, { "runs-on": "bash", steps: steps("s") }]),
   );
   await plane.create(workflowRuns, { metadata: { name: "wide", namespace }, spec: { jobs } });
-  await plane.until(async () => (await children()).length === 64);
+  await plane.until(async () => (await children()).length === 40);
   plane.api.counters.reset();
   for (const child of await children()) {
     await finishRun(child);
     await plane.elapse(15);
   }
   await plane.elapse(1000);
-  expect((await plane.find(workflowRuns, "wide"))?.status).toMatchObject({ phase: "Succeeded", progress: "64/64" });
-  expect(plane.api.counters.writes("workflowruns.kruntimes.io")).toBeLessThan(20);
+  expect((await plane.find(workflowRuns, "wide"))?.status).toMatchObject({ phase: "Succeeded", progress: "40/40" });
+  expect(plane.api.counters.writes("workflowruns.kruntimes.io")).toBeLessThan(12);
 });
 
 test("a step reports the limit that it exceeded, and a skipped step reports its false condition", async () => {

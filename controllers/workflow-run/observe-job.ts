@@ -47,6 +47,11 @@ export function stepsSeen(seen: JobSeen, job: JobStatus): StepsSeen {
 export const jobObservers: Observers<typeof jobMachine, StepsSeen> = {
   ...needsObservers,
   ...queueObservers,
+  BACKLOG_SEEN({ backlog: { inTransit, waitingForSlot }, context }) {
+    const runtime = waitingForSlot.size > 0 ? runtimeNameOf(context) : undefined;
+    const backlog = inTransit + (runtime?.ok ? (waitingForSlot.get(runtime.value) ?? 0) : 0);
+    return backlog > 0 ? { backlog, inGroup: context.membership !== undefined } : undefined;
+  },
   CANNOT_START: ({ context, budget }) =>
     observeStartError(context, () => missingPart(context) ?? exceededBudget(context, budget)),
   INPUTS_RESOLVED: ({ context: { job, now } }) => ({ steps: stepsOf(job).map(({ name }) => name), now }),

@@ -7,6 +7,7 @@ import type { Observers } from "#machines/lib/observe.ts";
 import type { CannotStartReason } from "#machines/step-status.ts";
 import { chainOf } from "#workflows/plan.ts";
 import { memberOf } from "#workflows/values.ts";
+import type { Backlog } from "./backlog.ts";
 import type { Budget } from "./budget.ts";
 import { hasTurn, whySuperseded } from "./concurrency/memberships.ts";
 import { asks, ifResult, progressOfNeeds } from "./conditions.ts";
@@ -26,6 +27,7 @@ export interface JobPassContext {
   /** Set while the run, or the job's matrix, is being ended. */
   readonly ending: CancelFacts | undefined;
   readonly slots: Slots;
+  readonly backlog: Backlog;
   readonly budget: Budget;
 }
 

@@ -69,7 +69,9 @@ test.each(Object.entries(largeWorkflows))(
     const workspaces = (await plane.client.of(persistentWorkspaces).list({ namespace })).items;
     if (run === undefined) throw new Error("the run is gone");
     const { breaks, most } = effort(run, children, workspaces);
-    expect(breaks).toBeGreaterThanOrEqual(parts);
+    expect(breaks).toBeGreaterThanOrEqual(
+      Object.values(run.status?.jobs ?? {}).filter(({ phase }) => phase === "Running").length,
+    );
     expect(most).toBeLessThanOrEqual(3 * stepsOfPart);
     await plane.until(async () => (await read())?.status?.phase === "Succeeded");
     const { status } = (await read()) ?? {};

@@ -17,6 +17,7 @@ export interface RunOptions {
   readonly labels?: Labels;
   readonly submitter?: string;
   readonly group?: string;
+  readonly sequence?: number;
   readonly requests?: Record<string, number | string>;
   readonly spec?: Partial<RunSpec>;
   readonly status?: Partial<RunStatus>;
@@ -28,10 +29,11 @@ export interface RunOptions {
 
 /** A Run whose UID is `uid-NAME`. */
 export function makeRun(name: string, options: RunOptions = {}): Run {
-  const { requests, status, labels: own, submitter, group } = options;
+  const { requests, status, labels: own, submitter, group, sequence } = options;
   const share = {
     ...(submitter !== undefined && { [annotations.submitter]: submitter }),
     ...(group !== undefined && { [annotations.shareGroup]: group }),
+    ...(sequence !== undefined && { [annotations.sequence]: `${sequence}` }),
   };
   return {
     metadata: {

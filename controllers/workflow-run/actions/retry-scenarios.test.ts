@@ -276,7 +276,7 @@ test("an immediate Retry does not wait for the housekeeping after the end", asyn
     tidied++;
     return { kind: "delay", ms: 1000 };
   };
-  const n = Array.from({ length: 64 }, (_, index) => index);
+  const n = Array.from({ length: 40 }, (_, index) => index);
   await world.run("ci", { m: job(["one"], fan(n, { "fail-fast": false })) });
   await world.ask("ci", "Terminate");
   for (const index of n) await world.finish("ci", `m.${index}`, "one", "Cancelled");

@@ -209,6 +209,7 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
     ...shared.needs,
     ...shared.queue(),
     shared.suspended,
+    shared.backlog,
     scene({ name: "a job by itself", spec: alone, events }),
     scene({
       name: "a job without a Runtime",
@@ -323,6 +324,7 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
   arrange: {
     ...arrangeNeeds,
     ...arrangeQueue,
+    BACKLOG_SEEN: (stage) => stage.exists(),
     STEPS_FINISHED: noAction,
     async INPUTS_RESOLVED(stage) {
       await stage.exists();

@@ -115,7 +115,14 @@ export function jobScenes<S extends WorkflowStage>(
     scene("a job without a slot", noSlot, run({}, { parallelism: 1 }), "Queued"),
   ];
   const suspended = scene("a job of a suspended run", { ...trueIf, isSuspended: true }, run({}, { suspend: true }));
-  return { needs, queue, suspended };
+  const backlog = scene(
+    "an instance behind 40 started instances",
+    { type: "BACKLOG_SEEN", backlog: 40, inGroup: false },
+    run({ strategy: { matrix: { n: Array.from({ length: 41 }, (_, n) => n) } } }),
+    "Waiting",
+    "build.40",
+  );
+  return { needs, queue, suspended, backlog };
 }
 
 const exists = (stage: WorkflowStage) => stage.exists();

@@ -132,7 +132,15 @@ const jobRules: Oracle = {
   terminal: ends,
   handles: {
     ...reopenable,
-    Waiting: always("CANCEL", "NEEDS_SEEN", "IF_EVALUATED", "GROUP_NOT_HELD", "CANNOT_START", "INPUTS_RESOLVED"),
+    Waiting: always(
+      "CANCEL",
+      "NEEDS_SEEN",
+      "IF_EVALUATED",
+      "GROUP_NOT_HELD",
+      "BACKLOG_SEEN",
+      "CANNOT_START",
+      "INPUTS_RESOLVED",
+    ),
     Queued: always(
       "CANCEL",
       "EMPTY_WORKSPACE_LOST",

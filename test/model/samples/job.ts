@@ -44,6 +44,11 @@ const stages: readonly StepStatus[][] = [
 export const jobSamples: Samples<JobEvent> = {
   ...jobTurnSamples,
   ...queueSamples,
+  BACKLOG_SEEN: [
+    { type: "BACKLOG_SEEN", backlog: 39, inGroup: false },
+    { type: "BACKLOG_SEEN", backlog: 40, inGroup: false },
+    { type: "BACKLOG_SEEN", backlog: 40, inGroup: true },
+  ],
   STEPS_FINISHED: [
     { type: "STEPS_FINISHED", outputs: { version: "1" }, now: at(20) },
     { type: "STEPS_FINISHED", reason: "OutputsTooLarge", message, continued: true, now: at(20) },

@@ -107,6 +107,23 @@ testObservers("job", {
     ...phases(["Waiting"], see, {
       ...waitingCases(build, resolved),
       ...groupCases(build, resolved),
+      "started jobs are waiting": [
+        {
+          plan,
+          pass: {
+            backlog: {
+              inTransit: 10,
+              waitingForSlot: new Map([
+                ["bash", 30],
+                ["other", 5],
+              ]),
+            },
+          },
+        },
+        ...satisfied,
+        resolved,
+        { type: "BACKLOG_SEEN", backlog: 40, inGroup: false },
+      ],
       "the steps just fit": [{ plan, bytesLeft: 512 }, ...satisfied, resolved],
       "the steps do not fit": [
         { plan, bytesLeft: 511 },

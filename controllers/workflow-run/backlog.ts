@@ -1,0 +1,62 @@
+/**
+ * Counts the started jobs that are waiting instead of executing. Starting more jobs would only slow those jobs down. Jobs that
+ * execute long steps do not count, so a run still fills a pool of any size.
+ */
+
+import type { Run } from "#api/kinds/run.ts";
+import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
+import { parseTime } from "#api/time.ts";
+import type { Work } from "#api/work.ts";
+import { isActive } from "#machines/derive.ts";
+import type { Seen } from "./seen.ts";
+
+/** A step counts as executing after this time. Shorter steps are limited by the API server, and not by slots. */
+export const executingAfterMs = 500;
+
+export interface Backlog {
+  /** The jobs whose step is being created, scheduled or recorded. */
+  inTransit: number;
+  /** The jobs whose step is waiting for a slot, by Runtime. A Runtime is listed only if steps are waiting on all of its Pods. */
+  readonly waitingForSlot: ReadonlyMap<string, number>;
+}
+
+/** Returns the name of the Run of a job's current step. A gate has no Run. */
+export function currentRunName({ steps }: Pick<JobStatus | StepStatus, "steps">): string | undefined {
+  const step: StepStatus | undefined = steps?.find(isActive);
+  return step && (step.runName ?? currentRunName(step));
+}
+
+export function* backlogOf(seen: Seen, jobs: Iterable<JobStatus>, now: number): Work<Backlog> {
+  let inTransit = 0;
+  const waiting: Run[] = [];
+  for (const job of jobs) {
+    const name = isActive(job) ? currentRunName(job) : undefined;
+    if (name === undefined) continue;
+    yield;
+    const found = seen.runs.get(name);
+    if (found?.kind !== "owned" || isInTransit(seen, found.object, now)) inTransit++;
+    else if (found.object.status?.reason === "InsufficientCapacity") waiting.push(found.object);
+  }
+  const waitingForSlot = new Map<string, number>();
+  for (const [runtime, runs] of Map.groupBy(waiting, ({ spec }) => spec.runtime)) {
+    const fullPods = new Set(runs.map((run) => workspaceStatusOf(seen, run)?.boundPod));
+    if (fullPods.size >= (seen.runtimeOf(runtime)?.status?.readyReplicas ?? 0))
+      waitingForSlot.set(runtime, runs.length);
+  }
+  return { inTransit, waitingForSlot };
+}
+
+function isInTransit(seen: Seen, run: Run, now: number): boolean {
+  const { phase = "Pending", reason, startTime } = run.status ?? {};
+  // The start time comes from the clock of another node, which may be ahead.
+  if (phase === "Running") return Math.abs(now - (parseTime(startTime) ?? 0)) < executingAfterMs;
+  if (phase !== "Pending" || reason === undefined) return true;
+  // A workspace that is waiting for Pods must not hold back other jobs, because autoscaling counts the workspaces.
+  const workspace = workspaceStatusOf(seen, run);
+  return reason === "WorkspaceNotBound" && (workspace?.phase === "Bound" || workspace?.reason === undefined);
+}
+
+function workspaceStatusOf({ workspaces }: Seen, { spec }: Run) {
+  const found = workspaces.get(spec.workspace?.name ?? "");
+  return found?.kind === "owned" ? found.object.status : undefined;
+}

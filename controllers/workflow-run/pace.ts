@@ -1,0 +1,17 @@
+/** Decides how soon a change causes a pass. The cost of a pass, and of its status write, grows with the size of the run. */
+import type { Run } from "#api/kinds/run.ts";
+
+/** A run with this many running jobs collects changes, so that many steps share one status write. */
+const wideJobs = 8;
+export const gatheringMs = 100;
+
+export const isWide = (activeJobs: number): boolean => activeJobs >= wideJobs;
+
+/** Whether a child Run has only moved toward its first start. No other step is waiting for such a change. */
+export function isRoutine(old: Run | undefined, next: Run | undefined): boolean {
+  if (next === undefined || next.metadata.deletionTimestamp !== undefined) return false;
+  const { phase = "Pending", reason } = next.status ?? {};
+  return old === undefined
+    ? phase === "Pending" && reason === undefined
+    : old.status?.phase !== phase && (phase === "Scheduled" || phase === "Running");
+}
