@@ -61,13 +61,14 @@ export async function loadLandlock(): Promise<Landlock> {
   checked(prctl(PR_SET_DUMPABLE, 0, 0, 0, 0));
   const fileAccess = contentAccess | (abi >= landlockAbis.truncation ? truncateAccess : 0n);
   const allAccess = fileAccess | entryAccess;
+  const attributes = new BigUint64Array(3);
   /** struct landlock_path_beneath_attr */
   const rule = new BigUint64Array(2);
 
   function restrictedThread(allowed: readonly OpenPath[], parent: Domain | undefined): NativeThread {
     const scope = parent === undefined && abi >= landlockAbis.signals ? SCOPE_SIGNAL : 0n;
     // struct landlock_ruleset_attr. Older kernels accept fields that they do not know, if the fields are zero.
-    const attributes = BigUint64Array.of(allAccess, 0n, scope);
+    attributes.set([allAccess, 0n, scope]);
     const ruleset = checked(createRuleset(SYS_create_ruleset, attributes, attributes.byteLength, 0));
     try {
       for (const { fd, isDirectory } of allowed) {

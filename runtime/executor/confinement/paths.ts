@@ -48,8 +48,9 @@ export class SharedPaths {
     const version = this.#ancestors.map((path) => statSync(path).mtimeMs).join();
     if (version === this.#version) return this.#opened;
     this.close();
-    for (const path of this.#ancestors.flatMap((parent) => readdirSync(parent).map((name) => join(parent, name)))) {
-      if (this.#excluded.includes(path) || this.#ancestors.includes(path)) continue;
+    for (const entry of this.#ancestors.flatMap((parent) => readdirSync(parent, { withFileTypes: true }))) {
+      const path = join(entry.parentPath, entry.name);
+      if (entry.isSymbolicLink() || this.#excluded.includes(path) || this.#ancestors.includes(path)) continue;
       const fd = tryOrUndefined(() => open(path)); // it was just removed
       if (fd !== undefined) this.#opened.push({ fd, isDirectory: fstatSync(fd).isDirectory() });
     }

@@ -4,7 +4,7 @@
  * Landlock restricts a thread permanently, and a program inherits the restrictions of the thread that starts it. Each set of
  * restrictions therefore needs a thread. A Worker would cost megabytes and tens of milliseconds, and an add-on would need a compiler.
  * Instead, makecontext(3) describes each call as a context that links to the next one, and the thread's start routine is
- * setcontext(3). Between requests, the thread waits at a barrier.
+ * setcontext(3). Between requests, the thread waits for a semaphore.
  */
 import { constants } from "node:os";
 
@@ -36,9 +36,17 @@ const slots = 8;
 /** A slot holds a `ucontext_t` (4,560 bytes on arm64), and then the stack of its call. */
 const contextBytes = 4608;
 const slotBytes = 64 * 1024;
-const barrierBytes = 64;
+const semaphoreBytes = 32;
 /** The offset of `uc_sigmask`. The fields before it that are used here have the same offsets on x64 and arm64. */
 const signalMaskOffset = process.arch === "arm64" ? 40 : 296;
+
+/** The addresses in the memory of one thread. */
+interface Ring {
+  readonly contexts: readonly bigint[];
+  /** The semaphores that announce a request and its completion. */
+  readonly requested: bigint;
+  readonly completed: bigint;
+}
 
 export const systemError = (what: string, code = "EIO"): Error =>
   Object.assign(new Error(`${what} (${code})`), { code });
@@ -54,8 +62,9 @@ export async function loadThreads(): Promise<Threads> {
   const copy = library.func("void *memcpy(void *, void *, size_t)");
   const create = library.func("int pthread_create(void *, void *, void *, void *)");
   const tryJoin = library.func("int pthread_tryjoin_np(unsigned long, void *)");
-  const initBarrier = library.func("int pthread_barrier_init(void *, void *, unsigned int)");
-  const meet = library.func("int pthread_barrier_wait(void *)");
+  const initSemaphore = library.func("int sem_init(void *, int, unsigned int)");
+  const post = library.func("int sem_post(void *)");
+  const wait = library.func("int sem_wait(void *)");
   const lookUp = library.func("void *dlsym(void *, const char *)");
   const describe = library.func("const char *strerror(int)");
 
@@ -66,6 +75,8 @@ export async function loadThreads(): Promise<Threads> {
     addresses.set(name, address);
     return address;
   }
+
+  const wordOf = (arg: Call[number]) => (typeof arg === "object" ? koffi.address(arg) : arg);
 
   // Only a thread can read its `errno`, so each request ends by printing it.
   const errnoFormat = Buffer.from("%m\0");
@@ -80,14 +91,25 @@ export async function loadThreads(): Promise<Threads> {
   template[signalMaskOffset / 8] = -1n;
 
   /** The memory of ended threads, by thread ID. It can be reused when the thread has exited. */
-  const ended = new Map<bigint, bigint>();
-  function allocate(): bigint {
-    for (const [id, memory] of ended) if (tryJoin(id, null) === 0 && ended.delete(id)) return memory;
-    return koffi.alloc("uint8_t", slots * slotBytes + barrierBytes);
+  const ended = new Map<bigint, Ring>();
+  function allocate(): Ring {
+    for (const [id, ring] of ended) if (tryJoin(id, null) === 0 && ended.delete(id)) return ring;
+    const memory: bigint = koffi.alloc("uint8_t", slots * slotBytes + 2 * semaphoreBytes);
+    const at = (slot: number, offset = 0) => memory + BigInt(slot * slotBytes + offset);
+    const contexts = Array.from({ length: slots }, (_, slot) => {
+      // uc_link, and the address, flags and size of uc_stack.
+      template.set([at((slot + 1) % slots), at(slot, contextBytes), 0n, BigInt(slotBytes - contextBytes)], 1);
+      copy(at(slot), template, contextBytes);
+      return at(slot);
+    });
+    const [requested, completed] = [at(slots), at(slots, semaphoreBytes)];
+    for (const semaphore of [requested, completed]) initSemaphore(semaphore, 0, 0);
+    return { contexts, requested, completed };
   }
 
-  function createThread(context: bigint, parent: NativeThread | undefined): bigint {
-    const id = new BigUint64Array(1);
+  const id = new BigUint64Array(1);
+  function createThread({ contexts: [context = 0n] }: Ring, parent: NativeThread | undefined): bigint {
+    id[0] = 0n;
     const routine = addressOf("setcontext");
     // Closing an invalid descriptor replaces the `errno` of an earlier failure.
     const errno = parent?.run(["close", -1], ["pthread_create", id, 0, routine, context]);
@@ -98,51 +120,47 @@ export async function loadThreads(): Promise<Threads> {
 
   return {
     start(parent) {
-      const memory = allocate();
-      const slot = (index: number) => memory + BigInt((index % slots) * slotBytes);
-      const barrier = memory + BigInt(slots * slotBytes);
-      const wait: Call = ["pthread_barrier_wait", barrier];
+      const ring = allocate();
       let next = 0;
-      function append([name, ...args]: Call): void {
-        const context = slot(next++);
-        // uc_link, and the address, flags and size of uc_stack.
-        template.set([slot(next), context + BigInt(contextBytes), 0n, BigInt(slotBytes - contextBytes)], 1);
-        copy(context, template, contextBytes);
-        const words = args.map((arg) => (typeof arg === "object" ? koffi.address(arg) : arg));
-        while (words.length < 6) words.push(0);
-        makeContext(context, addressOf(name), words.length, ...words);
+      function append(call: Call): void {
+        const words = [1, 2, 3, 4, 5, 6].map((index) => wordOf(call[index] ?? 0));
+        makeContext(ring.contexts[next++ % slots], addressOf(call[0]), words.length, ...words);
       }
-      initBarrier(barrier, null, 2);
-      append(wait);
-      const id = createThread(memory, parent);
+      append(["sem_wait", ring.requested]);
+      const threadId = createThread(ring, parent);
       /** Keeps the garbage collector from freeing arguments while the thread uses them. */
       const inUse = new Set<readonly Call[]>();
       return {
         run(...calls) {
           inUse.add(calls);
-          const printErrno: Call = ["snprintf", errnoText, errnoText.length, errnoFormat];
-          for (const call of [...calls, printErrno, wait, wait]) append(call);
-          // The first meeting starts the calls, and the second follows them.
-          meet(barrier);
-          meet(barrier);
+          for (const call of calls) append(call);
+          append(["snprintf", errnoText, errnoText.length, errnoFormat]);
+          append(["sem_post", ring.completed]);
+          append(["sem_wait", ring.requested]);
+          post(ring.requested);
+          // A signal can interrupt this thread, but not the other one.
+          while (wait(ring.completed) !== 0);
           inUse.clear();
           const text = errnoText.toString("utf8", 0, errnoText.indexOf(0));
           return text === noError ? undefined : errnoName(text);
         },
         end() {
           append(["pthread_exit"]);
-          meet(barrier);
-          ended.set(id, memory);
+          post(ring.requested);
+          ended.set(threadId, ring);
         },
       };
     },
     stringList(strings) {
+      const text = `${strings.join("\0")}\0`;
       let offset = 8 * (strings.length + 1);
-      const list = Buffer.alloc(strings.reduce((sum, text) => sum + Buffer.byteLength(text) + 1, offset));
+      const list = Buffer.allocUnsafe(offset + Buffer.byteLength(text)).fill(0, 0, offset);
+      list.write(text, offset);
+      const pointers = new DataView(list.buffer, list.byteOffset);
       const address = koffi.address(list);
-      for (const [index, text] of strings.entries()) {
-        list.writeBigUInt64LE(address + BigInt(offset), 8 * index);
-        offset += list.write(text, offset) + 1;
+      for (let index = 0; index < strings.length; index++) {
+        pointers.setBigUint64(8 * index, address + BigInt(offset), true);
+        offset += Buffer.byteLength(strings[index] ?? "") + 1;
       }
       return list;
     },
