@@ -255,6 +255,10 @@ const action = {
     "The run has already finished.",
     "Rerun the failed jobs with krt workflow retry NAME, or start a new run with krt workflow run.",
   ],
+  ArchiveUnavailable: [
+    "The controller cannot reach the archive's database, and keeps trying.",
+    "Run krt doctor, and check the database and the controller's log.",
+  ],
   WorkflowNotCompleted: [
     "The run has not finished yet.",
     "Wait for it to finish, or stop it with krt workflow stop NAME.",

@@ -8,6 +8,7 @@ import { createRunRecovery } from "./run-recovery/index.ts";
 import { createRuntimePool, type PoolSettings } from "./runtime-pool/index.ts";
 import { createBatchTtl, createRunTtl, createSnapshotTtl, createWorkflowRunTtl } from "./ttl/index.ts";
 import { type ActionSettings, createWorkflowActionController } from "./workflow-action/index.ts";
+import { createWorkflowRestore } from "./workflow-restore/controller.ts";
 import { createWorkflowRunController, type WorkflowSettings } from "./workflow-run/index.ts";
 import { createWorkflowSchedule } from "./workflow-schedule/controller.ts";
 import { createWorkflowTemplate } from "./workflow-template/index.ts";
@@ -34,13 +35,14 @@ export function createControllers(deps: ControllerDeps, settings: ControllerSett
   const informers = createInformers(deps);
   const archiver = createArchiver(deps, informers, settings.archive);
   const all = [
-    createRuntimePool(deps, informers, settings.pool),
+    createRuntimePool(deps, informers, { ...settings.pool, hasArchive: deps.archive !== undefined }),
     createRunRecovery(deps, informers),
     createFunctionController(deps, informers, settings.pool.cluster?.installation),
     createBatchController(deps, informers),
     createPersistentWorkspace(deps, informers),
     createWorkflowRunController(deps, informers, settings.workflow),
     createWorkflowActionController(deps, informers, settings.actions),
+    createWorkflowRestore(deps, informers),
     createWorkflowTemplate(deps, informers),
     createWorkflowSchedule(deps, informers),
     createRunTtl(deps, informers),

@@ -15,6 +15,24 @@ export interface Target extends About {
   /** Absent if no run has that name. */
   readonly uid?: string | undefined;
   readonly deletionTimestamp?: string | undefined;
+  readonly verb: string;
+  readonly hasArchive: boolean;
+  /** The action has already recreated a run, and `wantedUid` identifies that run. */
+  readonly hasRecreated: boolean;
+}
+
+export interface Archived extends About {
+  readonly wantedUid: string;
+  readonly isArchived: boolean;
+  /** The run that has the name in the cluster. */
+  readonly holder?:
+    | {
+        readonly uid: string;
+        readonly isPlaceholder: boolean;
+        readonly restoredFrom?: string | undefined;
+        readonly deletedAt?: number | undefined;
+      }
+    | undefined;
 }
 
 export interface Request extends About {
@@ -69,12 +87,37 @@ export interface Rerun extends RetryOptions {
   readonly freeBytes: number;
 }
 
-export function whyNotFound({ name, uid, wantedUid, deletionTimestamp }: Target): string | undefined {
-  if (uid === undefined) return `there is no WorkflowRun ${name} in this namespace`;
+export function whyNotFound(target: Target): string | undefined {
+  const { name, uid, wantedUid, deletionTimestamp, verb, hasArchive, hasRecreated } = target;
+  if (hasRecreated && uid !== wantedUid)
+    return `WorkflowRun ${name} was deleted after it was recreated from the archive`;
+  const advice = hasArchive && verb === "Retry" ? "; to retry an archived run, set workflowRef.uid" : "";
+  if (uid === undefined) return `there is no WorkflowRun ${name} in this namespace${advice}`;
   if (wantedUid !== "" && wantedUid !== uid) {
     return `WorkflowRun ${name} has UID ${uid}, not ${wantedUid}; omit workflowRef.uid to select the WorkflowRun by name only`;
   }
   return deletionTimestamp === undefined ? undefined : `the WorkflowRun ${name} is being deleted`;
+}
+
+export const mayBeArchived = ({ verb, wantedUid, hasArchive, hasRecreated }: Target): boolean =>
+  verb === "Retry" && wantedUid !== "" && hasArchive && !hasRecreated;
+
+export const notArchived = ({ name, wantedUid }: Archived): string =>
+  `there is no WorkflowRun ${name} with UID ${wantedUid} in this namespace or its archive`;
+
+/** How long a Retry waits for the finalizers of a deleted run that still has the name. */
+const maxDeletionMs = 600_000;
+
+export function whyNameTaken({ name, wantedUid, holder, now }: Archived): string | undefined {
+  if (holder?.deletedAt !== undefined) {
+    return now - holder.deletedAt < maxDeletionMs
+      ? undefined
+      : `WorkflowRun ${name} is still being deleted; check its finalizers`;
+  }
+  if (holder === undefined || holder.isPlaceholder) return undefined;
+  return holder.restoredFrom === wantedUid
+    ? `another Retry has already recreated WorkflowRun ${name}; it now has UID ${holder.uid}`
+    : `a different WorkflowRun (UID ${holder.uid}) now has the name ${name}; retry the archived run after that run is deleted`;
 }
 
 /** Returns the problem of the first gate that cannot be opened. A Resume opens either all of its gates or none of them. */

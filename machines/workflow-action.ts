@@ -24,6 +24,8 @@ export const actionFailureReasons = [
   "InvalidInputs",
   "UnsupportedAction",
   "ArtifactMissing",
+  "NameCollision",
+  "ChildRefused",
 ] as const satisfies readonly Reason[];
 export type ActionFailureReason = (typeof actionFailureReasons)[number];
 
@@ -31,6 +33,10 @@ export type ActionFailureReason = (typeof actionFailureReasons)[number];
 export type WorkflowActionEvent =
   /** The result of looking up spec.workflowRef. */
   | ({ type: "TARGET_SEEN" } & facts.Target)
+  /** The archive did not respond. */
+  | { type: "ARCHIVE_UNAVAILABLE"; now: number }
+  /** The result of looking up spec.workflowRef in the archive. */
+  | ({ type: "ARCHIVE_SEEN" } & facts.Archived)
   /** The requested action, and the phase of the run. */
   | ({ type: "REQUEST_SEEN" } & facts.Request)
   /** The options of a Retry, and what remains of the run's last attempt. */
@@ -47,6 +53,10 @@ export type WorkflowActionEvent =
   | { type: "INPUTS_INVALID"; message: string; now: number }
   /** The jobs that a Retry would run again. */
   | ({ type: "RETRY_PLANNED" } & facts.Rerun)
+  /** The archived run exists in the cluster again, with this UID. */
+  | { type: "RUN_RECREATED"; name: string; uid: string; now: number }
+  /** The API server rejected the archived run or one of its children. */
+  | { type: "RUN_REFUSED"; message: string; now: number }
   /** The requested change to the WorkflowRun is stored. */
   | { type: "APPLY"; message: string; now: number }
   /** One of the events above rejected the request, and the controller recorded that result. */
@@ -78,6 +88,22 @@ function ended(
   };
 }
 
+function waitForArchive(fields: ActionFields): ActionFields {
+  // The database's error can name hosts and users, so only the controller's log has it.
+  return {
+    ...fields,
+    reason: "ArchiveUnavailable",
+    message: "the archive is unavailable; the controller keeps trying",
+  };
+}
+
+function recordRun(
+  { reason: _reason, message: _message, ...fields }: ActionFields,
+  { name, uid }: { name: string; uid: string },
+): ActionFields {
+  return { ...fields, resultingWorkflow: { name, uid } };
+}
+
 /** Creates the action of a transition that rejects the request. */
 function reject<Facts extends { readonly now: number }>(
   reason: ActionFailureReason,
@@ -103,8 +129,16 @@ export const workflowActionMachine = setup({
     transitionMeta: {} as TransitionMeta,
   },
   guards: {
-    /** No run has that name, the run has a different UID, or the run is being deleted. */
-    runNotFound: (_, target: facts.Target) => facts.whyNotFound(target) !== undefined,
+    /** No run has that name, the run has a different UID, or the run is being deleted. A Retry with a UID looks in the archive instead. */
+    runNotFound: (_, target: facts.Target) => facts.whyNotFound(target) !== undefined && !facts.mayBeArchived(target),
+    /** The status does not report the outage yet. */
+    outageIsNew: ({ context }) => context.status.reason !== "ArchiveUnavailable",
+    /** The namespace's archive has no run with that name and UID. */
+    runNotArchived: (_, { isArchived }: facts.Archived) => !isArchived,
+    /** A run in the cluster has the name, and is not about to disappear. */
+    nameIsTaken: (_, archived: facts.Archived) => facts.whyNameTaken(archived) !== undefined,
+    /** The action has not recorded a resulting run. */
+    noRunRecorded: ({ context }) => context.status.resultingWorkflow === undefined,
     /** This release does not implement spec.action. */
     actionIsUnknown: (_, { verb }: facts.Request) => !workflowActionVerbs.some((each) => each === verb),
     /** The run has ended, and the action is not a Retry. */
@@ -141,7 +175,7 @@ export const workflowActionMachine = setup({
   states: {
     Pending: {
       description:
-        "The workflow controller has not processed the WorkflowAction yet. This phase lasts for only one reconcile.",
+        "The workflow controller has not processed the WorkflowAction yet. This phase lasts for only one reconcile, unless a Retry needs the archive.",
       on: {
         TARGET_SEEN: {
           guard: { type: "runNotFound", params: ({ event }) => event },
@@ -150,6 +184,28 @@ export const workflowActionMachine = setup({
           description: "The WorkflowRun does not exist.",
           meta: { writer: "controller", reason: "WorkflowNotFound" },
         },
+        ARCHIVE_UNAVAILABLE: {
+          guard: "outageIsNew",
+          actions: write(waitForArchive),
+          description: "The archive is unavailable, so the controller tries again with backoff.",
+          meta: { writer: "controller", reason: "ArchiveUnavailable" },
+        },
+        ARCHIVE_SEEN: [
+          {
+            guard: { type: "runNotArchived", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("WorkflowNotFound", facts.notArchived),
+            description: "The WorkflowRun is not in the archive either.",
+            meta: { writer: "controller", reason: "WorkflowNotFound" },
+          },
+          {
+            guard: { type: "nameIsTaken", params: ({ event }) => event },
+            target: "Failed",
+            actions: reject("NameCollision", facts.whyNameTaken),
+            description: "The archived run cannot be recreated, because its name is in use.",
+            meta: { writer: "controller", reason: "NameCollision" },
+          },
+        ],
         REQUEST_SEEN: [
           {
             guard: { type: "actionIsUnknown", params: ({ event }) => event },
@@ -261,6 +317,19 @@ export const workflowActionMachine = setup({
             meta: { writer: "controller", reason: "InvalidInputs" },
           },
         ],
+        RUN_RECREATED: {
+          guard: "noRunRecorded",
+          actions: write(recordRun),
+          description:
+            "The controller has recreated the archived run. The action now targets that run, and never creates another.",
+          meta: { writer: "controller" },
+        },
+        RUN_REFUSED: {
+          target: "Failed",
+          actions: write(ended, { status: "False", reason: "ChildRefused" }),
+          description: "The API server does not accept the archived run, for example because of a quota.",
+          meta: { writer: "controller", reason: "ChildRefused" },
+        },
         APPLY: {
           target: "Succeeded",
           actions: write(ended, { status: "True", reason: "ActionApplied" }),

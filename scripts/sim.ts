@@ -22,6 +22,7 @@ interface SimOptions {
   readonly autoscaling?: boolean;
   readonly functions?: boolean;
   readonly batches?: boolean;
+  readonly archive?: boolean;
   readonly trace?: boolean;
   readonly seen?: boolean;
 }
@@ -40,6 +41,7 @@ const options = new Command("npm run sim --")
   .option("--deeds <n>", "maximum number of simulated user operations", wholeNumber())
   .option("--autoscaling", "enable autoscaling on the Runtimes")
   .option("--functions", "simulate users of Functions instead of tasks and workflows")
+  .option("--archive", "archive finished WorkflowRuns, and retry them from the archive")
   .option("--batches", "simulate users of Batches instead of tasks and workflows")
   .option("--trace", "print a trace of each simulation")
   .option("--seen", "count the phases and reasons that occurred")
@@ -47,7 +49,7 @@ const options = new Command("npm run sim --")
   .opts<SimOptions>();
 
 const { without = new Set(), deeds = Number.POSITIVE_INFINITY, seconds, workers } = options;
-const { autoscaling = false, functions = false, batches = false } = options;
+const { autoscaling = false, functions = false, batches = false, archive = false } = options;
 const from = options.seed ?? options.from;
 const count = options.seed === undefined ? options.seeds : 1;
 const ledger = new Ledger(options.resume);
@@ -81,7 +83,7 @@ async function take(outcome: SeedResult): Promise<void> {
   else {
     failures.push(outcome);
     const explains = !options.trace && failures.length <= maxExplained;
-    const again = { seed, without, deeds, seconds, autoscaling, functions, batches };
+    const again = { seed, without, deeds, seconds, autoscaling, functions, batches, archive };
     console.log(explains ? await explainFailure(await simulate(again), again) : violationsOf(outcome));
   }
   const now = performance.now();
@@ -93,14 +95,14 @@ async function take(outcome: SeedResult): Promise<void> {
 if (options.trace) {
   // People read traces, so the worlds run sequentially.
   for (const seed of seeds) {
-    const result = await simulate({ seed, without, deeds, seconds, autoscaling, functions, batches });
+    const result = await simulate({ seed, without, deeds, seconds, autoscaling, functions, batches, archive });
     console.log(result.trace.lines.join("\n"));
     await take(outcomeOf(result));
   }
 } else
   await runWorlds(
     seeds,
-    { without, deeds, seconds, autoscaling, functions, batches },
+    { without, deeds, seconds, autoscaling, functions, batches, archive },
     Math.min(workers, seeds.length),
     take,
   );

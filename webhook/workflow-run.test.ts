@@ -4,6 +4,8 @@ import type { Action, Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { finish, type Work } from "#api/work.ts";
 import { usageWarnings } from "./live-templates.ts";
+import { review } from "./review.ts";
+import { controller, lookups as noLookups } from "./testing/objects.ts";
 import { compileWorkflowRun } from "./workflow-run.ts";
 
 const release: Workflow["spec"] = parse(`
@@ -39,6 +41,21 @@ async function errorsOf(object: WorkflowRun): Promise<string[]> {
   const compiled = await compileWorkflowRun(object, "n", lookups);
   return compiled?.ok === false ? compiled.errors.map(({ path, message }) => `${path}: ${message}`) : [];
 }
+
+test.each([
+  [controller, "admitted"],
+  ["ann", "forbidden"],
+])("a restored run of a deleted Workflow from %s is %s", async (username, kind) => {
+  const object = run("{workflowRef: {name: deleted}}", { annotations: { "kruntimes.io/restored-from": "old" } });
+  const request = {
+    operation: "CREATE",
+    kind: "WorkflowRun",
+    namespace: "n",
+    object,
+    requester: { username },
+  } as const;
+  expect(await review(request, { controller, lookups: noLookups({}) })).toMatchObject({ kind });
+});
 
 const cases: Record<string, { spec: string; want: RegExp[] }> = {
   "inputs of every type": {

@@ -1,4 +1,5 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { annotations } from "#api/labels.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { findingErrors } from "#workflows/compile-workflow.ts";
 import { formatErrors } from "#workflows/field-error.ts";
@@ -10,9 +11,18 @@ import type { Check } from "./check.ts";
 import { compileLive } from "./live-templates.ts";
 import type { Lookups } from "./lookups.ts";
 import { controllingWorkflowRun } from "./ownership.ts";
-import { verdictOf } from "./verdict.ts";
+import { admitted, verdictOf } from "./verdict.ts";
 
-export const checkWorkflowRun: Check<WorkflowRun> = async ({ object, namespace }, { lookups }) => {
+export const checkWorkflowRun: Check<WorkflowRun> = async (
+  { object, namespace, requester },
+  { lookups, controller },
+) => {
+  if (object.metadata.annotations?.[annotations.restoredFrom] !== undefined) {
+    // A restored run uses its archived definition, so its Workflow may have changed or been deleted.
+    if (requester?.username === controller) return admitted;
+    const message = `the annotation ${annotations.restoredFrom} is set by kruntimes; remove it to start a new run, or create a Retry action to continue the archived run`;
+    return { kind: "forbidden", message };
+  }
   const { jobs } = object.spec;
   const errors = jobs === undefined ? [] : await lookups.inSlices(findingErrors({ jobs }));
   if (errors.length > 0) return verdictOf(errors);

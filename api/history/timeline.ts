@@ -28,7 +28,8 @@ export function timelineOf(kind: string, object: KubeObject): Timeline | undefin
   if (!hasHistory(kind)) return undefined;
   const typed = object as ObjectsWithHistory[KindWithHistory];
   const { phase = "Pending", droppedTransitions: dropped = 0 }: StoredHistory = typed.status ?? {};
-  const { creationTimestamp: time } = object.metadata;
+  // A run that was restored from the archive is newer than its history.
+  const time = typed.status && "restoredFrom" in typed.status ? undefined : object.metadata.creationTimestamp;
   const entries: TimelineEntry[] = [{ to: "Pending", ...(time !== undefined && { time }) }];
   // A transition proves that the object was in its source phase, even if nothing recorded when the object entered that phase.
   const visit = (state: string | undefined) => {

@@ -30,6 +30,8 @@ export interface PoolSettings {
   readonly previousClusters?: readonly PreviousCluster[];
   /** The interval between sweeps of a Runtime's artifacts, in milliseconds. The agent supplies the default. */
   readonly sweepIntervalMs?: number;
+  /** Whether agents must keep the logs and artifacts of archived runs. */
+  readonly hasArchive?: boolean;
   /** Absent for a local cluster. */
   readonly cluster?: ClusterSettings;
 }
@@ -78,6 +80,7 @@ export function podTemplate(runtime: Runtime, settings: PoolSettings): PodTempla
         ...metadata.annotations,
         ...storeAccess(runtime.spec.artifactStore)?.annotations?.(allButAgent),
         [annotations.agentVersion]: String(agentVersions.current),
+        ...(settings.hasArchive && { [annotations.archiveAware]: "true" }),
         [annotations.capacity]: stableJson(capacityOf(runtime.spec) ?? {}),
       },
     },
@@ -138,6 +141,7 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
         : [
             ...store.args,
             ...previousClustersArgs(settings.previousClusters),
+            ...(settings.hasArchive ? ["--archive=true"] : []),
             `--artifact-port=${podPorts.artifacts}`,
             ...(settings.sweepIntervalMs === undefined ? [] : [`--sweep-interval=${settings.sweepIntervalMs}ms`]),
           ]),

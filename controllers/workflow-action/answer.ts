@@ -28,6 +28,8 @@ export interface Answering {
    * @throws StatusError, including a conflict, after which the action must be read again
    */
   answer(live: WorkflowAction, answer: Answer): Promise<void>;
+  /** Like `answer`, for an event that leaves the action pending. Returns false if the action was deleted. */
+  send(live: WorkflowAction, event: WorkflowActionEvent): Promise<boolean>;
 }
 
 export function createAnswering({ client, clock, recorder, tally }: ControllerDeps, informers: Informers): Answering {
@@ -43,6 +45,16 @@ export function createAnswering({ client, clock, recorder, tally }: ControllerDe
     recordEvent(recorder, workflowActions, action, event);
   }
 
+  /** Returns `live` if the event changes nothing, and undefined if the action was deleted. */
+  async function write(live: WorkflowAction, event: WorkflowActionEvent): Promise<WorkflowAction | undefined> {
+    const { snapshot, changed } = step(workflowActionMachine, restoreWorkflowAction(live.status), event);
+    if (!changed) return live;
+    const status = withKstatus("WorkflowAction", workflowActionStatus(snapshot), clock.now());
+    const written = await orNothing(actions.update(withStatus(live, status), "status"));
+    if (written !== undefined) informers.workflowActions.noteWrite(written, live.metadata.resourceVersion);
+    return written;
+  }
+
   return {
     async find({ uid, name }, namespace) {
       const live = await orNothing(actions.get({ name, namespace }));
@@ -53,14 +65,10 @@ export function createAnswering({ client, clock, recorder, tally }: ControllerDe
       return live.metadata.uid === uid ? live : undefined;
     },
     async answer(live, answer) {
-      const { snapshot, changed } = step(workflowActionMachine, restoreWorkflowAction(live.status), eventOf(answer));
-      if (!changed) return;
-      const status = withKstatus("WorkflowAction", workflowActionStatus(snapshot), clock.now());
-      const written = await orNothing(actions.update(withStatus(live, status), "status"));
-      if (written === undefined) return;
-      informers.workflowActions.noteWrite(written, live.metadata.resourceVersion);
-      report(live, answer);
+      const written = await write(live, eventOf(answer));
+      if (written !== undefined && written !== live) report(live, answer);
     },
+    send: async (live, event) => (await write(live, event)) !== undefined,
   };
 }
 

@@ -1,5 +1,4 @@
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
-import type { AppliedAction } from "#api/kinds/workflow-run.ts";
 import { keyOf } from "#api/meta.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import { parseTime } from "#api/time.ts";
@@ -12,7 +11,7 @@ import { after, done, type Outcome } from "#kube/outcome.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { createAnswering } from "./answer.ts";
 import { targetObservers } from "./observe-target.ts";
-import { isTarget, rejectionOf } from "./rejection.ts";
+import { isTarget, needsArchive, rejectionOf } from "./rejection.ts";
 import { answersWithoutTarget } from "./without-target.ts";
 
 export interface ActionSettings {
@@ -24,7 +23,7 @@ const hasEnded = ({ status }: WorkflowAction) => status?.phase === "Succeeded" |
 
 /**
  * Fails WorkflowActions that have no target, and deletes expired WorkflowActions. The WorkflowRun controller, which the same
- * events wake, handles actions that have a target.
+ * events wake, handles actions that have a target. The workflow-restore controller handles targets that may be archived.
  */
 export function createWorkflowActionController(
   deps: ControllerDeps,
@@ -35,14 +34,9 @@ export function createWorkflowActionController(
   const actions = client.of(workflowActions);
   const answering = createAnswering(deps, informers);
   const controller = createController({ name: "workflow-action", reconcile, workers: 4, ...deps });
-  /** The unreported results that deleted runs had recorded, by action UID. */
-  const lastWords = new Map<string, AppliedAction>();
   const decided = answersWithoutTarget(informers);
   informers.workflowActions.onChange((old, next) => {
-    if (old !== undefined && (next === undefined || hasEnded(next))) {
-      lastWords.delete(old.metadata.uid);
-      decided.delete(old.metadata.uid);
-    }
+    if (old !== undefined && (next === undefined || hasEnded(next))) decided.delete(old.metadata.uid);
     if (next !== undefined) controller.enqueue(keyOf(next));
   });
   informers.workflowRuns.onChange((old, next) => {
@@ -52,7 +46,7 @@ export function createWorkflowActionController(
     for (const action of informers.workflowActions.byIndex("target", keyOf(run))) {
       if (hasEnded(action)) continue;
       const record = old?.status?.appliedActions?.find(({ uid }) => uid === action.metadata.uid);
-      if (record !== undefined) lastWords.set(record.uid, record);
+      if (record !== undefined) decided.set(record.uid, record);
       controller.enqueue(keyOf(action));
     }
   });
@@ -77,8 +71,10 @@ export function createWorkflowActionController(
     // The cache may be stale, and the result is permanent.
     const target = await orNothing(client.of(workflowRuns).get({ name, namespace }));
     // A run that is being deleted still provides the action's result.
-    const record = target?.status?.appliedActions?.find((each) => each.uid === uid) ?? lastWords.get(uid);
-    const rejection = rejectionOf(targetObservers, { action, run: target, now: clock.now() });
+    const record = target?.status?.appliedActions?.find((each) => each.uid === uid) ?? decided.get(uid);
+    const hasArchive = deps.archive !== undefined;
+    if (hasArchive && needsArchive(action, target)) return done;
+    const rejection = rejectionOf(targetObservers, { action, run: target, hasArchive, now: clock.now() });
     if (rejection === undefined) return after(recheckIntervalMs, "the target is not in the cache yet");
     const live = await answering.find(action.metadata, namespace);
     if (live === undefined || hasEnded(live) || hasTarget()) return done;

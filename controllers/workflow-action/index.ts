@@ -1,5 +1,5 @@
-export { type Answering, createAnswering } from "./answer.ts";
+export { type Answer, type Answering, createAnswering } from "./answer.ts";
 export { type ActionSettings, createWorkflowActionController } from "./controller.ts";
-export { isTarget, rejectionOf } from "./rejection.ts";
+export { isTarget, needsArchive, rejectionOf } from "./rejection.ts";
 export { stamp } from "./stamp.ts";
 export { answersWithoutTarget } from "./without-target.ts";

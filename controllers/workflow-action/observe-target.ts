@@ -7,12 +7,15 @@ export interface TargetSeen {
   readonly action: WorkflowAction;
   /** The run with the name that the action specifies. */
   readonly run: WorkflowRun | undefined;
+  readonly hasArchive?: boolean;
   readonly now: number;
 }
 
 export const targetObservers: Observers<typeof workflowActionMachine, TargetSeen> = {
-  TARGET_SEEN({ action, run, now }) {
-    const { name, uid: wantedUid = "" } = action.spec.workflowRef;
-    return { name, wantedUid, uid: run?.metadata.uid, deletionTimestamp: run?.metadata.deletionTimestamp, now };
+  TARGET_SEEN({ action: { spec, status }, run, hasArchive = false, now }) {
+    const { name, uid: wantedUid = "" } = status?.resultingWorkflow ?? spec.workflowRef;
+    const { uid, deletionTimestamp } = run?.metadata ?? {};
+    const hasRecreated = status?.resultingWorkflow !== undefined;
+    return { name, wantedUid, uid, deletionTimestamp, verb: spec.action, hasArchive, hasRecreated, now };
   },
 };

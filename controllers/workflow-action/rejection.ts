@@ -22,6 +22,12 @@ export function rejectionOf<Seen>(
   return { at: timestamp(event.now), outcome: value, ...(reason && { reason }), message, ...(causes && { causes }) };
 }
 
+/** Whether this run is not the action's target, and the statechart would look for the target in an archive. */
+export function needsArchive(action: WorkflowAction, run: WorkflowRun | undefined): boolean {
+  const seen = { action, run, hasArchive: true, now: 0 };
+  return !isTarget(action, run) && nextEvent(workflowActionMachine, pending, targetObservers, seen) === undefined;
+}
+
 /** Whether the statechart accepts this run as the action's target. */
 export function isTarget(action: WorkflowAction, run: WorkflowRun | undefined): boolean {
   return nextEvent(workflowActionMachine, pending, targetObservers, { action, run, now: 0 }) === undefined;

@@ -8,6 +8,7 @@ import {
   archiveVersion,
   fromArchiveAnnotation,
 } from "#api/archive-api.ts";
+import { referenceReviewsPath } from "#api/archive-references.ts";
 import { isObject } from "#api/json.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
@@ -18,6 +19,7 @@ import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import { groups } from "../groups.ts";
 import { parseArchiveQuery } from "./query.ts";
 import type { ArchiveReader, DeleteOptions } from "./reader.ts";
+import { reviewReferences } from "./references.ts";
 
 const apiVersion = `${archiveGroup}/${archiveVersion}`;
 const form = new RegExp(
@@ -35,6 +37,9 @@ export async function handleArchiveRequest(
   const document = groups.archive.discovery[path];
   if (document !== undefined && method === "GET") return document;
   const [, namespace, plural, name, subresource] = form.exec(path) ?? [];
+  if (reader && namespace && method === "POST" && path === referenceReviewsPath(namespace)) {
+    return { apiVersion, kind: "ReferenceReview", ...(await reviewReferences(reader, namespace, request.body)) };
+  }
   const resource = archivable.find((one) => archivedResource(one).plural === plural);
   const isWorkflowRun = resource === workflowRuns;
   if (!reader || !resource || (name && !namespace) || (subresource && !isWorkflowRun)) {

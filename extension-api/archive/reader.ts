@@ -106,6 +106,10 @@ export class ArchiveReader {
     return uid;
   }
 
+  referencedEntries(namespace: string, entries: readonly string[]): Promise<string[]> {
+    return this.#checked(this.#archive.referencedEntries(namespace, entries));
+  }
+
   async #load(scope: string, kind: MemberRef["kind"], name: string): Promise<ArchiveRecord | undefined> {
     const { clock } = this.#deps;
     const recent = this.#recent;

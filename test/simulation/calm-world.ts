@@ -4,13 +4,14 @@ import { namespaces, type Pod, pods } from "#kube/builtin.ts";
 import { Components } from "./components.ts";
 import { faultKinds } from "./faults.ts";
 import { autoscalingRules } from "./rules/autoscaling.ts";
+import type { SimArchive } from "./sim-archive.ts";
 import { SimNode } from "./sim-node.ts";
 import { runUntil } from "./simulate.ts";
 import { namespace, World } from "./world.ts";
 
 /** All components in virtual time, without faults or random users, and with one Runtime named `bash`. */
-export async function calmWorld(spec: Partial<RuntimeSpec>, podStartMs: number) {
-  const world = new World(1, new Set(faultKinds));
+export async function calmWorld(spec: Partial<RuntimeSpec>, podStartMs: number, archive?: SimArchive) {
+  const world = new World(1, new Set(faultKinds), archive);
   world.addRules(autoscalingRules(world, world.report));
   await world.user.of(namespaces).create({ metadata: { name: namespace } });
   const node = new SimNode(world, {}, podStartMs);

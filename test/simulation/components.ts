@@ -8,6 +8,7 @@ import { createReplicaSetController } from "#local/replicaset/index.ts";
 import type { Defect } from "./defects.ts";
 import type { Life } from "./life.ts";
 import { nodeMachine } from "./pod.ts";
+import { clusterRetentionSeconds } from "./sim-archive.ts";
 import { layout, type SimNode } from "./sim-node.ts";
 import type { World } from "./world.ts";
 
@@ -80,8 +81,12 @@ export class Components {
           pool: { image: "kruntimes:simulation", clusterUid: this.#clusterUid, sweepIntervalMs },
           workflow: { workspaceTtlSeconds },
           actions: { ttlSeconds: actionTtlSeconds },
+          archive: { clusterRetentionSeconds },
         };
-        return createControllers(deps, settings).start(signal);
+        return createControllers(
+          { ...deps, ...(world.archive && { archive: world.archive.connect(life) }) },
+          settings,
+        ).start(signal);
       }
       case "replicaSets":
         return createReplicaSetController(deps).start(signal);

@@ -23,6 +23,7 @@ export async function explainFailure(failed: SimulationResult, options: Simulati
     short.autoscaling ? "--autoscaling" : "",
     short.functions ? "--functions" : "",
     short.batches ? "--batches" : "",
+    short.archive ? "--archive" : "",
     "--trace",
   ];
   return [

@@ -66,6 +66,9 @@ const components: Record<string, Component> = {
     files: ["rbac/agent.yaml"],
     elsewhere: {
       "get workflowruns.kruntimes.io": "who downloads an artifact of a WorkflowRun (artifact-server.ts)",
+      "create referencereviews.archive.kruntimes.io": "the aggregated API (sim-archive.ts)",
+      "get archivedworkflowruns.archive.kruntimes.io": "to serve the artifacts of archived runs",
+      "get archivedruns.archive.kruntimes.io": "the same",
       "list functions.kruntimes.io": "which uploads are still referenced",
       "list batches.kruntimes.io": "which results are still referenced",
       "get sessionsnapshots.kruntimes.io": "to start a session from a snapshot",

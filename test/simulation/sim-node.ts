@@ -127,7 +127,9 @@ export class SimNode {
     const line = world.network.connect(life);
     const agent = createAgent(
       {
-        client: createClient(this.#defect.agents?.(line) ?? line),
+        client: createClient(
+          this.#defect.agents?.(line) ?? world.archive?.serve(life, flags.self.namespace, line) ?? line,
+        ),
         clock: life.clock,
         random,
         logger: world.logger(life),
@@ -158,6 +160,7 @@ export class SimNode {
         logLimits: defaultLogLimits,
         artifactLimits: defaultArtifactLimits,
         sweepIntervalMs: flags.sweepIntervalMs,
+        hasArchive: flags.hasArchive,
       },
       (ready) => {
         if (life.alive) request.onMessage({ ready });

@@ -3,11 +3,13 @@ import { Components } from "./components.ts";
 import type { Defect } from "./defects.ts";
 import { Disturbances } from "./disturbances.ts";
 import type { FaultKind } from "./faults.ts";
+import { useArchive } from "./people/archive.ts";
 import { BatchWorkload } from "./people/batches.ts";
 import { FunctionWorkload } from "./people/functions.ts";
 import { Operations } from "./people/operations.ts";
 import { Workload } from "./people/workload.ts";
 import { actionRules } from "./rules/actions.ts";
+import { withArchiveRules } from "./rules/archive.ts";
 import { artifactRules } from "./rules/artifacts.ts";
 import { attemptRules } from "./rules/attempts.ts";
 import { autoscalingRules } from "./rules/autoscaling.ts";
@@ -22,6 +24,7 @@ import type { Rule } from "./rules/rule.ts";
 import { shutdownRules } from "./rules/shutdown.ts";
 import { workflowRules } from "./rules/workflows.ts";
 import { workspaceRules } from "./rules/workspaces.ts";
+import { SimArchive } from "./sim-archive.ts";
 import { SimNode } from "./sim-node.ts";
 import type { Trace } from "./trace.ts";
 import { namespace, type Violation, World } from "./world.ts";
@@ -42,6 +45,8 @@ export interface SimulationOptions {
   readonly functions?: boolean;
   /** Whether the users work with Batches instead. */
   readonly batches?: boolean;
+  /** Whether finished WorkflowRuns move to an archive, from which users retry them. */
+  readonly archive?: boolean;
 }
 
 export interface SimulationResult {
@@ -71,11 +76,12 @@ const maxTimersAtOnce = 20_000;
 /** Simulates one world. Faults are injected at first and then stop, after which everything must settle. */
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
   const { seed, without = new Set(), deeds = Number.POSITIVE_INFINITY, defect = {} } = options;
-  const world = new World(seed, without);
+  const archive = options.archive ? new SimArchive() : undefined;
+  const world = new World(seed, without, archive);
   const node = new SimNode(world, defect);
   const seen = new Map<string, number>();
   const hasPlainRuns = !options.functions && !options.batches;
-  world.addRules(
+  const rules = [
     phaseRules(world.report),
     historyRules(world, world.report),
     autoscalingRules(world, world.report),
@@ -90,7 +96,8 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     actionRules(world, world.report),
     shutdownRules(world.report),
     counter(seen),
-  );
+  ];
+  world.addRules(...(archive ? withArchiveRules(archive, world.report, rules) : rules));
   const system = await world.user.of(namespaces).get({ name: "kube-system" });
   await world.user.of(namespaces).create({ metadata: { name: namespace } });
   const components = new Components(world, node, system.metadata.uid, defect);
@@ -105,6 +112,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   disturbances.start();
   await workload.begin(options.autoscaling ?? false);
   operations.begin();
+  if (archive) useArchive(world, archive);
   await runUntil(world, (options.seconds ?? defaultSeconds) * 1000);
   if (world.violations.length === 0) {
     world.trace.add("from here on nothing goes wrong any more");

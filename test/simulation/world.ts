@@ -24,6 +24,7 @@ import { Life } from "./life.ts";
 import { Network } from "./network.ts";
 import { observedStorage } from "./observed-storage.ts";
 import type { Report, Rule } from "./rules/rule.ts";
+import type { SimArchive } from "./sim-archive.ts";
 import { describeChange } from "./summary.ts";
 import { Trace } from "./trace.ts";
 
@@ -70,6 +71,7 @@ export class World {
   readonly storage: Storage;
   readonly api: ApiServer;
   readonly network: Network;
+  readonly archive: SimArchive | undefined;
   /** A user whose connection never fails. */
   readonly user: Client;
   readonly violations: Violation[] = [];
@@ -81,7 +83,8 @@ export class World {
   readonly #skews = new Map<string, number>();
   readonly #runs = new Map<string, Run>();
 
-  constructor(seed: number, without: ReadonlySet<FaultKind>) {
+  constructor(seed: number, without: ReadonlySet<FaultKind>, archive?: SimArchive) {
+    this.archive = archive;
     this.seed = seed;
     this.faults = new Faults(seed, without);
     this.storage = observedStorage(createMemoryStorage(watchHistory), (change) => this.#changed(change));

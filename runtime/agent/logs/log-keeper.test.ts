@@ -87,6 +87,15 @@ test("an unwritable spool does not fail any Run", () => {
   expect(() => keeper.copy([record], [Buffer.from("one\n")])).not.toThrow();
 });
 
+test("the budget applies across hours", async () => {
+  for (const [runUid, minute] of Object.entries({ a: 1, b: 62, c: 61, d: 121 })) {
+    now = minute * 60_000;
+    await store.logs.put({ runUid, attempt: 1 }, stream("x".repeat(500)), { maxBytes: 500 });
+  }
+  await keeperWith().sweep(signal);
+  expect(await Array.fromAsync(store.logs.list(), ({ runUid }) => runUid)).toEqual(["b", "d"]);
+});
+
 test.each(["cab", "abc", "bac"])(
   "removes the oldest logs beyond the budget, regardless of their names: %s",
   async (order) => {

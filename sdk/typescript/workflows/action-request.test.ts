@@ -117,6 +117,8 @@ const wanted: Record<(typeof actionFailureReasons)[number], [string, number]> = 
   WorkflowCompleted: ["FailedPrecondition", 409],
   WorkflowNotCompleted: ["FailedPrecondition", 409],
   ArtifactMissing: ["FailedPrecondition", 409],
+  NameCollision: ["FailedPrecondition", 409],
+  ChildRefused: ["FailedPrecondition", 409],
   WorkflowNotFound: ["NotFound", 404],
 };
 

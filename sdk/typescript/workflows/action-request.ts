@@ -32,6 +32,8 @@ const codes: Readonly<Record<ActionFailureReason, ActionErrorCode>> = {
   WorkflowCompleted: "FailedPrecondition",
   WorkflowNotCompleted: "FailedPrecondition",
   ArtifactMissing: "FailedPrecondition",
+  NameCollision: "FailedPrecondition",
+  ChildRefused: "FailedPrecondition",
   NothingToResume: "InvalidArgument",
   NothingToStop: "InvalidArgument",
   NothingToRetry: "InvalidArgument",

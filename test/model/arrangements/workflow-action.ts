@@ -1,11 +1,15 @@
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import type { Archive } from "#archive/port.ts";
+import { sqliteArchive } from "#archive/sqlite.ts";
 import { createWorkflowActionController } from "#controllers/workflow-action/index.ts";
+import { createWorkflowRestore } from "#controllers/workflow-restore/controller.ts";
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
-import { controllerRevisions } from "#kube/builtin.ts";
+import { controllerRevisions, namespaces } from "#kube/builtin.ts";
 import { restoreWorkflowAction, type WorkflowActionEvent } from "#machines/workflow-action.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { snapshotOf } from "#workflows/snapshot.ts";
-import { target } from "../samples/workflow-action.ts";
+import { archived, holder, target } from "../samples/workflow-action.ts";
 import {
   ownerReferences,
   type RequestCase,
@@ -19,16 +23,45 @@ import { namespace } from "./pool.ts";
 const name = "act";
 const now = 1_751_803_200_000;
 const message = "text for people";
+const inline = { jobs: { a: { "runs-on": "bash", steps: [{ name: "one", run: "true" }] } } };
 
 /** One action with its real controllers. */
 class ActionStage implements Stage {
-  readonly plane = new ControlPlane();
+  readonly plane: ControlPlane = new ControlPlane([
+    ({ kind }) => (this.isOverQuota && kind === workflowRuns.kind ? [{ message: "exceeded quota", code: 403 }] : []),
+  ]);
+  isOverQuota = false;
+  archive: Archive | undefined;
+  #isStarted = false;
 
   async start(): Promise<void> {
-    await this.plane.start((deps, informers) => [
-      createWorkflowRunController(deps, informers, { workspaceTtlSeconds: 3600 }),
-      createWorkflowActionController(deps, informers, { ttlSeconds: 3600 }),
-    ]);
+    if (this.#isStarted) return;
+    this.#isStarted = true;
+    await this.plane.start((base, informers) => {
+      const deps = { ...base, ...(this.archive && { archive: this.archive }) };
+      return [
+        createWorkflowRunController(deps, informers, { workspaceTtlSeconds: 3600 }),
+        createWorkflowActionController(deps, informers, { ttlSeconds: 3600 }),
+        createWorkflowRestore(deps, informers),
+      ];
+    });
+  }
+
+  async hasArchivedRun(uid: string): Promise<void> {
+    const scope = await this.plane.client.of(namespaces).get({ name: namespace });
+    const completionTime = "2025-07-06T12:00:00Z";
+    const workflowRun: WorkflowRun = {
+      metadata: { name: "ci", namespace, uid, creationTimestamp: completionTime },
+      spec: inline,
+      status: {
+        phase: "Failed",
+        attempt: 1,
+        completionTime,
+        jobs: { a: { phase: "Failed", attempt: 1, completionTime } },
+      },
+    };
+    this.archive = sqliteArchive(":memory:");
+    await this.archive.put(scope.metadata.uid, { workflowRun, calledRuns: [], runs: [], batches: [], actions: [] });
   }
 
   /** Stores the run before the controllers start, so that their first pass sees this status. */
@@ -50,10 +83,10 @@ class ActionStage implements Stage {
     await plane.client.of(controllerRevisions).create(snapshotOf(run, saved, { workflows: [], actions: [] }));
   }
 
-  async asks(spec: RequestCase["spec"]): Promise<void> {
+  async asks(spec: RequestCase["spec"], uid?: string): Promise<void> {
     await this.plane.create(workflowActions, {
       metadata: { name, namespace },
-      spec: { workflowRef: { name: "ci" }, ...spec },
+      spec: { workflowRef: { name: "ci", ...(uid && { uid }) }, ...spec },
     });
   }
 
@@ -95,10 +128,48 @@ function scene(title: string, request?: RequestCase): Scene<ActionStage, Workflo
   };
 }
 
+/** A Retry of an archived run. `prepare` causes the event. */
+function archiveScene(
+  title: string,
+  event: WorkflowActionEvent,
+  prepare?: (stage: ActionStage) => unknown,
+): Scene<ActionStage, WorkflowActionEvent> {
+  return {
+    name: title,
+    start,
+    hasNeighbours: true,
+    events: (snapshot) => (snapshot === start ? [event] : []),
+    follows: (_, { type }) => (type === "RUN_RECREATED" ? { type: "APPLY", message, now } : undefined),
+    async build() {
+      const stage = new ActionStage();
+      await stage.hasArchivedRun("old");
+      await prepare?.(stage);
+      await stage.asks({ action: "Retry" }, "old");
+      return stage;
+    },
+  };
+}
+
+const archiveScenes = [
+  archiveScene("an archived run", { type: "RUN_RECREATED", name: "ci", uid: "u", now }),
+  archiveScene("a closed database", { type: "ARCHIVE_UNAVAILABLE", now }, ({ archive }) => archive?.close()),
+  archiveScene("another archived run", { ...archived, isArchived: false }, (stage) => stage.hasArchivedRun("other")),
+  archiveScene("a reused name", { ...archived, holder }, ({ plane }) =>
+    plane.create(workflowRuns, { metadata: { name: "ci", namespace }, spec: inline }),
+  ),
+  archiveScene("a full quota", { type: "RUN_REFUSED", message, now }, (stage) => {
+    stage.isOverQuota = true;
+  }),
+];
+
 const reconcile = (stage: ActionStage) => stage.start();
 
 export const workflowActionArrangements = arranged<ActionStage, WorkflowActionEvent>({
-  scenes: [scene("a missing run"), ...Object.entries(requestCases).map(([title, request]) => scene(title, request))],
+  scenes: [
+    scene("a missing run"),
+    ...Object.entries(requestCases).map(([title, request]) => scene(title, request)),
+    ...archiveScenes,
+  ],
   arrange: {
     TARGET_SEEN: reconcile,
     REQUEST_SEEN: reconcile,
@@ -109,6 +180,10 @@ export const workflowActionArrangements = arranged<ActionStage, WorkflowActionEv
     GATE_OUTPUTS_SEEN: reconcile,
     INPUTS_INVALID: reconcile,
     RETRY_PLANNED: reconcile,
+    ARCHIVE_UNAVAILABLE: reconcile,
+    ARCHIVE_SEEN: reconcile,
+    RUN_RECREATED: reconcile,
+    RUN_REFUSED: reconcile,
     APPLY: reconcile,
     REFUSE: reconcile,
   },

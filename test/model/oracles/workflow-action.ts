@@ -1,12 +1,21 @@
+import { jsonEqual } from "#api/json.ts";
 import type { WorkflowActionEvent } from "#machines/workflow-action.ts";
-import { claims, common, finished, has, type Move, type Oracle, type Status } from "./oracle.ts";
+import { claims, common, field, finished, has, type Move, type Oracle, type Status } from "./oracle.ts";
 
 const terminal = ["Succeeded", "Failed"];
 
-/** For each event, in priority order, the reason with which the action ends, or false if the action stays pending. */
-const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string | false } = {
-  TARGET_SEEN: ({ uid, wantedUid, deletionTimestamp }) =>
-    !(uid && ["", uid].includes(wantedUid) && !deletionTimestamp) && "WorkflowNotFound",
+/** For each event, in priority order, the reason that the action gets, or false if the event is ignored. */
+const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string | false | undefined } = {
+  TARGET_SEEN({ uid, wantedUid, deletionTimestamp, verb, hasArchive, hasRecreated }) {
+    if (hasArchive && verb === "Retry" && wantedUid && !hasRecreated) return false;
+    return !(uid && ["", uid].includes(wantedUid) && !deletionTimestamp) && "WorkflowNotFound";
+  },
+  ARCHIVE_UNAVAILABLE: () => "ArchiveUnavailable",
+  ARCHIVE_SEEN({ isArchived, holder, now }) {
+    if (!isArchived) return "WorkflowNotFound";
+    if (!holder) return false;
+    return (holder.deletedAt ? now >= holder.deletedAt + 10 * 60_000 : !holder.isPlaceholder) && "NameCollision";
+  },
   REQUEST_SEEN({ verb, phase }) {
     if (verb === "Retry") return false;
     if (!["Suspend", "Resume", "Stop", "Terminate"].includes(verb)) return "UnsupportedAction";
@@ -30,6 +39,8 @@ const reasons: { [E in WorkflowActionEvent as E["type"]]: (event: E) => string |
     if (missingArtifact) return "ArtifactMissing";
     return input !== undefined && addedBytes > 0 && addedBytes > freeBytes && "InvalidInputs";
   },
+  RUN_RECREATED: () => undefined,
+  RUN_REFUSED: () => "ChildRefused",
   APPLY: () => "ActionApplied",
   REFUSE: ({ reason }) => reason,
 };
@@ -39,14 +50,31 @@ const forEveryEvent = <T>(value: T) => Object.fromEntries(Object.keys(reasons).m
 
 export const workflowActionOracle: Oracle = {
   terminal,
-  handles: { Pending: forEveryEvent((_: Status, event: Move["event"]) => reasonOf(event) !== false) },
-  leadsTo: { ...forEveryEvent(["Failed"]), APPLY: ["Succeeded"] },
+  handles: {
+    Pending: {
+      ...forEveryEvent((_: Status, event: Move["event"]) => reasonOf(event) !== false),
+      ARCHIVE_UNAVAILABLE: (before) => !has(before, "reason"),
+      RUN_RECREATED: (before) => !has(before, "resultingWorkflow"),
+    },
+  },
+  leadsTo: {
+    ...forEveryEvent(["Failed"]),
+    ARCHIVE_UNAVAILABLE: ["stays"],
+    RUN_RECREATED: ["stays"],
+    APPLY: ["Succeeded"],
+  },
   writersOf: () => ["controller"],
   check: (move) =>
     claims({
       ...common({ terminal }, move),
       ...finished({ terminal }, move, "Succeeded"),
-      "a result has a message": has(move.after, "message"),
+      "a reason has a message": has(move.after, "message") === has(move.after, "reason"),
+      "the resulting run is recorded once, and kept": jsonEqual(
+        move.after.resultingWorkflow,
+        move.event.type === "RUN_RECREATED"
+          ? { name: field(move.event, "name"), uid: field(move.event, "uid") }
+          : move.before.resultingWorkflow,
+      ),
       "the reason follows from the facts": move.after.reason === reasonOf(move.event),
     }),
 };

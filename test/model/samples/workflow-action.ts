@@ -9,7 +9,17 @@ const options = { ...about, selector: "", restartSuccessful: false };
 const oneGate = { waiting: ["a/ask"], matching: ["a/ask"] };
 const selector = "job=a";
 
-export const target = { type: "TARGET_SEEN", ...about, wantedUid: "" } as const;
+export const target = {
+  type: "TARGET_SEEN",
+  ...about,
+  wantedUid: "",
+  verb: "Stop",
+  hasArchive: false,
+  hasRecreated: false,
+} as const;
+export const pinnedRetry = { ...target, verb: "Retry", wantedUid: "old", hasArchive: true } as const;
+export const archived = { type: "ARCHIVE_SEEN", ...about, wantedUid: "old", isArchived: true } as const;
+export const holder = { uid: "u", isPlaceholder: false };
 export const request = { type: "REQUEST_SEEN", ...about, verb: "Stop", phase: "Running" } as const;
 export const stop = { type: "STOP_REQUESTED", ...gates } as const;
 export const resume = {
@@ -51,6 +61,20 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
     target,
     ...["", "u", "other"].map((wantedUid) => ({ ...target, uid: "u", wantedUid })),
     { ...target, uid: "u", deletionTimestamp: "2025-07-06T12:00:00Z" },
+    ...[{}, { verb: "Stop" }, { wantedUid: "" }, { hasArchive: false }, { hasRecreated: true }].map((change) => ({
+      ...pinnedRetry,
+      ...change,
+    })),
+    { ...pinnedRetry, hasRecreated: true, uid: "old" },
+  ],
+  ARCHIVE_UNAVAILABLE: [{ type: "ARCHIVE_UNAVAILABLE", now }],
+  ARCHIVE_SEEN: [
+    archived,
+    { ...archived, isArchived: false, holder },
+    ...[{}, { isPlaceholder: true }, { deletedAt: now - 599_999 }, { deletedAt: now - 600_000 }].map((change) => ({
+      ...archived,
+      holder: { ...holder, ...change },
+    })),
   ],
   REQUEST_SEEN: ["Stop", "Retry", "Skip"].flatMap((verb) =>
     (["Running", "Succeeded", "Failed"] as const).map((phase) => ({ ...request, verb, phase })),
@@ -85,6 +109,8 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
     { ...changed, freeBytes: 9 },
     { ...changed, addedBytes: 0, freeBytes: -1 },
   ],
+  RUN_RECREATED: [{ type: "RUN_RECREATED", ...about, uid: "u" }],
+  RUN_REFUSED: [{ type: "RUN_REFUSED", message, now }],
   APPLY: [{ type: "APPLY", message, now }],
   REFUSE: [
     { type: "REFUSE", reason: "WorkflowNotFound", message, now: at(2) },
@@ -94,6 +120,6 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
 
 export const workflowActionWalk: Walk = {
   samples: workflowActionSamples,
-  minimumPaths: 18,
-  essence: ({ value, context }) => [value, context.status.reason],
+  minimumPaths: 21,
+  essence: ({ value, context }) => [value, context.status.reason, context.status.resultingWorkflow !== undefined],
 };

@@ -1,7 +1,10 @@
 import { expect, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { annotations } from "#api/labels.ts";
+import { timestamp } from "#api/time.ts";
 import { targetObservers } from "#controllers/workflow-action/observe-target.ts";
 import { rejectionOf } from "#controllers/workflow-action/rejection.ts";
+import { archiveObservers } from "#controllers/workflow-restore/observe-archive.ts";
 import { drain } from "#controllers/workflow-run/actions/drain.ts";
 import { requestObservers } from "#controllers/workflow-run/actions/observe-request.ts";
 import { type ActionRequest, requestOf } from "#controllers/workflow-run/actions/request.ts";
@@ -9,7 +12,7 @@ import { Budget } from "#controllers/workflow-run/budget.ts";
 import { workflowActionMachine } from "#machines/workflow-action.ts";
 import { restoreWorkflowRun } from "#machines/workflow-run.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
-import { target } from "../samples/workflow-action.ts";
+import { archived, holder, pinnedRetry, target } from "../samples/workflow-action.ts";
 import { ownerReferences, type RequestCase, requestCases, requestSeen, workflow } from "./action-requests.ts";
 import { observed, testObservers } from "./situations.ts";
 
@@ -53,7 +56,23 @@ const requests = Object.entries(requestCases).flatMap(([name, each]) => {
 const run: WorkflowRun = { metadata, spec: {} };
 const deletionTimestamp = "2025-07-06T12:00:00Z";
 const action = actionOf({ action: "Stop" });
+const retry = actionOf({ action: "Retry" }, "old");
+const recreated = { ...retry, status: { phase: "Pending", resultingWorkflow: metadata } } as const;
+const withArchive = { run: undefined, hasArchive: true, now };
 const targets = [
+  ["a run that may be archived", { ...withArchive, action: retry }, pinnedRetry, undefined],
+  [
+    "a Retry without a UID",
+    { ...withArchive, action: actionOf({ action: "Retry" }) },
+    { ...pinnedRetry, wantedUid: "" },
+    "there is no WorkflowRun ci in this namespace; to retry an archived run, set workflowRef.uid",
+  ],
+  [
+    "a recreated run that was deleted",
+    { ...withArchive, action: recreated },
+    { ...pinnedRetry, wantedUid: "u", hasRecreated: true },
+    "WorkflowRun ci was deleted after it was recreated from the archive",
+  ],
   ["an existing run", { action, run, now }, { uid: "u" }, undefined],
   ["a missing run", { action, run: undefined, now }, {}, "there is no WorkflowRun ci in this namespace"],
   [
@@ -70,16 +89,67 @@ const targets = [
   ],
 ] as const;
 
+const inArchive = (live?: WorkflowRun) => ({ action: retry, archived: run, live, now });
+const deletedAt = now - 600_000;
+const lookups = [
+  ["an archived run", inArchive(), {}, undefined],
+  [
+    "an unknown run",
+    { ...inArchive(), archived: undefined },
+    { isArchived: false },
+    "there is no WorkflowRun ci with UID old in this namespace or its archive",
+  ],
+  [
+    "a reused name",
+    inArchive(run),
+    { holder },
+    "a different WorkflowRun (UID u) now has the name ci; retry the archived run after that run is deleted",
+  ],
+  [
+    "a restored run",
+    inArchive({ ...run, status: { phase: "Running", restoredFrom: { uid: "old", originalUid: "first" } } }),
+    { holder: { ...holder, restoredFrom: "old" } },
+    "another Retry has already recreated WorkflowRun ci; it now has UID u",
+  ],
+  [
+    "a placeholder",
+    inArchive({ ...run, metadata: { ...metadata, annotations: { [annotations.restoredFrom]: "old" } } }),
+    { holder: { ...holder, isPlaceholder: true } },
+    undefined,
+  ],
+  [
+    "a stuck deletion",
+    inArchive({ ...run, metadata: { ...metadata, deletionTimestamp: timestamp(deletedAt) } }),
+    { holder: { ...holder, deletedAt } },
+    "WorkflowRun ci is still being deleted; check its finalizers",
+  ],
+] as const;
+
 testObservers("workflow-action", {
   inputs: [
     ...requests,
+    ...lookups.flatMap(([name, seen, facts]) =>
+      observed(workflowActionMachine, archiveObservers, {
+        [name]: () => ({ seen, reports: [{ ...archived, ...facts }] }),
+      }),
+    ),
     ...targets.flatMap(([name, seen, facts]) =>
       observed(workflowActionMachine, targetObservers, {
         [name]: () => ({ seen, reports: [{ ...target, ...facts }] }),
       }),
     ),
   ],
-  sentBy: { APPLY: "answer.ts, from the recorded result", REFUSE: "answer.ts, from the recorded result" },
+  sentBy: {
+    ARCHIVE_UNAVAILABLE: "the workflow-restore controller, after a request",
+    RUN_RECREATED: "the same",
+    RUN_REFUSED: "the same",
+    APPLY: "answer.ts, from the recorded result",
+    REFUSE: "answer.ts, from the recorded result",
+  },
+});
+
+test.each(lookups)("the result of an archive lookup for %s", (_name, seen, _facts, message) => {
+  expect(rejectionOf(archiveObservers, seen)?.message).toBe(message);
 });
 
 test.each(targets)("the result for %s", (_name, seen, _facts, message) => {

@@ -12,7 +12,7 @@ export const pools = {
 export type PoolName = keyof typeof pools;
 export const poolNames = Object.keys(pools) as PoolName[];
 
-const claimName = "artifacts";
+export const claimName = "artifacts";
 export const otherClaimName = "other-artifacts";
 
 export const storeIn = (volumeClaimName: string) =>

@@ -14,6 +14,8 @@ const repeatable = ["Suspend", "Stop", "Terminate"];
 /** The maximum clock skew between processes. */
 const skewMs = 3000;
 
+const targetOf = ({ spec, status }: WorkflowAction) => status?.resultingWorkflow ?? spec.workflowRef;
+
 /**
  * Each action has one effect and one result. Every change that only an action can request is written together with that action's
  * record. A record is added only once, and the action's result matches its record.
@@ -49,7 +51,7 @@ export function actionRules(world: World, report: Report): Rule {
     const phase = action?.status?.phase ?? "Pending";
     if (phase !== "Pending")
       report("what is answered is not applied any more", subject, `${description}, and it is ${phase}`);
-    const { workflowRef, action: verb } = action?.spec ?? {};
+    const [workflowRef, verb] = [action && targetOf(action), action?.spec.action];
     const isMeant = workflowRef?.name === metadata.name && (workflowRef.uid ?? metadata.uid) === metadata.uid;
     if (!isMeant || verb !== record.action) report("an action is applied to its target", subject, description);
   }
@@ -86,7 +88,7 @@ export function actionRules(world: World, report: Report): Rule {
     const subject = `WorkflowAction ${metadata.name} (${spec.action})`;
     const record = records.get(metadata.uid);
     const flow = world.object(workflowRuns, spec.workflowRef.name);
-    const isTarget = flow !== undefined && (spec.workflowRef.uid ?? flow.metadata.uid) === flow.metadata.uid;
+    const isTarget = flow !== undefined && (targetOf(action).uid ?? flow.metadata.uid) === flow.metadata.uid;
     // The record is deleted along with the action's target.
     if (reason === "WorkflowNotFound" && !isTarget) return;
     if (record !== undefined) {

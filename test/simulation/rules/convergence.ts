@@ -126,9 +126,11 @@ function isHeld(world: World, { metadata }: WorkflowRun): boolean {
 }
 
 /** Returns undefined if the action has completed and has not been kept too long. */
-function actionProblem(world: World, { metadata, status }: WorkflowAction): string | undefined {
+function actionProblem(world: World, { metadata, spec, status }: WorkflowAction): string | undefined {
   const summary = `WorkflowAction ${metadata.name} is ${status?.phase ?? "Pending"}`;
   if (status === undefined || status.phase === "Pending") return summary;
+  // The archive records who acted on a run, so an action is kept until its run is archived.
+  if (world.archive && world.object(workflowRuns, spec.workflowRef.name)) return undefined;
   const age = world.clock.now() - (parseTime(status.completionTime) ?? 0);
   return age > actionTtlSeconds * 1000 + collectionMs ? `${summary} since ${status.completionTime}` : undefined;
 }

@@ -18,6 +18,16 @@ rules:
   - apiGroups: [kruntimes.io]
     resources: [functions, batches]
     verbs: [list]
+  {{- if (.Values.archive).secretName }}
+  # To check which logs and artifacts the archived runs still need.
+  - apiGroups: [archive.kruntimes.io]
+    resources: [referencereviews]
+    verbs: [create]
+  # To serve the artifacts of archived runs.
+  - apiGroups: [archive.kruntimes.io]
+    resources: [archivedworkflowruns, archivedruns]
+    verbs: [get]
+  {{- end }}
   # To check, before garbage collection, that the Pod was not restored from another cluster.
   - apiGroups: [kruntimes.io]
     resources: [runtimes]

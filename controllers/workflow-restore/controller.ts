@@ -1,0 +1,157 @@
+import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { keyOf } from "#api/meta.ts";
+import { workflowRuns } from "#api/resources.ts";
+import type { ArchiveRecord } from "#archive/port.ts";
+import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { recheckIntervalMs } from "#controllers/stale-cache.ts";
+import { recordEvent } from "#controllers/status-events.ts";
+import {
+  type Answer,
+  answersWithoutTarget,
+  createAnswering,
+  needsArchive,
+  rejectionOf,
+} from "#controllers/workflow-action/index.ts";
+import { inOrder } from "#controllers/workflow-run/actions/drain.ts";
+import { ownerOf } from "#controllers/workflow-run/family.ts";
+import { createSources } from "#controllers/workflow-run/source.ts";
+import { namespaces } from "#kube/builtin.ts";
+import { type Controller, createController } from "#kube/controller.ts";
+import { orNothing } from "#kube/or-nothing.ts";
+import { after, done, type Outcome, retry } from "#kube/outcome.ts";
+import { StatusError } from "#kube/transport.ts";
+import { isPlaceholder } from "#workflows/restored-run.ts";
+import { archiveObservers } from "./observe-archive.ts";
+import { completePlaceholder, isCopyOf, placeholderOf } from "./recreate.ts";
+import { retryArchived } from "./retry-archived.ts";
+
+/** Limits how long a Retry keeps waiting after the archive has recovered. */
+const maxDelayMs = 30_000;
+
+const again = after(0, "another Retry or a placeholder may remain");
+
+/** Whether the action has recorded this run as its result. */
+const hasClaimed = ({ status }: WorkflowAction, run: WorkflowRun | undefined): boolean =>
+  run !== undefined && status?.resultingWorkflow?.uid === run.metadata.uid;
+
+/**
+ * Retries archived runs. The key is the run's name, so simultaneous Retries are handled in order. This controller has separate
+ * workers, so that a slow database does not delay other workflows or actions.
+ *
+ * A Retry is decided in memory, and then takes three steps. A crash after any step is repaired by the next pass.
+ * 1. Create a placeholder, which the workflow-run controller ignores.
+ * 2. Record its UID in `status.resultingWorkflow`. From then on, the action can never create another run.
+ * 3. Write the status of the new attempt. The workflow-run controller takes over, and reports the action's result.
+ */
+export function createWorkflowRestore(deps: ControllerDeps, informers: Informers): Controller {
+  const { client, clock, archive, recorder } = deps;
+  const api = client.of(workflowRuns);
+  const answering = createAnswering(deps, informers);
+  const decided = answersWithoutTarget(informers);
+  const sources = createSources(deps, informers);
+  const controller = createController({ name: "workflow-restore", reconcile, workers: 2, maxDelayMs, ...deps });
+  informers.workflowActions.onChange((old, next) => {
+    const action = next ?? old;
+    if (action?.spec.action === "Retry")
+      controller.enqueue(`${action.metadata.namespace}/${action.spec.workflowRef.name}`);
+  });
+  informers.workflowRuns.onChange((old, next) => {
+    const run = next ?? old;
+    if (run !== undefined && isDue(keyOf(run), next)) controller.enqueue(keyOf(run));
+  });
+
+  const actionsFor = (key: string) => informers.workflowActions.byIndex("target", key);
+
+  function isDue(key: string, run: WorkflowRun | undefined): boolean {
+    return isPlaceholder(run) || actionsFor(key).some((action) => isWaiting(action, run));
+  }
+
+  function isWaiting(action: WorkflowAction, run: WorkflowRun | undefined): boolean {
+    const { metadata, status } = action;
+    if ((status?.phase ?? "Pending") !== "Pending" || metadata.deletionTimestamp || decided.has(metadata.uid))
+      return false;
+    return hasClaimed(action, run) ? isPlaceholder(run) : archive !== undefined && needsArchive(action, run);
+  }
+
+  async function reconcile(key: string): Promise<Outcome> {
+    if (!isDue(key, informers.workflowRuns.get(key))) return done;
+    const [namespace = "", name = ""] = key.split("/");
+    // Creating and deleting runs is irreversible, so decide on the live objects.
+    const live = await orNothing(api.get({ namespace, name }));
+    const waiting: WorkflowAction[] = [];
+    for (const cached of inOrder(actionsFor(key)).filter((each) => isWaiting(each, live))) {
+      const action = await answering.find(cached.metadata, namespace);
+      if (action !== undefined && isWaiting(action, live)) waiting.push(action);
+    }
+    const action = waiting.find((each) => hasClaimed(each, live)) ?? waiting[0];
+    if (action === undefined) return discard(live);
+
+    const { metadata } = await client.of(namespaces).get({ name: namespace });
+    let record: ArchiveRecord | undefined;
+    try {
+      record = await archive?.find(metadata.uid, { kind: "WorkflowRun", ...action.spec.workflowRef });
+    } catch (error) {
+      for (const each of waiting) await answering.send(each, { type: "ARCHIVE_UNAVAILABLE", now: clock.now() });
+      return retry(error);
+    }
+    return restore(action, record, live).catch((error: unknown) => reportRefusal(action, error));
+  }
+
+  async function restore(
+    action: WorkflowAction,
+    record: ArchiveRecord | undefined,
+    live: WorkflowRun | undefined,
+  ): Promise<Outcome> {
+    const finish = (answer: Answer) => answering.answer(action, answer).then(() => again);
+    const members = record ? [record.workflowRun, ...record.calledRuns] : [];
+    const archived = members.find(({ metadata }) => metadata.uid === action.spec.workflowRef.uid);
+    // The action may have been applied just before the run left the cluster.
+    const applied = [live, archived].flatMap((run) => run?.status?.appliedActions ?? []);
+    const result =
+      applied.find(({ uid }) => uid === action.metadata.uid) ??
+      rejectionOf(archiveObservers, { action, archived, live, now: clock.now() });
+    if (result !== undefined) return finish(result);
+    if (record === undefined || archived === undefined)
+      throw new Error("the statechart accepted a run that is not archived");
+
+    const plan = await sources.archivedPlan(record.workflowRun, record.snapshot);
+    const { rejection, status } = retryArchived(action, archived, plan, clock.now());
+    if (rejection !== undefined) return finish(rejection);
+    if (live?.metadata.deletionTimestamp !== undefined) return after(recheckIntervalMs, "the name is not free yet");
+    if (live && !hasClaimed(action, live) && (ownerOf(live) || !isCopyOf(archived, live))) return discard(live);
+
+    const placeholder = live ?? (await api.create(placeholderOf(archived, action.metadata.namespace ?? "")));
+    const { name, uid, resourceVersion } = placeholder.metadata;
+    if (!(await answering.send(action, { type: "RUN_RECREATED", name, uid, now: clock.now() }))) return again;
+    informers.workflowRuns.noteWrite(await completePlaceholder(deps, record, placeholder, status), resourceVersion);
+    const message = `Retry was applied to the archived run ${archived.metadata.uid}, as requested by WorkflowAction ${action.metadata.name}`;
+    recordEvent(recorder, workflowRuns, placeholder, { type: "Normal", reason: "WorkflowActionApplied", message });
+    return again;
+  }
+
+  /** Fails the action if a policy or a quota rejects an object, because only an outage may keep an action pending. */
+  async function reportRefusal({ metadata }: WorkflowAction, error: unknown): Promise<Outcome> {
+    if (!(error instanceof StatusError && [400, 403, 413, 422].includes(error.code))) throw error;
+    const message = `could not recreate the archived run: ${error.message}`;
+    const action = await answering.find(metadata, metadata.namespace);
+    const answer = rejectionOf({ RUN_REFUSED: () => ({ message, now: clock.now() }) }, undefined);
+    if (action && answer) await answering.answer(action, answer);
+    return again;
+  }
+
+  /** Deletes a placeholder that no Retry will complete, so that its name is free again. */
+  async function discard(run: WorkflowRun | undefined): Promise<Outcome> {
+    const recheck = after(recheckIntervalMs, "the cache has not caught up");
+    if (run === undefined || !isPlaceholder(run) || run.metadata.deletionTimestamp !== undefined) return recheck;
+    const { namespace, uid, resourceVersion } = run.metadata;
+    const owner = ownerOf(run);
+    if (owner && isPlaceholder(await orNothing(api.get({ namespace, name: owner.name })))) return recheck;
+    await orNothing(api.delete(run.metadata, { preconditions: { uid, resourceVersion } }));
+    const message = "deleted the WorkflowRun, because no pending Retry is restoring it from the archive";
+    recordEvent(recorder, workflowRuns, run, { type: "Warning", reason: "WorkflowNotFound", message });
+    return again;
+  }
+
+  return controller;
+}

@@ -1,0 +1,28 @@
+import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { parseTime } from "#api/time.ts";
+import type { Observers } from "#machines/lib/observe.ts";
+import type { workflowActionMachine } from "#machines/workflow-action.ts";
+import { isPlaceholder } from "#workflows/restored-run.ts";
+
+export interface ArchiveSeen {
+  readonly action: WorkflowAction;
+  /** The archived run with the name and UID that the action specifies. */
+  readonly archived: WorkflowRun | undefined;
+  /** The run that has this name in the cluster. */
+  readonly live: WorkflowRun | undefined;
+  readonly now: number;
+}
+
+export const archiveObservers: Observers<typeof workflowActionMachine, ArchiveSeen> = {
+  ARCHIVE_SEEN({ action, archived, live, now }) {
+    const { name, uid: wantedUid = "" } = action.spec.workflowRef;
+    const holder = live && {
+      uid: live.metadata.uid,
+      isPlaceholder: isPlaceholder(live),
+      restoredFrom: live.status?.restoredFrom?.uid,
+      deletedAt: parseTime(live.metadata.deletionTimestamp),
+    };
+    return { name, wantedUid, isArchived: archived !== undefined, holder, now };
+  },
+};

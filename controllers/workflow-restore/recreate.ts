@@ -1,0 +1,97 @@
+/** Recreates the objects of an archived run. Every step is idempotent, and the status of the top-level run is written last. */
+import { jsonEqual } from "#api/json.ts";
+import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { withKstatus } from "#api/kstatus.ts";
+import { annotations, labels } from "#api/labels.ts";
+import type { KubeObject, New } from "#api/meta.ts";
+import { workflowRuns } from "#api/resources.ts";
+import { withStatus } from "#api/status.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import type { ArchiveRecord } from "#archive/port.ts";
+import type { ControllerDeps } from "#controllers/informers.ts";
+import { controllerRevisions } from "#kube/builtin.ts";
+import type { ResourceClient } from "#kube/resource.ts";
+import { failure, isAlreadyExists, StatusError } from "#kube/transport.ts";
+import { isChildOf } from "#workflows/child-meta.ts";
+import { childWorkflowRun } from "#workflows/child-workflow-run.ts";
+import { isPlaceholder } from "#workflows/restored-run.ts";
+import { snapshotOf } from "#workflows/snapshot.ts";
+import { inheritedStatus } from "./retry-archived.ts";
+
+/** Builds the placeholder of a top-level run. It has no owners, because a deleted owner would have it garbage collected. */
+export function placeholderOf({ metadata, spec }: WorkflowRun, namespace: string): New<WorkflowRun> {
+  const marked = { ...metadata.annotations, [annotations.restoredFrom]: metadata.uid };
+  return { metadata: { name: metadata.name, namespace, labels: { ...metadata.labels }, annotations: marked }, spec };
+}
+
+/** Users can set the annotation while the webhook is unavailable, so results are given only to the spec that produced them. */
+export const isCopyOf = (archived: WorkflowRun, { metadata, spec }: WorkflowRun): boolean =>
+  metadata.annotations?.[annotations.restoredFrom] === archived.metadata.uid && jsonEqual(spec, archived.spec);
+
+/** Gives a placeholder its snapshot, the called runs of the jobs that it keeps, and its status. */
+export async function completePlaceholder(
+  { client, clock }: ControllerDeps,
+  { snapshot, calledRuns }: ArchiveRecord,
+  root: WorkflowRun,
+  rootStatus: WorkflowRunStatus,
+): Promise<WorkflowRun> {
+  const api = client.of(workflowRuns);
+  const { metadata } = snapshotOf(root, undefined);
+  if (snapshot !== undefined) {
+    const relabelled = { ...snapshot.metadata.labels, [labels.workflowRunUID]: root.metadata.uid };
+    await ensure(
+      client.of(controllerRevisions),
+      { ...snapshot, metadata: { ...metadata, labels: relabelled } },
+      (found) => isChildOf(found, root) && jsonEqual(found.data, snapshot.data),
+    );
+  }
+
+  async function complete(owner: WorkflowRun, status: WorkflowRunStatus): Promise<WorkflowRun> {
+    const jobs = { ...status.jobs };
+    for (const [id, job] of Object.entries(jobs)) {
+      const called = calledRuns.find((each) => each.metadata.name === job.workflowRunName);
+      if (called === undefined || !hasEnded(called.status?.phase)) continue;
+      // The child gets a new name, because the original may not have been garbage collected yet.
+      const built = childWorkflowRun({
+        owner,
+        job: id,
+        jobAttempt: job.attempt ?? 1,
+        workflow: "",
+        inputs: {},
+      }).metadata;
+      const marked = { ...built.annotations, [annotations.restoredFrom]: called.metadata.uid };
+      const child = await ensure(
+        api,
+        { metadata: { ...built, annotations: marked }, spec: called.spec },
+        (found) => isChildOf(found, owner) && isCopyOf(called, found),
+      );
+      if (isPlaceholder(child)) await complete(child, inheritedStatus(called));
+      jobs[id] = { ...job, workflowRunName: built.name };
+    }
+    const renamed = {
+      ...status,
+      ...(status.jobs && { jobs }),
+      ...(status.snapshotRef && { snapshotRef: { name: metadata.name } }),
+    };
+    return api.update(withStatus(owner, withKstatus("WorkflowRun", renamed, clock.now())), "status");
+  }
+
+  return complete(root, rootStatus);
+}
+
+/** Creates an object, or returns the object that an earlier pass has created. */
+async function ensure<T extends KubeObject>(
+  api: ResourceClient<T>,
+  object: New<NoInfer<T>>,
+  isExpected: (found: T) => boolean,
+): Promise<T> {
+  try {
+    return await api.create(object);
+  } catch (error) {
+    if (!isAlreadyExists(error)) throw error;
+  }
+  const found = await api.get(object.metadata);
+  if (isExpected(found)) return found;
+  const message = `${api.resource.kind} ${object.metadata.name} already exists and does not match the archive`;
+  throw new StatusError(failure(422, "Invalid", message));
+}

@@ -1,0 +1,39 @@
+import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
+import type { AppliedAction, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { drain } from "#controllers/workflow-run/actions/drain.ts";
+import { Budget } from "#controllers/workflow-run/budget.ts";
+import { withHistory } from "#machines/history.ts";
+import { step } from "#machines/lib/settle.ts";
+import { restoreWorkflowRun, workflowRunMachine, workflowRunStatus } from "#machines/workflow-run.ts";
+import type { WorkflowPlan } from "#workflows/plan.ts";
+
+/** Returns the status with which a recreated run continues the statechart of an archived run. */
+export function inheritedStatus({ metadata: { uid }, status }: WorkflowRun): WorkflowRunStatus {
+  const { appliedActions: _, ...rest } = workflowRunStatus(restoreWorkflowRun(status));
+  return { ...rest, restoredFrom: { uid, originalUid: rest.restoredFrom?.originalUid ?? uid } };
+}
+
+/** Applies a Retry to an archived run in memory, with the same rules as for a run in the cluster. */
+export function retryArchived(
+  action: WorkflowAction,
+  archived: WorkflowRun,
+  plan: WorkflowPlan | undefined,
+  now: number,
+): { readonly rejection: AppliedAction | undefined; readonly status: WorkflowRunStatus } {
+  const run = { ...archived, status: inheritedStatus(archived) };
+  const { snapshot, taken, answers } = drain(restoreWorkflowRun(run.status), [action], {
+    run,
+    ...(plan && { plan }),
+    isGraphUnavailable: false,
+    waitingBelow: () => [],
+    runUids: new Set(),
+    outputsSoFar: () => ({}),
+    budget: new Budget(run.status),
+    now,
+  });
+  const recorded = step(workflowRunMachine, snapshot, { type: "RECORD_ACTIONS", records: answers }).snapshot;
+  return {
+    rejection: answers.find(({ outcome }) => outcome === "Failed"),
+    status: withHistory("WorkflowRun", run, workflowRunStatus(recorded), taken, now),
+  };
+}

@@ -1,0 +1,73 @@
+import { expect, test } from "vitest";
+import { referenceReviewsPath } from "#api/archive-references.ts";
+import { reviewReferences } from "#extension-api/archive/references.ts";
+import { createClient } from "#kube/client.ts";
+import { silentLogger as logger } from "#kube/silent-logger.ts";
+import type { ApiRequest } from "#kube/transport.ts";
+import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
+import { AgentWorld } from "./support/agent-world.ts";
+
+const namespace = "default";
+
+/**
+ * Sweeps a store whose entries are named by numbers, and adds the deleted entries to `deleted`.
+ *
+ * @param isArchived undefined if the API server does not serve the archive
+ */
+function sweep(
+  count: number,
+  deleted: string[],
+  isArchived?: (entry: string, hasScanned: boolean) => boolean,
+): Promise<number> {
+  const world = new AgentWorld();
+  let hasScanned = false;
+  function request<T>(each: ApiRequest): Promise<T> {
+    if (isArchived && each.path === referenceReviewsPath(namespace)) {
+      const referencedEntries = async (_: string, entries: readonly string[]) =>
+        entries.filter((entry) => isArchived(entry, hasScanned));
+      return reviewReferences({ referencedEntries }, namespace, each.body) as Promise<T>;
+    }
+    hasScanned = true;
+    return world.client.transport.request(each);
+  }
+  const store = {
+    ...world.store,
+    async *list() {
+      for (let n = 0; n < count; n++) yield { runUid: `${n}`, modifiedAt: 0 };
+    },
+    delete: async (entry: string) => void deleted.push(entry),
+  };
+  const client = createClient({ ...world.client.transport, request });
+  return sweepArtifacts(
+    { client, clock: world.clock, store, namespace, logger, hasArchive: true },
+    0,
+    new AbortController().signal,
+  );
+}
+
+test("a large store is swept in parts, and keeps exactly the archived entries", async () => {
+  const deleted: string[] = [];
+  expect(await sweep(200_003, deleted, (entry) => Number(entry) % 2 === 0)).toBe(100_001);
+  expect(deleted.filter((entry) => Number(entry) % 2 === 0)).toEqual([]);
+});
+
+test("a run that moves between the cluster and the archive during a sweep keeps its data", async () => {
+  const deleted: string[] = [];
+  await sweep(3, deleted, (entry, hasScanned) => entry === (hasScanned ? "0" : "1"));
+  expect(deleted).toEqual(["2"]);
+});
+
+test("a missing archive API is not mistaken for an empty archive", async () => {
+  const deleted: string[] = [];
+  await expect(sweep(3, deleted)).rejects.toMatchObject({ code: 404 });
+  expect(deleted).toEqual([]);
+});
+
+test.each([{}, { spec: { entries: [1] } }, { spec: { entries: Array(1001).fill("a") } }])(
+  "invalid review %# is rejected",
+  async (body) => {
+    await expect(reviewReferences({ referencedEntries: async () => [] }, namespace, body)).rejects.toThrow(
+      "spec.entries must be",
+    );
+  },
+);

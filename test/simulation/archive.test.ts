@@ -1,0 +1,216 @@
+import { expect, test } from "vitest";
+import { parse } from "yaml";
+import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
+import { annotations, labels } from "#api/labels.ts";
+import { runs, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
+import { namespaces } from "#kube/builtin.ts";
+import { createClient } from "#kube/client.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
+import { controllerUser } from "#local/identities.ts";
+import { calmWorld } from "./calm-world.ts";
+import { explainFailure } from "./failure.ts";
+import { Person } from "./people/person.ts";
+import { claimName, createClaim, storeIn } from "./people/pools.ts";
+import { permissionMismatches } from "./permissions.ts";
+import { SimArchive } from "./sim-archive.ts";
+import { simulate } from "./simulate.ts";
+import { namespace, resourceOf } from "./world.ts";
+
+const templates = parse(`
+lint:
+  jobs: {check: {runs-on: bash, steps: [{name: s, run: sim artifact report}]}}
+ci:
+  inputs: {code: {default: "1"}}
+  jobs:
+    call: {uses: lint}
+    build: {runs-on: bash, steps: [{name: s, run: sim artifact dist}]}
+    test:
+      runs-on: bash
+      needs: [build, call]
+      steps:
+        - name: s
+          artifacts: [{from: jobs.build.artifacts.dist, path: dist}]
+          run: |
+            sim output id "\${{ run.uid }}"
+            sim exits "\${{ inputs.code }}"
+    last: {uses: lint, needs: [test]}
+`);
+const metadata = { name: "nightly", namespace };
+const fixed = { inputs: { code: "0" } };
+const other = { jobs: { other: { "runs-on": "bash", steps: [{ name: "s", run: "sim exits 1" }] } } };
+
+/** The job `test` has failed, and the run and its Workflows have left the cluster. */
+async function archivedFailure() {
+  const archive = new SimArchive();
+  const calm = await calmWorld({ replicas: 1, artifactStore: storeIn(claimName) }, 100, archive);
+  const { world } = calm;
+  await createClaim(new Person(world, "test"));
+  for (const name of ["lint", "ci"])
+    await world.user.of(workflows).create({ metadata: { name, namespace }, spec: templates[name] });
+  const original = await world.user.of(workflowRuns).create({ metadata, spec: { workflowRef: { name: "ci" } } });
+  await calm.elapse(30_000);
+  for (const name of ["lint", "ci"]) await world.user.of(workflows).delete({ name, namespace });
+  expect(world.objects(workflowRuns)).toEqual([]);
+  const started: (string | undefined)[] = [];
+  world.addRules({
+    change({ type, resource, object }) {
+      if (type === "ADDED" && resource === resourceOf(runs)) started.push(object.metadata.labels?.[labels.job]);
+    },
+  });
+  const { uid } = original.metadata;
+  let count = 0;
+  return {
+    ...calm,
+    archive,
+    uid,
+    started,
+    scope: (await world.user.of(namespaces).get({ name: namespace })).metadata.uid,
+    live: () => world.object(workflowRuns, "nightly"),
+    /** Creates a Retry, and returns a function that reads its status. */
+    async retry(spec: Partial<WorkflowActionSpec> = {}) {
+      const name = `retry-${++count}`;
+      await world.user.of(workflowActions).create({
+        metadata: { name, namespace },
+        spec: { action: "Retry", workflowRef: { name: "nightly", uid }, retry: fixed, ...spec },
+      });
+      return () => world.object(workflowActions, name)?.status;
+    },
+  };
+}
+
+test("two simultaneous Retries recreate one run, which keeps its successful jobs and called runs", async () => {
+  using t = await archivedFailure();
+  const [first, second] = [await t.retry(), await t.retry()];
+  await t.elapse(3000);
+  expect(first()).toMatchObject({
+    phase: "Succeeded",
+    resultingWorkflow: { name: "nightly", uid: t.live()?.metadata.uid },
+  });
+  expect(second()).toMatchObject({ reason: "NameCollision", message: expect.stringContaining("another Retry") });
+  expect(t.live()?.status).toMatchObject({ phase: "Succeeded", attempt: 2, restoredFrom: { uid: t.uid } });
+  expect(t.started).toEqual(["test", "check"]);
+  const called = t.world.object(workflowRuns, t.live()?.status?.jobs?.call?.workflowRunName ?? "");
+  expect(called?.status).toMatchObject({ phase: "Succeeded", jobs: { check: { artifacts: { report: {} } } } });
+});
+
+test("a restored run can be retried again, and its data is swept only after its last record is deleted", async () => {
+  using t = await archivedFailure();
+  const stored = async () => (await Array.fromAsync(t.node.storeOf("cluster", claimName).list())).length;
+  const first = await t.retry({ retry: {} });
+  await t.elapse(2000);
+  const workflowRef = first()?.resultingWorkflow ?? expect.unreachable();
+  await t.retry({ retry: {}, workflowRef: { name: "nightly" } });
+  await t.elapse(30_000);
+  await t.archive.database.delete(t.scope, t.uid);
+  await t.elapse(140_000);
+  await t.retry({ workflowRef });
+  await t.elapse(3000);
+  const { status } = t.live() ?? {};
+  expect(status).toMatchObject({
+    phase: "Succeeded",
+    attempt: 4,
+    jobs: { test: { steps: [{ outputs: { id: t.uid } }] } },
+  });
+  const keptStep = { kind: "Run", name: status?.jobs?.build?.steps?.[0]?.runName ?? "" } as const;
+  expect(await t.archive.database.find(t.scope, keptStep)).toBeDefined();
+
+  await t.elapse(30_000);
+  for (const uid of t.archive.records.keys()) await t.archive.database.delete(t.scope, uid);
+  t.archive.isDown = true;
+  await t.elapse(140_000);
+  expect(await stored()).toBe(3);
+  t.archive.isDown = false;
+  await t.elapse(70_000);
+  expect(await stored()).toBe(0);
+});
+
+test("a Retry stays pending while the archive is down, and other actions do not", async () => {
+  using t = await archivedFailure();
+  t.archive.isDown = true;
+  const [pinned, byName] = [await t.retry(), await t.retry({ workflowRef: { name: "nightly" } })];
+  await t.elapse(50_000);
+  expect(pinned()).toMatchObject({ phase: "Pending", reason: "ArchiveUnavailable" });
+  expect(byName()?.phase).toBe("Failed");
+  t.archive.isDown = false;
+  await t.elapse(31_000);
+  expect(pinned()?.phase).toBe("Succeeded");
+});
+
+test("a rejected Retry creates nothing, and leaves a run with the same name alone", async () => {
+  using t = await archivedFailure();
+  const { name, uid } = t.archive.records.get(t.uid)?.calledRuns[0]?.metadata ?? expect.unreachable();
+  const results = [
+    await t.retry({ workflowRef: { name: "nightly" } }),
+    await t.retry({ workflowRef: { name: "weekly", uid: t.uid } }),
+    await t.retry({ workflowRef: { name, uid } }),
+    await t.retry({ retry: { inputs: { unknown: "1" } } }),
+  ];
+  await t.elapse(1000);
+  expect(results.map((read) => read()?.reason)).toEqual([
+    "WorkflowNotFound",
+    "WorkflowNotFound",
+    "NothingToRetry",
+    "InvalidInputs",
+  ]);
+  expect(t.world.objects(workflowRuns)).toEqual([]);
+
+  await t.world.user.of(workflowRuns).create({ metadata, spec: other });
+  await t.elapse(3000);
+  const [before, collision] = [t.live(), await t.retry()];
+  await t.elapse(1000);
+  expect([collision()?.reason, t.live()]).toEqual(["NameCollision", before]);
+});
+
+test("a Retry does not see the runs of an earlier namespace with the same name", async () => {
+  using t = await archivedFailure();
+  await t.archive.database.reassign(t.scope, "earlier");
+  const result = await t.retry();
+  await t.elapse(1000);
+  expect(result()?.reason).toBe("WorkflowNotFound");
+});
+
+test.each([false, true])(
+  "a run that only claims to be restored gets no results (a Retry is pending: %s)",
+  async (isPending) => {
+    using t = await archivedFailure();
+    t.archive.isDown = true;
+    if (isPending) await t.retry();
+    await t.elapse(1000);
+    // The webhook admits this user, as the API server admits everybody while the webhook is unavailable.
+    const forged = await createClient(memoryTransport(t.world.api.as(controllerUser), t.world.clock))
+      .of(workflowRuns)
+      .create({ metadata: { ...metadata, annotations: { [annotations.restoredFrom]: t.uid } }, spec: other });
+    t.archive.isDown = false;
+    await t.elapse(30_000);
+    expect([t.live(), t.archive.records.has(forged.metadata.uid)]).toEqual([undefined, false]);
+    expect(t.started).toEqual(isPending ? ["test", "check"] : []);
+  },
+);
+
+test("a crash after every single write still creates one run", async () => {
+  using t = await archivedFailure();
+  const result = await t.retry();
+  let crashes = 0;
+  t.world.addRules({
+    change({ resource }) {
+      if (result()?.phase !== "Pending" || !/workflow|controllerrevisions/.test(resource)) return;
+      crashes++;
+      for (const life of t.world.lives) if (life.kind === "controllers") life.end();
+    },
+  });
+  await t.elapse(300_000);
+  expect(crashes).toBeGreaterThanOrEqual(6);
+  expect([...t.archive.records.values()].map(({ workflowRun }) => workflowRun.status?.phase)).toEqual([
+    "Failed",
+    "Succeeded",
+  ]);
+  expect(t.started).toEqual(["test", "check"]);
+});
+
+test("with faults, restored runs satisfy all rules", async () => {
+  const options = { seed: 1, archive: true };
+  const result = await simulate(options);
+  if (result.violations.length > 0) expect.fail(await explainFailure(result, options));
+  expect([...result.seen.keys()]).toContain("WorkflowAction Pending ArchiveUnavailable");
+  expect(permissionMismatches(result.asked).filter((mismatch) => mismatch.includes("may not"))).toEqual([]);
+});

@@ -1,0 +1,76 @@
+import { jsonEqual } from "#api/json.ts";
+import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
+import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { workflowActions, workflowRuns } from "#api/resources.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import type { Change } from "#apiserver/index.ts";
+import { isPlaceholder } from "#workflows/restored-run.ts";
+import type { SimArchive } from "../sim-archive.ts";
+import { resourceOf } from "../world.ts";
+import type { Report, Rule } from "./rule.ts";
+
+/**
+ * Adds the rules of the archive. The other rules see a restored run as the continuation of the run that left the cluster, so they
+ * check it like any other Retry. For example, a job that is kept must not change.
+ */
+export function withArchiveRules(archive: SimArchive, report: Report, rules: readonly Rule[]): Rule[] {
+  /** How each attempt ended, by UID and attempt. */
+  const ended = new Map<string, WorkflowRun>();
+  /** The UID from which each run was restored. */
+  const origins = new Map<string, string>();
+
+  function continued(change: Change): Change | undefined {
+    const [run, old] = [change.object, change.previous] as unknown as [WorkflowRun, WorkflowRun | undefined];
+    const { metadata, status } = run;
+    if (isPlaceholder(run)) return undefined;
+    if (hasEnded(status?.phase)) ended.set(`${metadata.uid} ${status?.attempt ?? 1}`, run);
+    if (!isPlaceholder(old) || status === undefined) return change;
+    const attempt = (status.attempt ?? 1) - (metadata.ownerReferences ? 0 : 1);
+    const original = ended.get(`${status.restoredFrom?.uid} ${attempt}`);
+    if (original?.status === undefined || !jsonEqual(original.spec.jobs, run.spec.jobs)) {
+      report("a restored run continues a finished run", `WorkflowRun ${metadata.name}`, JSON.stringify(status));
+      return change;
+    }
+    origins.set(metadata.uid, original.metadata.uid);
+    return { ...change, previous: { ...old, status: renamed(original.status, status) } } as unknown as Change;
+  }
+
+  function checkAction({ metadata, spec, status }: WorkflowAction, old: WorkflowAction | undefined): void {
+    const [before, uid] = [old?.status?.resultingWorkflow?.uid, status?.resultingWorkflow?.uid];
+    const subject = `WorkflowAction ${metadata.name}`;
+    if (before !== undefined && before !== uid) report("a Retry creates one run", subject, `${before}, then ${uid}`);
+    if (uid !== undefined && status?.phase === "Succeeded" && origins.get(uid) !== spec.workflowRef.uid)
+      report("a Retry restores the run that it names", subject, uid);
+  }
+
+  const own: Rule = {
+    change(change) {
+      const { resource, object, previous } = change;
+      if (resource === resourceOf(workflowActions))
+        checkAction(object as unknown as WorkflowAction, previous as WorkflowAction | undefined);
+      const seen = resource === resourceOf(workflowRuns) ? continued(change) : change;
+      if (seen !== undefined) for (const rule of rules) rule.change?.(seen);
+    },
+    removeStored(runUid) {
+      for (const { workflowRun, runs } of archive.records.values()) {
+        if (runs.some(({ metadata }) => metadata.uid === runUid))
+          report("an archived run keeps its artifacts", `WorkflowRun ${workflowRun.metadata.name}`, runUid);
+      }
+    },
+  };
+  return [own, ...rules.map(({ change: _, ...hooks }) => hooks)];
+}
+
+/** Gives the original status the names of the recreated objects. */
+function renamed(original: WorkflowRunStatus, { restoredFrom, snapshotRef, jobs }: WorkflowRunStatus): object {
+  const entries = Object.entries(original.jobs ?? {}).map(([id, job]) => {
+    const workflowRunName = jobs?.[id]?.workflowRunName;
+    return [id, { ...job, ...(workflowRunName && { workflowRunName }) }];
+  });
+  return {
+    ...original,
+    restoredFrom,
+    ...(snapshotRef && { snapshotRef }),
+    ...(jobs && { jobs: Object.fromEntries(entries) }),
+  };
+}

@@ -1,0 +1,45 @@
+import { referenceReviewsPath } from "#api/archive-references.ts";
+import type { Archive, ArchiveRecord } from "#archive/port.ts";
+import { sqliteArchive } from "#archive/sqlite.ts";
+import { reviewReferences } from "#extension-api/archive/references.ts";
+import type { ApiRequest, Transport } from "#kube/transport.ts";
+import type { Life } from "./life.ts";
+
+/** How long an archived run stays in the cluster. */
+export const clusterRetentionSeconds = 5;
+
+/** A real database behind connections that can fail. */
+export class SimArchive {
+  readonly database = sqliteArchive(":memory:");
+  /** The last record that was stored for each run, by UID. */
+  readonly records = new Map<string, ArchiveRecord>();
+  isDown = false;
+
+  connect(life: Life): Archive {
+    const { database, records } = this;
+    const call = <T>(work: () => Promise<T>) =>
+      life.call("archive", () => (this.isDown ? Promise.reject(new Error("connection refused")) : work()));
+    return {
+      ...database,
+      put: (scope, record) =>
+        call(async () => {
+          await database.put(scope, record);
+          records.set(record.workflowRun.metadata.uid, record);
+        }),
+      find: (...args) => call(() => database.find(...args)),
+      expire: (...args) => call(() => database.expire(...args)),
+      referencedEntries: (...args) => call(() => database.referencedEntries(...args)),
+    };
+  }
+
+  /** Adds the aggregated API's route to an agent's connection. */
+  serve(life: Life, namespace: string, transport: Transport): Transport {
+    return {
+      ...transport,
+      request: <T>(request: ApiRequest) =>
+        request.path === referenceReviewsPath(namespace)
+          ? (reviewReferences(this.connect(life), namespace, request.body) as Promise<T>)
+          : transport.request<T>(request),
+    };
+  }
+}
