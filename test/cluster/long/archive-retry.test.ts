@@ -32,20 +32,22 @@ test.runIf(ownCluster)(
     await using stack = new AsyncDisposableStack();
     const postgres = stack.use(await startPostgres(await nodeAddress()));
     const bucket = stack.use(await startVersitygw(await nodeAddress()));
-    await installPlatform();
-    const secret = {
-      apiVersion: "v1",
-      kind: "Secret",
-      metadata: { name: "archive" },
-      stringData: { uri: postgres.url },
-    };
-    await apply([secret], platformNamespace);
+    const platform = { name: platformNamespace, labels: { "kruntimes.io/test": "true" } };
+    await apply([{ apiVersion: "v1", kind: "Namespace", metadata: platform }]);
+    const metadata = { name: "archive", namespace: platformNamespace };
+    const secret = { apiVersion: "v1", kind: "Secret", metadata, stringData: { uri: postgres.url } };
+    await apply([secret]);
+    stack.defer(() => adminClient().of(secrets).delete(metadata));
     stack.defer(() => installPlatform());
     const { controller }: { controller?: object } = await platformValues();
-    await installPlatform({
-      archive: { secretName: "archive", clusterRetention: "1s" },
-      controller: { ...controller, artifactSweepInterval: "3s" },
-    });
+    await installPlatform(
+      {
+        archive: { secretName: "archive", clusterRetention: "1s" },
+        controller: { ...controller, artifactSweepInterval: "3s" },
+      },
+      { timeout: "6m" },
+    );
+    await kubectl(["wait", "apiservice", "v1alpha1.archive.kruntimes.io", "--for=condition=Available"]);
     const client = adminClient();
     const { name: namespace } = stack.use(await testNamespace("archive-retry"));
     const inNamespace = (...args: string[]) => kubectl([...args, "-n", namespace]);
@@ -54,7 +56,10 @@ test.runIf(ownCluster)(
     await readyRuntime(client, bashRuntime(namespace, { artifactStore: bucketStore(bucket.endpoint) }));
 
     const example = await readFile("examples/data-sharing/workflow.yaml", "utf8");
-    await apply(`${example.replace("tar -czf", "tar -cvzf")}            test "\${{ run.attempt }}" != 1\n`, namespace);
+    await apply(
+      `${example.replace("tar -czf", "echo packaging; tar -czf")}            test "\${{ run.attempt }}" != 1\n`,
+      namespace,
+    );
     const demo = { name: "demo", namespace };
     await client.of(workflowRuns).create({ metadata: demo, spec: { workflowRef: { name: "ci-data-sharing-demo" } } });
     await untilGone(client, workflowRuns, demo, polling.timeout);
@@ -74,7 +79,7 @@ test.runIf(ownCluster)(
     const rules = [readAll, { apiGroups: [""], resources: ["pods/portforward"], verbs: ["create"] }];
     const krt = stack.use(await KrtUser.make(async () => ({ token: await tokenWith(namespace, "reader", rules) })));
     const logs = await krt.run(["logs", "workflowrun/demo", "-n", namespace]);
-    expect(logs.stdout, logs.stderr).toContain("artifact verified");
+    expect.soft(logs.stdout, logs.stderr).toContain("artifact verified");
     const file = `${krt.kubeconfig}.tgz`;
     const download = await krt.run(["artifact", "download", "demo", "dist.tgz", "--to", file, "-n", namespace]);
     expect(download.code, download.stderr).toBe(0);
@@ -105,7 +110,7 @@ test.runIf(ownCluster)(
     });
     expect(after.status.jobs.build).toEqual(before.status.jobs.build);
     const allLogs = await krt.run(["logs", "workflowrun/demo", "-n", namespace]);
-    expect(allLogs.stdout.match(/package.*src\/app\.py/g), allLogs.stdout + allLogs.stderr).toHaveLength(1);
+    expect.soft(allLogs.stdout.match(/packaging/g), allLogs.stdout + allLogs.stderr).toHaveLength(1);
 
     stack.defer(async () => void (await kubectl(["delete", "-f", "-"], { input: pauseSweeps })));
     await apply(pauseSweeps);
