@@ -1,3 +1,4 @@
+import { BoundedMap } from "#api/bounded-map.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
@@ -47,7 +48,7 @@ export interface Lookups {
    * be cached yet.
    */
   recentWorkspace(namespace: string, name: string): Promise<PersistentWorkspace | undefined>;
-  /** Also reads from the API server's cache, and omits the spec and status, which may be large. */
+  /** Also reads from the API server's cache, and omits the spec and status, which may be large. Results are reused briefly. */
   recentWorkflowRun(namespace: string, name: string): Promise<KubeObject | undefined>;
   /** Runs long work in slices, so that other requests are not blocked. */
   inSlices<T>(work: Work<T>): Promise<T>;
@@ -71,7 +72,22 @@ const metadataOnly = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=
 /** The resource version that an API server serves from its cache. See the semantics of `get` in Kubernetes API concepts. */
 const remembered = { resourceVersion: "0" };
 
-/** Looks up objects through the API server, never in a local cache. */
+/** The steps that start within this time share one read of their WorkflowRun. The workspace is still read for every step. */
+const reuseMs = 500;
+
+function reusing(read: Lookups["recentWorkflowRun"], clock: Clock): Lookups["recentWorkflowRun"] {
+  const known = new BoundedMap<string, { readonly object: KubeObject; readonly at: number }>(32);
+  return async (namespace, name) => {
+    const [key, at] = [`${namespace}/${name}`, clock.monotonic()];
+    const last = known.get(key);
+    if (last !== undefined && at - last.at < reuseMs) return last.object;
+    const object = await read(namespace, name);
+    if (object !== undefined) known.set(key, { object, at });
+    return object;
+  };
+}
+
+/** Looks up objects through the API server. */
 export function liveLookups(client: () => Client, clock: Clock): Lookups {
   const read =
     <T extends KubeObject>(resource: ResourceType<T>, how: Pick<ApiRequest, "query" | "accept"> = {}) =>
@@ -90,7 +106,7 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
     action: read(actions),
     snapshot: read(controllerRevisions),
     recentWorkspace: read(persistentWorkspaces, { query: remembered }),
-    recentWorkflowRun: read<KubeObject>(workflowRuns, { query: remembered, accept: metadataOnly }),
+    recentWorkflowRun: reusing(read<KubeObject>(workflowRuns, { query: remembered, accept: metadataOnly }), clock),
     inSlices: (work) => inSlices(work, clock),
     mayStart: (requester, namespace, resource = "workflowruns") =>
       reviewCreate(client().transport, requester, namespace, resource),

@@ -1,0 +1,19 @@
+import { expect, test } from "vitest";
+import { workflowRuns } from "#api/resources.ts";
+import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { liveLookups } from "./lookups.ts";
+
+test("a WorkflowRun is found as soon as it exists, and is forgotten half a second after its deletion", async () => {
+  const plane = new ControlPlane();
+  const { recentWorkflowRun } = liveLookups(() => plane.client, plane.clock);
+  const uid = async (namespace = "default") => (await recentWorkflowRun(namespace, "ci"))?.metadata.uid;
+  expect(await uid()).toBeUndefined();
+  const spec = { workflowRef: { name: "w" } };
+  const { metadata } = await plane.create(workflowRuns, { metadata: { name: "ci", namespace: "default" }, spec });
+  expect([await uid(), await uid("other")]).toEqual([metadata.uid, undefined]);
+  await plane.client.of(workflowRuns).delete(metadata);
+  expect(await uid()).toBe(metadata.uid);
+  await plane.elapse(500);
+  expect(await uid()).toBeUndefined();
+  plane.stop();
+});
