@@ -74,7 +74,7 @@ export const charts = setup({
     ...chainGuards,
     ...needsGuards,
     ...queueGuards,
-    /** At least 40 started jobs are waiting instead of executing, and the job has no concurrency group that it would block. */
+    /** At least 56 started jobs are waiting instead of executing, and the job has no concurrency group that it would block. */
     backlogIsFull: (_, { backlog, inGroup }: { backlog: number; inGroup: boolean }) =>
       backlog >= maxBacklog && !inGroup,
     /** A step or an artifact differs from the stored status. */
@@ -112,4 +112,4 @@ export const charts = setup({
 });
 
 /** With a smaller backlog, too few steps share a status write. With a larger one, the first jobs finish later. */
-export const maxBacklog = 40;
+export const maxBacklog = 56;

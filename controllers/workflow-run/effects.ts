@@ -52,10 +52,10 @@ export interface Effects {
 
 /**
  * The maximum number of concurrent requests for the children of one run. Jobs do not wait for each other's requests, so
- * a child that the API server does not accept blocks only its own job. The value is a quarter of a client's
+ * a child that the API server does not accept blocks only its own job. The value is half of a client's
  * connection pool, so that the requests of other runs do not queue behind those of a huge run.
  */
-export const effectsAtOnce = 4;
+export const effectsAtOnce = 8;
 
 /** @returns the API requests that the workflow-run controller makes for the children of its runs */
 export function createEffects(

@@ -116,11 +116,11 @@ export function jobScenes<S extends WorkflowStage>(
   ];
   const suspended = scene("a job of a suspended run", { ...trueIf, isSuspended: true }, run({}, { suspend: true }));
   const backlog = scene(
-    "an instance behind 40 started instances",
-    { type: "BACKLOG_SEEN", backlog: 40, inGroup: false },
-    run({ strategy: { matrix: { n: Array.from({ length: 41 }, (_, n) => n) } } }),
+    "an instance behind 56 started instances",
+    { type: "BACKLOG_SEEN", backlog: 56, inGroup: false },
+    run({ strategy: { matrix: { n: Array.from({ length: 57 }, (_, n) => n) } } }),
     "Waiting",
-    "build.40",
+    "build.56",
   );
   return { needs, queue, suspended, backlog };
 }

@@ -112,7 +112,7 @@ testObservers("job", {
           plan,
           pass: {
             backlog: {
-              inTransit: 10,
+              inTransit: 26,
               waitingForSlot: new Map([
                 ["bash", 30],
                 ["other", 5],
@@ -122,7 +122,7 @@ testObservers("job", {
         },
         ...satisfied,
         resolved,
-        { type: "BACKLOG_SEEN", backlog: 40, inGroup: false },
+        { type: "BACKLOG_SEEN", backlog: 56, inGroup: false },
       ],
       "the steps just fit": [{ plan, bytesLeft: 512 }, ...satisfied, resolved],
       "the steps do not fit": [
