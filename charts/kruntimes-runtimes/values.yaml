@@ -120,7 +120,9 @@ runtimes:
     resources:
       requests: { cpu: 250m, memory: 256Mi }
       limits: { memory: 2Gi }
-    # The volume to mount at `/workspace`, as a Kubernetes volume source. A Pod that exceeds `sizeLimit` is evicted with all its Runs.
+    # Limits for each Run that does not set its own, for example `{ memory: 1Gi, disk: 4Gi, processes: 1000 }`.
+    defaultLimits: {}
+    # The volume to mount at `/workspace`, as a Kubernetes volume source. Shortly before `sizeLimit`, the Run that is filling it fails.
     workspace:
       emptyDir: { sizeLimit: 10Gi }
     # Names of the Secrets in this namespace that Runs may refer to.

@@ -21,6 +21,7 @@ import { addWorkflowArchive } from "./workflow-archive.ts";
 import { addWorkflowImport } from "./workflow-import.ts";
 import { addWorkflowLint } from "./workflow-lint.ts";
 import { addWorkflowRun } from "./workflow-run.ts";
+import { addWorkflowUsage } from "./workflow-usage.ts";
 
 interface WorkflowListFlags extends ListFlags {
   readonly phase?: string;
@@ -43,6 +44,7 @@ export const addWorkflow: AddCommand = (parent, env, end) => {
     addWorkflowList,
     addWorkflowGet,
     addWorkflowWatch,
+    addWorkflowUsage,
     addWorkflowActions,
     addWorkflowArchive,
   ])

@@ -112,7 +112,7 @@ export const watchChecks: readonly Check[] = [
         output: [{ data: "one" }, { atMs: 30, stream: "stderr", data: "four" }, { atMs: 60, data: "two" }],
       });
       await client.execute(execution);
-      const offsets: string[] = [];
+      const sizes = { stdout: 0, stderr: 0 };
       let seq = 0;
       for (let over = false; !over; ) {
         const stop = new AbortController();
@@ -121,14 +121,17 @@ export const watchChecks: readonly Check[] = [
           seq + 1,
           (event) => {
             seq = event.seq;
-            if (event.kind === "output") offsets.push(`${event.stream} ${event.offset}`);
+            if (event.kind === "output") {
+              assert.equal(event.offset, sizes[event.stream]);
+              sizes[event.stream] += event.bytes.byteLength;
+            }
             over = event.kind === "exited";
             stop.abort(); // one event for each watch
           },
           stop.signal,
         );
       }
-      assert.deepEqual(offsets, ["stdout 0", "stderr 0", "stdout 3"]);
+      assert.deepEqual(sizes, { stdout: 6, stderr: 4 });
     },
   },
   {

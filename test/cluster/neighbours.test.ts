@@ -51,7 +51,7 @@ test.concurrent("a task, a job, a session and a Function survive the mistakes of
   await using session = await sdk.openSession({ runtime: "bash" });
   // The largest Run is not the Run that fills the volume.
   await session.exec("echo kept >mine; head -c 110M /dev/zero >data");
-  const source = { inline: `echo kept >mine; handle() { echo "\\"$(cat mine)\\""; }`, inlinePath: "main.sh" };
+  const source = { inline: "echo kept >mine; handle() { cat mine; }", inlinePath: "main.sh" };
   await sdk.deployFunction("read", { runtime: "bash", source, mode: { function: { handler: "main.handle" } } });
   await expect.poll(() => inPod("find /workspace -name log | wc -l"), { timeout: 60_000 }).toMatch(/^2/);
 
@@ -72,7 +72,7 @@ test.concurrent("a task, a job, a session and a Function survive the mistakes of
       assignedPodUID: pod?.metadata.uid,
     });
     expect(await session.exec("cat mine")).toMatchObject({ stdout: "kept\n" });
-    expect(await sdk.callFunction("read", {})).toBe("kept");
+    expect(await sdk.callFunction("read", {})).toBe("kept\n");
   }
 
   await inPod("find /workspace -name log -execdir touch go ';'");
@@ -94,13 +94,15 @@ test.concurrent("a nearly full Pod keeps a user's workspace, and starts only the
   const succeeded = { phase: "Succeeded", assignedPodUID: pod.metadata.uid };
   const workspace = { name: "data" };
   await client.of(persistentWorkspaces).create({ metadata: { ...workspace, namespace }, spec: { runtime: "bash" } });
-  expect(await statusOf(namespace, "keep", "head -c 300M /dev/zero >kept", { workspace })).toMatchObject(succeeded);
+  // Little space is left, because the kubelet can add an old measurement of the job's file to a new measurement of /tmp.
+  const keep = "fallocate -l $((485 - $(du -sm /kruntimes | cut -f1)))M kept";
+  expect(await statusOf(namespace, "keep", keep, { workspace })).toMatchObject(succeeded);
 
-  const jobEnd = await startJob(namespace, "job", fill("big", 50), "true");
+  const jobEnd = await startJob(namespace, "job", fill("big", 1), "true");
   expect((await jobEnd())?.steps).toMatchObject([{ reason: "DiskPressure" }, { phase: "Succeeded" }]);
 
   // This Run can start only because the job's files were removed. Its own file outlives it.
-  expect((await statusOf(namespace, "tmp", fill("/tmp/big", 50)))?.message).toContain(
+  expect((await statusOf(namespace, "tmp", fill("/tmp/big", 1)))?.message).toContain(
     "the Pod's ephemeral storage is nearly full",
   );
   const waiting = await client.of(runs).create(bashRun(namespace, "waiting", "test ! -e /tmp/big"));

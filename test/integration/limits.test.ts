@@ -2,10 +2,10 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Limits } from "#api/kinds/limits.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { runs, runtimes, workflowRuns } from "#api/resources.ts";
+import { batches, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { type Cluster, connect } from "#sdk/index.ts";
-import { bashRun, bashRuntime, claim, TestCluster, workflowRun } from "./support/cluster.ts";
+import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
@@ -115,6 +115,18 @@ test.concurrent("in a Batch, only the item that exceeds the memory limit fails",
     { error: { reason: "OutOfMemory", message: expect.stringContaining("its limit is 40.0 MiB") } },
     { exitCode: 0 },
   ]);
+});
+
+test.concurrent("a chunk that exceeds the disk limit fails as a whole", async () => {
+  const spec = {
+    runtime: "bash",
+    completions: 1,
+    backoffLimit: 0,
+    source: { inline: "head -c 5M /dev/zero >a; sleep 120" },
+  };
+  await cluster.create(batches, { metadata: { name: "files", namespace }, spec });
+  const { status } = await cluster.until(batches, "files", (batch) => batch.status?.phase === "Failed");
+  expect(status?.message).toMatch(/DiskLimitExceeded.*its limit is 4\.0 MiB/);
 });
 
 test.concurrent("an invalid limit is rejected with its path", async () => {

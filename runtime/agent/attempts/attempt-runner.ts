@@ -312,14 +312,14 @@ export class AttemptRunner {
   }
 
   /** Handles the executor's health. A service has lost its processes if it has exceeded a limit or the executor has restarted. */
-  noteExecutor({ bootId, breaches }: ExecutorHealth): void {
-    const { breach } =
-      breaches?.find(({ runUid, attempt }) => runUid === this.runUid && attempt === this.id.attempt) ?? {};
-    if (breach !== undefined && this.#snapshot.value === "Executing" && this.mode.failsWith?.(breach)) {
-      this.mode.host?.close(breach.message);
+  noteExecutor(health: ExecutorHealth): void {
+    if (this.mode.host === undefined) return;
+    const breach = this.#attempt.breachIn(health);
+    if (breach !== undefined && this.#snapshot.value === "Executing") {
+      this.mode.host.close(breach.message);
       this.#send({ type: "FAILED", ...breach });
     }
-    if (this.mode.host === undefined || bootId === this.#attempt.bootId) return;
+    if (health.bootId === this.#attempt.bootId) return;
     this.#send({ type: "FAILED", reason: "AttemptLost", message: "the Runtime container restarted" });
   }
 

@@ -3,7 +3,7 @@ import type { RunUsage } from "#api/kinds/limits.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { keyOf } from "#api/meta.ts";
 import type { RunLayout } from "#files/layout.ts";
-import type { ExecutionId } from "#runtime/executor-client.ts";
+import type { Breach, ExecutionId, ExecutorHealth } from "#runtime/executor-client.ts";
 import type { AgentDeps, AttemptDeps } from "../deps.ts";
 import { AttemptLog } from "../logs/attempt-log.ts";
 import type { Workspaces } from "../storage/workspaces.ts";
@@ -53,6 +53,11 @@ export class Attempt {
 
   get id(): ExecutionId {
     return { runUid: this.run.metadata.uid, attempt: Math.max(1, this.number) };
+  }
+
+  breachIn(health: ExecutorHealth | undefined): Breach | undefined {
+    return health?.breaches?.find(({ runUid, attempt }) => runUid === this.id.runUid && attempt === this.id.attempt)
+      ?.breach;
   }
 
   /** Identifies the attempt in the agent's log. */

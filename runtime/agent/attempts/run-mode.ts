@@ -1,5 +1,4 @@
 import type { AttemptEvent } from "#machines/attempt.ts";
-import type { Breach } from "#runtime/executor-client.ts";
 import type { Service } from "../services/service.ts";
 import type { Attempt, AttemptContext } from "./attempt.ts";
 import type { Prepared } from "./prepare.ts";
@@ -10,8 +9,6 @@ export interface RunMode {
   readonly isResumable: boolean;
   /** Whether the Run serves requests until it is drained, instead of running to its end. */
   readonly isService: boolean;
-  /** Whether the Run fails when the executor reports this breach. By default, the mode handles breaches itself. */
-  failsWith?(breach: Breach): boolean;
   /** Set while the Run serves requests. */
   readonly host?: ServiceControl | undefined;
   /** Adds files before the input artifacts are staged. Returns an event if that fails. */

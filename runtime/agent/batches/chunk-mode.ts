@@ -27,7 +27,7 @@ import { WorkerStarter } from "../functions/worker-starter.ts";
 import { ChunkRunner } from "./chunk-runner.ts";
 import { type ItemList, inlineItems, uploadedItems } from "./item-list.ts";
 import { commandProgram, handlerProgram, type ItemProgram } from "./item-program.ts";
-import { WorkerLostError, WorkerStartError } from "./item-worker.ts";
+import { DiskBreachError, WorkerLostError, WorkerStartError } from "./item-worker.ts";
 
 type ChunkModeContext = AttemptContext & { readonly workers: Promise<WorkerPort> };
 
@@ -37,8 +37,6 @@ export const chunkMode = (context: ChunkModeContext, attempt: Attempt): RunMode 
     // The results that are not reported yet exist only in the agent's memory.
     isResumable: false,
     isService: false,
-    // Killing the worker frees its memory and processes, so only the current item fails. Files remain until the chunk ends.
-    failsWith: ({ reason }) => reason === "DiskLimitExceeded" || reason === "DiskPressure",
     // A chunk starts its workers as it needs them.
     async start(prepared) {
       inputs = prepared;
@@ -106,6 +104,7 @@ function readIntervalOf({ handler, itemTimeout, maxFailed }: ChunkSpec): number 
 }
 
 function reasonOf(error: unknown): RunFailureReason {
+  if (error instanceof DiskBreachError) return error.reason;
   if (error instanceof WorkerStartError) return "StartFailed";
   if (error instanceof StoreUnavailableError) return "ArtifactStoreUnavailable";
   if (error instanceof WorkerLostError || error instanceof ExecutionNotFoundError || isFilesError(error)) {

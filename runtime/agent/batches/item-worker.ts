@@ -2,7 +2,7 @@ import { maxItemOutputBytes } from "#api/batch-limits.ts";
 import { formatDuration } from "#api/duration.ts";
 import { isFilesError } from "#files/port.ts";
 import type { Cancel } from "#kube/ports.ts";
-import type { ExecuteRequest, ExecutionEvent, ExecutionExit } from "#runtime/executor-client.ts";
+import type { Breach, ExecuteRequest, ExecutionEvent, ExecutionExit } from "#runtime/executor-client.ts";
 import { outputReadBytes, parseOutputs } from "#runtime/outputs/parse.ts";
 import { type AgentDeps, killGraceMs } from "../deps.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
@@ -204,6 +204,8 @@ export class ItemWorker {
     if (exit === undefined || exit.cause === "executor-stopped" || exit.cause === "cancelled") {
       throw new WorkerLostError("the executor terminated the program");
     }
+    const { breach } = exit;
+    if (breach?.reason === "DiskLimitExceeded" || breach?.reason === "DiskPressure") throw new DiskBreachError(breach);
     const stdout = joinPrinted([...this.#unpaired.stdout, this.#streams.stdout.end()], maxItemOutputBytes);
     const stderr = this.#unpaired.stderr[0] ?? this.#streams.stderr.end();
     const how = exit.signal === undefined ? `exited with code ${exit.exitCode}` : `was ended by ${exit.signal}`;
@@ -216,9 +218,20 @@ export class ItemWorker {
     if (item === undefined || (marked?.note === "end" && (this.#stopping || this.#finished > 0))) return;
     const returned = this.#hasEnded && exit.exitCode === 0 && marked ? this.#endIn(marked) : undefined;
     const message = `the process that ran the item ${how}${this.#hasEnded ? " while it finished its background work" : ""}`;
-    const crash = failure(exit.outOfMemory ? "OutOfMemory" : "WorkerFailed", exit.breach?.message ?? message);
+    const crash = failure(exit.outOfMemory ? "OutOfMemory" : "WorkerFailed", breach?.message ?? message);
     if (!this.#hasEnded) this.#progressAt = this.#context.deps.clock.monotonic();
     this.#finished++;
     onItem(item, { ...(this.#verdict ?? returned ?? crash), stdout, stderr });
+  }
+}
+
+/** Fails the whole chunk. Killing a worker frees its memory and processes, but its files remain until the chunk ends. */
+export class DiskBreachError extends Error {
+  override readonly name = "DiskBreachError";
+  readonly reason: Breach["reason"];
+
+  constructor({ reason, message }: Breach) {
+    super(message);
+    this.reason = reason;
   }
 }

@@ -31,7 +31,6 @@ export interface ServiceDefinition extends Pick<RunMode, "stage">, Partial<Pick<
 export class ServiceMode implements RunMode {
   readonly isResumable = true;
   readonly isService = true;
-  readonly failsWith = () => true;
   host: ServiceHost | undefined;
   readonly #context: AttemptContext;
   readonly #attempt: Attempt;
@@ -125,7 +124,9 @@ export class ServiceMode implements RunMode {
     // Background processes must exit before artifacts are collected and the slot is reused.
     await killAttempt(deps, attempt.id, "cancelled", life);
     control.onProcessesExited();
-    control.send({ type: "EXIT", exitCode: 0 });
+    // A client can close the service before the agent's periodic check has seen a breach.
+    const breach = attempt.breachIn(await deps.executor.health(life).catch(() => undefined));
+    control.send(breach ? { type: "FAILED", ...breach } : { type: "EXIT", exitCode: 0 });
   }
 }
 

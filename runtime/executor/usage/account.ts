@@ -15,6 +15,8 @@ export class Account {
   readonly scope: string;
   readonly limits: LimitAmounts;
   readonly directories: readonly string[];
+  /** In milliseconds since the epoch. */
+  startTime = 0;
   peakMemoryBytes = 0;
   /** How much the directories have grown during the attempt. */
   grownBytes = 0;

@@ -67,6 +67,7 @@ export class Accounts {
     const limit = (name: keyof LimitAmounts) => own?.[name] || (this.#deps.defaults[name] ?? 0);
     const limits = { memory: limit("memory"), disk: limit("disk"), processes: limit("processes") };
     const account = new Account({ runUid, attempt }, limits, own?.directories ?? [], backgroundOwner);
+    account.startTime = this.#deps.clock.now();
     this.#accounts.set(keyOf(request), account);
     this.#deps.disk.noteUse(account);
     if (this.#isIdle) this.#schedule(enforcing.minMs);
@@ -83,7 +84,8 @@ export class Accounts {
   noteExit(account: Account, pid: number, usage: ResourceUsage, durationMs: number): void {
     const left = account.processes.filter((one) => one.pid !== pid && this.#deps.sampler.isRunning(one.pid));
     account.update(left, { ...usage, pid });
-    const estimate = durationMs < briefMs ? Math.min(usage.touchedBytes, usage.maxResidentBytes) : 0;
+    const wasMissed = durationMs < briefMs || account.peakMemoryBytes === 0;
+    const estimate = wasMissed ? Math.min(usage.touchedBytes, usage.maxResidentBytes) : 0;
     const peak = exceedsOwnPeak(usage.maxResidentBytes) ? usage.maxResidentBytes : estimate;
     account.peakMemoryBytes = Math.max(account.peakMemoryBytes, peak);
   }

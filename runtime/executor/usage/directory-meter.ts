@@ -1,10 +1,10 @@
 /** The last known size of one directory, and the decision when to measure it again. */
 import type { Clock } from "#kube/ports.ts";
 import type { Account } from "./account.ts";
-import type { DiskReader } from "./disk-reader.ts";
+import type { DirectorySize } from "./disk-reader.ts";
 
 /** The pause after a measurement, as a multiple of its duration. A large directory is therefore measured rarely. */
-const pauseFactors = { urgent: 4, inUse: 100, unused: 1000 };
+const pauseFactors = { urgent: 4, routine: 100 };
 const minPausesMs = { inUse: 1000, unused: 60_000 };
 /** On a busy node, even a small directory can take long to measure. That must not delay the next measurement. */
 const maxMsPerEntry = 1;
@@ -36,20 +36,26 @@ export class DirectoryMeter {
   isDue(writers: readonly Account[], headroom: number, sharers: number): boolean {
     const pausedMs = this.#clock.monotonic() - Math.max(this.measuredAt, this.#createdAt);
     const written = writers.reduce((sum, account) => sum + this.#writtenBy(account), 0);
-    const isUrgent = this.wasUsed && (written > headroom / 8 || headroom < this.#before.headroom / 2);
+    const isUrgent = written > headroom / 8 || headroom < this.#before.headroom / 2;
     if (isUrgent) return pausedMs >= this.costMs * pauseFactors.urgent;
-    const state = this.wasUsed ? "inUse" : "unused";
-    return pausedMs >= Math.max(minPausesMs[state], this.costMs * pauseFactors[state] * sharers);
+    return pausedMs >= Math.max(minPausesMs.inUse, this.costMs * pauseFactors.routine * sharers);
+  }
+
+  /** Like {@link isDue}, for a directory that no Run uses. An administrator or another Run can still change it. */
+  isStale(sharers: number): boolean {
+    const pausedMs = this.#clock.monotonic() - this.measuredAt;
+    return pausedMs >= Math.max(minPausesMs.unused, this.costMs * pauseFactors.routine * sharers);
   }
 
   /** @returns the growth since the last measurement, and what each writer has written in that time, to any directory */
-  async measure(read: () => ReturnType<DiskReader["measure"]>, writers: readonly Account[], headroom: number) {
+  async measure(read: () => Promise<DirectorySize>, writers: readonly Account[], headroom: number) {
     const start = this.#clock.monotonic();
     const written = writers.map((account) => ({ account, bytes: this.#writtenBy(account) }));
     this.#before = { written: new Map(writers.map((one) => [one, one.counters.writtenBytes])), headroom };
     this.wasUsed = writers.length > 0;
-    const { bytes, entries } = await read();
-    const growth = bytes - this.bytes;
+    const { bytes, recentBytes, entries } = await read();
+    // A Run is not to blame for the files that its workspace already had.
+    const growth = Number.isFinite(this.measuredAt) ? bytes - this.bytes : recentBytes;
     this.bytes = bytes;
     this.measuredAt = this.#clock.monotonic();
     this.costMs = Math.min(this.measuredAt - start, entries * maxMsPerEntry);

@@ -18,7 +18,8 @@ function podWith(budget: StorageBudget) {
     async measure(path: string) {
       measured.push(path);
       if (path === "/w/runs/huge") await sleep(clock, 5000);
-      return { bytes: sizes.get(path) ?? 0, entries: 1e6 };
+      const bytes = sizes.get(path) ?? 0;
+      return { bytes, recentBytes: path === "/w/runs/old" ? 0 : bytes, entries: 1e6 };
     },
     list: async (parent: string) => [...sizes.keys()].filter((path) => path.startsWith(`${parent}/`)),
     fileSystem: async () => ({ used: sizes.values().reduce((a, b) => a + b, 0), capacity: volume.bytes }),
@@ -86,4 +87,12 @@ test("a file that a Run moves between its directories counts once", async () => 
   pod.sizes.set("/w/runs/huge", 0).set("/w/.kruntimes/runs/huge", 600 * mib);
   await pod.tick(100);
   expect([pod.stopped(), pod.guard.pressure]).toEqual([[], ""]);
+});
+
+test("a Run that finds a claim full of its workspace's old files can clean up", async () => {
+  const pod = podWith({ name: volume.name, paths: volume.paths });
+  pod.sizes.set("/w/runs/old", 990 * mib);
+  pod.start("old", 500);
+  await pod.tick(50);
+  expect([pod.stopped(), pod.guard.pressure]).toEqual([[], expect.stringContaining("nearly full")]);
 });

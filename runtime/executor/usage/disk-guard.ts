@@ -22,6 +22,8 @@ export interface DiskGuardDeps {
 }
 
 const maxMeasurements = 32;
+/** No program writes faster than this, so a brief task that is far from its limit needs no measurement. */
+const maxBytesPerCpuMs = 10 * 2 ** 20;
 /** A directory that takes longer than this to measure is large. It is not measured when a program ends. */
 const largeMs = 100;
 /** A Run that starts above its limit can still write this much, so that a cleanup step can run. */
@@ -83,8 +85,9 @@ export class DiskGuard {
     let running = meters.filter(({ measuring }) => measuring).length;
     for (const meter of meters) {
       if (meter.measuring || running >= maxMeasurements) continue;
+      if (!meter.wasUsed && !meter.isStale(meters.length)) continue;
       const writers = this.#writersOf(meter, active);
-      if (!meter.isDue(writers, this.#headroomOf(meter, writers), sharers)) continue;
+      if (meter.wasUsed && !meter.isDue(writers, this.#headroomOf(meter, writers), sharers)) continue;
       running++;
       void this.#measure(meter, writers);
     }
@@ -95,7 +98,9 @@ export class DiskGuard {
 
   /** Checks the limit of a task that has ended, so that the result does not depend on how fast the task wrote. */
   async checkNow(account: Account): Promise<Breach | undefined> {
-    if (!account.limits.disk) return undefined;
+    const { disk } = account.limits;
+    if (!disk || sizeOf(this.#metersOf(account)) + account.counters.cpuMs * maxBytesPerCpuMs < disk / 2)
+      return undefined;
     const meters = this.#metersOf(account).filter(({ costMs }) => costMs < largeMs);
     await Promise.all(meters.map(({ measuring }) => measuring));
     await Promise.all(meters.map((meter) => this.#measure(meter, [account])));
@@ -142,7 +147,8 @@ export class DiskGuard {
 
   /** Measures a directory, and charges its growth to the Run that has written the most in the meantime. */
   #measure(meter: DirectoryMeter, writers: readonly Account[]): Promise<void> {
-    const read = () => this.#deps.reader.measure(meter.path, new Set([...this.#parents, ...this.#mounts]));
+    const since = Math.min(...writers.map(({ startTime }) => startTime));
+    const read = () => this.#deps.reader.measure(meter.path, new Set([...this.#parents, ...this.#mounts]), since);
     meter.measuring ??= meter.measure(read, writers, this.#headroomOf(meter, writers)).then(({ growth, written }) => {
       meter.measuring = undefined;
       // The last writer is the newest, which is the running step of a job.

@@ -3,15 +3,24 @@ import { statfs } from "node:fs/promises";
 import { diskOf } from "#files/direct-disk.ts";
 import type { Disk } from "#files/disk.ts";
 
+export interface DirectorySize {
+  readonly bytes: number;
+  /** The size of the files that have changed since the given time. */
+  readonly recentBytes: number;
+  readonly entries: number;
+}
+
 export interface DiskReader {
   /** Like `du -x`, which is how the kubelet measures. It follows no links, and leaves out the paths in `skipped`. */
-  measure(path: string, skipped: ReadonlySet<string>): Promise<{ readonly bytes: number; readonly entries: number }>;
+  measure(path: string, skipped: ReadonlySet<string>, recentSince: number): Promise<DirectorySize>;
   /** Returns the paths of a directory's entries. */
   list(path: string): Promise<string[]>;
   fileSystem(path: string): Promise<{ readonly used: number; readonly capacity: number } | undefined>;
 }
 
 const overlayType = 0x794c7630;
+/** The kernel takes the times of files from a coarse clock. */
+const timestampLagMs = 10;
 const ignore = () => undefined;
 /** Names are latin1, which preserves every byte. */
 const raw = (path: string) => Buffer.from(path, "latin1");
@@ -26,8 +35,8 @@ async function* entriesOf(disk: Disk, directory: string): AsyncGenerator<string>
 
 /** @param startTime when the container started, in milliseconds since the epoch. Older files in `/` belong to the image. */
 export const systemDiskReader = (startTime: number): DiskReader => ({
-  async measure(path, skipped) {
-    const found = { bytes: 0, entries: 0 };
+  async measure(path, skipped, recentSince) {
+    const found = { bytes: 0, recentBytes: 0, entries: 0 };
     const disk = await diskOf(path).catch(ignore);
     const top = await disk?.find(path).catch(ignore);
     if (disk === undefined || !top?.isDirectory()) return found;
@@ -42,7 +51,9 @@ export const systemDiskReader = (startTime: number): DiskReader => ({
         if (info === undefined || (info.isDirectory() && info.dev !== top.dev)) continue;
         const isNew = info.ctimeMs >= since;
         // Each hard link counts for its share of the file, which needs no table of inodes.
-        if (isNew) found.bytes += Math.round((info.blocks * 512) / (info.isDirectory() ? 1 : info.nlink || 1));
+        const bytes = Math.round((info.blocks * 512) / (info.isDirectory() ? 1 : info.nlink || 1));
+        if (isNew) found.bytes += bytes;
+        if (info.ctimeMs >= recentSince - timestampLagMs) found.recentBytes += bytes;
         if (info.isDirectory() && (isNew || !isOverlay)) pending.push(entry);
       }
     }
