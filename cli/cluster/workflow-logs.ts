@@ -66,7 +66,7 @@ export async function showWorkflowLogs(
     cluster.env.err.write("krt: no failed steps found\n");
   }
   const printer = new Printer({ ...options, follow }, { timestamps, isWanted }, cluster);
-  if (attempt === undefined) reportMissing(begun, cluster);
+  if (attempt === undefined) reportMissing(run, begun, cluster);
   const steps = ofAttempt(begun.steps, attempt);
   if (follow) await showAsTheyBegin(run, steps, attempt, printer, cluster);
   else for (const step of steps) await printer.show(step);
@@ -95,14 +95,19 @@ const unseen: Readonly<Record<string, string>> = {
 };
 
 /** Reports missing output. Without permission to list a kind, krt cannot know whether its objects were deleted. */
-function reportMissing({ gone, hidden }: Steps, { env, namespace }: ClusterContext): void {
+function reportMissing({ status }: WorkflowRun, { gone, hidden }: Steps, { env, namespace }: ClusterContext): void {
   for (const plural of hidden) {
     env.err.write(
       `krt: you do not have permission to list ${plural} in namespace ${namespace}, so ${unseen[plural]} is not shown\n`,
     );
   }
   if (hidden.length > 0 || gone.length === 0) return;
-  env.err.write(`krt: the Runs of ${gone.join(", ")} were deleted, so their output is not available\n`);
+  const archived = status?.restoredFrom?.uid;
+  env.err.write(
+    archived === undefined
+      ? `krt: the Runs of ${gone.join(", ")} were deleted, so their output is not available\n`
+      : `krt: to see the output of ${gone.join(", ")}, run \`${env.invokedAs} logs workflowrun/${archived} -n ${namespace}\`\n`,
+  );
 }
 
 async function showAsTheyBegin(

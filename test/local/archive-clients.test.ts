@@ -106,6 +106,18 @@ test.each(["TypeScript", "sync Python"] as const)("%s uses the archive on both r
         "pushing to a=b,c",
         "style is fine",
       ]);
+    } else {
+      const { run } = await client.retryWorkflowRun(uid);
+      expect(run).toMatchObject({ name: "nightly", fromArchive: false, uid: expect.not.stringMatching(uid) });
+      expect((await client.waitForWorkflowRun("nightly")).jobs).toMatchObject({
+        build: { attempt: 1 },
+        deploy: { attempt: 3 },
+      });
+      const log = await krt("logs", "workflowrun/nightly");
+      for (const text of ["built for a=b,c", "style is fine", `krt logs workflowrun/${uid}`])
+        expect(log).toContain(text);
+      await leaveCluster(cluster, "nightly");
+      await client.deleteArchivedWorkflowRun(run?.uid ?? "");
     }
   }
 });

@@ -82,12 +82,15 @@ function RunDetails({
   const reports = useReports(namespace, logs);
 
   const hasGates = jobs.some(({ steps }) => steps.some(({ phase }) => phase === "Suspended"));
-  const { reason, suspended } = run.status ?? {};
+  const { reason, suspended, restoredFrom } = run.status ?? {};
   const isFailureListed = reason === "JobFailed" && (failures.length > 0 || !family.isLoaded);
+  const urlIn = (otherRun: string) => url.replace(runPath(namespace, name), runPath(namespace, otherRun));
   // A Retry brings an archived run back under its name, but with a new UID.
-  const liveUrl = url.replace(runPath(namespace, name), runPath(namespace, run.metadata.name));
   const showLatestAttempt = () =>
-    route(withQuery(liveUrl, { attempt: undefined, try: undefined, run: undefined, line: undefined }), true);
+    route(
+      withQuery(urlIn(run.metadata.name), { attempt: undefined, try: undefined, run: undefined, line: undefined }),
+      true,
+    );
   const [revisits, setRevisits] = useState(0);
   const navigate = (href: string) => {
     // A link to the line that is already selected opens the log again, so that the line comes back into view.
@@ -108,6 +111,12 @@ function RunDetails({
       />
       {family.error !== undefined && <ErrorMessage error={family.error} />}
       <ArchiveError error={family.archiveError} />
+      {restoredFrom !== undefined && job?.isEarlier && (
+        <p class="notice">
+          This run was retried from the archive. The logs of the attempts before that Retry are in{" "}
+          <a href={urlIn(restoredFrom.uid)}>the archived run</a>.
+        </p>
+      )}
       <Gates jobs={jobs} mayAct={mayAct} />
       <Failures failures={failures} jobs={jobs} reports={reports} links={links} />
       <div class="run-body">

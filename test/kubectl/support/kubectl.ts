@@ -33,8 +33,8 @@ export class KubectlCluster {
     this.#home = home;
   }
 
-  static async start(): Promise<KubectlCluster> {
-    return new KubectlCluster(await TestCluster.start(), await mkdtemp(join(tmpdir(), "krt-home-")));
+  static async start(options?: Parameters<typeof TestCluster.start>[0]): Promise<KubectlCluster> {
+    return new KubectlCluster(await TestCluster.start(options), await mkdtemp(join(tmpdir(), "krt-home-")));
   }
 
   async stop(): Promise<void> {

@@ -1,0 +1,60 @@
+import { Agent, request } from "undici";
+import { expect, test } from "vitest";
+import { createApiServer } from "#apiserver/index.ts";
+import { sqliteArchive } from "#archive/sqlite.ts";
+import { archiveRecord } from "#archive/testing/records.ts";
+import { ArchiveReader } from "#extension-api/archive/reader.ts";
+import { addArchiveRoutes } from "#extension-api/archive/routes.ts";
+import { serveApi } from "#extension-api/server/https-server.ts";
+import { configMaps, namespaces } from "#kube/builtin.ts";
+import { createClient } from "#kube/client.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
+import { silentLogger as logger } from "#kube/silent-logger.ts";
+import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
+import { makeCertificate } from "#kube/testing/certificates.ts";
+import { frontProxy, requestHeaders } from "#test/support/extension-server.ts";
+
+test("the Archive API honors DeleteOptions, and shows a terminating namespace as empty without the database", async () => {
+  await using cleanup = new AsyncDisposableStack();
+  const api = cleanup.adopt(createApiServer({ crds: [], clock, random }), (started) => started.close());
+  const client = createClient(memoryTransport(api, clock));
+  const archive = sqliteArchive(":memory:");
+  const reader = new ArchiveReader(archive, { client, clock, random, logger });
+  const pair = makeCertificate("localhost");
+  const server = await serveApi({
+    port: 0,
+    pair,
+    requestHeaders,
+    logger,
+    onAnswer() {},
+    routes: (app) => addArchiveRoutes(app, reader, clock),
+  });
+  cleanup.defer(() => server.close());
+  const dispatcher = cleanup.adopt(
+    new Agent({ connect: { ca: pair.cert, cert: frontProxy.cert, key: frontProxy.key } }),
+    (agent) => agent.close(),
+  );
+  const ask = async (method: "GET" | "DELETE", path: string, body = "") => {
+    const url = `https://localhost:${server.port}/apis/archive.kruntimes.io/v1alpha1${path}`;
+    const headers = { "x-remote-user": "ada", "content-type": "application/json" };
+    return (await request(url, { method, headers, body, dispatcher })).body.json();
+  };
+  const { metadata } = await client.of(namespaces).create({ metadata: { name: "team" } });
+  await archive.put(metadata.uid, archiveRecord("a"));
+  const runs = "/namespaces/team/archivedworkflowruns";
+
+  expect(await ask("DELETE", runs, "{}")).toMatchObject({ code: 405 });
+  expect(await ask("DELETE", `${runs}/a`, "{")).toMatchObject({ code: 400 });
+  expect(await ask("DELETE", `${runs}/a`, '{"preconditions":{"uid":"other"}}')).toMatchObject({ code: 409 });
+  expect(await ask("DELETE", `${runs}/a`, '{"dryRun":["All"]}')).toMatchObject({ status: "Success" });
+  expect(await ask("GET", `${runs}?continue=nonsense`)).toMatchObject({ code: 400 });
+  expect(await ask("GET", runs)).toMatchObject({ items: [{ metadata: { name: "a" } }] });
+  expect(await ask("DELETE", `${runs}/a`)).toMatchObject({ status: "Success" });
+
+  await archive.close();
+  expect(await ask("GET", runs)).toMatchObject({ code: 503 });
+  expect(await ask("GET", "")).toMatchObject({ kind: "APIResourceList" });
+  await client.of(configMaps).create({ metadata: { name: "a", namespace: "team", finalizers: ["example.com/hold"] } });
+  await client.of(namespaces).delete(metadata);
+  expect(await ask("GET", runs)).toMatchObject({ items: [] });
+});
