@@ -37,3 +37,6 @@ export function isBatchDone({ spec, status }: Batch): boolean {
   const { phase, attempt = 0 } = status ?? {};
   return hasBatchEnded(phase) && (phase === "Succeeded" || spec.cancel === true || attempt >= (spec.attempts ?? 1));
 }
+
+/** On a Runtime whose Pods all run on one machine, the number of cores that they share. */
+export const sharedCoresAnnotation = "kruntimes.io/shared-cores";

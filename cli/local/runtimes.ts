@@ -1,3 +1,4 @@
+import { sharedCoresAnnotation } from "#api/batches.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { New } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
@@ -66,7 +67,7 @@ async function unlessThere(create: () => Promise<unknown>): Promise<void> {
 
 function runtimeOf(name: Name): New<Runtime> {
   return {
-    metadata: { name, namespace },
+    metadata: { name, namespace, annotations: { [sharedCoresAnnotation]: String(navigator.hardwareConcurrency) } },
     spec: {
       replicas: 1,
       autoscaling: { maxReplicas: 8 },

@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { readLedger } from "#api/batch-ledger.ts";
-import { handOut } from "./plan.ts";
+import { sharedCoresAnnotation } from "#api/batches.ts";
+import { makeRuntime } from "../scheduler/testing/builders.ts";
+import { handOut, parallelismOf } from "./plan.ts";
 
 const now = Date.parse("2026-07-06T12:00:00Z");
 
@@ -13,4 +15,27 @@ test("a small Batch starts with one chunk, and uses its other slots if that chun
 
 test("a large Batch uses all its slots from the start", () => {
   expect(handOut(readLedger(undefined, 1000), 4, 500, now).chunks).toHaveLength(4);
+});
+
+test.each([
+  ["short commands use one Pod on two cores", { cores: "2", itemMicroseconds: 3000 }, 4],
+  ["short commands use every core", { cores: "12", itemMicroseconds: 3000 }, 12],
+  ["short commands use no more slots than exist", { cores: "64", itemMicroseconds: 3000 }, 32],
+  ["slow commands use every slot", { cores: "2", itemMicroseconds: 50_000 }, 32],
+  ["a large Batch waits for its first report", { cores: "2" }, 4],
+  ["a large Batch stops waiting if no item finishes", { cores: "2", elapsedMs: 1500 }, 32],
+  ["a small Batch does not wait", { cores: "2", spec: { completions: 100 } }, 32],
+  ["a handler uses every slot", { cores: "2", spec: { handler: "main.handle" } }, 32],
+  ["an explicit parallelism applies", { cores: "2", spec: { parallelism: 20 } }, 20],
+  ["an invalid annotation sets no limit", { cores: "two" }, 32],
+])("when Pods share their cores, %s", (_, given, expected) => {
+  const { cores, elapsedMs, spec, ...measured } = { elapsedMs: 0, spec: {}, ...given };
+  const base = makeRuntime("bash");
+  const runtime = {
+    ...base,
+    metadata: { ...base.metadata, annotations: { [sharedCoresAnnotation]: cores } },
+    spec: { ...base.spec, capacity: { resources: { runs: 4 } }, autoscaling: { maxReplicas: 8 } },
+  };
+  const ledger = { ...readLedger(undefined, 20_000), ...measured };
+  expect(parallelismOf({ runtime: "bash", completions: 20_000, ...spec }, runtime, ledger, elapsedMs)).toBe(expected);
 });

@@ -4,6 +4,7 @@
  */
 import type { Chunk, Ledger } from "#api/batch-ledger.ts";
 import { maxChunkItems, maxParallelism } from "#api/batch-limits.ts";
+import { completionsOf, sharedCoresAnnotation } from "#api/batches.ts";
 import { lowest, sizeOf, subtract } from "#api/index-set.ts";
 import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
@@ -14,8 +15,10 @@ import { parseTime, timestamp } from "#api/time.ts";
 const [minSliceMs, maxSliceMs] = [500, 8000];
 /** A program that loads slowly gets longer slices, up to this limit, so that it spends a tenth of its time loading. */
 const maxLoadingSliceMs = 300_000;
-/** Less work than this is not worth dividing further. */
-const minWorkMs = 250;
+/** A slice is this many times as long as the Batch has run so far. */
+const sliceGrowth = 4;
+/** Less work than a tenth of the Batch's time so far, within these limits, is not worth dividing further. */
+const [minTailMs, maxTailMs] = [250, 1000];
 /** The size of a chunk before any item has been measured. */
 const firstChunkItems = 256;
 /**
@@ -23,24 +26,40 @@ const firstChunkItems = 256;
  * than they save.
  */
 const probeMs = 200;
+/** A command that is faster than this spends most of its time on the CPU, to start its process. */
+const shortCommandMicroseconds = 10_000;
+/** By this time, the first chunks have reported their items, unless the items are slow. */
+const firstReportMs = 1500;
 
 const clamp = (value: number, least: number, most: number) => Math.max(least, Math.min(most, value));
 
-export function parallelismOf(spec: BatchSpec, runtime: Runtime): number {
-  const pods = runtime.spec.autoscaling?.maxReplicas ?? replicasOf(runtime.spec);
-  return spec.parallelism ?? clamp(pods * (capacityOf(runtime.spec)?.runs ?? 1), 1, maxParallelism);
+export function parallelismOf(spec: BatchSpec, runtime: Runtime, ledger: Ledger, elapsedMs: number): number {
+  const podSlots = capacityOf(runtime.spec)?.runs ?? 1;
+  const slots = podSlots * (runtime.spec.autoscaling?.maxReplicas ?? replicasOf(runtime.spec));
+  const cores = Number(runtime.metadata.annotations?.[sharedCoresAnnotation]);
+  // Starting more Pods on the same cores would only take CPU time from the commands.
+  const isLimited = Number.isInteger(cores) && hasShortCommands(spec, ledger, elapsedMs);
+  return spec.parallelism ?? clamp(isLimited ? clamp(cores, podSlots, slots) : slots, 1, maxParallelism);
+}
+
+/** Until the first report, the commands of a large Batch are assumed to be short. */
+function hasShortCommands(spec: BatchSpec, { itemMicroseconds }: Ledger, elapsedMs: number): boolean {
+  if (spec.handler !== undefined) return false;
+  if (itemMicroseconds !== undefined) return itemMicroseconds < shortCommandMicroseconds;
+  return completionsOf(spec) > firstChunkItems && elapsedMs < firstReportMs;
 }
 
 export function timeSliceMs({ startupMs = 0 }: Ledger, elapsedMs: number): number {
-  return Math.round(Math.max(clamp(elapsedMs, minSliceMs, maxSliceMs), Math.min(10 * startupMs, maxLoadingSliceMs)));
+  const grownMs = clamp(sliceGrowth * elapsedMs, minSliceMs, maxSliceMs);
+  return Math.round(Math.max(grownMs, Math.min(10 * startupMs, maxLoadingSliceMs)));
 }
 
 /** Returns the ledger with new chunks for the free share of the parallelism. */
-export function handOut(ledger: Ledger, parallelism: number, sliceMs: number, now: number): Ledger {
+export function handOut(ledger: Ledger, parallelism: number, elapsedMs: number, now: number): Ledger {
   if ((parseTime(ledger.retryTime) ?? 0) > now) return ledger;
   const { failures, chunks } = ledger;
   let { pending, nextChunk } = ledger;
-  const size = chunkSize(ledger, parallelism, sliceMs);
+  const size = chunkSize(ledger, parallelism, elapsedMs);
   const added: Chunk[] = [];
   const isProbe = nextChunk === 0 && parallelism > 1 && sizeOf(pending) <= firstChunkItems;
   while (chunks.length + added.length < (isProbe ? 1 : parallelism) && pending.length > 0) {
@@ -52,14 +71,15 @@ export function handOut(ledger: Ledger, parallelism: number, sliceMs: number, no
   return { ...ledger, ...wait, pending, nextChunk, chunks: [...chunks, ...added] };
 }
 
-function chunkSize({ pending, itemMicroseconds, failures = 0 }: Ledger, parallelism: number, sliceMs: number): number {
+function chunkSize(ledger: Ledger, parallelism: number, elapsedMs: number): number {
+  const { pending, itemMicroseconds, failures = 0 } = ledger;
   // Chunks shrink towards the end of the Batch, so that they all finish at about the same time.
   const share = Math.ceil(sizeOf(pending) / parallelism);
   const itemsIn = (ms: number) => Math.floor((1000 * ms) / Math.max(1, itemMicroseconds ?? 0));
   const size =
     itemMicroseconds === undefined
       ? Math.min(share, firstChunkItems)
-      : clamp(share, itemsIn(minWorkMs), itemsIn(sliceMs));
+      : clamp(share, itemsIn(clamp(elapsedMs / 10, minTailMs, maxTailMs)), itemsIn(timeSliceMs(ledger, elapsedMs)));
   // Smaller chunks separate an item that destroys its Pod from the other items.
   return clamp(Math.floor(size / 8 ** Math.max(0, failures - 1)), 1, maxChunkItems);
 }

@@ -47,11 +47,11 @@ export function step(seen: Seen, now: number): Step<BatchStatus, Effect> {
   let ledger = before;
   const effects: Effect[] = [];
   if (moved.phase === "Running" && runtime !== undefined) {
-    const sliceMs = timeSliceMs(before, now - (parseTime(moved.startTime) ?? now));
-    ledger = handOut(before, parallelismOf(batch.spec, runtime), sliceMs, now);
+    const elapsedMs = now - (parseTime(moved.startTime) ?? now);
+    ledger = handOut(before, parallelismOf(batch.spec, runtime, before, elapsedMs), elapsedMs, now);
     const build = buildChunk(batch, runtime, {
       attempt: moved.attempt ?? 1,
-      sliceMs,
+      sliceMs: timeSliceMs(before, elapsedMs),
       failed: sizeOf(ledger.failed),
       store: resultStoreOf(ledger),
     });

@@ -71,6 +71,14 @@ export function statFields(pid: number): string[] | undefined {
     .split(" ");
 }
 
+/**
+ * The processes that are older than this process and have no marks and no tag, by PID and start time. They cannot become part of an
+ * execution. On a local cluster they are all other programs of the machine, so reading them again would dominate each scan.
+ */
+const unrelated = new Set<string>();
+const startTimeField = 19;
+let ownStartTime: number | undefined;
+
 /** Returns undefined if the process has exited, or is a zombie or a kernel thread. */
 export function readProcess(pid: number): ProcessEntry | undefined {
   const fields = statFields(pid) ?? [];
@@ -79,15 +87,16 @@ export function readProcess(pid: number): ProcessEntry | undefined {
   const threads = Number(fields[17]);
   if (state === undefined || state === "X" || (state === "Z" && threads <= 1)) return undefined;
   if (Number(fields[6]) & kernelThreadFlag) return undefined;
+  const entry = { pid, parent: Number(parent), group: Number(group), session: Number(session), marks: undefined };
+  const key = `${pid}/${fields[startTimeField]}`;
+  if (unrelated.has(key)) return entry;
   const environ = readProcFile(pid, "environ");
-  return {
-    pid,
-    parent: Number(parent),
-    group: Number(group),
-    session: Number(session),
-    marks: environ === undefined ? undefined : marksIn(environ),
-    tag: readTag(pid),
-  };
+  const [marks, tag] = [environ && marksIn(environ), readTag(pid)];
+  ownStartTime ??= Number(statFields(process.pid)?.[startTimeField]);
+  const isOlder = Number(fields[startTimeField]) < ownStartTime;
+  // The environment is briefly empty during an exec.
+  if (isOlder && marks === undefined && tag === undefined && environ?.length !== 0) unrelated.add(key);
+  return { ...entry, marks, tag };
 }
 
 function readTag(pid: number): bigint | undefined {
