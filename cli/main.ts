@@ -3,9 +3,10 @@ import type { Environment } from "./environment.ts";
 import { CliError, errorLines } from "./errors.ts";
 import { type ExitCode, exitCodes } from "./exit-codes.ts";
 import { gracePeriodOf } from "./grace-periods.ts";
+import { loadCommands } from "./load-commands.ts";
 import { formatProblems, ManifestError } from "./manifests/problem.ts";
 import { humanReadable } from "./output/human-readable.ts";
-import { createProgram } from "./program.ts";
+import { createRootCommand } from "./root-command.ts";
 import { sessionError } from "./sessions/errors.ts";
 import { systemEnvironment } from "./system/environment.ts";
 import { exitAfterInterrupt, flushOutput } from "./system/exit.ts";
@@ -38,10 +39,11 @@ export async function runCommand(
 ): Promise<ExitCode> {
   const env = { ...base, out: humanReadable(base.out), err: humanReadable(base.err) };
   let code: ExitCode = exitCodes.succeeded;
+  const end = (ended: ExitCode) => {
+    code = ended;
+  };
   try {
-    await createProgram(env, (ended) => {
-      code = ended;
-    })
+    await createRootCommand(env, end, await loadCommands(argv))
       .hook("preAction", (_, command) => onStart?.(wordsOf(command).join(" ")))
       .parseAsync(argv, { from: "user" });
     return code;

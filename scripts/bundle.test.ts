@@ -3,7 +3,6 @@ import { once } from "node:events";
 import { cp, mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
@@ -12,11 +11,10 @@ import { buildApp } from "./build/app.ts";
 import { launcherHeader } from "./bundle.ts";
 
 let directory = "";
-let chunks: Awaited<ReturnType<typeof buildApp>> = [];
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "bundle-"));
-  chunks = await buildApp(join(directory, "app"));
+  await buildApp(join(directory, "app"));
 });
 
 afterAll(() => rm(directory, { recursive: true, force: true }));
@@ -60,33 +58,6 @@ test.each(["scheduler", "controller", "agent", "executor", "inject"])(
     expect(code).toBe(1);
   },
 );
-
-/** Returns the directories and packages of all modules that a module loads. */
-function loadedWith(module: string): ReadonlySet<string> {
-  const first = chunks.find(({ moduleIds }) => moduleIds.some((id) => id.endsWith(module)));
-  const files = new Set([first?.fileName ?? `no chunk has ${module}`]);
-  for (const file of files)
-    for (const next of chunks.find((one) => one.fileName === file)?.imports ?? []) files.add(next);
-  const modules = chunks.filter(({ fileName }) => files.has(fileName)).flatMap(({ moduleIds }) => moduleIds);
-  const root = fileURLToPath(new URL("..", import.meta.url));
-  const paths = modules.filter((id) => id.startsWith(root)).map((id) => id.slice(root.length));
-  return new Set(
-    paths
-      .map((id) => /^node_modules\/((?:@[^/]+\/)?[^/]+)|^(?:lib\/)?([^/]+)/.exec(id))
-      .map((found) => found?.[1] ?? found?.[2] ?? ""),
-  );
-}
-
-const servers = ["controllers", "webhook", "extension-api", "runtime", "console", "stores", "fastify", "pino", "ws"];
-
-test("krt loads lazily, starting with no server code and only the command-line package", () => {
-  const atStart = loadedWith("/cli/main.ts");
-  expect(atStart).toContain("commander");
-  expect([...servers, "undici", "yaml", "xstate"].filter((name) => atStart.has(name))).toEqual([]);
-  const connected = loadedWith("/cli/system/connect.ts");
-  expect(connected).toContain("undici");
-  expect(servers.filter((name) => connected.has(name))).toEqual([]);
-});
 
 test("the Node.js of a step accepts the bytecode of the step runner", async () => {
   const runner = join(directory, "app/github-step");

@@ -9,6 +9,7 @@ import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
 import { systemCopies } from "#sdk/sessions/copy-files.ts";
 import type { Environment, Input } from "../environment.ts";
 import { ask } from "./ask.ts";
+import { systemConnect, systemContexts } from "./connect.ts";
 import { systemFiles } from "./input-files.ts";
 import type { Interrupts } from "./interrupts.ts";
 import { systemMachine } from "./machine.ts";
@@ -43,9 +44,8 @@ export function systemEnvironment(interrupts: Interrupts): Environment {
     ask,
     variables: process.env,
     invokedAs: basename(process.argv[1] ?? "").startsWith("kubectl-") ? "kubectl krt" : "krt",
-    // Loaded lazily, because parsing kubeconfigs needs a large library.
-    connect: (choice) => whileReading(import("./connect.ts").then(({ systemConnect }) => systemConnect(choice))),
-    contexts: async (file) => (await import("./connect.ts")).systemContexts(file),
+    connect: (choice) => whileReading(systemConnect(choice)),
+    contexts: systemContexts,
     downloads: systemDownloadFiles,
     openInBrowser,
     machine: systemMachine(fileURLToPath(new URL("bin/krt.mjs", root))),

@@ -6,6 +6,7 @@ import { type OutputChunk, rolldown } from "rolldown";
 import { buildPage } from "#console/assets/build-page.ts";
 import { programPaths } from "#runtime/agent/interpreters/program-files.ts";
 import { embeddedInterpreters } from "./interpreters.ts";
+import { buildKrt } from "./krt.ts";
 import { licences } from "./licences.ts";
 import { embeddedModels } from "./models.ts";
 import { compiledPackages } from "./packages.ts";
@@ -15,10 +16,8 @@ import { buildStepRunner } from "./step-runner.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
-/** The entry points and their sources. `index` is the library, and the others are programs. */
+/** The entry points and their sources. `index` is the library, and krt has a separate build. */
 const programs = {
-  krt: "bin/programs/krt.ts",
-  "kubectl_complete-krt": "bin/programs/kubectl_complete-krt.ts",
   kruntimes: "bin/programs/kruntimes.ts",
   index: "sdk/typescript/index.ts",
 };
@@ -37,12 +36,13 @@ export const terminalPackage = "@lydell/node-pty";
  */
 export async function buildApp(directory: string): Promise<readonly OutputChunk[]> {
   const page = await buildPage();
+  const plugins = [embeddedInterpreters(), embeddedModels(), embeddedPage(page)];
   const build = await rolldown({
     cwd: root,
     input: programs,
     platform: "node",
     external: [terminalPackage],
-    plugins: [embeddedInterpreters(), embeddedModels(), embeddedPage(page)],
+    plugins,
     onLog(level, log) {
       if (level === "warn") throw new Error(`building: ${log.message}`);
     },
@@ -57,7 +57,8 @@ export async function buildApp(directory: string): Promise<readonly OutputChunk[
   });
   await build.close();
   await buildStepRunner(join(directory, "github-step"));
-  const chunks = output.filter((one) => one.type === "chunk");
+  const krt = await buildKrt(directory, plugins, [terminalPackage]);
+  const chunks = [...output.filter((one) => one.type === "chunk"), ...krt];
   const embedded = [...page.modules, programPaths.acorn];
   const packages = await compiledPackages([...chunks.flatMap((chunk) => chunk.moduleIds), ...embedded]);
   await writeFile(join(directory, "LICENSES.txt"), await licences(packages));

@@ -94,7 +94,7 @@ export const addOns: Readonly<Record<string, readonly string[]>> = {
 export const assembly: readonly string[] = [
   // Entry points of processes, with their flags and servers.
   "cli/main.ts",
-  "cli/program.ts",
+  "cli/load-commands.ts",
   "cli/system/environment.ts",
   "console/server/server.ts",
   "console/web/main.tsx",

@@ -1,0 +1,77 @@
+/** Compiles krt. People and scripts start it for single requests, so this build is made to start quickly. */
+import { join } from "node:path";
+import { type OutputChunk, type Plugin, rolldown } from "rolldown";
+
+const root = join(import.meta.dirname, "../..");
+
+/** Writes the entry points, and the chunks in the form that `bin/programs/krt-loader.ts` loads. */
+export async function buildKrt(directory: string, plugins: Plugin[], external: string[]): Promise<OutputChunk[]> {
+  await using build = await rolldown({
+    cwd: root,
+    input: { main: "cli/main.ts" },
+    platform: "node",
+    external,
+    checks: { ineffectiveDynamicImport: false },
+    plugins: [...plugins, connectionPoolOnly(), lazyWrappers],
+    onLog(level, log) {
+      if (level === "warn") throw new Error(`building krt: ${log.message}`);
+    },
+  });
+  const { output } = await build.write({
+    dir: directory,
+    format: "cjs",
+    strict: true,
+    dynamicImportInCjs: false,
+    comments: false,
+    // Names are kept, so that stack traces stay readable.
+    minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
+    postBanner: "(function (exports, require, module, __filename, __dirname) {",
+    postFooter: "})",
+    entryFileNames: "krt-[name].cjs",
+    chunkFileNames: "krt-[name]-[hash].cjs",
+    codeSplitting: { groups: [{ name: "start", tags: ["$initial"] }] },
+  });
+  const chunks = output.filter((one) => one.type === "chunk");
+  for (const { code, fileName } of chunks) {
+    if (Buffer.byteLength(code) !== code.length) throw new Error(`building krt: ${fileName} is not ASCII`);
+  }
+  for (const name of ["krt", "kubectl_complete-krt"]) chunks.push(await writeEntryPoint(name, directory));
+  return chunks;
+}
+
+async function writeEntryPoint(name: string, directory: string): Promise<OutputChunk> {
+  const resolveId = (id: string) =>
+    id.endsWith("/cli/main.ts") ? join(root, "bin/programs/krt-loader.ts") : undefined;
+  const plugins = [{ name: "krt-loader", resolveId }];
+  await using build = await rolldown({ cwd: root, input: `bin/programs/${name}.ts`, platform: "node", plugins });
+  return (await build.write({ file: join(directory, `${name}.mjs`), codeSplitting: false })).output[0];
+}
+
+/**
+ * V8 compiles a function in parentheses immediately, even if it wraps a module that is never used. Rolldown's option
+ * `pifeForModuleWrappers` does not remove these parentheses.
+ */
+const lazyWrappers: Plugin = {
+  name: "lazy-wrappers",
+  renderChunk: (code) => code.replace(/^var require_\S+ = .*?\(\((?=\(exports)/gm, "$&0, "),
+};
+
+/** undici's entry point also initializes fetch, WebSockets, caches, mocks and HTTP/2, which the API clients do not use. */
+function connectionPoolOnly(): Plugin {
+  const id = join(root, "node_modules/undici/connection-pool.mjs");
+  const code = `import request from "./lib/api/api-request.js";
+    import Dispatcher from "./lib/dispatcher/dispatcher.js";
+    export { default as buildConnector } from "./lib/core/connect.js";
+    export { default as Pool } from "./lib/dispatcher/pool.js";
+    Dispatcher.prototype.request = request;`;
+  const isClient = (file = "") => ["kube/", "sdk/"].some((folder) => file.startsWith(join(root, folder)));
+  return {
+    name: "connection-pool-only",
+    resolveId: { filter: { id: /^undici$/ }, handler: (_, importer) => (isClient(importer) ? id : undefined) },
+    load: { filter: { id: /undici\/connection-pool\.mjs$/ }, handler: () => code },
+    transform: {
+      filter: { id: /undici\/lib\/dispatcher\/client\.js$/ },
+      handler: (source) => source.replace("require('./client-h2.js')", "(...args) => $&(...args)"),
+    },
+  };
+}
