@@ -10,6 +10,7 @@ import { actions } from "./action-latency.ts";
 import { endToEnd } from "./logs/end-to-end.ts";
 import { bursts, coldStart } from "./parts/autoscaling.ts";
 import { batches } from "./parts/batches.ts";
+import { krtStartup } from "./parts/krt.ts";
 import { backlog, idle, taskRuns, workflows } from "./parts/runs.ts";
 import { firstCommand, sessions } from "./parts/sessions.ts";
 import { stepRunner } from "./parts/step-runner.ts";
@@ -32,6 +33,7 @@ const onCluster: Record<string, (site: Site, table: Table, repeats: number, opti
   matrices,
   "huge-run": hugeRun,
   batches,
+  krt: krtStartup,
   sessions,
   "first-command": firstCommand,
   actions: (site, table, repeats) => actions(site, table, { samples: 40, sizes: Array(repeats).fill(1) }),

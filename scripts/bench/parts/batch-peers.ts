@@ -1,4 +1,7 @@
-/** Other tools that run many short commands. Each returns items per second, or undefined if it is not installed. */
+/**
+ * Other tools that run many short commands, each in its fastest ordinary configuration. Each returns items per second, or undefined
+ * if it is not installed.
+ */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 
@@ -16,11 +19,21 @@ async function rateOf(tool: string, count: number, script: string): Promise<numb
 
 const timed = (command: string) => `TIMEFORMAT=%R; { time ${command} > /dev/null 2>&1; } 2>&1`;
 
-export const xargs = (count: number, slots: number) =>
-  rateOf("xargs", count, timed(`seq ${count} | xargs -n1 -P${slots} true`));
+/** Every tool runs this program. With an absolute path, none of them searches PATH. */
+export const program = "/bin/echo";
 
-export const gnuParallel = (count: number, slots: number) =>
-  rateOf("GNU parallel", count, timed(`seq ${count} | parallel -j${slots} true`));
+/** Starts a tool with a minimal environment. Without a locale, the program starts much faster. */
+const minimal = (tool: string, variables = "") =>
+  `env -i PATH=/usr/bin:/bin HOME="$HOME" ${variables} "$(type -P ${tool} || echo ${tool})"`;
+
+export const xargs = (count: number, slots: number) =>
+  rateOf("xargs", count, timed(`seq ${count} | ${minimal("xargs")} -n1 -P${slots} ${program}`));
+
+/** By default, GNU parallel starts the user's shell for each item, and buffers the output in files. */
+export function gnuParallel(count: number, slots: number) {
+  const parallel = minimal("parallel", "PARALLEL_SHELL=/bin/sh");
+  return rateOf("GNU parallel", count, timed(`seq ${count} | ${parallel} --ungroup -j${slots} ${program}`));
+}
 
 /** HyperQueue listens on all interfaces, so it runs in a network namespace that has only the loopback interface. */
 export const hyperQueue = (count: number, slots: number) =>
@@ -34,12 +47,12 @@ export const hyperQueue = (count: number, slots: number) =>
       hq server start --host 127.0.0.1 > /dev/null 2>&1 &
       trap "hq server stop 2> /dev/null; wait" EXIT
       until hq server info > /dev/null 2>&1; do kill -0 $!; sleep 0.1; done
-      hq worker start --cpus ${slots} > /dev/null 2>&1 &
+      ${minimal("hq")} --server-dir "$HQ_SERVER_DIR" worker start --cpus ${slots} > /dev/null 2>&1 &
       hq worker wait 1 > /dev/null 2>&1
-      ${timed(`hq submit --wait --array 1-${count} --stdout none --stderr none true`)}'`,
+      ${timed(`hq submit --wait --array 1-${count} --stdout none --stderr none ${program}`)}'`,
   );
 
-/** `client.map` makes one task of each item. A bag groups the items into partitions, as a Batch does. */
+/** `client.map` makes one task of each item. A bag groups the items into partitions, as a Batch does. Both are warmed up. */
 export const dask = (api: "map" | "bag", count: number, slots: number) =>
   rateOf(
     "Dask",
@@ -49,7 +62,9 @@ export const dask = (api: "map" | "bag", count: number, slots: number) =>
 import time, dask.bag, distributed
 cluster = distributed.LocalCluster(host="127.0.0.1", n_workers=${slots}, threads_per_worker=1, dashboard_address="127.0.0.1:0")
 with cluster, distributed.Client(cluster) as client:
-    double, items, begun = lambda item: item * 2, range(${count}), time.monotonic()
-    ${api === "map" ? "client.gather(client.map(double, items))" : `dask.bag.range(len(items), npartitions=${16 * slots}).map(double).compute()`}
+    double = lambda item: item * 2
+    for count in 100, ${count}:
+        begun = time.monotonic()
+        ${api === "map" ? "client.gather(client.map(double, range(count), pure=False))" : `dask.bag.range(count, npartitions=${slots}).map(double).compute()`}
     print(time.monotonic() - begun)'`,
   );

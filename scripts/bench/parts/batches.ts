@@ -13,14 +13,17 @@ import { tempDirectory } from "../setup.ts";
 import type { Site } from "../site.ts";
 import type { Table } from "../table.ts";
 import { median, repeat, timed } from "../timing.ts";
-import { dask, gnuParallel, hyperQueue, xargs } from "./batch-peers.ts";
+import { dask, gnuParallel, hyperQueue, program, xargs } from "./batch-peers.ts";
+import { krtMap } from "./krt.ts";
 import { floorOf } from "./runs.ts";
 
 const clientProgram = join(import.meta.dirname, "../batch-client.ts");
 const slots = 4;
 /** The slower tools get fewer items. Their rate does not improve with more. */
 const maxPeerItems = 10_000;
-const command: BatchWork = { runtime: "batches", args: ["true"] };
+/** `krt map` gets a shorter Batch, in which the fixed costs count for more. */
+const maxMapItems = 20_000;
+const command: BatchWork = { runtime: "batches", args: [program] };
 const handler: BatchWork = {
   runtime: "batches",
   handler: "main.handle",
@@ -81,6 +84,7 @@ export async function batches(
   const bare = await baseline();
   await repeat(20, 1, firstResult);
   await run(items, handler);
+  await krtMap(site, table, repeats, Math.min(items, maxMapItems));
   const few = Math.min(items, maxPeerItems);
   for (let n = 0; n < repeats; n++) {
     table.add("first result of 10 items, p50 ms", median(await repeat(15, 1, firstResult)), {
@@ -92,14 +96,14 @@ export async function batches(
     const { rate } = await run(items, command);
     table.add("writes for 100 commands", (100 * ((await site.writes()) - before)) / items, { budget: "under 1" });
     for (const [name, ms] of [...used()].sort()) table.add(`CPU ms for a command, ${name}`, ms / items);
-    compare("commands/s, against xargs", rate, await xargs(items, slots), "at least 0.7");
+    compare("commands/s, against xargs", rate, await xargs(items, slots), "at least 0.85");
     compare("commands/s, against GNU parallel", rate, await gnuParallel(few, slots), "at least 2");
     compare("commands/s, against HyperQueue", rate, await hyperQueue(few, slots));
 
     const [small, large] = [await run(items, handler), await run(10 * items, handler)];
     table.add("items/s through a Python handler", large.rate, { budget: "at least 20,000" });
     compare("items/s, against Dask's client.map", large.rate, await dask("map", few, slots), "over 1");
-    compare("items/s, against a Dask bag", large.rate, await dask("bag", 5 * few, slots));
+    compare("items/s, against a Dask bag", large.rate, await dask("bag", 10 * items, slots));
     for (const [name, mb] of [...large.peaks].filter(([name]) => /agent|controller|client|local/.test(name))) {
       compare(`peak MB, ${name}, against a tenth of the items`, mb, small.peaks.get(name), "at most 1.2");
     }

@@ -1,0 +1,61 @@
+/** Measures whole `krt` commands, compiled and started as in the released package. */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { programOf } from "#test/integration/support/entry.ts";
+import compilePrograms from "#test/setup/programs.ts";
+import { poolOf } from "../pool.ts";
+import { startLocalCluster } from "../setup.ts";
+import type { Site } from "../site.ts";
+import type { Table } from "../table.ts";
+import { median, timed } from "../timing.ts";
+import { program, xargs } from "./batch-peers.ts";
+
+const run = promisify(execFile);
+const krt = (...args: string[]) => run(process.execPath, [programOf("krt"), ...args]);
+const flagsOf = ({ namespace, kubeconfig }: Site) => [
+  "-n",
+  namespace,
+  ...(kubeconfig ? ["--kubeconfig", kubeconfig] : []),
+];
+
+export async function krtStartup(site: Site, table: Table, repeats: number): Promise<void> {
+  await using cleanup = new AsyncDisposableStack();
+  cleanup.defer(await compilePrograms());
+  cleanup.use(await poolOf(site, "listed", 1, 1));
+  const list = () => krt("runtime", "list", ...flagsOf(site));
+  const kubectl = () => run("kubectl", ["get", "runtimes", ...flagsOf(site)]);
+  // The first run of each program fills its cache.
+  await list();
+  const hasKubectl = await kubectl().catch((error: unknown) => {
+    if (Object(error).code !== "ENOENT") throw error;
+    console.error("kubectl is not installed, so it is not measured");
+  });
+  for (let n = 0; n < repeats; n++) {
+    const [times, floors]: [number[], number[]] = [[], []];
+    for (let sample = 0; sample < 11; sample++) {
+      times.push(await timed(list));
+      if (hasKubectl) floors.push(await timed(kubectl));
+    }
+    const floor = hasKubectl ? median(floors) : undefined;
+    table.add("`krt runtime list`, against kubectl, p50 ms", median(times), { floor, budget: "at most 1.5" });
+  }
+}
+
+/** Uses the Runtime `batches` on Kubernetes. Locally, it uses a new cluster with the default Runtime, as a new user does. */
+export async function krtMap(site: Site, table: Table, repeats: number, count: number): Promise<void> {
+  await using cleanup = new AsyncDisposableStack();
+  cleanup.defer(await compilePrograms());
+  const flags = site.kubeconfig
+    ? ["--kubeconfig", (await startLocalCluster(cleanup, "--runtimes", "bash")).kubeconfig]
+    : ["--runtime", "batches", ...flagsOf(site)];
+  const input = Array.from({ length: count }, (_, index) => `${index + 1}\n`).join("");
+  for (let n = 0; n < repeats; n++) {
+    const ms = await timed(async () => {
+      const running = krt("map", ...flags, "--", program);
+      running.child.stdin?.end(input);
+      if ((await running).stdout.length !== input.length) throw new Error("krt map did not print every result");
+    });
+    const floor = await xargs(count, 4);
+    table.add("`krt map`, commands/s, against xargs", (1000 * count) / ms, { floor, budget: "at least 0.85" });
+  }
+}
