@@ -18,6 +18,8 @@ export const agentVersions = {
   kstatus: 4,
   /** Enforces `resources.limits`. */
   limits: 5,
+  /** Reads the artifacts of a large WorkflowRun from `status.jobDetails`. */
+  jobDetails: 5,
   current: 5,
 } as const;
 

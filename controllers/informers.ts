@@ -77,6 +77,7 @@ export function createInformers(deps: ControllerDeps) {
         workspace: (run) => (isTerminal(run.status?.phase) ? [] : inNamespace(run, run.spec.workspace?.name)),
         awaitsPod: (run) => (awaitsPod(run) ? inNamespace(run, run.spec.runtime) : []),
         owner: controllerOf,
+        ownerOfUnfinished: (run) => (isTerminal(run.status?.phase) ? [] : controllerOf(run)),
       },
     }),
     runtimes: createInformer(client, runtimes, deps),

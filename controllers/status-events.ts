@@ -78,8 +78,8 @@ export function gatesWait(old: WorkflowRunStatus | undefined, status: WorkflowRu
 }
 
 function waitingGates(status: WorkflowRunStatus | undefined) {
-  return Object.entries(status?.jobs ?? {}).flatMap(([id, { steps = [] }]) =>
-    steps
+  return Object.entries(status?.jobs ?? {}).flatMap(([id, job]) =>
+    (hasEnded(job.phase) ? [] : (job.steps ?? []))
       .filter(({ phase, reason }) => phase === "Suspended" && reason === ("WaitsForResume" satisfies Reason))
       .map(({ name, message }) => ({ name: `${id}/${name}`, message })),
   );

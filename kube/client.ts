@@ -1,6 +1,8 @@
 import { withoutUndefined } from "#api/json.ts";
 import type { KubeList, KubeObject, New, WatchEvent } from "#api/meta.ts";
-import { apiVersionOf } from "#kube/builtin.ts";
+import { workflowRuns } from "#api/resources.ts";
+import { apiVersionOf, controllerRevisions } from "#kube/builtin.ts";
+import { withJobDetails } from "#kube/job-details.ts";
 import type { Client, ListOptions, ResourceClient, ResourceType } from "#kube/resource.ts";
 import { pathOf } from "#kube/resource.ts";
 import { isGone, type Transport } from "#kube/transport.ts";
@@ -10,6 +12,18 @@ import { isGone, type Transport } from "#kube/transport.ts";
  * wrap.
  */
 export function createClient(transport: Transport): Client {
+  const stored = createSummaryClient(transport);
+  return {
+    transport,
+    of<T extends KubeObject>(resource: ResourceType<T>) {
+      if (resource.plural !== workflowRuns.plural || resource.group !== workflowRuns.group) return stored.of(resource);
+      return withJobDetails(stored.of(workflowRuns), stored.of(controllerRevisions)) as unknown as ResourceClient<T>;
+    },
+  };
+}
+
+/** Creates a client that returns large WorkflowRuns as they are stored, with only a summary of their jobs. */
+export function createSummaryClient(transport: Transport): Client {
   return { transport, of: (resource) => resourceClient(transport, resource) };
 }
 

@@ -17,6 +17,7 @@ import { compileInputs } from "./inputs.ts";
 import { plainJobs } from "./plain/jobs.ts";
 import { plainTriggers } from "./plain/triggers.ts";
 import { type Compiled, gateOf, type JobPlan, type StepPlan, stepsOf, type Where, type WorkflowPlan } from "./plan.ts";
+import { withStepLimit } from "./run-size.ts";
 import { scheduleErrors } from "./schedule.ts";
 import { stepKind } from "./steps/kinds.ts";
 import type { Uses } from "./uses.ts";
@@ -64,7 +65,7 @@ function* compile(spec: Spec, where: Where, uses: Uses): Work<Compiled<WorkflowP
     return { ok: false, errors: [invalid(path, message, `Specify 1 to ${maxJobs} jobs.`)] };
   }
   const dialect = compileDialect(spec, where, uses);
-  if (dialect !== undefined) return yield* dialect;
+  if (dialect !== undefined) return withStepLimit(yield* dialect, path);
   const errors: FieldError[] = [];
   const jobs = plainJobs(spec, path, errors);
   const on = plainTriggers(spec, where.path, errors);
@@ -108,7 +109,7 @@ function* compile(spec: Spec, where: Where, uses: Uses): Work<Compiled<WorkflowP
   }
   return errors.length > 0
     ? { ok: false, errors }
-    : { ok: true, plan: { order: graph.order, jobs: plans, env, inputs, outputs, ...head } };
+    : withStepLimit({ ok: true, plan: { order: graph.order, jobs: plans, env, inputs, outputs, ...head } }, path);
 }
 
 /** Compiles the fields that apply to the whole run. */

@@ -282,6 +282,26 @@ export type ConcurrencyStatus = Static<typeof ConcurrencyStatus>;
  */
 export const maxAppliedActions = 32;
 
+/** The maximum number of entries in the stored `status.jobs`. A run with more jobs and instances has `status.jobDetails`. */
+export const maxListedJobs = 320;
+
+/** The maximum number of pages. It is enough for a status of the maximum size in pages that are half full. */
+export const maxJobPages = 256;
+
+const JobDetails = Type.Object(
+  {
+    pages: AtomicList(Type.String({ maxLength: 63 }), {
+      description: "Names of the ControllerRevisions that contain the earlier changes to the jobs, in order.",
+      maxItems: maxJobPages,
+    }),
+    recent: Type.String({ description: "Changes since the last page, in an internal format.", maxLength: 65536 }),
+  },
+  {
+    description:
+      "Set if the jobs are too large for the status, in which case `jobs` is only a summary. `krt`, the console and the SDKs load the complete jobs automatically.",
+  },
+);
+
 export const WorkflowRunStatus = Type.Object(
   {
     phase: Enum(workflowRunPhases, { description: "Current phase of the WorkflowRun." }),
@@ -297,7 +317,7 @@ export const WorkflowRunStatus = Type.Object(
     concurrency: Type.Optional(
       AtomicList(ConcurrencyStatus, {
         description: "Concurrency groups that the run and its jobs currently belong to.",
-        maxItems: 321,
+        maxItems: maxListedJobs + 1,
       }),
     ),
     suspended: Type.Optional(
@@ -363,7 +383,8 @@ export const WorkflowRunStatus = Type.Object(
       }),
     ),
     outputs: Values("Outputs of the Workflow."),
-    jobs: Type.Optional(MapOf(JobStatus, { description: "Status of each job, by ID.", maxProperties: 320 })),
+    jobs: Type.Optional(MapOf(JobStatus, { description: "Status of each job, by ID.", maxProperties: maxListedJobs })),
+    jobDetails: Type.Optional(JobDetails),
     ...HistoryFields(),
     conditions: Type.Optional(Conditions()),
   },

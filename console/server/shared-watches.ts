@@ -1,5 +1,5 @@
 import { type KubeObject, keyOf } from "#api/meta.ts";
-import { createClient } from "#kube/client.ts";
+import { createClient, createSummaryClient } from "#kube/client.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
 import type { BasePorts, Cancel, Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
@@ -83,12 +83,14 @@ class SharedWatch {
     this.#onEnd = onEnd;
     const { resource, namespace, name, labelSelector, fieldSelector, detail } = selection;
     const fields = [name && `metadata.name=${name}`, fieldSelector].filter(Boolean).join(",");
-    this.#informer = createInformer(createClient(this.#relay), resourceOf(resource), {
+    const isList = name === undefined && detail !== "full";
+    const client = isList ? createSummaryClient(this.#relay) : createClient(this.#relay);
+    this.#informer = createInformer(client, resourceOf(resource), {
       ...deps,
       namespace,
       labelSelector,
       fieldSelector: fields || undefined,
-      transform: (object) => (name === undefined && detail !== "full" ? trimForList(resource, object) : object),
+      transform: (object) => (isList ? trimForList(resource, object) : object),
     });
   }
 

@@ -5,7 +5,7 @@ import { withKstatus } from "#api/kstatus.ts";
 import { annotations, labels } from "#api/labels.ts";
 import type { KubeObject, New } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { withStatus } from "#api/status.ts";
+import { writeStatus } from "#controllers/workflow-run/write-status.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { ArchiveRecord } from "#archive/port.ts";
 import type { ControllerDeps } from "#controllers/informers.ts";
@@ -73,7 +73,7 @@ export async function completePlaceholder(
       ...(status.jobs && { jobs }),
       ...(status.snapshotRef && { snapshotRef: { name: metadata.name } }),
     };
-    return api.update(withStatus(owner, withKstatus("WorkflowRun", renamed, clock.now())), "status");
+    return writeStatus(client, owner, withKstatus("WorkflowRun", renamed, clock.now()));
   }
 
   return complete(root, rootStatus);

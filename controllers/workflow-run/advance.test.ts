@@ -11,6 +11,7 @@ import { withUid } from "#kube/testing/with-uid.ts";
 import { childWorkspace } from "#workflows/child-workspace.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import { advance, type Effect, stepOf } from "./advance.ts";
+import { maxStatusBytes } from "./budget.ts";
 import { buildRun } from "./build-run.ts";
 import { followUps } from "./follow-ups.ts";
 import { workflowRunChild } from "./job-call.ts";
@@ -94,7 +95,11 @@ class World {
     const { status, changed, effects } = advance(seen, this.now);
     if (changed) {
       this.writes++;
-      this.run = { ...this.run, status: JSON.parse(JSON.stringify(status)) };
+      // Copying the job from fillStatus would take too long.
+      const { filler, ...jobs } = status.jobs ?? {};
+      const stored = JSON.parse(JSON.stringify(filler ? { ...status, jobs } : status));
+      if (filler) stored.jobs.filler = filler;
+      this.run = { ...this.run, status: stored };
     }
     if (this.crashBeforeEffects) return effects;
     for (const effect of effects) this.perform(effect);
@@ -797,13 +802,21 @@ test("a timed-out run stops running jobs, skips the rest, and ends when nothing 
   expect(world.run.status).toMatchObject({ reason: "TimedOut" });
 });
 
+/** Adds a finished job that leaves 768 KiB of the status. */
+function fillStatus(world: World): void {
+  const filler = { phase: "Succeeded", matrix: { text: "x".repeat(maxStatusBytes - 768 * 1024) } } as const;
+  const { status = expect.unreachable() } = world.run;
+  world.run = { ...world.run, status: { ...status, jobs: { ...status.jobs, filler } } };
+}
+
 test("outputs that would overflow the status fail the step", () => {
   const jobs = Object.fromEntries(Array.from({ length: 20 }, (_, n) => [`j${n}`, job([step("s")])]));
   const world = new World(jobs);
   world.pass();
+  fillStatus(world);
   const outputs = Object.fromEntries(Array.from({ length: 64 }, (_, n) => [`k${n}`, "x".repeat(1000)]));
   for (let n = 0; n < 20; n++) world.succeeds(`j${n}/s`, { outputs });
-  expect(JSON.stringify(world.run.status).length).toBeLessThan(768 * 1024);
+  expect(JSON.stringify(world.run.status).length).toBeLessThan(maxStatusBytes);
   expect(world.run.status?.jobs?.j19?.steps?.[0]).toMatchObject({ phase: "Failed", reason: "OutputsTooLarge" });
   expect(world.run.status?.jobs?.j0?.phase).toBe("Succeeded");
 });
@@ -812,10 +825,11 @@ test("oversized outputs of a failed Run are omitted and mentioned, and its failu
   const jobs = Object.fromEntries(Array.from({ length: 20 }, (_, n) => [`j${n}`, job([step("s")])]));
   const world = new World(jobs);
   world.pass();
+  fillStatus(world);
   const outputs = Object.fromEntries(Array.from({ length: 64 }, (_, n) => [`k${n}`, "x".repeat(1000)]));
   const failed = { phase: "Failed", reason: "ExitNonZero", message: "exit code 1", exitCode: 1, outputs } as const;
   for (let n = 0; n < 20; n++) world.becomes(`j${n}/s`, failed);
-  expect(JSON.stringify(world.run.status).length).toBeLessThan(768 * 1024);
+  expect(JSON.stringify(world.run.status).length).toBeLessThan(maxStatusBytes);
   expect(world.run.status?.jobs?.j0?.steps?.[0]).toMatchObject({ phase: "Failed", message: "exit code 1", outputs });
   const last = world.run.status?.jobs?.j19?.steps?.[0];
   expect(last).toMatchObject({ phase: "Failed", reason: "ExitNonZero", exitCode: 1 });
@@ -848,9 +862,10 @@ const bytesOf = (value: unknown) => Buffer.byteLength(JSON.stringify(value));
 test("outputs are measured in bytes, as the API server stores them", () => {
   const world = new World(Object.fromEntries(Array.from({ length: 20 }, (_, n) => [`j${n}`, job([step("s")])])));
   world.pass();
+  fillStatus(world);
   const outputs = Object.fromEntries(Array.from({ length: 64 }, (_, n) => [`k${n}`, "語".repeat(330)]));
   for (let n = 0; n < 20; n++) world.succeeds(`j${n}/s`, { outputs });
-  expect(bytesOf(world.run.status)).toBeLessThan(780 * 1024);
+  expect(bytesOf(world.run.status)).toBeLessThan(maxStatusBytes + 12 * 1024);
   expect(world.run.status?.jobs?.j0?.phase).toBe("Succeeded");
   expect(world.run.status?.jobs?.j19?.steps?.[0]).toMatchObject({ phase: "Failed", reason: "OutputsTooLarge" });
 });
@@ -883,9 +898,10 @@ const manifold = (more: Partial<JobSpec> = {}) => {
 test("job outputs that would overflow the status fail the job", () => {
   const world = new World(manifold());
   world.pass();
+  fillStatus(world);
   for (let n = 0; n < 20; n++) world.succeeds(`j${n}/s`, { outputs: { k: "x".repeat(1000) } });
   // No space is reserved for reasons and messages.
-  expect(JSON.stringify(world.run.status).length).toBeLessThan(780 * 1024);
+  expect(JSON.stringify(world.run.status).length).toBeLessThan(maxStatusBytes + 12 * 1024);
   expect(world.run.status?.jobs?.j0?.phase).toBe("Succeeded");
   const statusJson = Object.values(world.run.status?.jobs ?? {}).find(({ reason }) => reason === "OutputsTooLarge");
   expect(statusJson).toMatchObject({
@@ -897,10 +913,11 @@ test("job outputs that would overflow the status fail the job", () => {
 test("oversized outputs of a failed job are omitted", () => {
   const world = new World(manifold());
   world.pass();
+  fillStatus(world);
   for (let n = 0; n < 20; n++)
     world.becomes(`j${n}/s`, { phase: "Failed", reason: "ExitNonZero", exitCode: 1, outputs: { k: "x".repeat(1000) } });
   // No space is reserved for reasons and messages.
-  expect(JSON.stringify(world.run.status).length).toBeLessThan(780 * 1024);
+  expect(JSON.stringify(world.run.status).length).toBeLessThan(maxStatusBytes + 12 * 1024);
   expect(world.run.status?.jobs?.j0?.outputs?.o0).toHaveLength(1000);
   expect(world.run.status?.jobs?.j19).toMatchObject({ phase: "Failed", reason: "StepFailed" });
   expect(world.run.status?.jobs?.j19).not.toHaveProperty("outputs");

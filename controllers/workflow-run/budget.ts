@@ -1,14 +1,13 @@
-import type { StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { clip } from "#api/text.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { type JobPlan, stepsOf } from "#workflows/plan.ts";
-import { stepKind } from "#workflows/steps/kinds.ts";
+import { pagesOf } from "#kube/job-details.ts";
 
-/**
- * The maximum size of a status, in bytes. It leaves space for the rest of the object, because etcd rejects objects of
- * 1.5 MiB.
- */
-export const maxStatusBytes = 768 * 1024;
+/** The maximum size of a complete status in bytes, including the jobs that are stored in pages. Every reader holds it in memory. */
+export const maxStatusBytes = 32 * 1024 * 1024;
+
+/** The size for the status in the object itself. It leaves space for the spec, because etcd rejects objects of 1.5 MiB. */
+export const maxStoredBytes = 768 * 1024;
 
 /** The size of a finished step in the status, without its outputs. It covers the name, the Run, the times and a short message. */
 export const stepBytes = 256;
@@ -24,11 +23,6 @@ export const outputsTooLarge = {
   reason: "OutputsTooLarge",
   message: "the outputs would exceed the size limit of the WorkflowRun's status",
 } as const;
-
-/** The maximum number of steps that the status lists for a job, including the steps of its Actions. */
-export function stepCount(job: JobPlan): number {
-  return stepsOf(job).reduce((sum, { work }) => sum + 1 + stepKind(work).steps(work).length, 0);
-}
 
 /** Returns the size of a value in a status, as the API server stores it (UTF-8 JSON). */
 export const bytesOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value) ?? "");
@@ -48,8 +42,13 @@ export class Budget {
 
   /** The number of bytes that are still available. */
   get left(): number {
-    this.#left ??= maxStatusBytes - bytesOf(this.#status ?? {}) - stepBytes * openSteps(this.#status);
+    this.#left ??= maxStatusBytes - expectedBytes(this.#status);
     return this.#left;
+  }
+
+  /** The number of bytes that are available for new inputs, which are always stored in the object itself. */
+  get leftForInputs(): number {
+    return Math.min(this.left, maxStoredBytes - bytesOf({ ...this.#status, jobs: undefined, inputs: undefined }));
   }
 
   /** Reserves the given number of bytes, if they are available. */
@@ -63,7 +62,9 @@ export class Budget {
   fit(message: string): string {
     const whole = clip(message);
     const more = bytesOf(whole) - shortMessage;
-    return more <= 0 || this.take(more) ? whole : clip(whole, shortMessage);
+    // Long messages alone are not a reason to move the jobs out of the status.
+    const unavailable = pagesOf(this.#status) === undefined ? maxStatusBytes - maxStoredBytes : 0;
+    return more <= 0 || (more + unavailable <= this.left && this.take(more)) ? whole : clip(whole, shortMessage);
   }
 
   /** Reserves space for outputs, if it is available. */
@@ -72,8 +73,19 @@ export class Budget {
   }
 }
 
-function openSteps(status: WorkflowRunStatus | undefined): number {
-  const count = (steps: readonly Pick<StepStatus, "phase" | "steps">[]): number =>
-    steps.reduce((sum, step) => sum + Number(!hasEnded(step.phase)) + count(step.steps ?? []), 0);
-  return Object.values(status?.jobs ?? {}).reduce((sum, job) => sum + count(job.steps ?? []), 0);
+/** The jobs in a large run's pages are the same objects in every pass, so they are measured once. */
+const measured = new WeakMap<JobStatus, number>();
+
+/** Returns the size of a status, including the space that is reserved for its unfinished steps. */
+export function expectedBytes({ jobs = {}, ...rest }: Partial<WorkflowRunStatus> = {}): number {
+  let total = bytesOf(rest);
+  for (const [id, job] of Object.entries(jobs)) {
+    const bytes = measured.get(job) ?? bytesOf(job) + stepBytes * openSteps(job.steps);
+    measured.set(job, bytes);
+    total += id.length + bytes;
+  }
+  return total;
 }
+
+const openSteps = (steps: readonly Pick<StepStatus, "phase" | "steps">[] = []): number =>
+  steps.reduce((sum, step) => sum + Number(!hasEnded(step.phase)) + openSteps(step.steps), 0);

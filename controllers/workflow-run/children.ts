@@ -8,7 +8,7 @@ export function namedRuns(run: WorkflowRun): string[] {
     steps.flatMap(({ phase, runName, steps: inner = [] }) =>
       hasEnded(phase) ? [] : [...(runName === undefined ? [] : [runName]), ...named(inner)],
     );
-  return jobsOf(run).flatMap(([, job]) => named(job.steps ?? []));
+  return jobsOf(run).flatMap(([, job]) => (hasEnded(job.phase) ? [] : named(job.steps ?? [])));
 }
 
 /** Returns the names of the workspaces that jobs may still need, even if only for cleanup. */

@@ -1,8 +1,8 @@
+import { agentVersionOf, agentVersions } from "#api/agent-version.ts";
 import type { AppliedAction, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { withKstatus } from "#api/kstatus.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { batches, persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
-import { withStatus } from "#api/status.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { protect } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
@@ -30,6 +30,7 @@ import { gatheringMs, isRoutine, isWide } from "./pace.ts";
 import type { Found, Seen, Source } from "./seen.ts";
 import { createSources } from "./source.ts";
 import { deprecatedUse } from "./spec-fields.ts";
+import { writeStatus } from "./write-status.ts";
 
 export interface WorkflowSettings {
   /** The TTL that a job's workspace gets when the job ends, in seconds. */
@@ -41,7 +42,7 @@ export interface WorkflowSettings {
 /** The in-memory state for a run. Losing it costs only a little time. */
 interface Memory {
   /** When child Runs were first seen, by UID. */
-  readonly sightings: Map<string, number>;
+  sightings: Map<string, number>;
   /** The children that the API server rejected, by name. */
   readonly refused: Map<string, string>;
   /** The number of running jobs after the last pass. */
@@ -141,7 +142,13 @@ export function createWorkflowRunController(
         persist: async (seen, status) => {
           const run = await protect(deps, informers, seen.run, status);
           const reported = withKstatus("WorkflowRun", status, clock.now());
-          const written = await workflowRunClient.update(withStatus(run, reported), "status");
+          const written = await writeStatus(client, run, reported, {
+            plan: seen.source.kind === "plan" && seen.source.compiled.ok ? seen.source.compiled.plan : undefined,
+            hasEarlierAgents: () =>
+              informers.pods
+                .byIndex("namespace", run.metadata.namespace ?? "")
+                .some((pod) => agentVersionOf(pod) < agentVersions.jobDetails),
+          });
           informers.workflowRuns.noteWrite(written, run.metadata.resourceVersion);
           const end = workflowEnd(run.status, status);
           for (const event of [gatesWait(run.status, status), end]) {
@@ -185,7 +192,7 @@ export function createWorkflowRunController(
     const run = isBusy ? await orNothing(workflowRunClient.get(cached.metadata)) : cached;
     if (run === undefined || run.metadata.uid !== cached.metadata.uid) return undefined;
     const { uid } = run.metadata;
-    const ownRuns = informers.runs.byIndex("owner", uid);
+    const ownRuns = informers.runs.byIndex("ownerOfUnfinished", uid);
     const ownWorkspaces = informers.workspaces.byIndex("owner", uid);
     if (hasEnded(run.status?.phase) && !ownRuns.some(isUnasked) && !ownWorkspaces.some(lacksTtl) && !isBusy) {
       forget(uid);
@@ -194,22 +201,26 @@ export function createWorkflowRunController(
     const memory = memoryOf(uid);
     const ownChildren = informers.workflowRuns.byIndex("owner", uid);
     const ownBatches = informers.batches.byIndex("owner", uid);
-    for (const child of [...ownRuns, ...ownChildren, ...ownBatches]) {
-      const childUid = child.metadata.uid;
-      if (!memory.sightings.has(childUid)) memory.sightings.set(childUid, clock.now());
-    }
+    memory.sightings = new Map(
+      [...ownRuns, ...ownChildren, ...ownBatches].map(({ metadata }) => [
+        metadata.uid,
+        memory.sightings.get(metadata.uid) ?? clock.now(),
+      ]),
+    );
     const parent = family.parentOf(run);
     const holder = family.holderOf(run);
     const inbox = await actionInbox.read(run);
     const isRetried = inbox.pending.some(({ spec }) => spec.action === "Retry");
     const isOver = hasEnded(run.status?.phase) && !isRetried;
     const source: Source = isOver ? { kind: "over" } : await sources.of(run);
+    // A run can have very many finished Runs, and only a Retry needs all of them.
+    const neededRuns = isRetried ? informers.runs.byIndex("owner", uid) : ownRuns;
     const seen: Seen = {
       run,
       source,
       honoursDeprecated: settings.deprecatedFields !== "ignore",
       inbox,
-      runs: await find(run, ownRuns, namedRuns(run), informers.runs, runClient),
+      runs: await find(run, neededRuns, namedRuns(run), informers.runs, runClient),
       workspaces: await find(run, ownWorkspaces, namedWorkspaces(run), informers.workspaces, workspaceClient),
       ...(parent !== undefined && { parent }),
       ...(holder !== undefined && { heldBy: holder.metadata.name }),

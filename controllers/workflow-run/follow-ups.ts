@@ -29,6 +29,7 @@ export const lacksTtl = ({ spec, metadata }: PersistentWorkspace): boolean =>
 export function followUps(seen: Seen, status: WorkflowRunStatus): FollowUps {
   const wanted = new Set<string>();
   for (const job of Object.values(status.jobs ?? {})) {
+    if (hasEnded(job.phase)) continue;
     for (const step of (job.steps ?? []).flatMap((each) => [each, ...(each.steps ?? [])])) {
       if (isActive(step) && step.runName !== undefined) wanted.add(step.runName);
     }

@@ -9,7 +9,8 @@ import type { Observers } from "#machines/lib/observe.ts";
 import type { Course } from "#machines/work/step-turn.ts";
 import { checkStores, resolveArtifacts } from "#workflows/artifacts.ts";
 import { stepsOf } from "#workflows/plan.ts";
-import { type Budget, stepBytes, stepCount } from "./budget.ts";
+import { stepCount } from "#workflows/run-size.ts";
+import { type Budget, stepBytes } from "./budget.ts";
 import { courseOf } from "./cleanup.ts";
 import { continuedMarker } from "./failure.ts";
 import {

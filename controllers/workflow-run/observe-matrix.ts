@@ -5,7 +5,9 @@ import type { jobMatrixMachine } from "#machines/job-matrix.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import { instancesOf } from "#workflows/matrix.ts";
 import type { StrategyPlan } from "#workflows/plan.ts";
-import { bytesOf, jobBytes, stepBytes, stepCount } from "./budget.ts";
+import { stepCount, stepLimitError } from "#workflows/run-size.ts";
+import { memberOf } from "#workflows/values.ts";
+import { bytesOf, jobBytes, stepBytes } from "./budget.ts";
 import { instancesIn, stillFormer } from "./instances.ts";
 import { headOf } from "./job-context.ts";
 import {
@@ -61,7 +63,8 @@ function whyAllLeftOut({ context, matrix }: MatrixSeen): string | undefined {
   return leftOut.includes(undefined) ? undefined : leftOut[0];
 }
 
-function matrixError({ context: { job }, matrix, budget }: MatrixSeen): StartError | undefined {
+function matrixError({ context, matrix, budget }: MatrixSeen): StartError | undefined {
+  const { job, jobs, plan } = context;
   const known = matrix();
   if (!known.ok) {
     return {
@@ -70,6 +73,10 @@ function matrixError({ context: { job }, matrix, budget }: MatrixSeen): StartErr
     };
   }
   const { instances } = known;
+  const tooMany = stepLimitError(plan, { ...context.values }, (id) =>
+    id === job.id ? instances.length : memberOf(jobs, id)?.instances,
+  );
+  if (tooMany !== undefined) return { reason: "StatusTooLarge", message: tooMany.message };
   // Reserve space for all instances at once, because a matrix is useless if some instances cannot be listed.
   const values = instances.reduce((sum, each) => sum + bytesOf(each.values), 0);
   if (budget.take(values + instances.length * (jobBytes + stepBytes * stepCount(job)))) return undefined;

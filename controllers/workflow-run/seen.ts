@@ -40,7 +40,7 @@ export type Source =
 export interface Seen {
   readonly run: WorkflowRun;
   readonly source: Source;
-  /** Child Runs by name. Includes every Run that the stored status names, and all others that belong to this run. */
+  /** Child Runs by name. Includes the Runs of unfinished steps and all unfinished Runs. For a Retry, it includes every Run. */
   readonly runs: ReadonlyMap<string, Found<Run>>;
   /** Job workspaces by name, as for Runs. */
   readonly workspaces: ReadonlyMap<string, Found<PersistentWorkspace>>;

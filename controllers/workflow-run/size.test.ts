@@ -8,7 +8,7 @@ import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { type LargeWorkflow, largeWorkflows, runtime, seenOf } from "#test/support/large-workflows.ts";
 import { compilingWorkflow } from "#workflows/compile-workflow.ts";
 import { advancing } from "./advance.ts";
-import { maxStatusBytes } from "./budget.ts";
+import { maxStoredBytes } from "./budget.ts";
 import { createWorkflowRunController } from "./index.ts";
 import type { Found } from "./seen.ts";
 
@@ -75,7 +75,7 @@ test.each(Object.entries(largeWorkflows))(
     expect(most).toBeLessThanOrEqual(3 * stepsOfPart);
     await plane.until(async () => (await read())?.status?.phase === "Succeeded");
     const { status } = (await read()) ?? {};
-    expect(JSON.stringify(status).length).toBeLessThan(maxStatusBytes);
+    expect(JSON.stringify(status).length).toBeLessThan(maxStoredBytes);
     plane.stop();
   },
 );

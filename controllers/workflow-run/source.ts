@@ -5,6 +5,7 @@ import type { KubeObject } from "#api/meta.ts";
 import { snapshotName } from "#api/names.ts";
 import { actions, workflowRuns, workflows } from "#api/resources.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { recordEvent } from "#controllers/status-events.ts";
 import { type ControllerRevision, controllerRevisions } from "#kube/builtin.ts";
 import { inSlices } from "#kube/in-slices.ts";
 import type { Informer } from "#kube/informer.ts";
@@ -22,9 +23,11 @@ import {
 import { compilingWorkflow } from "#workflows/compile-workflow.ts";
 import type { Templates, WorkflowPlan } from "#workflows/plan.ts";
 import { inputsOfRun } from "#workflows/run-inputs.ts";
+import { withStepLimit } from "#workflows/run-size.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { readSnapshot, type Snapshot, snapshotOf } from "#workflows/snapshot.ts";
 import { maxLevels } from "#workflows/uses.ts";
+import { runValues } from "#workflows/values.ts";
 import { ownerOf } from "./family.ts";
 import type { Source } from "./seen.ts";
 
@@ -84,7 +87,10 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
     });
     const result = await inSlices(work, deps.clock);
     if (!result.ok) return { kind: "plan", compiled: result, inputs: {} };
-    return withInputs({ kind: "plan", compiled: result, inputs: {} }, run);
+    const source = withInputs({ kind: "plan", compiled: result, inputs: {} }, run);
+    if ((run.status?.phase ?? "Pending") !== "Pending") return source;
+    const values = { ...runValues(run, source.inputs) };
+    return { ...source, compiled: withStepLimit(source.compiled, "spec.inputs", values) };
   }
 
   /** Collects the current version of the Workflow that a root run executes, and of everything that it uses. */
@@ -127,6 +133,12 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
 
   return {
     async of(run) {
+      if (run.status?.jobDetails !== undefined) {
+        const message =
+          "a ControllerRevision in status.jobDetails.pages was deleted or replaced, so the run cannot continue";
+        recordEvent(deps.recorder, workflowRuns, run, { type: "Warning", reason: "JobDetailsLost", message });
+        return { kind: "unavailable", error: new Error(message) };
+      }
       const uid = run.metadata.uid;
       const known = compiled.get(uid);
       // A Retry may have changed its inputs since then.

@@ -103,6 +103,24 @@ const selfReviewRoute: Route = {
   responses: returning(201, "The SelfSubjectReview, with the caller in `status.userInfo`."),
 };
 
+/** The pattern excludes all other ControllerRevisions. */
+const jobPageRoute: Route = {
+  method: "GET",
+  url: "/apis/apps/v1/namespaces/:namespace/controllerrevisions/:name",
+  params: Type.Object({
+    ...inNamespace.properties,
+    name: Type.String({
+      description: "A name from `status.jobDetails.pages`.",
+      pattern: "^jobs-[0-9a-f]{32}$",
+      "x-expected": "the name of a page of jobs",
+    }),
+  }),
+  operationId: "getJobPage",
+  summary: "Returns a page of the jobs of a large WorkflowRun",
+  query: noQuery,
+  responses: returning(200, "The ControllerRevision."),
+};
+
 const resultsRoute = {
   method: "GET",
   url: resultsPath(":namespace", ":name"),
@@ -138,7 +156,7 @@ export function addResourceRoutes(gateway: FastifyInstance, deps: Omit<TaskRoute
     gatewayVerbs.map((verb) => routeOf(resource, verb)),
   );
   const archiveRoutes = (["get", "list", "delete"] as const).map((verb) => routeOf(archivedWorkflowRuns, verb));
-  for (const route of [...routes, ...archiveRoutes, selfReviewRoute]) {
+  for (const route of [...routes, ...archiveRoutes, selfReviewRoute, jobPageRoute]) {
     addRoute(gateway, route, (request: FastifyRequest, reply: FastifyReply) =>
       deps.callers.as(tokenOf(authorizationOf(request.raw)), async ({ transport }) => {
         const upstream = upstreamOf(route, request);

@@ -151,6 +151,7 @@ test("an agent has permissions only in its namespace, and cannot access Secrets 
       `runs.kruntimes.io ${read}`,
       "workflowruns.kruntimes.io [get list]",
       "sessionsnapshots.kruntimes.io [get list]",
+      "controllerrevisions.apps [get]",
       "functions.kruntimes.io [list]",
       "batches.kruntimes.io [list]",
       "runtimes.kruntimes.io [get]",

@@ -69,6 +69,7 @@ const components: Record<string, Component> = {
       "create referencereviews.archive.kruntimes.io": "the aggregated API (sim-archive.ts)",
       "get archivedworkflowruns.archive.kruntimes.io": "to serve the artifacts of archived runs",
       "get archivedruns.archive.kruntimes.io": "the same",
+      "get controllerrevisions.apps": "the artifacts of large runs (large-runs.test.ts)",
       "list functions.kruntimes.io": "which uploads are still referenced",
       "list batches.kruntimes.io": "which results are still referenced",
       "get sessionsnapshots.kruntimes.io": "to start a session from a snapshot",

@@ -45,6 +45,38 @@ export const largeWorkflows: Readonly<Record<string, LargeWorkflow>> = {
   },
 };
 
+/**
+ * A workflow that is too large for a status, but executes few steps. Instance 3 fails in the first attempt of the run.
+ *
+ * @param produce a script that writes the output `n` and the artifact `part-N`
+ * @param exit the command that exits with a code
+ */
+export const oversizedJobs = (produce: string, exit: string): Record<string, JobSpec> => ({
+  build: {
+    "runs-on": "bash",
+    strategy: { matrix: { n: Array.from({ length: 24 }, (_, index) => index) }, "fail-fast": false, "max-parallel": 2 },
+    outputs: { n: "${{ steps.make.outputs.n }}" },
+    steps: [
+      { name: "make", run: produce },
+      ...Array.from({ length: 126 }, (_, index) => ({ name: `unused-${index}`, if: "false", run: "true" })),
+      { name: "check", if: "matrix.n == 3 && run.attempt == 1", run: `${exit} 7` },
+    ],
+  },
+  publish: {
+    "runs-on": "bash",
+    needs: ["build"],
+    outputs: { last: "${{ needs.build.outputs.n }}" },
+    steps: [
+      { name: "approve", suspend: {} },
+      {
+        name: "collect",
+        artifacts: [{ from: "jobs.build.artifacts", pattern: "part-*", path: "parts" }],
+        run: `${exit} 0`,
+      },
+    ],
+  },
+});
+
 export const runtime: Runtime = {
   metadata: { uid: "uid", name: "bash", namespace: "default" },
   spec: { template: { spec: { containers: [{ name: "runtime", image: "x" }] } } },

@@ -61,7 +61,7 @@ export const requestObservers: Observers<typeof workflowActionMachine, ActionReq
       // A restored run has no Runs for the jobs that it kept, but the archive has preserved their artifacts.
       missingArtifact: missingArtifact(plan, jobs, set, request.run.status?.restoredFrom ? undefined : request.runUids),
       addedBytes,
-      freeBytes: request.budget.left,
+      freeBytes: request.budget.leftForInputs,
     };
   },
 };

@@ -46,7 +46,9 @@ export function planRerun(
   const { set } = chosen;
   const next = reopenJobs(jobs, set, attempt + 1, now, plan);
   const given = changed.size > 0 ? { inputs: { ...override.given } } : {};
-  return { ok: true, plan, set, jobs, next, changed, given, addedBytes: bytesOf({ ...given, next }) - bytesOf(jobs) };
+  // The jobs may be stored in pages, so the space that they free is not available for the inputs.
+  const addedBytes = bytesOf(given) + Math.max(0, bytesOf(next) - bytesOf(jobs));
+  return { ok: true, plan, set, jobs, next, changed, given, addedBytes };
 }
 
 /** Returns the values that expressions see in the new attempt. */

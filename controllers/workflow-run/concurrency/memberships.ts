@@ -1,4 +1,4 @@
-import { ConcurrencyStatus, type JobStatus, type WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { ConcurrencyStatus, type JobStatus, maxListedJobs, type WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { boundOf } from "#api/schema.ts";
 import { timestamp } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
@@ -37,7 +37,8 @@ export class GroupMemberships {
 
   /** Requests a turn, unless one was already requested. A member whose group has no name gets no turn. */
   join(job: string | undefined, plan: ConcurrencyPlan, values: ContextValues, now: number): void {
-    if (this.#all.has(job)) return;
+    // If the status cannot list another member, the job asks again in a later pass.
+    if (this.#all.has(job) || this.#all.size > maxListedJobs) return;
     const base = { ...(job !== undefined && { job }), joinTime: timestamp(now) };
     const reject = (problem: string) => {
       const joined = restoreConcurrency(newMembership({ ...base, group: "" }));

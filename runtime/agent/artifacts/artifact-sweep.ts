@@ -1,6 +1,10 @@
 import { maxReviewedEntries, type ReferenceReview, referenceReviewsPath } from "#api/archive-references.ts";
 import { type KindRecord, kindRecords } from "#api/kind-records.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { controllerRevisions } from "#kube/builtin.ts";
+import { createSummaryClient } from "#kube/client.ts";
+import { loadJobDetails } from "#kube/job-details.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import type { Client, ListOptions, ResourceType } from "#kube/resource.ts";
 import { runUidOf } from "#stores/location.ts";
@@ -114,7 +118,13 @@ async function keepReferenced(
   signal: AbortSignal,
 ): Promise<void> {
   if (storedReferences === "none" || unclaimed.size === 0) return;
-  for await (const object of pages(client, resource, { namespace, signal })) {
+  const isWorkflowRun = resource === workflowruns.resource;
+  // Large runs are loaded one at a time, which bounds the memory of a sweep.
+  const lister = isWorkflowRun ? createSummaryClient(client.transport) : client;
+  for await (const listed of pages(lister, resource, { namespace, signal })) {
+    const object = isWorkflowRun
+      ? await loadJobDetails(client.of(controllerRevisions), listed as WorkflowRun, signal)
+      : listed;
     const { entry, artifacts = [], uploads = [] } = storedReferences(object);
     if (entry !== undefined) unclaimed.delete(entry);
     for (const ref of artifacts) if (ref !== undefined) unclaimed.delete(runUidOf(ref) ?? "");

@@ -61,7 +61,7 @@ const missingArtifact =
 const badSelector = '"job" is not a valid selector term: use FIELD=VALUE or FIELD!=VALUE';
 const badInput = 'spec.retry.inputs.zone: Workflow "ci" has no input "zone". Available inputs: region.';
 /** Outputs that fill the status. */
-const large = Object.fromEntries(Array.from({ length: 50 }, (_, n) => [`o${n}`, "x".repeat(8000)]));
+const large = Object.fromEntries(Array.from({ length: 50 }, (_, n) => [`o${n}`, "é".repeat(8000)]));
 
 export const requestCases: Readonly<Record<string, RequestCase>> = {
   "a Stop": { status: atGate, spec: { action: "Stop" }, reports: [{ ...stop, waiting, matching: waiting }] },
@@ -195,7 +195,8 @@ export const requestCases: Readonly<Record<string, RequestCase>> = {
   "a Retry with inputs for a full status": {
     status: {
       ...failed,
-      jobs: { ...failed.jobs, make: { ...done, outputs: large }, use: { ...done, outputs: large } },
+      jobs: { ...failed.jobs, make: done, use: done },
+      outputs: large,
     },
     spec: { action: "Retry", retry: { inputs: { region: "south" } } },
     reports: [retry, { ...newRegion, freeBytes: 0 }],

@@ -48,7 +48,7 @@ const requests = Object.entries(requestCases).flatMap(([name, each]) => {
   const reports = [requestSeen(each), ...each.reports].map((event) => ({
     ...event,
     ...("freeBytes" in event && { freeBytes: seen.budget.left }),
-    ...("addedBytes" in event && { addedBytes: expect.any(Number) }),
+    ...("addedBytes" in event && { addedBytes: expect.any(Number), freeBytes: seen.budget.leftForInputs }),
   }));
   return observed(workflowActionMachine, requestObservers, { [name]: () => ({ seen, reports }) });
 });

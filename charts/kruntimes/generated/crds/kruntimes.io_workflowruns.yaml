@@ -1301,6 +1301,25 @@ spec:
                                     description: Time at which the step finished.
                                     type: string
                                     format: date-time
+                jobDetails:
+                  description: Set if the jobs are too large for the status, in which case `jobs` is only a summary. `krt`, the console and the SDKs load the complete jobs automatically.
+                  type: object
+                  required:
+                    - pages
+                    - recent
+                  properties:
+                    pages:
+                      description: Names of the ControllerRevisions that contain the earlier changes to the jobs, in order.
+                      type: array
+                      maxItems: 256
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        maxLength: 63
+                    recent:
+                      description: Changes since the last page, in an internal format.
+                      type: string
+                      maxLength: 65536
                 history:
                   description: Phase transitions, oldest first. The latest transitions are not listed if other fields, such as timestamps, already show them. Run `krt explain` to see the complete timeline.
                   type: array

@@ -14,6 +14,10 @@ rules:
   - apiGroups: [kruntimes.io]
     resources: [workflowruns, sessionsnapshots]
     verbs: [get, list]
+  # A large WorkflowRun keeps its references to artifacts in ControllerRevisions.
+  - apiGroups: [apps]
+    resources: [controllerrevisions]
+    verbs: [get]
   # To check which uploads and results are still referenced.
   - apiGroups: [kruntimes.io]
     resources: [functions, batches]

@@ -14,7 +14,7 @@ rules:
   - apiGroups: [kruntimes.io]
     resources: [{{ include "kruntimes.resources" . }}]
     verbs: [get, list, watch]
-  # To read the revisions of Functions. The built-in view role also has this permission.
+  # To read the revisions of Functions and the jobs of large WorkflowRuns. The built-in view role also has this permission.
   - apiGroups: [apps]
     resources: [controllerrevisions]
     verbs: [get]

@@ -13,6 +13,7 @@ from .sync_concurrency import Queue
 from .sync_transport import Transport
 from .sync_watch import Watch, Change, Notice
 from .errors import KruntimesError, StatusError
+from .job_changes import page_name, with_pages
 from .requests import Request, resource_path
 from .servers import Endpoints
 
@@ -21,7 +22,7 @@ MAX_DEDICATED_WATCHES = 8
 
 
 class Api(Transport):
-    """Adds watches to the transport."""
+    """Adds watches to the transport, and loads the jobs of large WorkflowRuns."""
 
     def __init__(self, target: Endpoints, retry_timeout: float) -> None:
         super().__init__(target, retry_timeout)
@@ -31,6 +32,34 @@ class Api(Transport):
         self._may_share = True
         self.polls: set[object] = set()
         """The waits that are polling the gateway."""
+        self._pages: dict[str, str] = {}
+        """The pages of the last large WorkflowRun, so that polling it reads each page once."""
+
+    def json(self, request: Request) -> Any:
+        found = super().json(request)
+        if not request.path.startswith(resource_path(self.namespace, "workflowruns")) or request.method == "DELETE":
+            return found
+        if "items" in found:
+            return {**found, "items": [self._with_job_details(run) for run in found["items"]]}
+        return self._with_job_details(found)
+
+    def _with_job_details(self, run: dict[str, Any]) -> dict[str, Any]:
+        """Returns the object unchanged if it has no pages, or if a page is missing, as it is during a deletion."""
+        details = run.get("status", {}).get("jobDetails")
+        if details is None:
+            return run
+        pages: dict[str, str] = {}
+        for name in details["pages"]:
+            read = Request("GET", resource_path(self.namespace, "controllerrevisions", name, group="apps/v1"))
+            try:
+                pages[name] = self._pages.get(name) or (self.json(read))["data"].get("changes", "")
+            except StatusError as error:
+                if error.code != 404:
+                    raise
+            if page_name(run["metadata"]["uid"], pages.get(name, "")) != name:
+                return run
+        self._pages = pages
+        return with_pages(run, (pages[name] for name in details["pages"]))
 
     def wait_for(
         self, plural: str, name: str, until: Callable[[dict[str, Any]], bool], timeout: float | None = None
@@ -39,7 +68,7 @@ class Api(Transport):
         with closing(self.watch(plural, name, timeout)) as versions:
             while not until(found := next(versions)):
                 pass
-            return found
+            return self._with_job_details(found)
 
     def watch(
         self, plural: str, name: str, timeout: float | None = None, known: dict[str, Any] | None = None

@@ -1,0 +1,106 @@
+/** Loads the jobs of large WorkflowRuns, so that readers see the same status for a run of any size. See `api/job-changes.ts`. */
+import { applyChanges, type JobStatuses, pageName } from "#api/job-changes.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { WatchEvent } from "#api/meta.ts";
+import type { ControllerRevision } from "#kube/builtin.ts";
+import { orNothing } from "#kube/or-nothing.ts";
+import type { ResourceClient } from "#kube/resource.ts";
+
+export interface JobPage {
+  readonly name: string;
+  /** The length of the page's changes as JSON. */
+  readonly length: number;
+  /** The result of this page and all earlier pages. */
+  readonly jobs: JobStatuses;
+}
+
+const loadedPages = new WeakMap<JobStatuses, readonly JobPage[]>();
+
+/** Returns the pages from which a status was loaded, or undefined if the run stores its jobs in `status.jobs`. */
+export const pagesOf = (status: WorkflowRun["status"]): readonly JobPage[] | undefined =>
+  status?.jobs && loadedPages.get(status.jobs);
+
+export const jobsAfter = (pages: readonly JobPage[]): JobStatuses => pages.at(-1)?.jobs ?? {};
+
+export function nextPage(pages: readonly JobPage[], name: string, changes: string): JobPage {
+  return { name, length: changes.length, jobs: applyChanges(jobsAfter(pages), JSON.parse(changes)) };
+}
+
+/** Replaces the summary and `jobDetails` in a stored status with the complete jobs. */
+export function withPages(run: WorkflowRun, pages: readonly JobPage[]): WorkflowRun {
+  if (run.status?.jobDetails === undefined) return run;
+  const { jobDetails, ...status } = run.status;
+  const jobs = applyChanges(jobsAfter(pages), JSON.parse(jobDetails.recent));
+  loadedPages.set(jobs, pages);
+  return { ...run, status: { ...status, jobs } };
+}
+
+/**
+ * Returns the run with its complete jobs. If a page was deleted or replaced, the run is returned as stored, with `jobDetails`.
+ * That is normal while the run is being deleted, and one such run must not break a list or a watch.
+ *
+ * @param known pages of an earlier version of the run, which are not read again
+ */
+export async function loadJobDetails(
+  revisions: ResourceClient<ControllerRevision>,
+  run: WorkflowRun,
+  signal?: AbortSignal,
+  known: readonly JobPage[] = [],
+): Promise<WorkflowRun> {
+  const { namespace, uid } = run.metadata;
+  const pages: JobPage[] = [];
+  for (const [index, name] of run.status?.jobDetails?.pages.entries() ?? []) {
+    const cached = known[index];
+    if (cached?.name === name && known[index - 1] === pages.at(-1)) {
+      pages.push(cached);
+      continue;
+    }
+    const changes = (await orNothing(revisions.get({ namespace, name }, signal)))?.data?.changes;
+    if (typeof changes !== "string" || pageName(uid, changes) !== name) return run;
+    pages.push(nextPage(pages, name, changes));
+  }
+  return withPages(run, pages);
+}
+
+export function withJobDetails(
+  stored: ResourceClient<WorkflowRun>,
+  revisions: ResourceClient<ControllerRevision>,
+): ResourceClient<WorkflowRun> {
+  /** The pages of the listed and watched runs, by UID, so that an informer reads each page once. */
+  const known = new Map<string, readonly JobPage[]>();
+
+  async function track(run: WorkflowRun, signal: AbortSignal | undefined): Promise<WorkflowRun> {
+    const loaded = await loadJobDetails(revisions, run, signal, known.get(run.metadata.uid));
+    const pages = pagesOf(loaded.status);
+    if (pages !== undefined) known.set(run.metadata.uid, pages);
+    return loaded;
+  }
+
+  async function* follow(events: AsyncIterable<WatchEvent<WorkflowRun>>, signal: AbortSignal | undefined) {
+    for await (const event of events) {
+      const isComplete = event.type === "BOOKMARK" || event.type === "ERROR" || !event.object.status?.jobDetails;
+      yield isComplete ? event : { ...event, object: await track(event.object, signal) };
+      if (event.type === "DELETED") known.delete(event.object.metadata.uid);
+    }
+  }
+
+  return {
+    ...stored,
+    get: async (ref, signal) => loadJobDetails(revisions, await stored.get(ref, signal), signal),
+    async list(options) {
+      if (options?.continue === undefined) known.clear();
+      const list = await stored.list(options);
+      const items: WorkflowRun[] = [];
+      for (const run of list.items) items.push(run.status?.jobDetails ? await track(run, options?.signal) : run);
+      return { ...list, items };
+    },
+    watch: async (options) => follow(await stored.watch(options), options?.signal),
+    async update(run, subresource) {
+      if (subresource !== undefined) return stored.update(run, subresource);
+      // The API server ignores the status in this request, and a loaded status can exceed its limit for a request body.
+      const { status: _, ...withoutStatus } = run;
+      return loadJobDetails(revisions, await stored.update(withoutStatus));
+    },
+    patch: async (...request) => loadJobDetails(revisions, await stored.patch(...request)),
+  };
+}

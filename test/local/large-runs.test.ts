@@ -1,0 +1,87 @@
+/** Clients and earlier agents work with a run whose jobs are stored outside its status. */
+import { execFile } from "node:child_process";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { gatewayAddress } from "#api/gateway-api.ts";
+import { runtimes, workflowRuns } from "#api/resources.ts";
+import { configMaps, persistentVolumeClaims } from "#kube/builtin.ts";
+import { createSummaryClient } from "#kube/client.ts";
+import type { GatewayClient } from "#sdk/index.ts";
+import { runUidOf } from "#stores/location.ts";
+import { pythonDependencies, thisMachine } from "#test/clients/machine.ts";
+import { Relay } from "#test/clients/relay.ts";
+import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/support/cluster.ts";
+import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { oversizedJobs } from "#test/support/large-workflows.ts";
+import { checkOutRelease } from "#test/support/releases.ts";
+
+const metadata = { name: "large", namespace };
+let cluster: TestCluster;
+let progress = "";
+
+async function krt(...args: string[]): Promise<string> {
+  const { out, err } = await krtHere(cluster.cluster.kubeconfig, args);
+  return out + err;
+}
+
+beforeAll(async () => {
+  cluster = await TestCluster.start();
+  await cluster.create(persistentVolumeClaims, claim);
+  await cluster.create(runtimes, bashRuntime());
+  const produce = 'echo "n=${{ matrix.n }}" | tee "$KRUNTIME_OUTPUTS" "$KRUNTIME_ARTIFACTS_DIR/part-${{ matrix.n }}"';
+  await cluster.create(workflowRuns, { metadata, spec: { jobs: oversizedJobs(produce, "exit") } });
+  [progress] = await Promise.all([krt("workflow", "watch", "large"), pythonDependencies()]);
+}, 300_000);
+afterAll(() => cluster.stop());
+
+test("krt shows the steps and logs of every instance", async () => {
+  expect(progress).toMatch(/build.*23.*make/);
+  expect(await krt("workflow", "get", "large")).toMatch(/check.*exit code 7/);
+  expect((await krt("logs", "workflowrun/large")).match(/n=\d+$/gm)).toHaveLength(24);
+});
+
+test.each(["TypeScript", "sync Python"] as const)("%s reads the complete run on both routes", async (sdk) => {
+  await using cleanup = new AsyncDisposableStack();
+  const machine = thisMachine(cluster.directory);
+  const relay = cleanup.adopt(new Relay(machine.spawn(await machine.driver(sdk))), (started) => started.close());
+  const { data } = await cluster.client.of(configMaps).get(gatewayAddress);
+  const gateway = { url: data?.url ?? "", ca: data?.["ca.crt"] ?? "", token: await cluster.token() };
+  for (const settings of [{ kubeconfig: cluster.cluster.kubeconfig }, { gateway }]) {
+    const client = cleanup.adopt(
+      await relay.connect<GatewayClient>({ ...settings, namespace }),
+      async (open) => void (await open.close()),
+    );
+    const run = await client.waitForWorkflowRun("large");
+    expect(Object.values(run.jobs).flatMap(({ steps }) => steps)).toHaveLength(24 * 128);
+    expect(run.jobs["build.3"]?.steps[127]).toMatchObject({ name: "check", exitCode: 7 });
+    expect(run.jobs["build.11"]?.outputs).toEqual({ n: "11" });
+    expect(await client.listWorkflowRuns()).toEqual([run]);
+    const file = join(cluster.directory, `${sdk}-${Object.keys(settings)}`);
+    await client.downloadWorkflowRunArtifact("large", "part-11", file);
+    expect(await readFile(file, "utf8")).toBe("n=11\n");
+    if ("kubeconfig" in settings) {
+      const lines = await Array.fromAsync(client.workflowRunLogs("large"));
+      expect(lines.filter(({ stream }) => stream === "stdout")).toHaveLength(24);
+    }
+  }
+});
+
+test("the sweep of e3f56b6 keeps the artifacts without the Runs that produced them", async () => {
+  const { status } = await createSummaryClient(cluster.client.transport).of(workflowRuns).get(metadata);
+  expect(status?.jobDetails?.pages.length).toBeGreaterThan(0);
+  const complete = await cluster.client.of(workflowRuns).get(metadata);
+  const entries = Object.values(complete.status?.jobs ?? {}).flatMap(({ artifacts }) =>
+    Object.values(artifacts ?? {}).map(runUidOf),
+  );
+  const script = `
+    import { sweepArtifacts } from "./runtime/agent/artifacts/artifact-sweep.ts";
+    const [status, entries] = JSON.parse(process.argv[1]);
+    const client = { of: ({ kind }) => ({ list: () => ({ metadata: {}, items: kind === "WorkflowRun" ? [{ status }] : [] }) }) };
+    const store = { list: () => entries.map((runUid) => ({ runUid, modifiedAt: 0 })), delete: console.log };
+    await sweepArtifacts({ client, store, clock: Date, logger: console }, 0, new AbortController().signal);`;
+  const args = ["--input-type=module", "-e", script, JSON.stringify([status, [...entries, "unused"]])];
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: await checkOutRelease("e3f56b6") });
+  expect([entries.length, stdout]).toEqual([24, "unused\n"]);
+}, 300_000);

@@ -1,0 +1,111 @@
+import { expect, test } from "vitest";
+import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
+import { labels } from "#api/labels.ts";
+import { runs, workflowActions, workflowRuns } from "#api/resources.ts";
+import { controllerRevisions } from "#kube/builtin.ts";
+import { oversizedJobs } from "#test/support/large-workflows.ts";
+import { calmWorld } from "./calm-world.ts";
+import { Person } from "./people/person.ts";
+import { claimName, createClaim, storeIn } from "./people/pools.ts";
+import { SimArchive } from "./sim-archive.ts";
+import { namespace, resourceOf } from "./world.ts";
+
+const metadata = { name: "large", namespace };
+const jobs = oversizedJobs('sim output n "${{ matrix.n }}"\nsim artifact part-"${{ matrix.n }}"', "sim exits");
+
+async function largeRun(archive?: SimArchive) {
+  const calm = await calmWorld({ replicas: 1, artifactStore: storeIn(claimName) }, 100, archive);
+  const { world } = calm;
+  await createClaim(new Person(world, "test"));
+  const started: (string | undefined)[] = [];
+  world.addRules({
+    change({ type, resource, object }) {
+      if (type === "ADDED" && resource === resourceOf(runs)) started.push(object.metadata.labels?.[labels.job]);
+    },
+  });
+  const { uid } = (await world.user.of(workflowRuns).create({ metadata, spec: { jobs } })).metadata;
+  return {
+    ...calm,
+    started,
+    stored: () => world.object(workflowRuns, "large")?.status,
+    loaded: async () => (await world.user.of(workflowRuns).get(metadata)).status,
+    entries: async () => (await Array.fromAsync(calm.node.storeOf("cluster", claimName).list())).length,
+    crash(): void {
+      for (const life of world.lives) if (life.kind === "controllers") life.end();
+    },
+    act: (action: WorkflowActionSpec["action"]) =>
+      world.user.of(workflowActions).create({
+        metadata: { name: action.toLowerCase(), namespace },
+        spec: { action, workflowRef: { name: "large", ...(action === "Retry" && { uid }) } },
+      }),
+    async until(holds: () => boolean): Promise<void> {
+      for (let second = 0; second < 1000 && !holds(); second++) await calm.elapse(1000);
+      expect(holds()).toBe(true);
+    },
+  };
+}
+
+test("crashes between a page, the status and its effects lose nothing and repeat nothing", async () => {
+  using t = await largeRun();
+  const writes = { pages: 0, statuses: 0 };
+  t.world.addRules({
+    change({ type, resource }) {
+      if (type === "ADDED" && resource === resourceOf(controllerRevisions) && ++writes.pages % 3 === 1) t.crash();
+      if (resource === resourceOf(workflowRuns) && ++writes.statuses % 7 === 0) t.crash();
+    },
+  });
+  await t.until(() => t.stored()?.phase === "Failed");
+  expect([t.started.length, writes.pages > 12]).toEqual([25, true]);
+  const first = await t.loaded();
+  await t.act("Retry");
+  await t.until(() => t.stored()?.jobs?.publish?.phase === "Suspended");
+  expect(t.stored()?.jobs?.["build.0"]).toBeUndefined();
+
+  // Only the pages refer to the artifacts now. The sweep removes the artifact of the failed attempt.
+  for (const run of t.world.objects(runs)) await t.world.user.of(runs).delete(run.metadata);
+  await t.elapse(140_000);
+  expect(await t.entries()).toBe(24);
+
+  await t.act("Resume");
+  await t.until(() => t.stored()?.phase === "Succeeded");
+  expect(t.started.slice(25)).toEqual(["build.3", "publish"]);
+  expect((await t.loaded())?.jobs).toMatchObject({
+    "build.0": first?.jobs?.["build.0"],
+    "build.3": { attempt: 2, steps: { length: 128 } },
+    publish: { outputs: { last: "23" } },
+  });
+  await t.world.user.of(workflowRuns).delete(metadata);
+  await t.elapse(140_000);
+  expect([t.world.objects(controllerRevisions), await t.entries()]).toEqual([[], 0]);
+});
+
+test("a large run is archived completely, and can be retried from the archive", async () => {
+  using t = await largeRun(new SimArchive());
+  await t.until(() => t.stored() === undefined);
+  await t.act("Retry");
+  await t.until(() => t.stored()?.jobs?.publish?.phase === "Suspended");
+  expect(t.started.slice(25)).toEqual(["build.3"]);
+  expect((await t.loaded())?.jobs?.["build.23"]).toMatchObject({
+    steps: { length: 128 },
+    artifacts: { "part-23": {} },
+  });
+});
+
+test("a run whose page was deleted starts nothing, and does not hold up other runs", async () => {
+  using t = await largeRun();
+  t.world.addRules({
+    change({ resource }) {
+      const name = resource === resourceOf(workflowRuns) && t.stored()?.jobDetails?.pages[0];
+      if (!name || t.world.object(controllerRevisions, name) === undefined) return;
+      t.crash();
+      void t.world.user.of(controllerRevisions).delete({ name, namespace });
+    },
+  });
+  await t.until(() => Boolean(t.stored()?.jobDetails?.pages.length));
+  const [before, count] = [t.stored(), t.started.length];
+  const spec = { jobs: { small: { "runs-on": "bash", steps: [{ run: "sim exits 0" }] } } };
+  await t.world.user.of(workflowRuns).create({ metadata: { name: "small", namespace }, spec });
+  await t.until(() => t.world.object(workflowRuns, "small")?.status?.phase === "Succeeded");
+  expect(t.started.slice(count)).toEqual(["small"]);
+  expect(t.stored()).toMatchObject({ phase: "Running", jobDetails: before?.jobDetails });
+});
