@@ -28,6 +28,8 @@ export async function buildPage(): Promise<BuiltPage> {
     tsconfig: "tsconfig.json",
     transform: { define: { "process.env.NODE_ENV": '"production"' } },
     onLog(level, log) {
+      // This warning depends on how busy the machine is.
+      if (log.code === "PLUGIN_TIMINGS") return;
       if (level === "warn") throw new Error(`building the page: ${log.message}`);
     },
   });
