@@ -1,13 +1,15 @@
 /** Measures what limits and confinement cost. The two Runtimes take turns in short rounds, so that noise affects both alike. */
+import { dirname } from "node:path";
 import type { Command } from "commander";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { runs } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { type BatchWork, connect } from "#sdk/index.ts";
+import { countCpu } from "./cpu.ts";
 import { follower, poolOf } from "./pool.ts";
 import { connectTo, createNamespace, startLocalCluster } from "./setup.ts";
 import type { Table } from "./table.ts";
-import { rate, timed } from "./timing.ts";
+import { repeat, timed } from "./timing.ts";
 
 export const addOptions = (command: Command): Command =>
   command
@@ -20,7 +22,7 @@ export const addOptions = (command: Command): Command =>
 const contained = { confinement: "Required", defaultLimits: { memory: "1Gi", disk: "1Gi", processes: 500 } } as const;
 const source = { inlinePath: "main.py", inline: "def handle(item): return item * 2" };
 
-/** Returns functions that each measure one rate. */
+/** Returns functions that each measure one workload. */
 async function workloads(cleanup: AsyncDisposableStack, spec: Partial<RuntimeSpec>, given?: string) {
   const kubeconfig = given ?? (await startLocalCluster(cleanup)).kubeconfig;
   const { client } = connectTo(cleanup, kubeconfig);
@@ -35,16 +37,19 @@ async function workloads(cleanup: AsyncDisposableStack, spec: Partial<RuntimeSpe
   await Promise.all([poolOf(site, "runs", 64, 1, spec), poolOf(site, "batches", 4, 1, { ...spec, artifactStore })]);
   const all = cleanup.use(await follower(site, runs));
   const cluster = cleanup.use(await connect({ kubeconfig, namespace }));
-  async function itemRate(count: number, work: BatchWork): Promise<number> {
-    const ms = await timed(async () => {
-      for await (const { error } of cluster.map(count, work)) if (error) throw new Error(error.message);
-    });
-    return (1000 * count) / ms;
-  }
+  const map = (work: BatchWork) => async (count: number) => {
+    for await (const { error } of cluster.map(count, work)) if (error) throw new Error(error.message);
+  };
+  const measured = (count: number, work: (count: number) => Promise<unknown>) => async () => {
+    const used = countCpu((command) => (command.includes(dirname(kubeconfig)) ? "cluster" : undefined));
+    const ms = await timed(() => work(count));
+    return { rate: (1000 * count) / ms, cpuMs: (used().get("cluster") ?? 0) / count };
+  };
+  const run = () => all.create({ runtime: "runs", mode: { task: { args: ["true"] } } });
   return {
-    "Runs/s": () => rate(200, 25, () => all.create({ runtime: "runs", mode: { task: { args: ["true"] } } })),
-    "commands/s": () => itemRate(1500, { runtime: "batches", args: ["true"] }),
-    "items/s through a Python handler": () => itemRate(20_000, { runtime: "batches", handler: "main.handle", source }),
+    Runs: measured(200, (count) => repeat(count, 25, run)),
+    "Batch commands": measured(1500, map({ runtime: "batches", args: ["true"] })),
+    "Batch items": measured(20_000, map({ runtime: "batches", handler: "main.handle", source })),
   };
 }
 
@@ -57,10 +62,12 @@ export async function measure(
   // The first two rounds warm up the JIT compiler.
   for (let round = -2; round < rounds; round++) {
     for (const name of Object.keys(sides.floor) as (keyof typeof sides.floor)[]) {
-      const rates = { floor: 0, value: 0 };
-      const order = round % 2 ? (["floor", "value"] as const) : (["value", "floor"] as const);
-      for (const side of order) rates[side] = await sides[side][name]();
-      if (round >= 0) table.add(name, rates.value, { floor: rates.floor, budget: "at least 0.95" });
+      const early = round % 2 ? await sides.floor[name]() : undefined;
+      const { rate, cpuMs } = await sides.value[name]();
+      const floor = early ?? (await sides.floor[name]());
+      if (round < 0) continue;
+      table.add(`${name}/s`, rate, { floor: floor.rate, budget: "at least 0.95" });
+      table.add(`${name}, CPU ms each, without the programs`, cpuMs, { floor: floor.cpuMs });
     }
   }
 }
