@@ -14,6 +14,8 @@ type Database = Kysely<Tables>;
 export function sqlArchive(dialect: Dialect, engine: Engine): Archive {
   const database: Database = new Kysely({ dialect });
   let migrated: Promise<void> | undefined;
+  /** A client that reads the logs of a run requests the same record once for each step. */
+  let lastRead: { readonly bytes: Uint8Array; readonly record: ArchiveRecord } | undefined;
 
   async function use<T>(work: (db: Database) => Promise<T>): Promise<T> {
     migrated ??= migrate(database, engine);
@@ -38,9 +40,13 @@ export function sqlArchive(dialect: Dialect, engine: Engine): Archive {
           .limit(1)
           .executeTakeFirst(),
       );
-      const record = row && decode(row.record);
+      if (row === undefined) return undefined;
+      if (lastRead === undefined || Buffer.compare(lastRead.bytes, row.record) !== 0) {
+        lastRead = { bytes: row.record, record: decode(row.record) };
+      }
+      const { record } = lastRead;
       const { name, uid } = member;
-      if (record === undefined || name === undefined || uid === undefined) return record;
+      if (name === undefined || uid === undefined) return record;
       return membersOf(record).some(({ object: { metadata } }) => metadata.uid === uid && metadata.name === name)
         ? record
         : undefined;
@@ -170,6 +176,8 @@ async function deleteTerms(db: Database, runs: readonly { id: number }[]): Promi
 }
 
 /** Both databases limit the number of parameters in a statement. */
-function* chunks<T>(items: readonly T[], size = 1000): Generator<T[]> {
-  for (let start = 0; start < items.length; start += size) yield items.slice(start, start + size);
+function* chunks<T>(items: Iterable<T>, size = 1000): Generator<T[]> {
+  const chunk: T[] = [];
+  for (const item of items) if (chunk.push(item) === size) yield chunk.splice(0);
+  if (chunk.length > 0) yield chunk;
 }

@@ -47,8 +47,8 @@ function inputsOf({ workflowRun, snapshot }: ArchiveRecord): Record<string, stri
   );
 }
 
-/** Returns all terms of a record. The result can contain duplicates. */
-export function termsOf(namespaceUid: string, record: ArchiveRecord): Buffer[] {
+/** Yields all terms of a record, possibly with duplicates. It is lazy, because a large run has over 100,000 terms. */
+export function* termsOf(namespaceUid: string, record: ArchiveRecord): Generator<Buffer> {
   const { metadata, spec, status } = record.workflowRun;
   const { name, uid, namespace = "", labels = {} } = metadata;
   const facts = [
@@ -66,13 +66,12 @@ export function termsOf(namespaceUid: string, record: ArchiveRecord): Buffer[] {
       ["label", key, value],
     ]),
   ];
-  return [
-    ...facts.flatMap((fact) => [termOf(namespaceUid, ...fact), termOf(allNamespaces, ...fact)]),
-    ...membersOf(record).flatMap(({ kind, object }) =>
-      (["name", "uid"] as const).map((key) => termOf(namespaceUid, kind.resource.kind, key, object.metadata[key])),
-    ),
-    ...entriesOf(record).map((entry) => entryTerm(namespace, entry)),
-  ];
+  for (const fact of facts) yield* [termOf(namespaceUid, ...fact), termOf(allNamespaces, ...fact)];
+  for (const { kind, object } of membersOf(record)) {
+    for (const key of ["name", "uid"] as const)
+      yield termOf(namespaceUid, kind.resource.kind, key, object.metadata[key]);
+  }
+  for (const entry of entriesOf(record)) yield entryTerm(namespace, entry);
 }
 
 /** A run matches if it has one term of each group in `required`, and no term of `excluded`. */

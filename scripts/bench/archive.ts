@@ -29,7 +29,7 @@ async function openDatabase(cleanup: AsyncDisposableStack) {
 
 /** Alternates between a local cluster that has an archive and a local cluster that has none. */
 async function throughput(table: Table, cleanup: AsyncDisposableStack): Promise<void> {
-  const count = 16;
+  const count = 8;
   const steps = Array.from({ length: 10 }, (_, index) => ({ name: `s${index}`, run: "true" }));
   async function prepare(archiveDatabase?: Archive): Promise<() => Promise<number>> {
     const stateDirectory = await tempDirectory(cleanup);
@@ -51,14 +51,14 @@ async function throughput(table: Table, cleanup: AsyncDisposableStack): Promise<
     return async () => {
       finished += count;
       const ms = await timed(async () => {
-        await repeat(count, 8, () => flows.create({ jobs: { a: { "runs-on": "bash", steps } } }));
+        await repeat(count, count, () => flows.create({ jobs: { a: { "runs-on": "bash", steps } } }));
         await poll("the archive", isArchived, 10);
       });
       return (1000 * count) / ms;
     };
   }
   const [without, withArchive] = [await prepare(), await prepare((await openDatabase(cleanup)).archive)];
-  for (let round = -2; round < 7; round++) {
+  for (let round = -2; round < 11; round++) {
     const [floor, value] = [await without(), await withArchive()];
     if (round >= 0) table.add("archived workflows of ten steps, per second", value, { floor, budget: "0.9 times" });
   }
