@@ -9,7 +9,7 @@ import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { givenInputs } from "#workflows/run-inputs.ts";
 import { readSnapshot } from "#workflows/snapshot.ts";
 import { type ArchiveQuery, type ArchiveRecord, InvalidQueryError, type MemberRef } from "./port.ts";
-import { membersOf, entriesOf } from "./record.ts";
+import { entriesOf, membersOf } from "./record.ts";
 
 const termOf = (scope: string, ...fact: string[]): Buffer =>
   hash("sha256", JSON.stringify([scope, ...fact]), "buffer").subarray(0, 15);

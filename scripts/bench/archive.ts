@@ -9,6 +9,7 @@ import { systemClock as clock, silentLogger as logger, systemRandom as random } 
 import { startCluster } from "#local/cluster.ts";
 import { componentEntry } from "#test/integration/support/entry.ts";
 import { startPostgres } from "#test/support/postgres.ts";
+import { countCpu } from "./cpu.ts";
 import { follower, poolOf } from "./pool.ts";
 import { tempDirectory } from "./setup.ts";
 import type { Table } from "./table.ts";
@@ -31,7 +32,7 @@ async function openDatabase(cleanup: AsyncDisposableStack) {
 async function throughput(table: Table, cleanup: AsyncDisposableStack): Promise<void> {
   const count = 8;
   const steps = Array.from({ length: 10 }, (_, index) => ({ name: `s${index}`, run: "true" }));
-  async function prepare(archiveDatabase?: Archive): Promise<() => Promise<number>> {
+  async function prepare(archiveDatabase?: Archive): Promise<() => Promise<{ rate: number; cpuMs: number }>> {
     const stateDirectory = await tempDirectory(cleanup);
     const { client, stop } = await startCluster({
       stateDirectory,
@@ -50,17 +51,22 @@ async function throughput(table: Table, cleanup: AsyncDisposableStack): Promise<
       !archiveDatabase || (await archiveDatabase.namespaceUids("default"))[0]?.runs === finished;
     return async () => {
       finished += count;
+      const cpu = countCpu((command, pid) =>
+        pid === process.pid || command.includes(stateDirectory) || command.startsWith("postgres: ") ? "all" : undefined,
+      );
       const ms = await timed(async () => {
         await repeat(count, count, () => flows.create({ jobs: { a: { "runs-on": "bash", steps } } }));
         await poll("the archive", isArchived, 10);
       });
-      return (1000 * count) / ms;
+      return { rate: (1000 * count) / ms, cpuMs: (cpu().get("all") ?? 0) / count };
     };
   }
   const [without, withArchive] = [await prepare(), await prepare((await openDatabase(cleanup)).archive)];
   for (let round = -2; round < 11; round++) {
     const [floor, value] = [await without(), await withArchive()];
-    if (round >= 0) table.add("archived workflows of ten steps, per second", value, { floor, budget: "0.9 times" });
+    if (round < 0) continue;
+    table.add("archived workflows of ten steps, per second", value.rate, { floor: floor.rate, budget: "0.9 times" });
+    table.add("CPU time of kruntimes and PostgreSQL per workflow, ms", value.cpuMs, { floor: floor.cpuMs });
   }
 }
 
