@@ -1,0 +1,31 @@
+import { globSync } from "node:fs";
+import { dirname } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { runs, runtimes, workflowRuns } from "#api/resources.ts";
+import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/support/cluster.ts";
+import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { createRelease, leaveCluster, runRelease } from "#test/support/archived-runs.ts";
+
+test("a real agent's sweep keeps an archived run's data, and krt retries that run", { timeout: 180_000 }, async () => {
+  const cluster = await TestCluster.start({ storage: "sqlite", pool: { sweepIntervalMs: 1000 } });
+  onTestFinished(() => cluster.stop());
+  const { kubeconfig } = cluster.cluster;
+  await cluster.create(persistentVolumeClaims, claim);
+  await cluster.create(runtimes, bashRuntime());
+  await createRelease(cluster);
+  const failed = await runRelease(cluster, "kept", "north");
+  await leaveCluster(cluster, "kept");
+  await runRelease(cluster, "dropped", "south");
+  await leaveCluster(cluster, "dropped");
+  await krtHere(kubeconfig, ["workflow", "delete-archived", "dropped"]);
+  const stored = () => globSync("**/artifacts/app.txt", { cwd: dirname(kubeconfig) });
+  await expect.poll(stored, { timeout: 90_000, interval: 500 }).toHaveLength(1);
+
+  expect(await krtHere(kubeconfig, ["workflow", "retry", "kept"])).toMatchObject({ code: 0 });
+  const { status } = await cluster.until(workflowRuns, "kept", (run) => run.status?.completionTime !== undefined);
+  expect(status).toMatchObject({ attempt: 2, jobs: { build: failed.status?.jobs?.build, deploy: { attempt: 2 } } });
+  expect((await cluster.client.of(runs).list({ namespace })).items).toHaveLength(1);
+  const { out } = await krtHere(kubeconfig, ["logs", "workflowrun/kept"]);
+  expect(out.match(/built for north|style is fine/g)?.sort()).toEqual(["built for north", "style is fine"]);
+});
