@@ -1,6 +1,6 @@
 import { StatusError } from "#kube/transport.ts";
-import { confinement } from "./confinement.ts";
 import { archive } from "./archive.ts";
+import { confinement } from "./confinement.ts";
 import { type CheckContext, type Finding, read } from "./finding.ts";
 import { autoscalers, istio, restoredData, restoredWork, signingKey } from "./integrations.ts";
 import { clientSubjects, eksAccess, nodeRestrictions } from "./managed.ts";

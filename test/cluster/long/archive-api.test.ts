@@ -15,10 +15,8 @@ test.runIf(ownCluster)(
     const archive = cleanup.adopt(postgresArchive(postgres.urlFile()), (opened) => opened.close());
     const secret = { name: "archive-api", namespace: platformNamespace };
     const labels = { "kruntimes.io/test": "true" };
-    await apply([
-      { apiVersion: "v1", kind: "Namespace", metadata: { name: platformNamespace, labels } },
-      { apiVersion: "v1", kind: "Secret", metadata: secret, stringData: { uri: postgres.url } },
-    ]);
+    const credentials = { apiVersion: "v1", kind: "Secret", metadata: secret, stringData: { uri: postgres.url } };
+    await apply([{ apiVersion: "v1", kind: "Namespace", metadata: { name: platformNamespace, labels } }, credentials]);
     cleanup.defer(() => installPlatform());
     await installPlatform({ archive: { secretName: secret.name } }, { timeout: "6m" });
     const { name } = cleanup.use(await testNamespace("archive-api"));
