@@ -53,6 +53,15 @@ test("a Run that touches no files only needs the fast path", async () => {
   expect(runParents(root).flatMap((parent) => fs.readdirSync(parent))).toEqual([]);
 });
 
+test("the script of a step is removed on the fast path", async () => {
+  const { layout, root } = await prepared("quick");
+  fs.mkdirSync(layout.source);
+  fs.writeFileSync(`${layout.source}/script`, "true");
+  const refuse = () => Promise.reject(new Error("the plain way was taken"));
+  await removeRun(await openSystemFiles(root, { ...directDisk, open: refuse }), layout);
+  expect(runParents(root).flatMap((parent) => fs.readdirSync(parent))).toEqual([]);
+});
+
 test("preparing again removes all earlier files", async () => {
   const { files, layout, root } = await prepared("quick");
   const fresh = treeOf(root);

@@ -3,6 +3,8 @@ import { isDirectoryName, runLayout, runParents } from "#files/layout.ts";
 import { type Files, isFilesError, type Skeleton } from "#files/port.ts";
 
 const emptyDirectory: Skeleton = { mode: 0o755, entries: {} };
+/** The source directory of an inline script, which every workflow step has. */
+const inlineSource: Skeleton = { mode: 0o755, entries: { script: { mode: 0o755 } } };
 const nameOf = (path: string) => path.slice(path.lastIndexOf("/") + 1);
 
 /** Where a program leaves its results, in the directory of the attempt. */
@@ -51,6 +53,7 @@ export async function removeRun(files: Files, layout: RunLayout): Promise<void> 
   if (layout.workspace === undefined && !files.skeletons?.remove(layout.workingDirectory, emptyDirectory)) {
     await files.remove(layout.workingDirectory);
   }
+  files.skeletons?.remove(layout.source, inlineSource);
   if (!files.skeletons?.remove(layout.runDirectory, skeletonOf(layout))) await files.remove(layout.runDirectory);
 }
 
