@@ -26,6 +26,7 @@ const suites: Readonly<Record<string, readonly string[]>> = {
   gvisor: [...long("gvisor"), "{runtime,lib/files,controllers/runtime-pool}/**"],
   clients: [...long("client"), "{sdk,gateway,extension-api,test/clients}/**"],
   functions: [...long("functions"), "**/{function,functions}/**"],
+  archive: [...long("archive"), "{controllers,extension-api,lib}/archive/**", "controllers/workflow-restore/**"],
   upgrade: [...long("{upgrade,release}"), "{crds,machines,lib/stores,runtime/snapshots,controllers/runtime-pool}/**"],
   install: [
     ...long("install"),
