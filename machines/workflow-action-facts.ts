@@ -116,7 +116,7 @@ export function whyNameTaken({ name, wantedUid, holder, now }: Archived): string
   }
   if (holder === undefined || holder.isPlaceholder) return undefined;
   return holder.restoredFrom === wantedUid
-    ? `another Retry has already recreated WorkflowRun ${name}; it now has UID ${holder.uid}`
+    ? `another Retry has already recreated WorkflowRun ${name} with UID ${holder.uid}; to retry it again, use that UID or only the name`
     : `a different WorkflowRun (UID ${holder.uid}) now has the name ${name}; retry the archived run after that run is deleted`;
 }
 

@@ -5,8 +5,10 @@ import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { type KubeObject, keyOf, type ObjectMeta } from "#api/meta.ts";
 import { isTerminal } from "#api/runs.ts";
+import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { ArchiveRecord } from "#archive/port.ts";
+import { hasLostJobs } from "#archive/record.ts";
 import type { Informers } from "#controllers/informers.ts";
 import type { ControllerRevision } from "#kube/builtin.ts";
 import { isChildOf } from "#workflows/child-meta.ts";
@@ -48,28 +50,46 @@ function actedOn({ metadata, spec, status }: WorkflowAction, { metadata: target 
   );
 }
 
-/** Whether the record has every child that a status names, and none of its objects will change any more. */
-export function isSettled({ workflowRun, calledRuns, runs, batches }: ArchiveRecord): boolean {
-  const family = [workflowRun, ...calledRuns];
+/** Returns the children that the current attempt has created, and that the record does not contain. */
+function missingChildren({ workflowRun, calledRuns, runs, batches }: ArchiveRecord): string[] {
   const present = new Set([...calledRuns, ...runs, ...batches].map(({ metadata }) => metadata.name));
-  // A step without an exit code can name a Run that was never created. A job that a Retry kept can name a deleted child.
-  const expected =
-    (workflowRun.status?.attempt ?? 1) > 1
-      ? []
-      : family
-          .flatMap(({ status }) => Object.values(status?.jobs ?? {}))
-          .flatMap(({ phase, workflowRunName, batchName, steps = [] }) => [
-            phase === "Succeeded" ? (workflowRunName ?? batchName) : undefined,
-            ...steps
-              .flatMap((step) => step.steps ?? [step])
-              .map((step) => (step.exitCode === undefined ? undefined : step.runName)),
-          ]);
+  const start = parseTime(workflowRun.status?.startTime) ?? 0;
   return (
-    expected.every((name) => name === undefined || present.has(name)) &&
-    family.every(({ status }) => hasEnded(status?.phase) && !status?.appliedActions?.length) &&
+    [workflowRun, ...calledRuns]
+      .flatMap(({ status }) => Object.values(status?.jobs ?? {}))
+      // A job that a Retry kept can name a child that is only in an earlier record.
+      .filter(({ startTime }) => (parseTime(startTime) ?? start) >= start)
+      .flatMap(({ phase, workflowRunName, batchName, steps = [] }) => [
+        phase === "Succeeded" ? (workflowRunName ?? batchName) : undefined,
+        // A step without an exit code can name a Run that was never created.
+        ...steps
+          .flatMap((step) => step.steps ?? [step])
+          .map((step) => (step.exitCode === undefined ? undefined : step.runName)),
+      ])
+      .flatMap((name) => (name === undefined || present.has(name) ? [] : name))
+  );
+}
+
+/** Whether the record has every child that a status names, and none of its objects will change any more. */
+export function isSettled(record: ArchiveRecord): boolean {
+  const { workflowRun, calledRuns, runs, batches } = record;
+  return (
+    missingChildren(record).length === 0 &&
+    [workflowRun, ...calledRuns].every(({ status }) => hasEnded(status?.phase) && !status?.appliedActions?.length) &&
     runs.every(({ status }) => isTerminal(status?.phase)) &&
     batches.every(isBatchDone)
   );
+}
+
+/** Describes the parts of a run that were deleted before they could be collected. */
+export function missingParts(record: ArchiveRecord): string[] {
+  const { workflowRun, calledRuns, snapshot } = record;
+  const children = missingChildren(record);
+  return [
+    workflowRun.status?.snapshotRef !== undefined && snapshot === undefined && "its definition",
+    [workflowRun, ...calledRuns].some(hasLostJobs) && "the details of its jobs",
+    children.length > 0 && `${children.length} of its child objects, such as ${children[0]}`,
+  ].filter((part) => part !== false);
 }
 
 /** Removes the metadata that only has a meaning in the cluster. */

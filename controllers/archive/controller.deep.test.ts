@@ -1,11 +1,12 @@
 import { beforeEach, expect, test } from "vitest";
 import { archiveFinalizer } from "#api/archive-state.ts";
+import { maxListedJobs } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import type { Archive } from "#archive/port.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
 import { type Controllers, createControllers } from "#controllers/index.ts";
-import { namespaces, pods } from "#kube/builtin.ts";
+import { controllerRevisions, namespaces, pods } from "#kube/builtin.ts";
 import { silentLogger as logger } from "#kube/silent-logger.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
@@ -77,7 +78,7 @@ const metric = (suffix: string) =>
 
 async function failedRun(spec: Parameters<ActionWorld["run"]>[2] = {}): Promise<void> {
   await world.run("a", { build: job(["s"]) }, spec);
-  await world.finish("a", "build", "s", "Failed");
+  await world.finish("a", "build", "s", "Failed", { exitCode: 1 });
 }
 
 test("a run is archived with its definition, called runs, steps and actions, and stays in the cluster", async () => {
@@ -194,6 +195,84 @@ test("a deleted run is archived with its deleted steps if the database returns i
   failure = undefined;
   await elapse(30_000);
   expect([await live(), (await archived())?.runs.length]).toEqual([undefined, 1]);
+});
+
+/** Requests a Retry of the run with this UID, and returns a function that reads the action's status. */
+async function retry(uid: string) {
+  const { metadata } = await world.create("a", "Retry", { workflowRef: { name: "a", uid } });
+  return async () => (await world.action(metadata.name)).status;
+}
+
+test("a Retry of a deleted run waits until that run is archived", async () => {
+  failure = "full";
+  await start();
+  await failedRun();
+  const { uid } = (await world.target("a")).metadata;
+  await remove();
+  const result = await retry(uid);
+  await elapse(5000);
+  failure = undefined;
+  await world.plane.until(async () => (await result())?.phase !== "Pending");
+  expect(await result()).toMatchObject({ phase: "Succeeded", resultingWorkflow: { name: "a" } });
+});
+
+test("a record does not expire while a run that was restored from it needs its steps", async () => {
+  await start({ clusterRetentionSeconds: 1, retentionSeconds: 100 });
+  await world.run("a", { build: job(["s"]), deploy: job(["s"], { needs: ["build"] }) });
+  await world.finish("a", "build", "s");
+  await elapse(1000);
+  await world.finish("a", "deploy", "s", "Failed");
+  const { uid } = (await world.target("a")).metadata;
+  const keptStep = (await world.child("a", "build", "s"))?.metadata.uid ?? "";
+  await elapse(90_000);
+  await retry(uid);
+  await elapse(90_000);
+  expect(await database.referencedEntries(namespace, [keptStep])).toEqual([keptStep]);
+  await world.finish("a", "deploy", "s");
+  await elapse(60_000);
+  expect((await database.list({ limit: 9 })).items).toMatchObject([{ workflowRun: { status: { attempt: 2 } } }]);
+  expect(await database.referencedEntries(namespace, [keptStep])).toEqual([keptStep]);
+  expect(reasons).not.toContain("PartlyArchived");
+});
+
+test.each([1, 2])("a run whose step was deleted before attempt %i was archived is reported", async (attempt) => {
+  failure = "down";
+  await start();
+  await failedRun();
+  if (attempt === 2) {
+    await elapse(1000);
+    await world.ask("a", "Retry");
+    await elapse(1000);
+    await world.finish("a", "build", "s", "Failed", { exitCode: 1 });
+  }
+  await world.plane.client.of(runs).delete((await world.child("a", "build", "s"))?.metadata ?? expect.unreachable());
+  failure = undefined;
+  await start();
+  await elapse(61_000);
+  expect([await archived(), reasons.at(-1)]).toEqual([expect.anything(), "PartlyArchived"]);
+});
+
+test("a large run that lost its pages before it was archived is reported, and is not restored", async () => {
+  failure = "down";
+  await start();
+  const strategy = { matrix: { n: Array.from({ length: maxListedJobs / 2 }, (_, index) => index) } };
+  const wide = job([], { strategy, steps: [{ name: "s", if: "false", run: "true" }] });
+  const { metadata } = await world.run("a", { build: job(["s"]), left: wide, right: wide });
+  await world.plane.until(async () => (await world.child("a", "build", "s")) !== undefined);
+  await world.finish("a", "build", "s", "Failed");
+  await world.plane.until(async () => (await world.status("a")).phase === "Failed");
+  const revisions = world.plane.client.of(controllerRevisions);
+  for (const page of (await revisions.list()).items) await revisions.delete(page.metadata);
+  expect((await world.status("a")).jobDetails).toBeDefined();
+  await remove();
+  failure = undefined;
+  await start();
+  await elapse(1000);
+  const result = await retry(metadata.uid);
+  await elapse(1000);
+  expect(await result()).toMatchObject({ reason: "NothingToRetry", message: expect.stringContaining("saved copy") });
+  expect(await live()).toBeUndefined();
+  expect(reasons).toContain("PartlyArchived");
 });
 
 test("turning the archive off removes the finalizer and ignores the retention, and turning it on catches up", async () => {

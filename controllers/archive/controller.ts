@@ -8,12 +8,13 @@ import type { Archive, ArchiveRecord } from "#archive/port.ts";
 import { mergeRecords } from "#archive/record.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
+import { ownerOf } from "#controllers/workflow-run/family.ts";
 import { controllerRevisions, namespaces } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import type { Metric } from "#process/metrics.ts";
-import { collectRecord, isSettled } from "./collect.ts";
+import { collectRecord, isSettled, missingParts } from "./collect.ts";
 import { createMaintenance } from "./maintenance.ts";
 import { awaitsArchive, patchMetadata, protect } from "./protection.ts";
 
@@ -45,8 +46,16 @@ export function createArchiver(deps: ControllerDeps, informers: Informers, setti
   const waiting = () => [...informers.workflowRuns.values()].filter(awaitsArchive);
   const maintenance =
     archive &&
-    createMaintenance(deps, archive, settings.retentionSeconds, () => {
-      for (const run of waiting()) controller.enqueue(keyOf(run));
+    createMaintenance(deps, archive, {
+      retentionSeconds: settings.retentionSeconds,
+      // Only the original record refers to the logs of the jobs that a restored run has kept, until that run is archived too.
+      keptUids: () =>
+        [...informers.workflowRuns.values()].flatMap((run) =>
+          ownerOf(run) === undefined ? (run.status?.restoredFrom?.uid ?? []) : [],
+        ),
+      onRecovery() {
+        for (const run of waiting()) controller.enqueue(keyOf(run));
+      },
     });
   /** The records that are not stored yet, by UID. Deleting a namespace removes a run's children while the run still waits. */
   const unstored = new Map<string, ArchiveRecord>();
@@ -74,7 +83,12 @@ export function createArchiver(deps: ControllerDeps, informers: Informers, setti
     const leftMs = deleted + deletionTimeoutMs - clock.now();
     if (leftMs > 0) return outcome.kind === "retry" ? retry(outcome.error, leftMs) : after(leftMs, "deletion timeout");
     await release(run);
-    reportLoss(run);
+    lostRuns++;
+    reportLoss(
+      run,
+      "NotArchived",
+      "the WorkflowRun was deleted without being archived, because the archive was unavailable",
+    );
     return done;
   }
 
@@ -106,6 +120,9 @@ export function createArchiver(deps: ControllerDeps, informers: Informers, setti
       throw error;
     }
     unstored.delete(uid);
+    const missing = missingParts(record).join("; ");
+    if (missing !== "")
+      reportLoss(run, "PartlyArchived", `parts of the WorkflowRun were deleted before it was archived: ${missing}`);
     return "stored";
   }
 
@@ -116,11 +133,9 @@ export function createArchiver(deps: ControllerDeps, informers: Informers, setti
   }
 
   /** A namespace that is being deleted accepts no Events, so the log also names the run. */
-  function reportLoss(run: WorkflowRun): void {
-    lostRuns++;
-    const message = "the WorkflowRun was deleted without being archived, because the archive was unavailable";
+  function reportLoss(run: WorkflowRun, reason: "NotArchived" | "PartlyArchived", message: string): void {
     deps.logger.error(message, { key: keyOf(run), uid: run.metadata.uid });
-    recordEvent(deps.recorder, workflowRuns, run, { type: "Warning", reason: "NotArchived", message });
+    recordEvent(deps.recorder, workflowRuns, run, { type: "Warning", reason, message });
   }
 
   const ageOf = ({ status }: WorkflowRun): number => clock.now() - (parseTime(status?.completionTime) ?? 0);

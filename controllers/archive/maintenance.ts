@@ -11,6 +11,13 @@ export interface Maintenance {
   check(): void;
 }
 
+export interface MaintenanceOptions {
+  readonly retentionSeconds: number | undefined;
+  /** Returns the runs whose records must not expire now. */
+  readonly keptUids: () => readonly string[];
+  readonly onRecovery: () => void;
+}
+
 const intervalMs = 30_000;
 /** The number of runs that one transaction deletes. */
 const batchSize = 100;
@@ -19,8 +26,7 @@ const batchSize = 100;
 export function createMaintenance(
   deps: BasePorts,
   archive: Archive,
-  retentionSeconds: number | undefined,
-  onRecovery: () => void,
+  { retentionSeconds, keptUids, onRecovery }: MaintenanceOptions,
 ): Maintenance {
   const controller = createController({ name: "archive-maintenance", reconcile, maxDelayMs: 10_000, ...deps });
   const check = () => controller.enqueue("database");
@@ -32,7 +38,7 @@ export function createMaintenance(
         retentionSeconds === undefined ? 0 : Math.floor(deps.clock.now() - retentionSeconds * 1000);
       // After a failure, delete a single run, in case a batch of very large runs exceeded the statement timeout.
       const limit = isUp ? batchSize : 1;
-      const deleted = await archive.expire(finishedBefore, limit);
+      const deleted = await archive.expire(finishedBefore, limit, keptUids());
       if (!isUp) onRecovery();
       isUp = true;
       return after(deleted < limit ? intervalMs : 0, "archive retention");

@@ -112,13 +112,14 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
       applied.find(({ uid }) => uid === action.metadata.uid) ??
       rejectionOf(archiveObservers, { action, archived, live, now: clock.now() });
     if (result !== undefined) return finish(result);
+    // The deleted run may be the target, whose latest attempt is not archived yet.
+    if (live?.metadata.deletionTimestamp !== undefined) return after(recheckIntervalMs, "the name is not free yet");
     if (record === undefined || archived === undefined)
       throw new Error("the statechart accepted a run that is not archived");
 
     const plan = await sources.archivedPlan(record.workflowRun, record.snapshot);
     const { rejection, status } = retryArchived(action, archived, plan, clock.now());
     if (rejection !== undefined) return finish(rejection);
-    if (live?.metadata.deletionTimestamp !== undefined) return after(recheckIntervalMs, "the name is not free yet");
     if (live && !hasClaimed(action, live) && (ownerOf(live) || !isCopyOf(archived, live))) return discard(live);
 
     const placeholder = live ?? (await api.create(placeholderOf(archived, action.metadata.namespace ?? "")));

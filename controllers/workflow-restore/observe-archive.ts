@@ -1,3 +1,4 @@
+import { hasArchiveFinalizer } from "#api/archive-state.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
@@ -23,6 +24,7 @@ export const archiveObservers: Observers<typeof workflowActionMachine, ArchiveSe
       restoredFrom: live.status?.restoredFrom?.uid,
       deletedAt: parseTime(live.metadata.deletionTimestamp),
     };
-    return { name, wantedUid, isArchived: archived !== undefined, holder, now };
+    const isAboutToBeArchived = live?.metadata.uid === wantedUid && hasArchiveFinalizer(live);
+    return { name, wantedUid, isArchived: archived !== undefined || isAboutToBeArchived, holder, now };
   },
 };

@@ -1,5 +1,6 @@
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { AppliedAction, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { hasLostJobs } from "#archive/record.ts";
 import { drain } from "#controllers/workflow-run/actions/drain.ts";
 import { Budget } from "#controllers/workflow-run/budget.ts";
 import { withHistory } from "#machines/history.ts";
@@ -23,7 +24,8 @@ export function retryArchived(
   const run = { ...archived, status: inheritedStatus(archived) };
   const { snapshot, taken, answers } = drain(restoreWorkflowRun(run.status), [action], {
     run,
-    ...(plan && { plan }),
+    // A summary of the jobs does not show which of them must run again.
+    ...(plan && !hasLostJobs(archived) && { plan }),
     isGraphUnavailable: false,
     waitingBelow: () => [],
     runUids: new Set(),

@@ -17,7 +17,9 @@ const findAny = (terms: readonly Buffer[]) =>
   sql`(select 1 from kruntimes_terms o where o.term in (${sql.join(terms)}) and o.created = t.created and o.run_id = t.run_id limit 1)`;
 
 export async function listRuns(db: Kysely<Tables>, query: ArchiveQuery): Promise<ArchivePage> {
-  const { limit, since = 0, until = Number.MAX_SAFE_INTEGER, namespaceUids, nameContains } = query;
+  const { limit, nameContains } = query;
+  // A timestamp can have microseconds, and PostgreSQL rejects a fraction as a value for an integer column.
+  const [since, until] = [Math.ceil(query.since ?? 0), Math.ceil(query.until ?? Number.MAX_SAFE_INTEGER)];
   const { required, excluded } = filterOf(query);
   const [created, id] = query.continue ? parseToken(query.continue) : [until, 0];
   const scan = (term: Buffer) =>
@@ -35,11 +37,10 @@ export async function listRuns(db: Kysely<Tables>, query: ArchiveQuery): Promise
   }
 
   const rows = [];
-  for (const term of namespaceUids?.length === 0 ? [] : rarest.terms) {
+  for (const term of rarest.terms) {
     let select = scan(term).innerJoin("kruntimes_runs as r", "r.id", "t.run_id");
     for (const terms of required) if (terms !== rarest.terms) select = select.where(findAny(terms), "is not", null);
     if (excluded.length > 0) select = select.where(findAny(excluded), "is", null);
-    if (namespaceUids) select = select.where("r.namespace_uid", "in", namespaceUids);
     // Names contain no wildcards and no spaces, so a search for any other character matches nothing.
     if (nameContains) select = select.where("r.name", "like", `%${nameContains.replace(/[^a-z0-9.-]/g, " ")}%`);
     rows.push(

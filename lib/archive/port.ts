@@ -28,8 +28,6 @@ export type MemberRef = { readonly kind: "WorkflowRun" | "Run" | "Batch" } & (
 export interface ArchiveQuery {
   /** If not set, the query covers all namespaces, including deleted ones. */
   readonly namespaceUid?: string | undefined;
-  /** Restricts a query over all namespaces. */
-  readonly namespaceUids?: readonly string[] | undefined;
   readonly name?: string | undefined;
   /** A part of the name. This filter has no index. */
   readonly nameContains?: string | undefined;
@@ -74,8 +72,8 @@ export interface Archive {
    * namespace's runs are kept until the runs expire.
    */
   referencedEntries(namespace: string, entries: readonly string[]): Promise<string[]>;
-  /** Deletes up to `limit` records of runs that finished before a time, and returns their number. */
-  expire(finishedBefore: number, limit: number): Promise<number>;
+  /** Deletes up to `limit` records of runs that finished before a time, except for `keptUids`, and returns their number. */
+  expire(finishedBefore: number, limit: number, keptUids: readonly string[]): Promise<number>;
   /** Lists the UIDs of the namespaces that have had this name and have records. */
   namespaceUids(namespace: string): Promise<{ uid: string; runs: number; lastFinished: number }[]>;
   /** Moves all records of one namespace UID to another. */

@@ -52,6 +52,15 @@ test("a corrected password takes effect without a restart", async () => {
   expect(await count(rotated)).toBe(0);
 });
 
+test("a connection string for an empty database takes effect without a restart", async () => {
+  const file = postgres.urlFile();
+  const moved = open(file);
+  await moved.put("ns", archiveRecord("a"));
+  await postgres.query("create database replacement");
+  writeFileSync(file, postgres.url.replace(/postgres$/, "replacement"));
+  expect(await count(moved)).toBe(0);
+});
+
 test("a crash of the database fails requests until it is back, and loses no record", async () => {
   await archive.put("ns", archiveRecord("a"));
   await postgres.kill();

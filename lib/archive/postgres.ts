@@ -11,8 +11,9 @@ const defaultTimeoutMs = 10_000;
 /** Opens the archive whose connection string is in a file. The file is read for each operation, so a new password needs no restart. */
 export function postgresArchive(urlFile: string, timeoutMs = defaultTimeoutMs): Archive {
   let current: { readonly url: string; readonly pool: pg.Pool } | undefined;
+  const readUrl = async () => (await readFile(urlFile, "utf8")).trim();
   async function connect(): Promise<pg.PoolClient> {
-    const url = (await readFile(urlFile, "utf8")).trim();
+    const url = await readUrl();
     if (current?.url !== url) {
       const pool = createPool(url, timeoutMs);
       void current?.pool.end();
@@ -26,7 +27,7 @@ export function postgresArchive(urlFile: string, timeoutMs = defaultTimeoutMs): 
     pool: { connect, end: async () => current?.pool.end(), options: {} },
     onCreateConnection: async (connection) => void (await connection.executeQuery(CompiledQuery.raw(limits))),
   });
-  return sqlArchive(dialect, "postgres");
+  return sqlArchive(dialect, "postgres", readUrl);
 }
 
 const sslModes = ["disable", "require", "verify-ca", "verify-full"];

@@ -11,11 +11,26 @@ export function mergeRecords(earlier: ArchiveRecord | undefined, later: ArchiveR
   return {
     ...earlier,
     ...later,
-    calledRuns: union(earlier.calledRuns, later.calledRuns),
+    workflowRun: withJobsOf([earlier.workflowRun], later.workflowRun),
+    calledRuns: union(
+      earlier.calledRuns,
+      later.calledRuns.map((run) => withJobsOf(earlier.calledRuns, run)),
+    ),
     runs: union(earlier.runs, later.runs),
     batches: union(earlier.batches, later.batches),
     actions: union(earlier.actions, later.actions),
   };
+}
+
+/** Whether a large run has only the summary of its jobs, because its pages were deleted before they were loaded. */
+export const hasLostJobs = ({ status }: WorkflowRun): boolean => status?.jobDetails !== undefined;
+
+/** Prefers an earlier copy of the same attempt to a run that has lost its jobs. */
+function withJobsOf(earlier: readonly WorkflowRun[], run: WorkflowRun): WorkflowRun {
+  if (!hasLostJobs(run)) return run;
+  const isSameEnd = ({ metadata, status }: WorkflowRun) =>
+    metadata.uid === run.metadata.uid && status?.completionTime === run.status?.completionTime;
+  return earlier.find(isSameEnd) ?? run;
 }
 
 const union = <T extends KubeObject>(earlier: readonly T[], later: readonly T[]): T[] => [
@@ -24,7 +39,7 @@ const union = <T extends KubeObject>(earlier: readonly T[], later: readonly T[])
 
 export function summaryOf(run: WorkflowRun): WorkflowRun {
   const { jobs: _jobs, caller: _caller, ...spec } = run.spec;
-  const { jobs: _results, history: _history, ...status } = run.status ?? { phase: "Pending" };
+  const { jobs: _results, jobDetails: _details, history: _history, ...status } = run.status ?? { phase: "Pending" };
   return { ...run, spec, status };
 }
 

@@ -10,17 +10,23 @@ import { entryTerm, memberTerm, termsOf } from "./terms.ts";
 
 type Database = Kysely<Tables>;
 
-/** Connects and migrates on first use, so that a component starts while the database is down. */
-export function sqlArchive(dialect: Dialect, engine: Engine): Archive {
+/**
+ * Connects and migrates on first use, so that a component starts while the database is down.
+ *
+ * @param locate returns the address of the database. A new address can lead to a database that has no tables yet.
+ */
+export function sqlArchive(dialect: Dialect, engine: Engine, locate?: () => Promise<string>): Archive {
   const database: Database = new Kysely({ dialect });
-  let migrated: Promise<void> | undefined;
+  let migration: { readonly address: string | undefined; readonly done: Promise<void> } | undefined;
   /** A client that reads the logs of a run requests the same record once for each step. */
   let lastRead: { readonly bytes: Uint8Array; readonly record: ArchiveRecord } | undefined;
 
   async function use<T>(work: (db: Database) => Promise<T>): Promise<T> {
-    migrated ??= migrate(database, engine);
-    await migrated.catch((error: unknown) => {
-      migrated = undefined;
+    const address = await locate?.();
+    if (migration === undefined || migration.address !== address)
+      migration = { address, done: migrate(database, engine) };
+    await migration.done.catch((error: unknown) => {
+      migration = undefined;
       throw error;
     });
     return work(database);
@@ -58,12 +64,13 @@ export function sqlArchive(dialect: Dialect, engine: Engine): Archive {
         return (await deleteTerms(db, await run.returning("id").execute())) > 0;
       }),
 
-    expire: (finishedBefore, limit) =>
+    expire: (finishedBefore, limit, keptUids) =>
       atomically(async (db) => {
         const oldest = db
           .selectFrom("kruntimes_runs")
           .select("id")
           .where("finished", "<", finishedBefore)
+          .$if(keptUids.length > 0, (select) => select.where("uid", "not in", keptUids))
           .orderBy("finished")
           .limit(limit);
         // PostgreSQL rechecks only the outer condition if a run is archived again during this statement.

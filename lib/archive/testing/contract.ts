@@ -46,6 +46,13 @@ export function testArchiveContract(current: () => Archive): void {
     expect((await find("a"))?.runs).toEqual([stepRun("one"), stepRun("two")]);
   });
 
+  test("a large run whose pages were deleted does not replace its complete jobs", async () => {
+    const jobs = { "test.0": { phase: "Succeeded" } } as const;
+    await put("a", { status: { jobs } });
+    await put("a", { status: { jobs: {}, jobDetails: { pages: ["deleted"], recent: "{}" } } });
+    expect((await find("a"))?.workflowRun).toEqual(archiveRecord("a", { status: { jobs } }).workflowRun);
+  });
+
   test("filters can be combined, and pages lose no runs that have the same creation time", async () => {
     await put("a", { metadata: { labels: { team: "x" } }, spec: { inputs: { size: 3 } } });
     await put("b", { metadata: { labels: { team: "y" } }, status: { phase: "Failed", reason: "Stopped" } });
@@ -63,6 +70,8 @@ export function testArchiveContract(current: () => Archive): void {
       [{ reason: "Stopped" }, "b"],
       [{ since: 2000 }, "c"],
       [{ until: 2000 }, "ba"],
+      [{ since: 1000.001 }, "c"],
+      [{ until: 1000.001 }, "ba"],
       [{ inputs: { size: "3" }, workflow: "build" }, "a"],
       [{ labelSelector: "team" }, "ba"],
       [{ labelSelector: "!team" }, "c"],
@@ -71,8 +80,6 @@ export function testArchiveContract(current: () => Archive): void {
       [{ labelSelector: "team in (x,y)", phase: "Failed" }, "b"],
       [{ labelSelector: "team,team notin (y,z)" }, "a"],
       [{ namespaceUid: undefined, phase: "Succeeded" }, "da"],
-      [{ namespaceUid: undefined, namespaceUids: ["other"] }, "d"],
-      [{ namespaceUid: undefined, namespaceUids: [] }, ""],
     ];
     for (const [query, expected] of cases) expect(await names(query), JSON.stringify(query)).toBe(expected);
     for (const query of [{ labelSelector: "a in" }, { labelSelector: "a>1" }, { continue: "x" }]) {
@@ -99,7 +106,8 @@ export function testArchiveContract(current: () => Archive): void {
     await put("a", { runs: [stepRun("x")] });
     await put("b", { runs: [stepRun("y")], created: 9000 });
     expect([await referenced(), await referenced("other")]).toEqual([["uid-x", "uid-y"], []]);
-    expect(await current().expire(5000, 10)).toBe(1);
+    expect(await current().expire(5000, 10, ["uid-a"])).toBe(0);
+    expect(await current().expire(5000, 10, [])).toBe(1);
     expect(await current().delete("other", "uid-b")).toBe(false);
     expect(await referenced()).toEqual(["uid-y"]);
     expect(await current().delete("ns", "uid-b")).toBe(true);

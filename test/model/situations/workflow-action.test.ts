@@ -109,7 +109,7 @@ const lookups = [
     "a restored run",
     inArchive({ ...run, status: { phase: "Running", restoredFrom: { uid: "old", originalUid: "first" } } }),
     { holder: { ...holder, restoredFrom: "old" } },
-    "another Retry has already recreated WorkflowRun ci; it now has UID u",
+    "another Retry has already recreated WorkflowRun ci with UID u; to retry it again, use that UID or only the name",
   ],
   [
     "a placeholder",
