@@ -5,13 +5,14 @@
 
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { archivedWorkflowRuns } from "#api/archive-api.ts";
+import { archivedResource, archivedWorkflowRuns } from "#api/archive-api.ts";
 import { Closed, Count, Flag, PassedOn } from "#api/contract.ts";
 import { ResultsPage, ResultsQuery } from "#api/gateway/batches.ts";
 import { type KindRecord, kindRecords, type Verb } from "#api/kind-records.ts";
 import { batches } from "#api/resources.ts";
 import { resultsPath } from "#api/results-api.ts";
 import { Enum } from "#api/schema.ts";
+import { withArchive } from "#kube/archive-client.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { addRoute, type Route } from "#process/routes.ts";
 import { requestFromStore } from "#sdk/source/upload.ts";
@@ -147,7 +148,7 @@ export function addResourceRoutes(gateway: FastifyInstance, deps: Omit<TaskRoute
   addRoute(gateway, resultsRoute, ({ params: { namespace, name }, query, raw }) =>
     deps.callers.as(tokenOf(authorizationOf(raw)), async (client) => {
       // The name of the Runtime is needed to request a Pod if it has scaled to zero.
-      const { spec } = await client.of(batches).get({ namespace, name });
+      const { spec } = await withArchive(client).of(batches).get({ namespace, name });
       const request = { method: "GET", path: resultsPath(namespace, name), query: { ...query } } as const;
       return requestFromStore<ResultsPage>({ client, clock: deps.clock, namespace }, spec.runtime, request);
     }),
@@ -155,7 +156,10 @@ export function addResourceRoutes(gateway: FastifyInstance, deps: Omit<TaskRoute
   const routes = Object.values(kindRecords).flatMap(({ resource, gatewayVerbs }) =>
     gatewayVerbs.map((verb) => routeOf(resource, verb)),
   );
-  const archiveRoutes = (["get", "list", "delete"] as const).map((verb) => routeOf(archivedWorkflowRuns, verb));
+  const archiveRoutes = [
+    ...(["get", "list", "delete"] as const).map((verb) => routeOf(archivedWorkflowRuns, verb)),
+    routeOf(archivedResource(batches), "get"),
+  ];
   for (const route of [...routes, ...archiveRoutes, selfReviewRoute, jobPageRoute]) {
     addRoute(gateway, route, (request: FastifyRequest, reply: FastifyReply) =>
       deps.callers.as(tokenOf(authorizationOf(request.raw)), async ({ transport }) => {

@@ -1,11 +1,13 @@
 /** The methods for Batches, which are the same with a kubeconfig and through the gateway. */
 
+import { isFromArchive } from "#api/archive-api.ts";
 import { isBatchDone } from "#api/batches.ts";
 import { decodeJson } from "#api/exact-json.ts";
 import type { BatchInfo, ItemResult } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { batches, runtimes } from "#api/resources.ts";
+import { withArchive } from "#kube/archive-client.ts";
 import { listAll } from "#kube/client.ts";
 import { failure, isForbidden, StatusError } from "#kube/transport.ts";
 import type { ClientDeps } from "#sdk/client-deps.ts";
@@ -71,7 +73,7 @@ export interface BatchClient {
 
 export function batchClient({ context, once, route }: ClientDeps & { readonly route: FunctionRoute }): BatchClient {
   const { client, namespace, clock, random } = context;
-  const get = (name: string) => client.of(batches).get({ name, namespace });
+  const get = (name: string) => withArchive(client).of(batches).get({ name, namespace });
 
   async function submit(items: Iterable<unknown> | number, work: BatchWork, options: MapOptions, needsResults = false) {
     const { key = random.uuid(), signal } = options;
@@ -153,7 +155,9 @@ export function batchClient({ context, once, route }: ClientDeps & { readonly ro
     },
     async *batchResults(name, options = {}) {
       rejectUnknownOptions(options, ["ordered", "indexes", "failed", "follow", "signal"]);
-      yield* results(await get(name), options);
+      const batch = await get(name);
+      // The archive cannot be watched.
+      yield* results(batch, isFromArchive(batch) ? { ...options, follow: false } : options);
     },
     suspendBatch: async (name) => batchInfoOf(await changeBatch(name, { suspend: true }, context)),
     resumeBatch: async (name) => batchInfoOf(await changeBatch(name, { suspend: false }, context)),

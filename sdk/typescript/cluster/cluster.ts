@@ -1,3 +1,4 @@
+import { archivedResource } from "#api/archive-api.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
@@ -110,7 +111,13 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
       options.signal?.throwIfAborted();
       const prefix = `${spec.workflowRef?.name ?? "workflow"}-`;
       const { metadata } = await createWorkflowRun({ metadata: metadataOf(prefix, options), spec }, context);
-      return createHandle(executedWorkflowRun, metadata.name, archived, options.signal);
+      // If this run is deleted before it finishes, its name would find the result of an earlier run in the archive.
+      const pinned = withArchive(client, (resource, ref, signal) =>
+        client
+          .of(archivedResource(resource))
+          .get(ref.name === metadata.name ? { ...ref, name: metadata.uid } : ref, signal),
+      );
+      return createHandle(executedWorkflowRun, metadata.name, { ...context, client: pinned }, options.signal);
     },
     workflowRun: (name) => createHandle(executedWorkflowRun, name, archived),
     of: (resource) => client.of(resource),

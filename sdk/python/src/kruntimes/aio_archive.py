@@ -51,8 +51,8 @@ class AsyncArchiveMethods(AsyncFeature):
         await self._api.json(Request("DELETE", archive_path(self._api, name)))
 
 
-def archive_path(api: AsyncApi, *parts: str) -> str:
-    return resource_path(api.namespace, "archivedworkflowruns", *parts, group="archive.kruntimes.io/v1alpha1")
+def archive_path(api: AsyncApi, *parts: str, plural: str = "workflowruns") -> str:
+    return resource_path(api.namespace, f"archived{plural}", *parts, group="archive.kruntimes.io/v1alpha1")
 
 
 async def read_workflow_run(api: AsyncApi, name: str) -> Any:
@@ -63,11 +63,11 @@ async def read_workflow_run(api: AsyncApi, name: str) -> Any:
         return await archived_instead(api, name, error)
 
 
-async def archived_instead(api: AsyncApi, name: str, error: StatusError) -> Any:
-    """Returns the archived run if the error is a 404 and the user can read such a run. Otherwise, raises the error."""
+async def archived_instead(api: AsyncApi, name: str, error: StatusError, plural: str = "workflowruns") -> Any:
+    """Returns the archived object if the error is a 404 and the user can read such an object. Otherwise, raises the error."""
     try:
         if error.code == 404:
-            return await api.json(Request("GET", archive_path(api, name)))
+            return await api.json(Request("GET", archive_path(api, name, plural=plural)))
     except StatusError as failure:
         if failure.code not in (403, 404):
             raise

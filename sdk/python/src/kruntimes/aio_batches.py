@@ -9,6 +9,7 @@ from contextlib import aclosing, suppress
 from typing import Any
 
 from .aio_api import AsyncFeature
+from .aio_archive import archived_instead
 from .aio_concurrency import to_thread, uninterrupted
 from .aio_functions import perform
 from .aio_objects import list_all, read_unless
@@ -139,7 +140,9 @@ class AsyncBatchMethods(AsyncFeature):
         query = {"order": "index" if ordered else "finished", "failed": "true" if failed else "false"}
         if indexes is not None:
             query["indexes"] = str(indexes)
-        async with aclosing(self._batch_pages(await self._read_batch(name), query, follow)) as pages:
+        batch = await self._read_batch(name)
+        # The archive cannot be watched.
+        async with aclosing(self._batch_pages(batch, query, follow and batch.get("kind") != "ArchivedBatch")) as pages:
             async for page in pages:
                 for result in page:
                     yield result
@@ -175,7 +178,10 @@ class AsyncBatchMethods(AsyncFeature):
         await self._api.json(Request("DELETE", resource_path(self.namespace, "batches", name)))
 
     async def _read_batch(self, name: str) -> Object:
-        return dict(await self._api.json(Request("GET", resource_path(self.namespace, "batches", name))))
+        try:
+            return dict(await self._api.json(Request("GET", resource_path(self.namespace, "batches", name))))
+        except StatusError as error:
+            return dict(await archived_instead(self._api, name, error, "batches"))
 
     async def _change_batch(self, name: str, spec: Object) -> BatchInfo:
         return info_of(await self._api.json(json_request("PATCH", resource_path(self.namespace, "batches", name), {"spec": spec})))

@@ -52,8 +52,8 @@ class ArchiveMethods(Feature):
         self._api.json(Request("DELETE", archive_path(self._api, name)))
 
 
-def archive_path(api: Api, *parts: str) -> str:
-    return resource_path(api.namespace, "archivedworkflowruns", *parts, group="archive.kruntimes.io/v1alpha1")
+def archive_path(api: Api, *parts: str, plural: str = "workflowruns") -> str:
+    return resource_path(api.namespace, f"archived{plural}", *parts, group="archive.kruntimes.io/v1alpha1")
 
 
 def read_workflow_run(api: Api, name: str) -> Any:
@@ -64,11 +64,11 @@ def read_workflow_run(api: Api, name: str) -> Any:
         return archived_instead(api, name, error)
 
 
-def archived_instead(api: Api, name: str, error: StatusError) -> Any:
-    """Returns the archived run if the error is a 404 and the user can read such a run. Otherwise, raises the error."""
+def archived_instead(api: Api, name: str, error: StatusError, plural: str = "workflowruns") -> Any:
+    """Returns the archived object if the error is a 404 and the user can read such an object. Otherwise, raises the error."""
     try:
         if error.code == 404:
-            return api.json(Request("GET", archive_path(api, name)))
+            return api.json(Request("GET", archive_path(api, name, plural=plural)))
     except StatusError as failure:
         if failure.code not in (403, 404):
             raise

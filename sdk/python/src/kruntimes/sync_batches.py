@@ -10,6 +10,7 @@ from contextlib import closing, suppress
 from typing import Any
 
 from .sync_api import Feature
+from .sync_archive import archived_instead
 from .sync_concurrency import to_thread, uninterrupted
 from .sync_functions import perform
 from .sync_objects import list_all, read_unless
@@ -140,7 +141,9 @@ class BatchMethods(Feature):
         query = {"order": "index" if ordered else "finished", "failed": "true" if failed else "false"}
         if indexes is not None:
             query["indexes"] = str(indexes)
-        with closing(self._batch_pages(self._read_batch(name), query, follow)) as pages:
+        batch = self._read_batch(name)
+        # The archive cannot be watched.
+        with closing(self._batch_pages(batch, query, follow and batch.get("kind") != "ArchivedBatch")) as pages:
             for page in pages:
                 for result in page:
                     yield result
@@ -176,7 +179,10 @@ class BatchMethods(Feature):
         self._api.json(Request("DELETE", resource_path(self.namespace, "batches", name)))
 
     def _read_batch(self, name: str) -> Object:
-        return dict(self._api.json(Request("GET", resource_path(self.namespace, "batches", name))))
+        try:
+            return dict(self._api.json(Request("GET", resource_path(self.namespace, "batches", name))))
+        except StatusError as error:
+            return dict(archived_instead(self._api, name, error, "batches"))
 
     def _change_batch(self, name: str, spec: Object) -> BatchInfo:
         return info_of(self._api.json(json_request("PATCH", resource_path(self.namespace, "batches", name), {"spec": spec})))
