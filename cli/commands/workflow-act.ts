@@ -1,4 +1,5 @@
 import { InvalidArgumentError } from "commander";
+import { isFromArchive } from "#api/archive-api.ts";
 import { causeIn } from "#api/causes.ts";
 import type { WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -311,13 +312,25 @@ async function actionError(
     code === "PermissionDenied"
       ? "Use --no-wait, or ask for permission to get and watch workflowactions."
       : code === "NotFound"
-        ? await nameAdvice(workflowRuns, name, cluster)
-        : filledIn(adviceFor(reason), name, error);
+        ? await missingAdvice(name, cluster)
+        : // The message explains a collision, and the general advice to delete the other object would destroy a run.
+          filledIn(reason === "NameCollision" ? undefined : adviceFor(reason), name, error);
   return new CliError(`${verb} of ${name}: ${why}${which}`, {
     exitCode: exitCodeOf[code],
     cause: error,
     ...(advice !== undefined && { advice }),
   });
+}
+
+async function missingAdvice(name: string, cluster: ClusterContext): Promise<string> {
+  const { client, namespace } = cluster;
+  const run = await client
+    .of(workflowRuns)
+    .get({ name, namespace })
+    .catch(() => undefined);
+  return run !== undefined && isFromArchive(run)
+    ? `The run has finished and is only in the archive. To run it again, use \`krt workflow retry ${name}\`.`
+    : nameAdvice(workflowRuns, name, cluster);
 }
 
 /** Fills in the placeholders of the advice from the error, so that the user can paste the command. */

@@ -1,5 +1,7 @@
 import { archivedWorkflowRuns, archiveSelector } from "#api/archive-api.ts";
 import { parseDuration } from "#api/duration.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { workflowRuns } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
 import { listArchived } from "#kube/archive-client.ts";
 import { StatusError } from "#kube/transport.ts";
@@ -65,10 +67,7 @@ async function showArchived(
 ): Promise<ExitCode> {
   const { name, workflow, input: inputs, limit, selector: labelSelector, allNamespaces = false } = flags;
   const format = parseFormat(flags.output);
-  const [since, until] = [flags.since, flags.until].map((text) => {
-    const ms = parseDuration(text);
-    return ms === undefined ? text : timestamp(clock.now() - ms);
-  });
+  const [since, until] = [timeOf("--since", flags.since, clock.now()), timeOf("--until", flags.until, clock.now())];
   const [phase, other] = new Set(
     flags.phase === undefined ? [] : parsePhases(flags.phase, ["Succeeded", "Failed"] as const),
   );
@@ -77,13 +76,26 @@ async function showArchived(
   const { items, hasMore } = await listArchived(client, selection).catch(explainMissing);
   const options = { resource: archivedWorkflowRuns, format, now: clock.now(), allNamespaces, list: true };
   if (items.length === 0 && format.as === "table") env.err.write("No matching WorkflowRuns found in the archive.\n");
-  else writeAs(format.as, env.out, await show(items, options));
+  else writeAs(format.as, env.out, format.as === "name" ? items.map(nameLine).join("") : await show(items, options));
   if (hasMore) env.err.write("The archive has older runs. To show them, increase --limit.\n");
   return exitCodes.succeeded;
 }
 
+/** Converts a duration to the time that long ago. The server parses dates and times. */
+function timeOf(flag: string, text: string | undefined, now: number): string | undefined {
+  if (text === undefined || /^\d{4}-/.test(text)) return text;
+  const ms = parseDuration(text);
+  if (ms !== undefined) return timestamp(now - ms);
+  throw new CliError(`${flag} must be a date, a time or a duration, not "${text}"`, {
+    advice: "Use a value such as 2026-01-31, 2026-01-31T12:00:00Z or 168h. The largest unit of a duration is h.",
+  });
+}
+
+/** Names can repeat in the archive, so only UIDs can be passed on to another command. */
+const nameLine = ({ metadata }: WorkflowRun): string => `workflowrun/${metadata.uid}\n`;
+
 const deleteArchived = (names: readonly string[], cluster: ClusterContext): Promise<ExitCode> =>
-  forEachName(archivedWorkflowRuns, names, cluster, async (name) => {
+  forEachName(workflowRuns, names, cluster, async (name) => {
     await cluster.client.of(archivedWorkflowRuns).delete({ name, namespace: cluster.namespace }).catch(explainMissing);
     cluster.env.out.write(`WorkflowRun ${name} deleted from the archive\n`);
     return undefined;

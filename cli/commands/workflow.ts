@@ -1,3 +1,4 @@
+import { isFromArchive } from "#api/archive-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { workflowRunPhases } from "#api/workflow-phases.ts";
@@ -123,6 +124,8 @@ const addWorkflowGet: AddCommand = (parent, env, end) => {
           if (flags.output !== undefined) return getNamed(workflowRuns, names, format, cluster);
           return forEachName(workflowRuns, names, cluster, async (name) => {
             const run = await cluster.client.of(workflowRuns).get({ name, namespace: cluster.namespace });
+            if (isFromArchive(run))
+              env.err.write(`krt: showing the archived run ${run.metadata.name} with UID ${run.metadata.uid}\n`);
             const order = await orderOf(run, cluster);
             const used = await readUsedRuns(run, cluster);
             const options = { now: env.clock.now(), color: env.out.color, used, ...(order && { order }) };

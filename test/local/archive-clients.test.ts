@@ -2,12 +2,13 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { isArchived } from "#api/archive-state.ts";
 import { gatewayAddress } from "#api/gateway-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { runtimes, workflows } from "#api/resources.ts";
+import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { conditionOf, configMaps, persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { eventually } from "#kube/testing/eventually.ts";
-import type { GatewayClient } from "#sdk/index.ts";
+import { connect, type GatewayClient } from "#sdk/index.ts";
 import { pythonDependencies, thisMachine } from "#test/clients/machine.ts";
 import { Relay } from "#test/clients/relay.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/support/cluster.ts";
@@ -18,6 +19,8 @@ let cluster: TestCluster;
 /** This run failed twice. A later run with the same name succeeded. */
 let failed: WorkflowRun;
 let uid = "";
+/** The Batch of another archived run. */
+let batchName = "";
 
 async function krt(...args: string[]): Promise<string> {
   const { out, err } = await krtHere(cluster.cluster.kubeconfig, args);
@@ -29,6 +32,10 @@ beforeAll(async () => {
   await cluster.create(persistentVolumeClaims, claim);
   await cluster.create(runtimes, bashRuntime());
   await Promise.all([createRelease(cluster), pythonDependencies()]);
+  const jobs = { each: { "runs-on": "bash", batch: { items: '["x"]', run: 'echo "item $1"' } } };
+  await cluster.create(workflowRuns, { metadata: { name: "items", namespace }, spec: { jobs } });
+  batchName = (await cluster.until(workflowRuns, "items", isArchived)).status?.jobs?.each?.batchName ?? "";
+  await leaveCluster(cluster, "items");
   failed = await runRelease(cluster, "nightly", "a=b,c");
   uid = failed.metadata.uid;
   await krt("workflow", "retry", "nightly");
@@ -56,6 +63,10 @@ test("krt finds and shows archived runs", async () => {
   expect(found).toMatch(new RegExp(`^NAME .*UID\nnightly +release +Failed .*${uid}\n$`));
   expect(await krt("workflow", "list-archived", "--limit", "1")).toMatch(/Succeeded.*\n.*increase --limit/);
   expect(await krt("workflow", "list-archived", "--until", "soon")).toContain("until must be a date");
+  expect(await krt("workflow", "list-archived", "--since", "7d")).toContain("168h");
+  expect(await krt("workflow", "list-archived", "--phase", "Failed", "-o", "name")).toBe(`workflowrun/${uid}\n`);
+  expect(await krt("workflow", "stop", "nightly")).toContain("is only in the archive");
+  expect(await krt("workflow", "get", uid)).toContain(`showing the archived run nightly with UID ${uid}`);
   expect(await krt("workflow", "watch", "nightly")).toMatch(/nightly +Succeeded/);
   expect(await krt("workflow", "get", uid)).toMatch(/lint.*pushing to a=b,c/s);
   expect(await krt("explain", `workflowrun/${uid}`)).toContain("JobFailed");
@@ -97,6 +108,8 @@ test.each(["TypeScript", "sync Python"] as const)("%s uses the archive on both r
     const file = join(cluster.directory, `${sdk}-${Object.keys(settings)}`);
     await client.downloadWorkflowRunArtifact(uid, "app.txt", file);
     expect(await readFile(file, "utf8")).toBe("built for a=b,c\n");
+    expect(await client.getBatch(batchName)).toMatchObject({ phase: "Succeeded" });
+    expect(await Array.fromAsync(client.batchResults(batchName))).toMatchObject([{ stdout: "item x\n" }]);
     await expect(client.deleteArchivedWorkflowRun("nightly")).rejects.toMatchObject({ code: 409 });
     if ("kubeconfig" in settings) {
       const lines = (await Array.fromAsync(client.workflowRunLogs(uid))).filter(({ stream }) => stream === "stdout");
@@ -122,8 +135,16 @@ test.each(["TypeScript", "sync Python"] as const)("%s uses the archive on both r
   }
 });
 
+test("the handle of a run that was deleted unfinished does not report an earlier run with its name", async () => {
+  await using client = await connect({ kubeconfig: cluster.cluster.kubeconfig });
+  const jobs = { wait: { "runs-on": "bash", steps: [{ name: "gate", suspend: {} }] } };
+  const handle = await client.createWorkflowRun({ jobs }, { name: "nightly" });
+  await client.deleteWorkflowRun("nightly");
+  await expect(handle.wait()).rejects.toThrow(/not found|deleted/);
+});
+
 test("a run that is deleted from the archive loses its logs, and other runs with its name stay", async () => {
-  expect(await krt("workflow", "delete-archived", uid)).toContain("deleted from the archive");
+  expect(await krt("workflow", "delete-archived", `workflowrun/${uid}`)).toContain("deleted from the archive");
   expect(await krt("logs", failed.status?.jobs?.build?.steps?.[0]?.runName ?? "")).toContain("not found");
   expect(await krt("workflow", "get", "nightly")).toMatch(/nightly +Succeeded/);
 });
