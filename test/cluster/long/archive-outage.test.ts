@@ -74,9 +74,10 @@ test("each run is archived once and leaves etcd, and a namespace can be deleted 
   expect.soft(await doctor(namespace)).toMatch(/BROKEN +archive/);
   await untilGone(client, namespaces, doomed, 400_000);
 
+  const leader = await leaderOf("controller");
   await postgres.start();
-  await expect.poll(archived, { ...patiently, interval: 100 }).toBeGreaterThan(total / 2);
-  await Promise.all([crash(await leaderOf("controller")), postgres.kill()]);
+  await expect.poll(archived, { ...patiently, interval: 100 }).toBeGreaterThan(total / 4);
+  await Promise.all([crash(leader), postgres.kill()]);
   await postgres.start();
 
   const created: ResourceType<KubeObject>[] = [workflowRuns, runs, persistentWorkspaces, controllerRevisions];

@@ -2,6 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { gunzipSync } from "node:zlib";
 import { expect, test } from "vitest";
+import type { ArchivedFamily } from "#api/archive-api.ts";
 import { labels } from "#api/labels.ts";
 import { runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { secrets } from "#kube/builtin.ts";
@@ -87,6 +88,13 @@ test.runIf(ownCluster)(
 
     const archived = async () => JSON.parse(await inNamespace("get", "archivedworkflowrun", "demo", "-o", "json"));
     const before = await archived();
+    const buildRuns = async () => {
+      const path = `/apis/archive.kruntimes.io/v1alpha1/namespaces/${namespace}/archivedworkflowruns/demo/record`;
+      const record: ArchivedFamily = JSON.parse(await kubectl(["get", "--raw", path]));
+      return record.runs.filter(({ metadata }) => metadata.labels?.[labels.job] === "build");
+    };
+    const firstBuild = await buildRuns();
+    expect(firstBuild).toHaveLength(before.status.jobs.build.steps.length);
     expect(before.status.jobs).toMatchObject({ build: { phase: "Succeeded" }, deploy: { phase: "Failed" } });
     await postgres.kill();
     await tokenWith(namespace, "ann", [
@@ -109,6 +117,7 @@ test.runIf(ownCluster)(
       status: { phase: "Succeeded", jobs: { deploy: { attempt: 2 } } },
     });
     expect(after.status.jobs.build).toEqual(before.status.jobs.build);
+    expect(await buildRuns()).toEqual(firstBuild);
     const allLogs = await krt.run(["logs", "workflowrun/demo", "-n", namespace]);
     expect.soft(allLogs.stdout.match(/packaging/g), allLogs.stdout + allLogs.stderr).toHaveLength(1);
 
