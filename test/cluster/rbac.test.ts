@@ -23,6 +23,16 @@ const linesOf = (text: string) =>
     .map((line) => line.replace(/\s+/g, " ").replaceAll(" []", "").trim())
     .filter((line) => !line.startsWith("["));
 
+/** Lists each verb separately, because kubectl merges the rules that two roles have for one resource. */
+const byVerb = (lines: readonly string[]): string[] =>
+  lines
+    .flatMap((line) => {
+      const at = line.lastIndexOf("[");
+      const verbs = line.slice(at + 1, -1).split(" ");
+      return verbs.map((verb) => line.slice(0, at) + verb);
+    })
+    .sort();
+
 const read = "[get list watch]";
 const follow = "[list watch]";
 
@@ -138,7 +148,7 @@ test.each(Object.entries(table))("the %s has exactly the permissions in the tabl
   const user = `system:serviceaccount:${platformNamespace}:${release}-${name}`;
   const { everywhere, atHome = [], inKubeSystem = [] } = permissions;
   expect(await permissionsOf(user, "default")).toEqual([...everywhere].sort());
-  expect(await permissionsOf(user, platformNamespace)).toEqual([...everywhere, ...atHome].sort());
+  expect(byVerb(await permissionsOf(user, platformNamespace))).toEqual(byVerb([...everywhere, ...atHome]));
   expect(await permissionsOf(user, "kube-system")).toEqual([...everywhere, ...inKubeSystem].sort());
 });
 
