@@ -47,7 +47,7 @@ export function main(argv: readonly string[]): Promise<never> {
 /** V8 can crash on damaged bytecode. */
 const checksum = (bytes: Buffer): Buffer => Buffer.from(Uint32Array.of(crc32(bytes)).buffer);
 
-/** The cache is in the temporary directory, where another user could plant code. */
+/** `NODE_COMPILE_CACHE` can select a shared directory, where another user could plant code. */
 function readBytecode(path: string): Buffer | undefined {
   const file = openSync(path, "r");
   try {

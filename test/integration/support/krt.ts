@@ -52,9 +52,10 @@ export class Krt {
   static async start(args: readonly string[], { cwd = root, input = "", env = {} }: Options = {}): Promise<Krt> {
     const temporary = await mkdtemp(join(tmpdir(), "k-"));
     // Share the compile cache with all other processes, which saves half a second per start.
-    const compiled = join(tmpdir(), "node-compile-cache");
-    await mkdir(compiled, { recursive: true });
-    await symlink(compiled, join(temporary, "node-compile-cache"));
+    const cache = `kruntimes-cache-${process.geteuid?.()}`;
+    await mkdir(join(tmpdir(), cache, "node"), { recursive: true, mode: 0o700 });
+    await mkdir(join(temporary, cache), { mode: 0o700 });
+    await symlink(join(tmpdir(), cache, "node"), join(temporary, cache, "node"));
     return new Krt(temporary, args, { cwd, input, env });
   }
 
