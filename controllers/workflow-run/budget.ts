@@ -24,8 +24,11 @@ export const outputsTooLarge = {
   message: "the outputs would exceed the size limit of the WorkflowRun's status",
 } as const;
 
-/** Returns the size of a value in a status, as the API server stores it (UTF-8 JSON). */
-export const bytesOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value) ?? "");
+/** Returns the size of a value in a status, as the API server stores it: as UTF-8 JSON, with six bytes for each `<`, `>` and `&`. */
+export function bytesOf(value: unknown): number {
+  const json = JSON.stringify(value) ?? "";
+  return Buffer.byteLength(json) + 5 * (json.match(/[<>&]/g)?.length ?? 0);
+}
 
 /**
  * How much the status of a WorkflowRun may still grow in a pass. Space for a step is reserved as soon as the step is
