@@ -4,11 +4,13 @@ import { createServer, get, type IncomingHttpHeaders } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { changesBetween, pageName } from "#api/job-changes.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
+import { controllerRevisions } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client } from "#kube/resource.ts";
@@ -128,6 +130,22 @@ test("a WorkflowRun that copied the reference also holds it, even after the Run 
   await client.of(runs).delete({ name: "build", namespace: "default" });
   expect((await ask(path("?workflowRun=flow"))).body.equals(content)).toBe(true);
   expect((await ask(path())).code).toBe(404);
+});
+
+test("the pages of a large WorkflowRun are read only for an artifact that its summary omits", async () => {
+  const metadata = { name: "flow", namespace: "default" };
+  const made = await client.of(workflowRuns).create({ metadata, spec: { workflowRef: { name: "w" } } });
+  const jobs = { build: { phase: "Succeeded" as const, artifacts: { renamed: ref } } };
+  const changes = JSON.stringify(changesBetween({}, jobs));
+  const name = pageName(made.metadata.uid, changes);
+  await client.of(controllerRevisions).create({ metadata: { ...metadata, name }, revision: 1, data: { changes } });
+  const status = { phase: "Running" as const, jobDetails: { pages: [name], recent: "[]" } };
+  const running = await client.of(workflowRuns).update({ ...made, status }, "status");
+  const request = vi.spyOn(client.transport, "request");
+  const pageReads = () => request.mock.calls.filter(([sent]) => sent.path.endsWith(name)).length;
+  expect([(await ask(path("?workflowRun=flow"))).code, pageReads()]).toEqual([200, 1]);
+  await client.of(workflowRuns).update({ ...running, status: { ...status, jobs } }, "status");
+  expect([(await ask(path("?workflowRun=flow"))).code, pageReads()]).toEqual([200, 1]);
 });
 
 test("only the owner of the agent may use the socket", async () => {

@@ -1,7 +1,11 @@
 import { errorMessage } from "#api/error-message.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { withArchive } from "#kube/archive-client.ts";
+import { controllerRevisions } from "#kube/builtin.ts";
+import { createSummaryClient } from "#kube/client.ts";
+import { loadJobDetails } from "#kube/job-details.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, isNotFound, StatusError, TransportError } from "#kube/transport.ts";
 import {
@@ -138,7 +142,7 @@ async function recordedRef(
 ): Promise<ArtifactRef> {
   const { kind, name } = asked.holder;
   try {
-    const refs = await refsOf({ ...deps, client: withArchive(deps.client) }, asked, signal);
+    const refs = await refsOf(deps, asked, signal);
     const found = refs.find((ref) => isRefOf(ref, asked));
     if (found !== undefined) return found;
   } catch (error) {
@@ -151,17 +155,25 @@ async function recordedRef(
 
 async function refsOf(
   { client, namespace }: ArtifactServerDeps,
-  { runUid, holder }: ArtifactRequest,
+  asked: ArtifactRequest,
   signal: AbortSignal,
 ): Promise<readonly ArtifactRef[]> {
+  const { runUid, holder } = asked;
+  const stored = withArchive(createSummaryClient(client.transport));
   const ref = { namespace, name: holder.name };
   if (holder.kind === "Run") {
-    const { metadata, status } = await client.of(runs).get(ref, signal);
+    const { metadata, status } = await stored.of(runs).get(ref, signal);
     return metadata.uid === runUid ? (status?.artifactRefs ?? []) : [];
   }
-  const { status } = await client.of(workflowRuns).get(ref, signal);
-  return Object.values(status?.jobs ?? {}).flatMap((job) => Object.values(job.artifacts ?? {}));
+  const run = await stored.of(workflowRuns).get(ref, signal);
+  const listed = artifactsOf(run);
+  // The summary of a finished large run lists most artifacts, and its pages can have tens of megabytes.
+  if (listed.some((each) => isRefOf(each, asked))) return listed;
+  return artifactsOf(await loadJobDetails(client.of(controllerRevisions), run, signal));
 }
+
+const artifactsOf = ({ status }: WorkflowRun): ArtifactRef[] =>
+  Object.values(status?.jobs ?? {}).flatMap((job) => Object.values(job.artifacts ?? {}));
 
 const tooMany = () =>
   new StatusError(failure(429, "TooManyRequests", `${maxDownloads} artifact downloads are already in progress`), 1000);
