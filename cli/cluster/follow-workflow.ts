@@ -25,6 +25,9 @@ import { isMissing, readLog } from "./run-logs.ts";
 import { readFailureLines } from "./workflow-failures.ts";
 import { gateAnnouncer } from "./workflow-gates.ts";
 
+/** A longer final tree only counts the successful instances of a matrix, so that the failures are easy to find. */
+const maxUnfoldedLines = 500;
+
 /**
  * Shows the progress of a WorkflowRun until it finishes: as a live tree on a terminal, and as plain lines otherwise.
  *
@@ -80,7 +83,9 @@ export async function followWorkflowRun(
   }
   const { run: ended, used } = whole;
   const height = out.isTerminal && { height: out.rows() };
-  const lines = renderTree(ended, { now: clock.now(), color: out.color, used, ...height, ...(order && { order }) });
+  const shown = { now: clock.now(), color: out.color, used, ...height, ...(order && { order }) };
+  let lines = renderTree(ended, shown);
+  if (lines.length > maxUnfoldedLines) lines = renderTree(ended, { ...shown, foldMatrices: true });
   lines.push(...differenceLines([ended], used, out.color));
   out.write(`${out.isTerminal ? "" : "\n"}${lines.map((line) => `${line}\n`).join("")}`);
   if (ended.status?.phase === "Succeeded") return exitCodes.succeeded;
@@ -123,7 +128,8 @@ async function showStep(step: StepRun, display: Display, cluster: ClusterContext
   const { runName, path, earlier, unconfirmed } = step;
   const label = path.join("/");
   try {
-    for await (const items of await readLog(runName, { follow: !earlier, cursor: fromStart }, cluster, signal)) {
+    const options = { follow: !earlier, cursor: fromStart, retryOpen: true };
+    for await (const items of await readLog(runName, options, cluster, signal)) {
       for (const item of items) display.log({ label, stream: item.stream, text: textOf(item) });
     }
   } catch (thrown) {

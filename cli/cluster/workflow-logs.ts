@@ -156,7 +156,7 @@ class Printer {
     const { env } = this.#cluster;
     const label = path.join("/");
     // An earlier attempt has finished, so there is nothing to follow.
-    const options = earlier ? { ...this.#options, follow: false } : this.#options;
+    const options = earlier ? { ...this.#options, follow: false } : { ...this.#options, retryOpen: true };
     const color = colors[this.#shown++ % colors.length] ?? "cyan";
     try {
       for await (const items of await readLog(runName, options, this.#cluster, env.interrupted)) {

@@ -192,6 +192,17 @@ test("a broken stream keeps reconnecting for as long as the service is at capaci
   expect(requests.length).toBeGreaterThanOrEqual(15);
 });
 
+test.each([
+  ["a broken connection", "cut"],
+  ["a service at capacity", statusAnswer(failure(429, "TooManyRequests", "too many log streams"), 10)],
+] as const)("with retryOpen, a followed log is opened despite %s", async (_, answer) => {
+  const { get } = await serve(ended(2), { fault: (_, n) => (n < 12 ? answer : undefined) });
+  const options = { follow: true, cursor: fromStart };
+  await expect(get("a", options).stream()).rejects.toThrow();
+  expect(await messages(await get("a", { ...options, retryOpen: true }).stream())).toEqual(numbered(1, 2));
+  await expect(get("x", { ...options, retryOpen: true }).stream()).rejects.toMatchObject({ code: 404 });
+});
+
 const refusals: Record<string, { options: RunLogOptions; name: string; code: number; reason: string }> = {
   "no such Run": { name: "x", options: {}, code: 404, reason: "NotFound" },
   "no such Run to follow": { name: "x", options: { follow: true }, code: 404, reason: "NotFound" },

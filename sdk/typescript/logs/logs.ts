@@ -7,7 +7,7 @@ import {
   type LogSnapshot,
   logPath,
 } from "#api/log-api.ts";
-import type { ApiRequest, Transport } from "#kube/transport.ts";
+import { type ApiRequest, StatusError, type Transport, TransportError } from "#kube/transport.ts";
 import { flatten } from "./flatten.ts";
 import { type FollowDeps, followFrom } from "./follow.ts";
 
@@ -25,6 +25,11 @@ export interface RunLogOptions {
   readonly attempt?: number | undefined;
   /** Returns only records at or after this RFC 3339 time. */
   readonly sinceTime?: string | undefined;
+  /**
+   * Whether to retry if a followed log with a cursor cannot be opened because the server is busy or does not respond. Set it after
+   * another request has proved that the server exists.
+   */
+  readonly retryOpen?: boolean | undefined;
 }
 
 /** The cursor before the first record of any Run. */
@@ -84,7 +89,10 @@ export function createLogs(deps: LogsDeps): Logs {
           });
         const { cursor, follow } = options;
         if (follow && cursor !== undefined) {
-          return followFrom({ items: [], cursor, stream: await open(cursor) }, open, following, signal);
+          const stream = await open(cursor).catch((error: unknown) => {
+            if (!options.retryOpen || !isOverloaded(error)) throw error;
+          });
+          return followFrom({ items: [], cursor, ...(stream && { stream }) }, open, following, signal);
         }
         const first = await snapshot({}, signal);
         // If the stream breaks before its first record, it resumes from the snapshot's cursor.
@@ -102,6 +110,10 @@ export function createLogs(deps: LogsDeps): Logs {
     },
   };
 }
+
+/** A 503 is excluded, because it also means that the log API is not running, which the user has to fix. */
+const isOverloaded = (error: unknown): boolean =>
+  error instanceof TransportError || (error instanceof StatusError && error.code === 429);
 
 function requestOf(path: string, options: RunLogOptions, signal?: AbortSignal, accept?: string): ApiRequest {
   const { follow, tailLines, cursor, attempt, sinceTime } = options;

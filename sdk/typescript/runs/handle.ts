@@ -5,7 +5,7 @@ import { artifactsOfRun } from "#sdk/artifacts/artifact-refs.ts";
 import type { Executed, LogOptions } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { flatten } from "#sdk/logs/flatten.ts";
-import { createLogs, fromStart } from "#sdk/logs/logs.ts";
+import { createLogs, fromStart, type RunLogOptions } from "#sdk/logs/logs.ts";
 import { cancelRun, hasEnded } from "./runs.ts";
 
 /** The handle operations for Runs. */
@@ -21,11 +21,11 @@ export const executedRun: Executed<Run> = {
 export function readRunLog(
   name: string,
   { client, namespace, clock, random }: ClientContext,
-  { follow = true, signal }: LogOptions = {},
+  { follow = true, signal, retryOpen }: LogOptions & Pick<RunLogOptions, "retryOpen"> = {},
 ): AsyncIterable<LogItem> {
   async function* batches() {
     const logs = createLogs({ transport: client.transport, clock, random });
-    yield* await logs.getLogs(namespace, name, { follow, cursor: fromStart }).batches(signal);
+    yield* await logs.getLogs(namespace, name, { follow, cursor: fromStart, retryOpen }).batches(signal);
   }
   return flatten(batches(), follow ? signal : undefined);
 }

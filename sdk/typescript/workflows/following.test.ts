@@ -1,6 +1,8 @@
 import { beforeEach, expect, test } from "vitest";
 import { workflows } from "#api/resources.ts";
+import { createClient } from "#kube/client.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
+import type { Transport } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 import { hasEarlierAttempts } from "./step-runs.ts";
@@ -48,6 +50,27 @@ test("shows jobs concurrently, including those of called Workflows, and each job
   logs.resolve();
   await streams.ended();
   expect(shown).toEqual(["own/two"]);
+});
+
+test("a wide run opens only a few watches for its new Runs, and still shows every step", async () => {
+  const n = Array.from({ length: 20 }, (_, index) => index);
+  await world.run("wide", { a: job(["one"], { strategy: { matrix: { n } } }) });
+  const justStarted = await world.target("wide");
+  const { transport } = context.client;
+  let watches = 0;
+  const stream: Transport["stream"] = (request) => {
+    watches++;
+    return transport.stream(request);
+  };
+  const shown = new Set<string>();
+  const client = createClient({ ...transport, stream });
+  const streams = new StepStreams(async ({ job }) => void shown.add(job), { ...context, client });
+  streams.current(justStarted, new Map());
+  expect(watches).toBe(8);
+  await world.plane.elapse(5000);
+  streams.current(await world.target("wide"), new Map());
+  await streams.ended();
+  expect(shown.size).toBe(20);
 });
 
 test("attempts that were never observed are shown before the current attempt", async () => {

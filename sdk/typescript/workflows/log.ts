@@ -56,7 +56,7 @@ async function* readStepLog(
   options: LogOptions,
 ): AsyncGenerator<OutputItem> {
   try {
-    for await (const item of readRunLog(runName, context, options)) yield { ...item, step: path };
+    for await (const item of readRunLog(runName, context, { ...options, retryOpen: true })) yield { ...item, step: path };
   } catch (error) {
     if (options.signal?.aborted || (unconfirmed && isNotFound(error))) return;
     if (!(error instanceof StatusError)) throw error;

@@ -5,6 +5,9 @@ import { readFamily } from "./family.ts";
 import { type Family, type StepRun, stepRuns } from "./step-runs.ts";
 import type { UsedRuns } from "./used-runs.ts";
 
+/** Each watch costs a new TLS connection, so one for every step of a wide matrix would overload the API server. */
+const maxWatches = 8;
+
 /** A key that sequential steps share: the steps of a job, or of one job in the Workflow that it uses. */
 const chainOf = ({ job, path }: StepRun): string => [job, ...path.slice(1, -1)].join("/");
 
@@ -55,8 +58,9 @@ export class StepStreams {
       const isAfterGap = step.attempt > (this.#attempts.get(step.job) ?? 0) + 1;
       if (isAfterGap && attempt === undefined) this.#showMissedAttempts(run, step, sharedFamily);
       if (!step.unconfirmed) this.#open(step);
-      // If the watch fails or is forbidden, the status reports the Run a second later.
-      else if (awaited?.runName !== step.runName) this.#openWhenCreated(step).catch(() => {});
+      // Without a watch, or if the watch fails or is forbidden, the status reports the Run a second later.
+      else if (awaited?.runName !== step.runName && this.#awaited.size < maxWatches)
+        this.#openWhenCreated(step).catch(() => {});
     }
   }
 
