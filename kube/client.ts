@@ -12,12 +12,25 @@ import { isGone, type Transport } from "#kube/transport.ts";
  * wrap.
  */
 export function createClient(transport: Transport): Client {
+  return loadingClient(transport);
+}
+
+/**
+ * Creates a client for krt or the SDK. A user may lack the permission to read the pages of a large WorkflowRun, and such a run must
+ * not break the user's lists and watches.
+ */
+export function createUserClient(transport: Transport, onWarning: (text: string) => void = () => {}): Client {
+  return loadingClient(transport, onWarning);
+}
+
+function loadingClient(transport: Transport, onSummary?: (warning: string) => void): Client {
   const stored = createSummaryClient(transport);
   return {
     transport,
     of<T extends KubeObject>(resource: ResourceType<T>) {
       if (resource.plural !== workflowRuns.plural || resource.group !== workflowRuns.group) return stored.of(resource);
-      return withJobDetails(stored.of(workflowRuns), stored.of(controllerRevisions)) as unknown as ResourceClient<T>;
+      const complete = withJobDetails(stored.of(workflowRuns), stored.of(controllerRevisions), onSummary);
+      return complete as unknown as ResourceClient<T>;
     },
   };
 }

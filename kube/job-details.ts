@@ -1,10 +1,12 @@
 /** Loads the jobs of large WorkflowRuns, so that readers see the same status for a run of any size. See `api/job-changes.ts`. */
+import { tryOrUndefined } from "#api/fallback.ts";
 import { applyChanges, type JobStatuses, pageName } from "#api/job-changes.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { WatchEvent } from "#api/meta.ts";
 import type { ControllerRevision } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { ResourceClient } from "#kube/resource.ts";
+import { isForbidden } from "#kube/transport.ts";
 
 export interface JobPage {
   readonly name: string;
@@ -36,8 +38,8 @@ export function withPages(run: WorkflowRun, pages: readonly JobPage[]): Workflow
 }
 
 /**
- * Returns the run with its complete jobs. If a page was deleted or replaced, the run is returned as stored, with `jobDetails`.
- * That is normal while the run is being deleted, and one such run must not break a list or a watch.
+ * Returns the run with its complete jobs. If a page was deleted or replaced, or the changes are invalid, the run is returned as
+ * stored, with `jobDetails`. A page is normally missing while the run is being deleted. One such run must not break a list or a watch.
  *
  * @param known pages of an earlier version of the run, which are not read again
  */
@@ -57,20 +59,43 @@ export async function loadJobDetails(
     }
     const changes = (await orNothing(revisions.get({ namespace, name }, signal)))?.data?.changes;
     if (typeof changes !== "string" || pageName(uid, changes) !== name) return run;
-    pages.push(nextPage(pages, name, changes));
+    const page = tryOrUndefined(() => nextPage(pages, name, changes));
+    if (page === undefined) return run;
+    pages.push(page);
   }
-  return withPages(run, pages);
+  return tryOrUndefined(() => withPages(run, pages)) ?? run;
 }
 
+const lostPage = "a ControllerRevision in status.jobDetails.pages was deleted or replaced";
+
+/**
+ * @param onSummary called with a warning whenever a run is returned as stored. If it is set, lists and watches also return a run as
+ * stored if the caller has no permission to read its pages.
+ */
 export function withJobDetails(
   stored: ResourceClient<WorkflowRun>,
   revisions: ResourceClient<ControllerRevision>,
+  onSummary?: (warning: string) => void,
 ): ResourceClient<WorkflowRun> {
   /** The pages of the listed and watched runs, by UID, so that an informer reads each page once. */
   const known = new Map<string, readonly JobPage[]>();
 
+  function warnOfSummary(run: WorkflowRun, why: string): WorkflowRun {
+    const { name, deletionTimestamp } = run.metadata;
+    if (run.status?.jobDetails !== undefined && deletionTimestamp === undefined)
+      onSummary?.(`WorkflowRun ${name} has only a summary of its jobs, without their steps: ${why}`);
+    return run;
+  }
+
   async function track(run: WorkflowRun, signal: AbortSignal | undefined): Promise<WorkflowRun> {
-    const loaded = await loadJobDetails(revisions, run, signal, known.get(run.metadata.uid));
+    const loaded = await loadJobDetails(revisions, run, signal, known.get(run.metadata.uid)).then(
+      (result) => warnOfSummary(result, lostPage),
+      (error: unknown) => {
+        if (onSummary === undefined || !isForbidden(error)) throw error;
+        // The error names the page, and krt would print a separate warning for each page.
+        return warnOfSummary(run, "you do not have permission to get controllerrevisions in the API group apps");
+      },
+    );
     const pages = pagesOf(loaded.status);
     if (pages !== undefined) known.set(run.metadata.uid, pages);
     return loaded;
@@ -86,7 +111,8 @@ export function withJobDetails(
 
   return {
     ...stored,
-    get: async (ref, signal) => loadJobDetails(revisions, await stored.get(ref, signal), signal),
+    get: async (ref, signal) =>
+      warnOfSummary(await loadJobDetails(revisions, await stored.get(ref, signal), signal), lostPage),
     async list(options) {
       if (options?.continue === undefined) known.clear();
       const list = await stored.list(options);

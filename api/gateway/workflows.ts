@@ -67,6 +67,11 @@ export const WorkflowRunInfo = Model(
     artifacts: Type.Array(JobArtifact, { description: "The artifacts that the jobs have stored." }),
     startTime: Type.Optional(Time("The time at which the run left the `Pending` phase.")),
     completionTime: Type.Optional(Time("The time at which the run finished.")),
+    jobsIncomplete: Type.Optional(
+      Flag(
+        "True if the jobs, gates and artifacts are only a summary, because a large run could not be read completely.",
+      ),
+    ),
   },
 );
 export type WorkflowRunInfo = Infer<typeof WorkflowRunInfo>;

@@ -7,6 +7,7 @@ import { type Paint, paint } from "#sdk/text.ts";
 import { readFamily } from "#sdk/workflows/family.ts";
 import { followSteps } from "#sdk/workflows/follow-steps.ts";
 import { failedSteps, type StepRun, type StepRuns, stepRuns } from "#sdk/workflows/step-runs.ts";
+import { childrenOf } from "#sdk/workflows/used-runs-watch.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -40,6 +41,12 @@ export async function showWorkflowLogs(
 ): Promise<ExitCode> {
   const { client, namespace } = cluster;
   const run = await client.of(workflowRuns).get({ name, namespace });
+  if (run.status?.jobDetails !== undefined) {
+    throw new CliError(`cannot find the steps of WorkflowRun ${name}, because only a summary of its jobs is left`, {
+      exitCode: exitCodes.failed,
+      advice: `To find the Runs of its steps, run \`${cluster.env.invokedAs} list -n ${namespace} --selector ${childrenOf(run)}\`.`,
+    });
+  }
   // A finished run is shown in order, even with --follow.
   const follow = options.follow === true && !hasEnded(run.status?.phase);
   const ids = Object.keys(run.status?.jobs ?? {});

@@ -135,7 +135,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
     async of(run) {
       if (run.status?.jobDetails !== undefined) {
         const message =
-          "a ControllerRevision in status.jobDetails.pages was deleted or replaced, so the run cannot continue";
+          "a ControllerRevision in status.jobDetails.pages was deleted or replaced, so the run cannot continue or be retried; delete it, and start a new run";
         recordEvent(deps.recorder, workflowRuns, run, { type: "Warning", reason: "JobDetailsLost", message });
         return { kind: "unavailable", error: new Error(message) };
       }

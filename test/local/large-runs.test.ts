@@ -3,10 +3,10 @@ import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { gatewayAddress } from "#api/gateway-api.ts";
 import { runtimes, workflowRuns } from "#api/resources.ts";
-import { configMaps, persistentVolumeClaims } from "#kube/builtin.ts";
+import { configMaps, controllerRevisions, persistentVolumeClaims } from "#kube/builtin.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import type { GatewayClient } from "#sdk/index.ts";
 import { runUidOf } from "#stores/location.ts";
@@ -38,6 +38,7 @@ afterAll(() => cluster.stop());
 
 test("krt shows the steps and logs of every instance", async () => {
   expect(progress).toMatch(/build.*23.*make/);
+  expect(progress).toMatch(/23 instances {2}Succeeded/);
   expect(await krt("workflow", "get", "large")).toMatch(/check.*exit code 7/);
   expect((await krt("logs", "workflowrun/large")).match(/n=\d+$/gm)).toHaveLength(24);
 });
@@ -85,3 +86,32 @@ test("the sweep of e3f56b6 keeps the artifacts without the Runs that produced th
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: await checkOutRelease("e3f56b6") });
   expect([entries.length, stdout]).toEqual([24, "unused\n"]);
 }, 300_000);
+
+describe("after a page was deleted", () => {
+  beforeAll(async () => {
+    const { status } = await createSummaryClient(cluster.client.transport).of(workflowRuns).get(metadata);
+    await cluster.client.of(controllerRevisions).delete({ namespace, name: status?.jobDetails?.pages[0] ?? "" });
+  });
+
+  test("krt warns about the summary, and does not report empty logs as a success", async () => {
+    const warning = expect.stringMatching(/^Warning: WorkflowRun large .* summary/);
+    const run = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, args);
+    expect(await run("workflow", "get", "large")).toMatchObject({ code: 0, err: warning });
+    expect(await run("artifact", "list", "large")).toMatchObject({ code: 0, err: warning });
+    expect(await run("logs", "workflowrun/large", "--job", "build.5")).toMatchObject({ code: 1, err: warning });
+  });
+
+  test.each(["TypeScript", "sync Python"] as const)("%s reports that the jobs are incomplete", async (sdk) => {
+    await using cleanup = new AsyncDisposableStack();
+    const machine = thisMachine(cluster.directory);
+    const relay = cleanup.adopt(new Relay(machine.spawn(await machine.driver(sdk))), (started) => started.close());
+    const client = cleanup.adopt(
+      await relay.connect<GatewayClient>({ kubeconfig: cluster.cluster.kubeconfig, namespace }),
+      async (open) => void (await open.close()),
+    );
+    expect(await client.getWorkflowRun("large")).toMatchObject({ phase: "Failed", jobsIncomplete: true });
+    expect(await Array.fromAsync(client.workflowRunLogs("large"))).toMatchObject([
+      { stream: "system", message: expect.stringContaining("only a summary") },
+    ]);
+  });
+});

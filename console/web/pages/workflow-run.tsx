@@ -111,6 +111,11 @@ function RunDetails({
       />
       {family.error !== undefined && <ErrorMessage error={family.error} />}
       <ArchiveError error={family.archiveError} />
+      {run.status?.jobDetails !== undefined && (
+        <p class="notice bad" role="alert">
+          This page shows only a summary of the jobs, because a ControllerRevision with their details was deleted.
+        </p>
+      )}
       {restoredFrom !== undefined && job?.isEarlier && (
         <p class="notice">
           This run was retried from the archive. The logs of the attempts before that Retry are in{" "}

@@ -117,3 +117,11 @@ def test_a_download_is_retried_and_verified_whatever_became_of_its_etag(
     with serving((200, headers, "wrong"), stored) as (url, _, _), pytest.raises(KruntimesError, match="does not match its digest"):
         client(url, "download", "a", "f", tmp_path / "f")
     assert [file.read_text() for file in tmp_path.iterdir()] == ["whole"]
+
+
+def test_a_large_run_whose_pages_are_forbidden_does_not_break_a_list(client: Client) -> None:
+    status = {"phase": "Running", "jobs": {}, "jobDetails": {"pages": ["jobs-0"], "recent": "[]"}}
+    run = {"metadata": {"name": "a", "namespace": "default", "uid": "u", "creationTimestamp": ""}, "status": status}
+    forbidden: Response = (403, {}, json.dumps({"kind": "Status", "code": 403, "reason": "Forbidden", "message": "no"}))
+    with serving((200, {}, json.dumps({"metadata": {}, "items": [run]})), forbidden) as (url, _, _):
+        assert [found.jobs_incomplete for found in client(url, "list_workflow_runs")] == [True]

@@ -3,7 +3,7 @@ import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
 import { errorMessage } from "#api/error-message.ts";
 import { tokenDirectory } from "#api/pod-layout.ts";
-import { createClient } from "#kube/client.ts";
+import { createUserClient } from "#kube/client.ts";
 import { type Credentials, httpTransport } from "#kube/http-transport.ts";
 import {
   type ClusterAccess,
@@ -92,7 +92,7 @@ export function openConnection(choice: ClusterChoice, search: ClusterSearchConte
   const access = accessOf(choice, search);
   const deps = { clock: systemClock, random: systemRandom, logger: silentLogger };
   const transport = httpTransport({ ...access, ...deps, userAgent: search.userAgent, onWarning: search.onWarning });
-  const client = createClient(transport);
+  const client = createUserClient(transport, search.onWarning);
   let gateway: Promise<Gateway> | undefined;
   return {
     client,

@@ -1,4 +1,4 @@
-import { createClient } from "#kube/client.ts";
+import { createUserClient } from "#kube/client.ts";
 import { type ApiRequest, StatusError, TransportError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { millisecondsOf } from "#sdk/durations.ts";
@@ -45,5 +45,5 @@ export function retrying(context: ClientContext, retryTimeoutMs: number, closed:
       timeoutMs: () => (hasResponded ? retryTimeoutMs : Math.min(retryTimeoutMs, shortRetryMs)),
       signal: sent.signal === undefined ? closed : AbortSignal.any([sent.signal, closed]),
     });
-  return { ...context, client: createClient({ ...transport, request }) };
+  return { ...context, client: createUserClient({ ...transport, request }) };
 }

@@ -1,5 +1,5 @@
 import type { Task } from "#api/gateway-api.ts";
-import { createClient } from "#kube/client.ts";
+import { createUserClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { silentLogger as logger } from "#kube/silent-logger.ts";
 import { systemClock as clock } from "#kube/system-clock.ts";
@@ -56,7 +56,7 @@ export function connectGateway(options: GatewayOptions): GatewayClient {
   // The gateway serves some of the API server's paths. With `credentialsMs: 0`, every request gets the current token.
   const credentials = async () => ({ headers: await headers(), tls: { ca: address.ca } });
   const transport = httpTransport({ server: address.url, credentials, credentialsMs: 0, clock, random, logger });
-  const context: ClientContext = { client: createClient(transport), namespace, clock, random };
+  const context: ClientContext = { client: createUserClient(transport), namespace, clock, random };
   const retried = retrying(context, retryTimeoutMs, gateway.closed);
   const close = async () => void (await Promise.all([gateway.close(), transport.close()]));
   const sessions = gatewaySessions({ tasks, context: retried, address, headers });

@@ -34,6 +34,7 @@ export function workflowRunInfoOf(run: WorkflowRun): WorkflowRunInfo {
     ...pick(status, "reason", "message", "startTime", "completionTime"),
     outputs,
     jobs: Object.fromEntries(Object.entries(jobs).map(([id, job]) => [id, jobOf(job)])),
+    ...(run.status?.jobDetails !== undefined && { jobsIncomplete: true }),
     gates: Object.entries(jobs).flatMap(([job, { steps = [] }]) =>
       steps
         .filter((step) => step.phase === "Suspended" && step.reason === "WaitsForResume")

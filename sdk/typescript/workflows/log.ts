@@ -1,5 +1,6 @@
 import { once, setMaxListeners } from "node:events";
 import { PassThrough } from "node:stream";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { withArchive } from "#kube/archive-client.ts";
@@ -26,6 +27,7 @@ export async function* readWorkflowLog(
   const { steps: begun } = stepRuns(run, await readFamily(run, context));
   if (!follow || hasEnded(run.status?.phase)) {
     for (const step of begun) yield* readStepLog(step, context, { follow: false, signal });
+    yield* summaryNotice(run, context);
     return;
   }
   const leaving = new AbortController();
@@ -39,7 +41,10 @@ export async function* readWorkflowLog(
     }
   };
   followSteps(run, { begun, show, signal: ending }, context).then(
-    () => merged.end(),
+    (ended) => {
+      for (const item of summaryNotice(ended?.run, context)) merged.write(item);
+      merged.end();
+    },
     (error: Error) => (ending.aborted ? merged.end() : merged.destroy(error)),
   );
   try {
@@ -49,6 +54,13 @@ export async function* readWorkflowLog(
   }
 }
 
+/** A summary has no steps, so an empty log would look like a run that printed nothing. */
+function* summaryNotice(run: WorkflowRun | undefined, { clock }: ClientContext): Generator<OutputItem> {
+  if (run?.status?.jobDetails === undefined) return;
+  const message = "the output is incomplete, because only a summary of the jobs could be read";
+  yield { step: [], attempt: 1, time: new Date(clock.now()).toISOString(), stream: "system", message };
+}
+
 /** If a step's log cannot be read, yields a message instead, so that the other logs are still shown. */
 async function* readStepLog(
   { runName, path, attempt, unconfirmed }: StepRun,
@@ -56,7 +68,8 @@ async function* readStepLog(
   options: LogOptions,
 ): AsyncGenerator<OutputItem> {
   try {
-    for await (const item of readRunLog(runName, context, { ...options, retryOpen: true })) yield { ...item, step: path };
+    for await (const item of readRunLog(runName, context, { ...options, retryOpen: true }))
+      yield { ...item, step: path };
   } catch (error) {
     if (options.signal?.aborted || (unconfirmed && isNotFound(error))) return;
     if (!(error instanceof StatusError)) throw error;

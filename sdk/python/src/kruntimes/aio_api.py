@@ -39,11 +39,11 @@ class AsyncApi(AsyncTransport):
         if not request.path.startswith(resource_path(self.namespace, "workflowruns")) or request.method == "DELETE":
             return found
         if "items" in found:
-            return {**found, "items": [await self._with_job_details(run) for run in found["items"]]}
+            return {**found, "items": [await self._with_job_details(run, 403) for run in found["items"]]}
         return await self._with_job_details(found)
 
-    async def _with_job_details(self, run: dict[str, Any]) -> dict[str, Any]:
-        """Returns the object unchanged if it has no pages, or if a page is missing, as it is during a deletion."""
+    async def _with_job_details(self, run: dict[str, Any], *tolerated: int) -> dict[str, Any]:
+        """Returns the object unchanged if it has no pages, or if a page is missing or fails with a tolerated code."""
         details = run.get("status", {}).get("jobDetails")
         if details is None:
             return run
@@ -51,9 +51,9 @@ class AsyncApi(AsyncTransport):
         for name in details["pages"]:
             read = Request("GET", resource_path(self.namespace, "controllerrevisions", name, group="apps/v1"))
             try:
-                pages[name] = self._pages.get(name) or (await self.json(read))["data"].get("changes", "")
+                pages[name] = self._pages.get(name) or (await self.json(read)).get("data", {}).get("changes", "")
             except StatusError as error:
-                if error.code != 404:
+                if error.code not in (404, *tolerated):
                     raise
             if page_name(run["metadata"]["uid"], pages.get(name, "")) != name:
                 return run

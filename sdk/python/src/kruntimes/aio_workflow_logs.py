@@ -47,6 +47,9 @@ class AsyncWorkflowLog:
                     async for line in self._new_lines(step, is_last):
                         yield line
             if is_last:
+                if "jobDetails" in run.get("status", {}):
+                    message = "the output is incomplete, because only a summary of the jobs could be read"
+                    yield StepLogLine(stream="system", message=message)
                 return
             await sleep(POLL_SECONDS)
             try:

@@ -846,6 +846,8 @@ class WorkflowRunInfo:
     """The time at which the run left the `Pending` phase."""
     completion_time: str | None = None
     """The time at which the run finished."""
+    jobs_incomplete: bool | None = None
+    """True if the jobs, gates and artifacts are only a summary, because a large run could not be read completely."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Self:
@@ -867,4 +869,5 @@ class WorkflowRunInfo:
             artifacts=tuple(JobArtifact.from_json(item) for item in value.get("artifacts", ())),
             start_time=value.get("startTime"),
             completion_time=value.get("completionTime"),
+            jobs_incomplete=value.get("jobsIncomplete"),
         )

@@ -48,6 +48,9 @@ class WorkflowLog:
                     for line in self._new_lines(step, is_last):
                         yield line
             if is_last:
+                if "jobDetails" in run.get("status", {}):
+                    message = "the output is incomplete, because only a summary of the jobs could be read"
+                    yield StepLogLine(stream="system", message=message)
                 return
             sleep(POLL_SECONDS)
             try:

@@ -154,6 +154,7 @@ def info_of(run: Mapping[str, Any]) -> WorkflowRunInfo:
             "done": status["phase"] in ENDED,
             "succeeded": status["phase"] == "Succeeded",
             "jobs": {name: _job_of(job) for name, job in jobs.items()},
+            **({"jobsIncomplete": True} if "jobDetails" in status else {}),
             "gates": [
                 {**step, "workflowRun": metadata["name"], "name": f"{name}/{step['name']}", "job": name, "step": step["name"]}
                 for name, job in jobs.items()
