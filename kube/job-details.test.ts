@@ -22,7 +22,7 @@ async function largeRun(recent = "[]") {
   const changes = JSON.stringify(changesBetween({}, jobs));
   const page = { name: pageName(run.metadata.uid, changes), namespace };
   await client.of(controllerRevisions).create({ metadata: page, revision: 1, data: { changes } });
-  const status = { phase: "Running", jobs: summary, jobDetails: { pages: [page.name], recent } } as const;
+  const status = { phase: "Running" as const, jobs: summary, jobDetails: { pages: [page.name], recent } };
   await client.of(workflowRuns).update({ ...run, status }, "status");
   const withoutPermission: Transport = {
     ...transport,
