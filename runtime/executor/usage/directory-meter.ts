@@ -35,7 +35,7 @@ export class DirectoryMeter {
    */
   isDue(writers: readonly Account[], headroom: number, sharers: number): boolean {
     const pausedMs = this.#clock.monotonic() - Math.max(this.measuredAt, this.#createdAt);
-    const written = writers.reduce((sum, account) => sum + this.#writtenBy(account), 0);
+    const written = writers.reduce((sum, account) => sum + this.writtenBy(account), 0);
     const isUrgent = written > headroom / 8 || headroom < this.#before.headroom / 2;
     if (isUrgent) return pausedMs >= this.costMs * pauseFactors.urgent;
     return pausedMs >= Math.max(minPausesMs.inUse, this.costMs * pauseFactors.routine * sharers);
@@ -50,19 +50,20 @@ export class DirectoryMeter {
   /** @returns the growth since the last measurement, and what each writer has written in that time, to any directory */
   async measure(read: () => Promise<DirectorySize>, writers: readonly Account[], headroom: number) {
     const start = this.#clock.monotonic();
-    const written = writers.map((account) => ({ account, bytes: this.#writtenBy(account) }));
+    const written = writers.map((account) => ({ account, bytes: this.writtenBy(account) }));
     this.#before = { written: new Map(writers.map((one) => [one, one.counters.writtenBytes])), headroom };
     this.wasUsed = writers.length > 0;
     const { bytes, recentBytes, entries } = await read();
-    // A Run is not to blame for the files that its workspace already had.
-    const growth = Number.isFinite(this.measuredAt) ? bytes - this.bytes : recentBytes;
+    // A Run is not to blame for the files that its workspace already had, even if they were not measured before it started.
+    const growth = Math.min(bytes - this.bytes, recentBytes);
     this.bytes = bytes;
     this.measuredAt = this.#clock.monotonic();
     this.costMs = Math.min(this.measuredAt - start, entries * maxMsPerEntry);
     return { growth, written };
   }
 
-  #writtenBy(account: Account): number {
+  /** Returns what a Run has written to any directory since the last measurement began. */
+  writtenBy(account: Account): number {
     return account.counters.writtenBytes - (this.#before.written.get(account) ?? 0);
   }
 }

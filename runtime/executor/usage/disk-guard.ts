@@ -24,10 +24,13 @@ export interface DiskGuardDeps {
 const maxMeasurements = 32;
 /** No program writes faster than this, so a brief task that is far from its limit needs no measurement. */
 const maxBytesPerCpuMs = 10 * 2 ** 20;
-/** A directory that takes longer than this to measure is large. It is not measured when a program ends. */
+/** A directory that takes longer than this to measure is large. When a task ends, it is measured only if it may be too full. */
 const largeMs = 100;
 /** A Run that starts above its limit can still write this much, so that a cleanup step can run. */
 const toleratedBytes = 2 ** 20;
+const maxUnusedMeters = 100;
+/** Thousands of workspaces can be waiting for their TTL, so each one adds to the pause between two listings. */
+const listPauseMsPerEntry = 0.25;
 
 export class DiskGuard {
   readonly #deps: DiskGuardDeps;
@@ -37,7 +40,10 @@ export class DiskGuard {
   /** The directories that contain the directories of Runs and workspaces. */
   readonly #parents: readonly string[];
   readonly #meters = new Map<string, DirectoryMeter>();
+  /** The large directories that Runs have used. A new meter would measure a workspace again for each of its Runs. */
+  readonly #unused = new Map<string, DirectoryMeter>();
   #listed: readonly string[] = [];
+  #listAt = 0;
   #refreshing: Promise<void> | undefined;
   /** For each Run that seems to use too much, the time after which its directories must have been measured. */
   #suspects = new Map<Account, number>();
@@ -77,7 +83,7 @@ export class DiskGuard {
   check(accounts: readonly Account[], stop: (account: Account, breach: Breach) => void): void {
     const watched = accounts.filter(({ limits }) => this.hasBudgets || limits.disk);
     const paths = new Set([...watched.flatMap(({ directories }) => directories), ...this.#mounts, ...this.#listed]);
-    for (const path of this.#meters.keys()) if (!paths.has(path)) this.#meters.delete(path);
+    for (const meter of this.#meters.values()) if (!paths.has(meter.path)) this.#retire(meter);
     const meters = [...paths].map((path) => this.#meterOf(path));
     const active = watched.filter(({ isOver, processes }) => !isOver || processes.length > 0);
     this.#enforce(active, stop);
@@ -99,13 +105,15 @@ export class DiskGuard {
   /** Checks the limit of a task that has ended, so that the result does not depend on how fast the task wrote. */
   async checkNow(account: Account): Promise<Breach | undefined> {
     const { disk } = account.limits;
-    if (!disk || sizeOf(this.#metersOf(account)) + account.counters.cpuMs * maxBytesPerCpuMs < disk / 2)
-      return undefined;
-    const meters = this.#metersOf(account).filter(({ costMs }) => costMs < largeMs);
-    await Promise.all(meters.map(({ measuring }) => measuring));
-    await Promise.all(meters.map((meter) => this.#measure(meter, [account])));
+    if (!disk) return undefined;
+    const all = this.#metersOf(account);
+    if (sizeOf(all) + account.counters.cpuMs * maxBytesPerCpuMs < disk / 2) return undefined;
+    const isDue = (meter: DirectoryMeter) =>
+      meter.costMs < largeMs || meter.writtenBy(account) > Math.max(toleratedBytes, disk - sizeOf(all));
+    await Promise.all(all.filter(isDue).map(({ measuring }) => measuring));
+    await Promise.all(all.filter(isDue).map((meter) => this.#measure(meter, [account])));
     // The files may have been removed from a large directory since it was measured.
-    if (this.#breachOf(account)) await Promise.all(this.#metersOf(account).map((one) => this.#measure(one, [account])));
+    if (this.#breachOf(account)) await Promise.all(all.map((meter) => this.#measure(meter, [account])));
     return this.#breachOf(account);
   }
 
@@ -147,15 +155,23 @@ export class DiskGuard {
 
   /** Measures a directory, and charges its growth to the Run that has written the most in the meantime. */
   #measure(meter: DirectoryMeter, writers: readonly Account[]): Promise<void> {
-    const since = Math.min(...writers.map(({ startTime }) => startTime));
-    const read = () => this.#deps.reader.measure(meter.path, new Set([...this.#parents, ...this.#mounts]), since);
+    const isShared = this.#mounts.has(meter.path);
+    const read = () =>
+      this.#deps.reader.measure(meter.path, {
+        skipped: new Set([...this.#parents, ...this.#mounts]),
+        recentSince: Math.min(...writers.map(({ startTime }) => startTime)),
+        pids: (isShared ? [] : writers)
+          .flatMap(({ processes }) => processes)
+          .flatMap(({ pid, writtenBytes }) => (writtenBytes > toleratedBytes ? [pid] : [])),
+      });
+    const rank = ({ account, bytes }: { account: Account; bytes: number }) =>
+      isShared ? bytes * shareWrittenElsewhere(account) : bytes;
     meter.measuring ??= meter.measure(read, writers, this.#headroomOf(meter, writers)).then(({ growth, written }) => {
       meter.measuring = undefined;
       // The last writer is the newest, which is the running step of a job.
-      const top = written.sort((a, b) => a.bytes - b.bytes).at(-1);
+      const top = written.sort((a, b) => rank(a) - rank(b)).at(-1);
       if (top === undefined) return;
-      const isShared = this.#mounts.has(meter.path);
-      if (!isShared) top.account.grownBytes += growth;
+      if (!isShared) top.account.grownBytes = Math.max(0, top.account.grownBytes + growth);
       for (const one of this.#storagesOf(meter))
         one.noteGrowth(top.account, isShared ? Math.min(growth, top.bytes) : growth);
     });
@@ -163,8 +179,11 @@ export class DiskGuard {
   }
 
   async #refresh(): Promise<void> {
-    const { reader } = this.#deps;
-    this.#listed = (await Promise.all(this.#parents.map((path) => reader.list(path)))).flat();
+    const { reader, clock } = this.#deps;
+    if (clock.monotonic() >= this.#listAt) {
+      this.#listed = (await Promise.all(this.#parents.map((path) => reader.list(path)))).flat();
+      this.#listAt = clock.monotonic() + this.#listed.length * listPauseMsPerEntry;
+    }
     for (const storage of this.#storages) {
       const {
         bytes,
@@ -177,9 +196,17 @@ export class DiskGuard {
   }
 
   #meterOf(path: string): DirectoryMeter {
-    const meter = this.#meters.get(path) ?? new DirectoryMeter(path, this.#deps.clock);
+    const meter = this.#meters.get(path) ?? this.#unused.get(path) ?? new DirectoryMeter(path, this.#deps.clock);
+    if (this.#unused.delete(path)) meter.wasUsed = true;
     this.#meters.set(path, meter);
     return meter;
+  }
+
+  #retire(meter: DirectoryMeter): void {
+    this.#meters.delete(meter.path);
+    if (meter.costMs >= largeMs || meter.measuring) this.#unused.set(meter.path, meter);
+    const [oldest = ""] = this.#unused.keys();
+    if (this.#unused.size > maxUnusedMeters) this.#unused.delete(oldest);
   }
 
   #metersOf({ directories }: Account): DirectoryMeter[] {
@@ -206,3 +233,7 @@ export class DiskGuard {
 }
 
 const sizeOf = (meters: readonly DirectoryMeter[]) => meters.reduce((sum, { bytes }) => sum + bytes, 0);
+
+/** The kernel does not report where a process writes. The growth of a Run's directories explains a part of its writes. */
+const shareWrittenElsewhere = ({ grownBytes, counters }: Account) =>
+  Math.max(0, 1 - grownBytes / (counters.writtenBytes + 1));

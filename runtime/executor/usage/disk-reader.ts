@@ -1,5 +1,5 @@
 /** Adapter that measures directories and file systems. Programs change them at the same time, so unreadable entries are skipped. */
-import { statfs } from "node:fs/promises";
+import { readdir, readlink, realpath, stat, statfs } from "node:fs/promises";
 import { diskOf } from "#files/direct-disk.ts";
 import type { Disk } from "#files/disk.ts";
 
@@ -10,9 +10,18 @@ export interface DirectorySize {
   readonly entries: number;
 }
 
+export interface MeasureOptions {
+  /** The paths to leave out. */
+  readonly skipped: ReadonlySet<string>;
+  /** In milliseconds since the epoch. */
+  readonly recentSince: number;
+  /** The processes whose deleted but open files count too, such as those from tmpfile(3). */
+  readonly pids: readonly number[];
+}
+
 export interface DiskReader {
-  /** Like `du -x`, which is how the kubelet measures. It follows no links, and leaves out the paths in `skipped`. */
-  measure(path: string, skipped: ReadonlySet<string>, recentSince: number): Promise<DirectorySize>;
+  /** Like `du -x`, which is how the kubelet measures. It follows no links. */
+  measure(path: string, options: MeasureOptions): Promise<DirectorySize>;
   /** Returns the paths of a directory's entries. */
   list(path: string): Promise<string[]>;
   fileSystem(path: string): Promise<{ readonly used: number; readonly capacity: number } | undefined>;
@@ -33,9 +42,26 @@ async function* entriesOf(disk: Disk, directory: string): AsyncGenerator<string>
   }
 }
 
+/** Returns the size of the deleted files below a directory that the processes keep open. */
+async function deletedBytes(path: string, pids: readonly number[]): Promise<number> {
+  if (pids.length === 0) return 0;
+  const directory = `${await realpath(path).catch(() => path)}/`;
+  const blocksByInode = new Map<number, number>();
+  for (const pid of pids) {
+    for (const fd of (await readdir(`/proc/${pid}/fd`).catch(ignore)) ?? []) {
+      const link = `/proc/${pid}/fd/${fd}`;
+      const target = await readlink(link).catch(ignore);
+      if (!target?.startsWith(directory) || !target.endsWith(" (deleted)")) continue;
+      const info = await stat(link).catch(ignore);
+      if (info?.nlink === 0) blocksByInode.set(info.ino, info.blocks);
+    }
+  }
+  return blocksByInode.values().reduce((sum, blocks) => sum + blocks * 512, 0);
+}
+
 /** @param startTime when the container started, in milliseconds since the epoch. Older files in `/` belong to the image. */
 export const systemDiskReader = (startTime: number): DiskReader => ({
-  async measure(path, skipped, recentSince) {
+  async measure(path, { skipped, recentSince, pids }) {
     const found = { bytes: 0, recentBytes: 0, entries: 0 };
     const disk = await diskOf(path).catch(ignore);
     const top = await disk?.find(path).catch(ignore);
@@ -57,7 +83,8 @@ export const systemDiskReader = (startTime: number): DiskReader => ({
         if (info.isDirectory() && (isNew || !isOverlay)) pending.push(entry);
       }
     }
-    return found;
+    const deleted = await deletedBytes(path, pids);
+    return { ...found, bytes: found.bytes + deleted, recentBytes: found.recentBytes + deleted };
   },
   list: (path) =>
     diskOf(path).then(
