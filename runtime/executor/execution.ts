@@ -205,6 +205,11 @@ export class Execution implements ProcessListener {
   }
 
   async #start(): Promise<void> {
+    const breach = this.#world.accounts.takeUnreported(this.#account);
+    if (breach !== undefined) {
+      this.#fail({ exitCode: 126, message: breach.message, breach });
+      return;
+    }
     const env = environmentOf(this.#request, this.#world.containerEnv, this.#world.executor);
     if (env.TMPDIR && this.#world.shortenTmp) env.TMPDIR = this.#world.shortenTmp(env.TMPDIR);
     const paths = { own: this.#request.env.PATH && env.PATH, container: this.#world.containerEnv.PATH };
@@ -341,11 +346,12 @@ export class Execution implements ProcessListener {
     return { owns, leader: { pid: this.#process.pid, exited: this.#leaderExited.signal } };
   }
 
-  #fail(failure: StartFailure): void {
+  #fail(failure: StartFailure & Pick<ExecutionExit, "breach">): void {
     this.#end({ cause: "start-failed", outOfMemory: false, leftoverProcesses: 0, ...failure });
   }
 
   #end(exit: ExecutionExit): void {
+    this.#account.isSettled = this.id.operation === undefined;
     const time = this.#world.clock.now();
     this.#memory.close();
     this.#exit = { exit, time };

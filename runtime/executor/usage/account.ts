@@ -22,6 +22,10 @@ export class Account {
   grownBytes = 0;
   /** The latest breach. A chunk of a Batch continues after a breach, so it can have several. */
   breach: Breach | undefined;
+  /** Whether the task's result is decided, so that it cannot report a later breach. */
+  isSettled = false;
+  /** A breach that killed only the background processes of earlier steps. The next step reports it. */
+  unreported: Breach | undefined;
   /** Whether the attempt has ended. Its background processes may still be running. */
   isOver = false;
   processes: readonly ProcessSample[] = [];

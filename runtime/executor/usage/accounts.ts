@@ -98,6 +98,15 @@ export class Accounts {
     await this.#killing.get(account);
   }
 
+  /** Returns a breach that happened in the account's scope while no task was running. Each one is returned once. */
+  takeUnreported({ scope }: Account): Breach | undefined {
+    const holder = this.#accounts.values().find((one) => one.unreported && one.scope === scope);
+    const breach = holder?.unreported;
+    if (holder === undefined || breach === undefined) return undefined;
+    holder.unreported = undefined;
+    return { ...breach, message: `background processes were killed before this step started: ${breach.message}` };
+  }
+
   stop(): void {
     this.#cancel?.();
   }
@@ -131,8 +140,15 @@ export class Accounts {
 
   /** There is no grace period, because the program would continue to use what the other Runs need. */
   #kill(scope: string, breach: Breach): void {
-    const members = [...this.#accounts.values()].filter((one) => one.scope === scope && !this.#killing.has(one));
-    if (members.length === 0) return;
+    const all = [...this.#accounts.values()].filter((one) => one.scope === scope);
+    const members = all.filter((one) => !this.#killing.has(one));
+    const [first] = members;
+    if (first === undefined) return;
+    // A task that has reported a breach can still have dying processes, which must not fail the next step too.
+    const isBetweenTasks = all.every(({ isSettled }) => isSettled) && all.at(-1)?.breach === undefined;
+    // In a cgroup, the kernel has already killed the processes that used too much memory.
+    const hasVictims = breach.reason === "MemoryLimitExceeded" || all.some(({ processes }) => processes.length > 0);
+    if (isBetweenTasks && hasVictims) first.unreported = breach;
     const keys = new Set(members.map(({ id }) => keyOf(id)));
     const owns = (marks: Marks) => marks.executor === this.#deps.executor && keys.has(keyOf(marks));
     const killed = killAll({ owns }, { due: 0 }, this.#deps);
