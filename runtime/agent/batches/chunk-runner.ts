@@ -39,9 +39,10 @@ export class ChunkRunner {
   /** Set by a checkpoint. All other items may already be in another chunk. */
   #held: ReadonlySet<number> | undefined;
   #unsaved = new ResultBuffer();
-  /** Whether retries have produced so many results that the remaining retries must return to the Batch. */
+  /** Whether the chunk has so many results or files that the remaining retries must return to the Batch. */
   #isOverfull = false;
   #failures = 0;
+  #hasResult = false;
   #saved: { succeeded: IndexSet; failed: IndexSet; segments: number } = { succeeded: [], failed: [], segments: 0 };
   readonly #begunAt: number;
   #readyAt: number | undefined;
@@ -80,7 +81,9 @@ export class ChunkRunner {
       const onReady = () => {
         this.#readyAt ??= this.#context.deps.clock.monotonic();
       };
-      this.#worker = new ItemWorker(left, { ...this.#context, onReady, onItem: (item, end) => this.#note(item, end) });
+      const onItem: WorkerContext["onItem"] = (item, end, isDiskFull) =>
+        isDiskFull ? this.#stopForDisk(item, end) : this.#note(item, end);
+      this.#worker = new ItemWorker(left, { ...this.#context, onReady, onItem });
       left = await this.#worker.run();
     }
   }
@@ -98,8 +101,20 @@ export class ChunkRunner {
     }
   }
 
+  /**
+   * Ends the chunk, because only that removes its files. Earlier items may have written them, so the item then runs again in
+   * another chunk. Each chunk finishes at least one item, so the Batch makes progress.
+   */
+  #stopForDisk(item: Item, end: ItemEnd): void {
+    if (!this.#hasResult && this.#held?.has(item.index) !== false) this.#finish(item, end);
+    this.#stopped.abort();
+    this.#isOverfull = true;
+    this.#retrying.clear();
+  }
+
   #finish(item: Item, end: ItemEnd): void {
     const { deps, spec, store, hidden } = this.#context;
+    this.#hasResult = true;
     const line = store === undefined ? "" : resultLine(item, end, this.#round + 1, hidden);
     this.#unsaved.add(item.index, end.error !== undefined, line);
     this.#finishedAt = this.#worker?.progressAt ?? deps.clock.monotonic();

@@ -23,8 +23,11 @@ export interface WorkerContext {
   readonly hidden: Secrets;
   readonly signal: AbortSignal;
   onReady(): void;
-  /** Called once for each item that the worker has started, in order. */
-  onItem(item: Item, end: ItemEnd): void;
+  /**
+   * Called once for each item that the worker has started, in order.
+   * @param isDiskFull whether the executor killed the worker because of the chunk's files
+   */
+  onItem(item: Item, end: ItemEnd, isDiskFull?: boolean): void;
 }
 
 /** The worker could not load its program, so no item can run. */
@@ -205,11 +208,12 @@ export class ItemWorker {
       throw new WorkerLostError("the executor terminated the program");
     }
     const { breach } = exit;
-    if (breach?.reason === "DiskLimitExceeded" || breach?.reason === "DiskPressure") throw new DiskBreachError(breach);
+    const isDiskFull = breach?.reason === "DiskLimitExceeded" || breach?.reason === "DiskPressure";
     const stdout = joinPrinted([...this.#unpaired.stdout, this.#streams.stdout.end()], maxItemOutputBytes);
     const stderr = this.#unpaired.stderr[0] ?? this.#streams.stderr.end();
     const how = exit.signal === undefined ? `exited with code ${exit.exitCode}` : `was ended by ${exit.signal}`;
     if (!this.#isReady) {
+      if (breach) throw isDiskFull ? new DiskBreachError(breach) : new WorkerStartError(breach.message);
       if (this.#verdict) throw new WorkerStartError(`the program did not load within ${formatDuration(loadTimeoutMs)}`);
       throw new WorkerStartError(textOf(stderr, hidden).trim().slice(-2048) || exit.message || `the program ${how}`);
     }
@@ -221,11 +225,11 @@ export class ItemWorker {
     const crash = failure(exit.outOfMemory ? "OutOfMemory" : "WorkerFailed", breach?.message ?? message);
     if (!this.#hasEnded) this.#progressAt = this.#context.deps.clock.monotonic();
     this.#finished++;
-    onItem(item, { ...(this.#verdict ?? returned ?? crash), stdout, stderr });
+    onItem(item, { ...(this.#verdict ?? returned ?? crash), stdout, stderr }, isDiskFull);
   }
 }
 
-/** Fails the whole chunk. Killing a worker frees its memory and processes, but its files remain until the chunk ends. */
+/** The chunk had too many files before its worker was ready, so no item is to blame. */
 export class DiskBreachError extends Error {
   override readonly name = "DiskBreachError";
   readonly reason: Breach["reason"];

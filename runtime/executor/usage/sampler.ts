@@ -48,15 +48,18 @@ export class ProcessSampler {
       if (!(pid > 1) || pid === process.pid) continue;
       const owner = known.has(pid) ? known.get(pid) : this.#identify(pid);
       this.#owners.set(pid, owner);
-      const fields = owner && statFields(pid)?.map(Number);
-      if (owner === undefined || fields === undefined) continue;
+      const stat = owner && statFields(pid);
+      if (owner === undefined || stat === undefined) continue;
+      const fields = stat.map(Number);
       this.#onProgress?.();
       const { 1: parent = 0, 6: flags = 0, 17: threads = 1, 20: virtual, 21: resident } = fields;
       addressSpaces.set(pid, `${virtual} ${resident}`);
       // Between vfork and exec, a child reports the memory of its parent.
       const isBorrowing = (flags & PF_FORKNOEXEC) !== 0 && addressSpaces.get(parent) === addressSpaces.get(pid);
+      // An orphan that has exited waits for PID 1. It must not count against the next item of a Batch.
+      const isAbandoned = stat[0] === "Z" && threads <= 1 && !(known.get(parent) ?? this.#owners.get(parent));
       samples.push({
-        ...{ pid, parent, owner, threads },
+        ...{ pid, parent, owner, threads: isAbandoned ? 0 : threads },
         cpuMs: fields.slice(11, 15).reduce((sum, ticks) => sum + ticks * tickMs, 0),
         writtenBytes: sumOf(textOf(`/proc/${pid}/io`), /^write_bytes: (\d+)/gm),
         memoryBytes: isBorrowing ? 0 : sizeOf(pid),
