@@ -24,6 +24,8 @@ export interface StartedWorker {
    * @param mayFlush gives the process time to finish its writes and exit first
    */
   end(mayFlush?: boolean): Promise<void>;
+  /** Returns why the executor killed the lost worker, if it did. The connection closes before that is known. */
+  whyKilled?(): Promise<string | undefined>;
 }
 
 export interface PoolDeps {
@@ -117,7 +119,9 @@ export class WorkerPool {
       cancelTimer();
       this.#count(-1);
       if (taken !== undefined) this.#finishCall(taken);
-      throw error;
+      const isLost = error instanceof CallFailedError && error.reason === "WorkerLost";
+      const why = isLost ? await taken?.whyKilled?.() : undefined;
+      throw why === undefined ? error : new CallFailedError("WorkerLost", `the worker was killed: ${why}`);
     }
   }
 

@@ -52,6 +52,8 @@ const commandTailBytes = 2048;
 const flushMs = 8000;
 /** The time between SIGTERM and SIGKILL. */
 const endGraceMs = 1000;
+/** How long a failed call waits to learn whether its worker exceeded a limit. */
+const breachWaitMs = 2000;
 
 /** Starts the workers of one function. They are operations of its attempt, so the executor tracks and stops their processes. */
 export class WorkerStarter {
@@ -83,14 +85,14 @@ export class WorkerStarter {
     const operation = `worker-${this.#deps.random.uuid()}`;
     const end = async (mayFlush = false) => {
       // A shell has no buffers to flush.
-      if (mayFlush && handler.program !== "worker.sh") await this.#waitForExit(operation);
+      if (mayFlush && handler.program !== "worker.sh") await this.#within(flushMs, this.#followed.get(operation));
       await this.#end(operation);
     };
-    const worker =
-      handler.program === "worker.sh"
-        ? await this.#shell(handler, operation)
-        : await this.#connected(handler, operation);
-    return { worker, end };
+    // A shell's connection is its output, so it ends together with the process.
+    if (handler.program === "worker.sh") return { worker: await this.#shell(handler, operation), end };
+    const { worker, exit } = await this.#connected(handler, operation);
+    const whyKilled = async () => (await this.#within(breachWaitMs, exit).catch(() => undefined))?.breach?.message;
+    return { worker, end, whyKilled };
   }
 
   /**
@@ -134,7 +136,10 @@ export class WorkerStarter {
     await Promise.all(this.#followed.values());
   }
 
-  async #connected(handler: Handler, operation: string): Promise<Worker> {
+  async #connected(
+    handler: Handler,
+    operation: string,
+  ): Promise<{ worker: Worker; exit: Promise<ExecutionExit | undefined> }> {
     const { random, maxAnswerBytes } = this.#deps;
     const port = await this.#deps.port;
     const secret = random.uuid();
@@ -147,7 +152,7 @@ export class WorkerStarter {
       if (link === undefined || !("ready" in link))
         throw new CallFailedError("HandlerFailed", `the worker did not start: ${describeExit(link)}`);
       void exit.then((end) => link.close(`the worker ended: ${describeExit(end)}`));
-      return link;
+      return { worker: link, exit };
     } finally {
       expected.forget();
     }
@@ -236,11 +241,11 @@ export class WorkerStarter {
     return following;
   }
 
-  async #waitForExit(operation: string): Promise<void> {
-    const timeout = Promise.withResolvers<void>();
-    const cancel = this.#deps.clock.after(flushMs, timeout.resolve);
-    await Promise.race([this.#followed.get(operation), timeout.promise]);
-    cancel();
+  /** Returns undefined if the work takes longer than `ms`. */
+  #within<T>(ms: number, work: Promise<T> | undefined): Promise<T | undefined> {
+    const timeout = Promise.withResolvers<undefined>();
+    const cancel = this.#deps.clock.after(ms, () => timeout.resolve(undefined));
+    return Promise.race([work, timeout.promise]).finally(cancel);
   }
 
   async #end(operation: string): Promise<void> {

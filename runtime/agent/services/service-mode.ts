@@ -4,7 +4,7 @@ import type { RunFailureReason } from "#api/reasons.ts";
 import { asError } from "#kube/outcome.ts";
 import type { AttemptEvent } from "#machines/attempt.ts";
 import type { RunEvent } from "#machines/run.ts";
-import type { ExecuteRequest } from "#runtime/executor-client.ts";
+import type { Breach, ExecuteRequest } from "#runtime/executor-client.ts";
 import { programEnvironment } from "#runtime/references/environment.ts";
 import { Lookup } from "#runtime/references/lookup.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
@@ -56,7 +56,7 @@ export class ServiceMode implements RunMode {
     try {
       return (await this.host.open()) ? { type: "STARTED" } : { type: "FENCED" };
     } catch (error) {
-      const failure = this.#definition.failureOf?.(error);
+      const failure = (await this.#breach()) ?? this.#definition.failureOf?.(error);
       if (failure === undefined) throw error;
       this.host.close(failure.message);
       return { type: "FAILED", ...failure };
@@ -125,8 +125,13 @@ export class ServiceMode implements RunMode {
     await killAttempt(deps, attempt.id, "cancelled", life);
     control.onProcessesExited();
     // A client can close the service before the agent's periodic check has seen a breach.
-    const breach = attempt.breachIn(await deps.executor.health(life).catch(() => undefined));
+    const breach = await this.#breach();
     control.send(breach ? { type: "FAILED", ...breach } : { type: "EXIT", exitCode: 0 });
+  }
+
+  async #breach(): Promise<Breach | undefined> {
+    const { deps, life } = this.#context;
+    return this.#attempt.breachIn(await deps.executor.health(life).catch(() => undefined));
   }
 }
 
