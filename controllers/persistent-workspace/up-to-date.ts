@@ -13,7 +13,7 @@ import { describeStore, storeOfPod } from "#stores/descriptors.ts";
 export function isUpToDate(template: PodTemplateSpec, runtime: RuntimeSpec): boolean {
   const mounted = referencesOfPod(template);
   return (
-    agentVersionOf(template) >= agentVersions.batches &&
+    agentVersionOf(template) >= agentVersions.limits &&
     describeStore(storeOfPod(template)) === describeStore(runtime.artifactStore) &&
     (runtime.confinement !== "Required" || template.metadata?.labels?.[labels.confinement] === "Required") &&
     listedKeys(runtime).every((key) => mounted.includes(key))
