@@ -18,6 +18,11 @@ export const Artifact = Model("Artifact", "A file or directory that a task has s
 });
 export type Artifact = Infer<typeof Artifact>;
 
+const TaskUsage = Model("TaskUsage", "The resources that the last attempt of a task used.", {
+  cpuMilliseconds: Count("The user and system CPU time of all processes."),
+  peakMemoryBytes: Count("The highest memory use of all processes together."),
+});
+
 export const Task = Model(
   "Task",
   "The state of a task at one point in time. It does not update when the task changes.",
@@ -40,6 +45,7 @@ export const Task = Model(
     startTime: Type.Optional(Time("The time at which the task started.")),
     completionTime: Type.Optional(Time("The time at which the task finished.")),
     labels: MapOf(Type.String(), { description: "The labels of the task's Run." }),
+    usage: Type.Optional(TaskUsage),
     succeeded: Type.Boolean({
       description: "Whether the phase is `Succeeded`.",
       "x-python-property": 'self.phase == "Succeeded"',

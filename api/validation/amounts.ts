@@ -35,7 +35,7 @@ export function checkLimits(path: string, limits: Limits | undefined): FieldErro
     const [minimum, what, advice] =
       name === "processes"
         ? [1, "a positive integer", "Use a number such as 500."]
-        : [2 ** 20, "a whole number of bytes of at least 1Mi", "Use a size such as 512Mi or 2Gi."];
+        : [2 ** 20, "a size from 1Mi to 7Pi in whole bytes", "Use a size such as 512Mi or 2Gi."];
     return (wholeNumber(amount) ?? 0) >= minimum
       ? []
       : [invalid(`${path}.${name}`, `${amount} is not ${what}`, advice)];

@@ -18,8 +18,9 @@ import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { codeReader } from "../functions/deploy.ts";
 import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
+import { type LimitFlags, limitOption } from "./limit-option.ts";
 
-interface Flags extends ClusterFlags, ItemFlags, PlaceholderFlags {
+interface Flags extends ClusterFlags, ItemFlags, LimitFlags, PlaceholderFlags {
   readonly runtime?: string;
   readonly handler?: string;
   readonly count?: number;
@@ -76,6 +77,7 @@ export const addMap: AddCommand = (parent, env, end) => {
       new Option("-j, --jobs <number>").argParser(wholeNumber(1, maxParallelism)).conflicts("parallelism").hideHelp(),
     )
     .option("--env <name=value>", "set an environment variable for the program (repeatable)", pairs)
+    .addOption(limitOption())
     .option("--timeout <duration>", "time limit for each attempt of an item, e.g. 90s", duration)
     .option("--retries <number>", "number of times to retry a failed item (default: 0)", wholeNumber(0, 100))
     .option("--max-failed <number>", "stop when more than this many items have failed", wholeNumber(0, maxItems))
@@ -160,6 +162,7 @@ async function programOf(args: readonly string[], flags: Flags, cluster: Cluster
     args,
     env,
     ...(handler === undefined ? { script: file && (await readScript(file)) } : { code: file, handler }),
+    ...(flags.limit && { resources: { limits: flags.limit } }),
     ...(parallelism !== undefined && { parallelism }),
     ...(timeout !== undefined && { itemTimeout: formatDuration(timeout) }),
     ...(retries !== undefined && { backoffLimitPerIndex: retries }),

@@ -8,11 +8,11 @@ import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
+import { type LimitFlags, limitOption } from "./limit-option.ts";
 
-interface Flags extends ClusterFlags {
+interface Flags extends ClusterFlags, LimitFlags {
   readonly runtime: string;
   readonly env?: Readonly<Record<string, string>>;
-  readonly limit?: Readonly<Record<string, string>>;
   readonly isolated?: true;
   readonly timeout?: number;
   readonly retries?: number;
@@ -34,7 +34,7 @@ export const addRun: AddCommand = (parent, env, end) => {
     .option("-r, --runtime <name>", "Runtime to use", "bash")
     .option("--file <file>", "script file to run, or - to read the script from standard input")
     .option("--env <name=value>", "set an environment variable for the program (repeatable)", pairs)
-    .option("--limit <name=amount>", "limit memory, disk or processes, e.g. memory=512Mi (repeatable)", pairs)
+    .addOption(limitOption())
     .option("--isolated", "run in a fresh Pod, and delete the Pod afterwards")
     .option("--timeout <duration>", "time limit for each attempt, e.g. 90s", duration)
     .option("--retries <number>", "number of times to retry a failed Run (default: 0)", wholeNumber(0))
@@ -78,9 +78,6 @@ export function runOf(args: readonly string[], script: string | undefined, flags
   }
   if (script?.trim() === "")
     throw new CliError(`${flags.file} is empty`, { advice: "Provide a script with at least one command." });
-  const unknown = Object.keys(flags.limit ?? {}).find((key) => !["memory", "disk", "processes"].includes(key));
-  if (unknown !== undefined)
-    throw new CliError(`unknown --limit "${unknown}"`, { advice: "Use memory, disk or processes." });
   const { env, timeout, retries = 0, runtime, name } = flags;
   const metadata = name === undefined ? { generateName: "run-" } : { name };
   return {

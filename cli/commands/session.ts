@@ -21,11 +21,12 @@ import { defaultOpenTimeoutMs, type OpenTimeoutFlags, reportWaiting, withOpenTim
 import { addPortCommands } from "../sessions/port-commands.ts";
 import { addSnapshotCommands } from "../sessions/snapshots.ts";
 import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
+import { type LimitFlags, limitOption } from "./limit-option.ts";
 import { addSessionCode } from "./session-code.ts";
 import { addSessionInspection } from "./session-inspect.ts";
 import { addSessionTimeout } from "./session-timeout.ts";
 
-interface StartFlags extends ClusterFlags, OpenTimeoutFlags {
+interface StartFlags extends ClusterFlags, LimitFlags, OpenTimeoutFlags {
   readonly runtime: string;
   readonly name?: string;
   readonly label?: Readonly<Record<string, string>>;
@@ -64,6 +65,7 @@ export const addSession: AddCommand = (parent, env, end) => {
     .option("--name <name>", "name of the session (default: a generated name)")
     .option("--label <key=value>", "set a label on the session (repeatable)", pairs)
     .option("--env <name=value>", "set an environment variable for all commands in the session (repeatable)", pairs)
+    .addOption(limitOption())
     .option("--isolated", "use a fresh Pod, and delete it when the session ends")
     .option("--snapshot <name>", "start with the files of this snapshot")
     .option("--pause-on-drain", "pause the session when its Pod drains, instead of losing its files")
@@ -281,6 +283,7 @@ function optionsOf(flags: StartFlags, environment: Environment): OpenSessionOpti
     name,
     labels: flags.label,
     env,
+    spec: flags.limit && { resources: { limits: flags.limit } },
     snapshot: flags.snapshot,
     pauseOnDrain: flags.pauseOnDrain,
     parallelism: parallel,

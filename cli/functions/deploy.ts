@@ -9,11 +9,12 @@ import { uploadThroughApi } from "#sdk/source/upload.ts";
 import { size } from "#sdk/text.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "../commands/command.ts";
+import { type LimitFlags, limitOption } from "../commands/limit-option.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { followRollout, type RolloutFlags, replicaCount, withRolloutOptions, withScalingOptions } from "./rollout.ts";
 
-interface Flags extends RolloutFlags, Scaling {
+interface Flags extends RolloutFlags, LimitFlags, Scaling {
   readonly handler: string;
   readonly name?: string;
   readonly runtime?: string;
@@ -47,6 +48,7 @@ export const addDeploy: AddCommand = (parent, env, end) => {
     .option("--ref <ref>", "branch, tag or commit of the Git repository (default: its default branch)")
     .option("--git-secret <name>", "Secret with the credentials for the Git repository")
     .option("--env <name=value>", "set an environment variable for the function (repeatable)", pairs)
+    .addOption(limitOption())
     .option(
       "--parallelism <number>",
       "maximum number of concurrent calls for each replica, each in a separate process (default: 4)",
@@ -107,7 +109,7 @@ async function deploy(from: string, flags: Flags, cluster: ClusterContext): Prom
 async function specOf(from: string, flags: Flags, cluster: ClusterContext): Promise<RunSpec> {
   const { handler, runtime, ref, gitSecret, env, parallelism, idleTimeout } = flags;
   const callTimeout = flags.callTimeout === undefined ? undefined : formatDuration(flags.callTimeout);
-  const code = { from, handler, runtime, ref, gitSecret, env, parallelism, callTimeout };
+  const code = { from, handler, runtime, ref, gitSecret, env, parallelism, callTimeout, limits: flags.limit };
   const spec = await specOfCode(code, codeReader(cluster)).catch((error: unknown) => {
     if (!(error instanceof FunctionCodeError)) throw error;
     throw new CliError(error.problem, {

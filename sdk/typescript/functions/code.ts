@@ -27,6 +27,8 @@ export interface FunctionCode {
   readonly callTimeoutSeconds?: number | undefined;
   /** The same limit as a duration, such as `2m`. */
   readonly callTimeout?: string | undefined;
+  /** The `memory`, `disk` and `processes` that each replica can use. Default: the Runtime's `defaultLimits`. */
+  readonly limits?: NonNullable<RunSpec["resources"]>["limits"] | undefined;
 }
 
 /** The code of a function cannot be deployed. The message explains what to change. */
@@ -70,7 +72,7 @@ export const isRepository = (from: string): boolean => /^([a-z][a-z0-9+]*:\/\/|[
 
 /** @throws FunctionCodeError */
 export async function specOfCode(code: FunctionCode, reader: CodeReader): Promise<RunSpec> {
-  const { from, handler = "handle", runtime, ref, gitSecret, env, parallelism, ...rest } = code;
+  const { from, handler = "handle", runtime, ref, gitSecret, env, parallelism, limits, ...rest } = code;
   const { callTimeout: duration, callTimeoutSeconds, ...unknown } = rest;
   const callTimeout = specDuration("callTimeout", callTimeoutSeconds, duration);
   const [stray] = Object.keys(unknown);
@@ -93,6 +95,7 @@ export async function specOfCode(code: FunctionCode, reader: CodeReader): Promis
         ...(callTimeout !== undefined && { callTimeout }),
       },
     },
+    ...(limits !== undefined && { resources: { limits } }),
     ...(env !== undefined && { env: Object.entries(env).map(([name, value]) => ({ name, value })) }),
   };
 }

@@ -51,7 +51,7 @@ export function taskOf({ metadata, status = {} as NonNullable<Run["status"]> }: 
     ...pick(status, "reason", "message", "exitCode"),
     outputs,
     artifacts: artifactRefs.map((ref) => pick(ref, "name", "type", "sizeBytes", "digest", "contentType")),
-    ...pick(status, "startTime", "completionTime"),
+    ...pick(status, "startTime", "completionTime", "usage"),
   };
 }
 

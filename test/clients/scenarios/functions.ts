@@ -11,6 +11,17 @@ def handle(event, context):
 `;
 
 export const scenarios: Scenarios = {
+  async "a function cannot exceed its limits"({ client, runtime, unique, directory, shell }) {
+    const name = unique("limited");
+    await shell(`echo 'import time; data = b"x" * 2**26; time.sleep(60)' > main.py`);
+    const code = { from: `${directory}/main.py`, runtime, limits: { memory: "32Mi" } };
+    await expect(client.deployFunction(name, code, { timeoutSeconds: 120 })).rejects.toMatchObject({
+      name: "FunctionNotReadyError",
+      message: expect.stringContaining("its limit is 32.0 MiB"),
+    });
+    await client.deleteFunction(name);
+  },
+
   async "a function is deployed, called, scaled and deleted"({
     client,
     runtime,

@@ -26,6 +26,13 @@ export const scenarios: Scenarios = {
     });
   },
 
+  async "a task reports its usage, and fails above its limit"({ client, runtime }) {
+    const resources = { limits: { disk: "2Mi" } };
+    const task = await client.runTask({ runtime, script: "head -c 5M /dev/zero >file", resources });
+    expect(task).toMatchObject({ phase: "Failed", reason: "DiskLimitExceeded" });
+    expect(task.usage?.peakMemoryBytes).toBeGreaterThan(0);
+  },
+
   async "a failed task throws only with check, and a key runs it only once"({ client, admin, runtime, unique }) {
     const [key, spec] = [unique("key"), { runtime, script: "exit 3", timeoutSeconds: 90 }];
     const task = await client.runTask(spec, { key });

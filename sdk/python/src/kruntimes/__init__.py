@@ -33,7 +33,7 @@ from .errors import (
     UnreachableError,
     WaitTimeoutError,
 )
-from .models import Artifact, CodeContext, CodeError, CodeTable, CommandResult, Function, LogLine, Revision, SessionInfo, Task
+from .models import Artifact, CodeContext, CodeError, CodeTable, CommandResult, Function, LogLine, Revision, SessionInfo, Task, TaskUsage
 from .models import CommandExit, FileEvent, FolderResult, OperationInfo, ProcessInfo, SessionFile, SkippedEntry
 from .operations import OutputPiece
 from .models import PortUrl
@@ -106,6 +106,7 @@ __all__ = [
     "StepLogLine",
     "Task",
     "TaskFailedError",
+    "TaskUsage",
     "TerminalSize",
     "TransportError",
     "UnreachableError",

@@ -785,6 +785,8 @@ class Task:
     """The time at which the task finished."""
     labels: dict[str, str] = field(default_factory=dict)
     """The labels of the task's Run."""
+    usage: TaskUsage | None = None
+    """The resources that the last attempt of a task used."""
 
     @property
     def succeeded(self) -> bool:
@@ -807,6 +809,25 @@ class Task:
             start_time=value.get("startTime"),
             completion_time=value.get("completionTime"),
             labels=value.get("labels", {}),
+            usage=None if value.get("usage") is None else TaskUsage.from_json(value["usage"]),
+        )
+
+
+@dataclass(frozen=True)
+class TaskUsage:
+    """The resources that the last attempt of a task used."""
+
+    cpu_milliseconds: int
+    """The user and system CPU time of all processes."""
+    peak_memory_bytes: int
+    """The highest memory use of all processes together."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            cpu_milliseconds=value["cpuMilliseconds"],
+            peak_memory_bytes=value["peakMemoryBytes"],
         )
 
 

@@ -33,6 +33,7 @@ class FunctionMethods(Feature):
         env: Mapping[str, str] | None = None,
         parallelism: int | None = None,
         call_timeout_seconds: float | None = None,
+        limits: Mapping[str, str | int] | None = None,
         replicas: int | None = None,
         min_replicas: int | None = None,
         max_replicas: int | None = None,
@@ -45,8 +46,9 @@ class FunctionMethods(Feature):
         `handler` is `FUNCTION` or `FILE.FUNCTION`. The default file of a folder is `main`, `index`, `handler` or
         `app`, and its extension selects the default `runtime`. A Git repository requires `runtime`. `ref` is its
         branch, tag or commit, and `git_secret` names a Secret with its credentials. `parallelism` limits the
-        concurrent calls of each replica, and `call_timeout_seconds` limits each call. The function keeps its
-        number of replicas unless you set it, as in `scale_function`.
+        concurrent calls of each replica, and `call_timeout_seconds` limits each call. `limits` sets the `memory`,
+        `disk` and `processes` that each replica can use. The function keeps its number of replicas unless you set it,
+        as in `scale_function`.
 
         Raises `FunctionNotReadyError` if the code cannot be loaded, or after `timeout_seconds`. The previous
         revision then keeps serving. `timeout` and `call_timeout` (a duration such as `"2m"`) are earlier forms of the timeouts.
@@ -56,6 +58,8 @@ class FunctionMethods(Feature):
         scaling = scaling_of(replicas, min_replicas, max_replicas)
         code = to_thread(read_code, source, handler, runtime, ref, git_secret)
         spec = {**settings_of(code, env, parallelism, call_timeout), "source": code.source}
+        if limits is not None:
+            spec["resources"] = {"limits": dict(limits)}
         if isinstance(code.source, PackedFolder):
             spec["source"] = source_of(
                 code.source, lambda body: perform(self._api, self._functions.upload(code.runtime, body))
