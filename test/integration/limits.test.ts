@@ -1,11 +1,15 @@
 /** Usage and limits with real programs. Each program is bounded, in case its limit does not work. */
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Limits } from "#api/kinds/limits.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { batches, runs, runtimes, workflowRuns } from "#api/resources.ts";
+import { batches, functions, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { readProcess } from "#runtime/executor/proc-scan.ts";
 import { type Cluster, connect } from "#sdk/index.ts";
-import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
+import { folderOf } from "../support/folders.ts";
+import { bashRun, bashRuntime, claim, TestCluster, workflowRun } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
@@ -100,33 +104,82 @@ test.concurrent("a session fails when its background processes or its uploads ex
   expect((await cluster.finished("full")).status?.reason).toBe("DiskLimitExceeded");
 });
 
-test.concurrent("a function fails when a call exceeds a limit", async () => {
-  const source = { inline: `handle() { ${hold("60M")}; }`, inlinePath: "main.sh" };
-  await cluster.create(runs, bashRun("handler", "", { source, mode: { function: { handler: "main.handle" } } }));
+test.concurrent("a step fails if the job's background processes were killed before it started", async () => {
+  const trigger = join(cluster.directory, "grow");
+  const server = `(until [ -e ${trigger} ]; do sleep 0.05; done; ${hold("60M")}) >/dev/null 2>&1 & echo "pid=$!" >>"$KRUNTIME_OUTPUTS"`;
+  const steps = [{ run: server }, { name: "gate", suspend: {} }, { run: "true" }, { if: "always()", run: "true" }];
+  await cluster.create(workflowRuns, workflowRun("gap", { job: { "runs-on": "bash", steps } }));
+  await sdk.waitForGate("gap");
+  const pid = (await cluster.until(workflowRuns, "gap", () => true)).status?.jobs?.job?.steps?.[0]?.outputs?.pid;
+  await writeFile(trigger, "");
+  await expect.poll(() => readProcess(Number(pid)), { timeout: 60_000 }).toBeUndefined();
+  await sdk.resumeWorkflowRun("gap");
+  expect((await cluster.workflowFinished("gap")).status?.jobs?.job?.steps).toMatchObject([
+    { phase: "Succeeded" },
+    { phase: "Succeeded" },
+    { reason: "MemoryLimitExceeded", message: expect.stringContaining("before this step started") },
+    { phase: "Succeeded" },
+  ]);
+});
+
+test.concurrent("a deleted file counts while it is open", async () => {
+  const status = await statusOf("unnamed", 'exec 3>"$TMPDIR/a"; rm "$TMPDIR/a"; head -c 6M /dev/zero >&3; sleep 20');
+  expect(status?.message).toMatch(/used [4-6]\.\d MiB of disk space/);
+});
+
+async function startFunction(name: string, inline: string): Promise<void> {
+  const spec = { source: { inline, inlinePath: "main.mjs" }, mode: { function: { handler: "main.handle" } } };
+  await cluster.create(runs, bashRun(name, "", { ...spec, resources: { limits: { memory: "80Mi" } } }));
+}
+const allocate = "await new Promise((done) => setTimeout(done, 20_000, Buffer.alloc(100 * 2 ** 20, 1)))";
+
+test.concurrent("a function fails when a call exceeds a limit, and the caller learns why", async () => {
+  await startFunction("handler", `export async function handle() { ${allocate} }`);
   await cluster.until(runs, "handler", ({ status }) => status?.phase === "Ready");
-  await expect(sdk.callFunction("handler", {})).rejects.toThrow();
+  await expect(sdk.callFunction("handler", {})).rejects.toThrow("its limit is 80.0 MiB");
   expect((await cluster.finished("handler")).status?.reason).toBe("MemoryLimitExceeded");
 });
 
-test.concurrent("in a Batch, only the item that exceeds the memory limit fails", async () => {
-  const results = sdk.map(["true", hold("60M"), "true"], { runtime: "bash", args: ["sh", "-c", "{}"], parallelism: 1 });
-  expect(await Array.fromAsync(results)).toMatchObject([
+test.concurrent("a function that exceeds a limit while it loads fails with that reason", async () => {
+  await startFunction("loader", `${allocate}; export function handle() {}`);
+  expect((await cluster.finished("loader")).status?.reason).toBe("MemoryLimitExceeded");
+});
+
+const mapScripts = (scripts: string[], backoffLimitPerIndex = 0) =>
+  Array.fromAsync(
+    sdk.map(scripts, { runtime: "bash", args: ["sh", "-c", "{}"], parallelism: 1, backoffLimitPerIndex }),
+  );
+
+test.concurrent.for([
+  ["memory", hold("60M"), "OutOfMemory", "40.0 MiB"],
+  ["process", "for n in $(seq 60); do sleep 120 & done; wait", "WorkerFailed", "20"],
+  ["disk", "head -c 5M /dev/zero >a; sleep 120", "WorkerFailed", "4.0 MiB"],
+] as const)("in a Batch, only the item that exceeds the %s limit fails", async ([name, script, reason, limit]) => {
+  // A retry would find the files of the first attempt.
+  expect(await mapScripts(["true", script, "sleep 1"], name === "disk" ? 1 : 0)).toMatchObject([
     { exitCode: 0 },
-    { error: { reason: "OutOfMemory", message: expect.stringContaining("its limit is 40.0 MiB") } },
+    { error: { reason, message: expect.stringContaining(`its limit is ${limit}`) } },
     { exitCode: 0 },
   ]);
 });
 
-test.concurrent("a chunk that exceeds the disk limit fails as a whole", async () => {
-  const spec = {
-    runtime: "bash",
-    completions: 1,
-    backoffLimit: 0,
-    source: { inline: "head -c 5M /dev/zero >a; sleep 120" },
-  };
-  await cluster.create(batches, { metadata: { name: "files", namespace }, spec });
-  const { status } = await cluster.until(batches, "files", (batch) => batch.status?.phase === "Failed");
-  expect(status?.message).toMatch(/DiskLimitExceeded.*its limit is 4\.0 MiB/);
+test.concurrent("an item does not fail because of the files of earlier items", async () => {
+  const write = "head -c 3M /dev/zero >$KRUNTIME_INDEX; sleep 1.5";
+  expect(await mapScripts(["true", write, write])).toMatchObject(Array(3).fill({ exitCode: 0 }));
+});
+
+test.concurrent("--limit applies to sessions, Batches and Functions", async () => {
+  const limit = ["--limit", "processes=77", "--name", "flags"];
+  const limited = { resources: { limits: { processes: "77" } } };
+  const folder = await folderOf({ "main.sh": "handle() { true; }" });
+  await krt("session", "start", ...limit);
+  expect((await cluster.until(runs, "flags", () => true)).spec).toMatchObject(limited);
+  await krt("session", "close", "flags");
+  await krt("map", "--count", "1", ...limit, "--", "true");
+  expect((await cluster.until(batches, "flags", () => true)).spec).toMatchObject(limited);
+  await krt("function", "deploy", join(folder, "main.sh"), "--limit", "processes=77");
+  expect((await cluster.until(functions, "main", () => true)).spec.template.spec).toMatchObject(limited);
+  await sdk.deleteFunction("main");
 });
 
 test.concurrent("an invalid limit is rejected with its path", async () => {
@@ -136,5 +189,5 @@ test.concurrent("an invalid limit is rejected with its path", async () => {
   );
   const job = { "runs-on": "bash", resources: { limits: { processes: 0 } }, steps: [{ run: "true" }] };
   await expect(cluster.create(workflowRuns, workflowRun("bad", { job }))).rejects.toThrow("resources.limits.processes");
-  expect((await krt("run", "--limit", "cpu=1", "--", "true")).err).toContain('unknown --limit "cpu"');
+  expect((await krt("run", "--limit", "cpu=1", "--", "true")).err).toContain("Use memory, disk or processes.");
 });
