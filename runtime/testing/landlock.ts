@@ -1,9 +1,13 @@
 /** Helpers for tests of confinement. */
 import koffi from "koffi";
+import { landlockAbis } from "#api/confinement.ts";
 
 /** The version of Landlock's ABI on this machine, or a negative number. */
 export const landlockAbi: number =
   process.platform === "linux" ? koffi.load(null).func("long syscall(long, long, long, long)")(444, 0, 0, 1) : -1;
+
+/** The mode for tests that must pass with confinement. `BestEffort` would also pass if confinement failed to start. */
+export const strictestConfinement = landlockAbi >= landlockAbis.files ? "Required" : "BestEffort";
 
 /** Returns a command prefix that makes one system call fail, as an old kernel or a seccomp profile does. */
 export function withoutSystemCall(number: number, errno: number): string[] {

@@ -8,6 +8,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { recordsOf } from "#api/record-line.ts";
 import { runs, workflowActions, workflowRuns } from "#api/resources.ts";
+import { strictestConfinement } from "#runtime/testing/landlock.ts";
 import { exampleRepository, startGitServer, withRepository } from "#test/integration/support/git-server.ts";
 import { patientExample, playWishes } from "#test/support/actions-example.ts";
 import { withBucket } from "#test/support/s3/example.ts";
@@ -76,9 +77,11 @@ async function textsOf(name: string): Promise<string[]> {
 const objectsOf = (texts: readonly string[]) =>
   texts.flatMap((text) => parseAllDocuments(text).map((document) => document.toJS() as KubeObject));
 
+const confinement = ownCluster ? strictestConfinement : "BestEffort";
+
 /** The examples must also work on the Runtimes of the recommended installation. */
 const withConfinement = (object: KubeObject & { readonly spec?: object }) =>
-  object.kind === "Runtime" ? { ...object, spec: { ...object.spec, confinement: "BestEffort" } } : object;
+  object.kind === "Runtime" ? { ...object, spec: { ...object.spec, confinement } } : object;
 
 /** Returns the output of the Runs on all Pods in the namespace. */
 async function printed(namespace: string): Promise<string> {

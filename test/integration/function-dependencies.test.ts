@@ -6,6 +6,7 @@ import type { RunSpec } from "#api/kinds/run.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { secrets } from "#kube/builtin.ts";
+import { strictestConfinement } from "#runtime/testing/landlock.ts";
 import { type Cluster, connect } from "#sdk/index.ts";
 import { packFolder } from "#sdk/source/pack-folder.ts";
 import { cachedPython } from "../support/data-python.ts";
@@ -22,7 +23,7 @@ let git: GitServer;
 let index: Awaited<ReturnType<typeof startPackageIndex>>;
 beforeAll(async () => {
   [server, index] = await Promise.all([TestCluster.start(), startPackageIndex()]);
-  const { artifactStore: _, ...spec } = bashRuntime({ confinement: "BestEffort" }).spec;
+  const { artifactStore: _, ...spec } = bashRuntime({ confinement: strictestConfinement }).spec;
   await server.create(secrets, { metadata: { name: "index", namespace }, stringData: { password } });
   const login = { username: "ci", password: "a-token" };
   const commits = ["old", "new"].map((age) => ({

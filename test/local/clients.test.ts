@@ -4,6 +4,7 @@ import { afterAll, beforeAll } from "vitest";
 import { gatewayAddress } from "#api/gateway-api.ts";
 import { runtimes } from "#api/resources.ts";
 import { configMaps, persistentVolumeClaims } from "#kube/builtin.ts";
+import { strictestConfinement } from "#runtime/testing/landlock.ts";
 import { connect } from "#sdk/index.ts";
 import { describeClient, type Target } from "#test/clients/list.ts";
 import { pythonDependencies, sdks, thisMachine } from "#test/clients/machine.ts";
@@ -18,7 +19,7 @@ beforeAll(async () => {
   await cluster.create(persistentVolumeClaims, claim);
   await cluster.create(
     runtimes,
-    bashRuntime({ confinement: "BestEffort", capacity: { resources: { runs: 64 } } }, "python"),
+    bashRuntime({ confinement: strictestConfinement, capacity: { resources: { runs: 64 } } }, "python"),
   );
   await Promise.all([cluster.ready("python", 1), pythonDependencies()]);
 

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, inject } from "vitest";
 import type { Runtime } from "#api/kinds/runtime.ts";
+import { strictestConfinement } from "#runtime/testing/landlock.ts";
 import { findGateway } from "#sdk/gateway/address.ts";
 import { connect } from "#sdk/index.ts";
 import { describeClient, type Target } from "#test/clients/list.ts";
@@ -40,7 +41,7 @@ beforeAll(async () => {
   const onlyIsolated = { replicas: 0, isolatedPods: { warm: 1, max: 40 } };
   await apply([
     claimOf(namespace, "artifacts", cleanup.use(await volumeFor(namespace, "artifacts"))),
-    pythonRuntime(namespace, "python", { capacity: { resources: { runs: 64 } } }),
+    pythonRuntime(namespace, "python", { confinement: strictestConfinement, capacity: { resources: { runs: 64 } } }),
     pythonRuntime(namespace, "untrusted", onlyIsolated, { runtimeClassName: "gvisor" }),
   ]);
 
