@@ -76,6 +76,7 @@ async function contextOf(suite: ClientSuite, relay: Relay, cleanup: AsyncDisposa
     shell: (script) => runScript(machine, `mkdir -p '${directory}'; cd '${directory}'\n${script}`),
     admin,
     usesGateway: settings.gateway !== undefined,
+    specFields: (fields) => (sdk === "TypeScript" ? fields : { spec: fields }),
     canAbort: sdk !== "sync Python",
   };
 }

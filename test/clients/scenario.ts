@@ -30,6 +30,8 @@ export interface ScenarioContext {
   readonly usesGateway: boolean;
   /** Whether the option `signal` works. The asynchronous Python client cancels its task, and the synchronous one cannot. */
   readonly canAbort: boolean;
+  /** Python takes the other fields of a task's spec in `spec`, and TypeScript takes them directly. */
+  specFields<T extends object>(fields: T): T | { readonly spec: T };
 }
 
 /** The scenarios of one feature, by title. */

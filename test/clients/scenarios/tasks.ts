@@ -26,9 +26,9 @@ export const scenarios: Scenarios = {
     });
   },
 
-  async "a task reports its usage, and fails above its limit"({ client, runtime }) {
-    const resources = { limits: { disk: "2Mi" } };
-    const task = await client.runTask({ runtime, script: "head -c 5M /dev/zero >file", resources });
+  async "a task reports its usage, and fails above its limit"({ client, runtime, specFields }) {
+    const limited = specFields({ resources: { limits: { disk: "2Mi" } } });
+    const task = await client.runTask({ runtime, script: "head -c 5M /dev/zero >file", ...limited });
     expect(task).toMatchObject({ phase: "Failed", reason: "DiskLimitExceeded" });
     expect(task.usage?.peakMemoryBytes).toBeGreaterThan(0);
   },
