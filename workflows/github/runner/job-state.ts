@@ -20,6 +20,11 @@ export interface StepRecord {
 }
 
 export interface JobState {
+  /**
+   * `GITHUB_WORKSPACE`, relative to the directory of the job's PersistentWorkspace. It is not set in a native workflow, or if an earlier
+   * version of kruntimes set up the job. Such a job works directly in that directory, and keeps the toolchain homes of the machine.
+   */
+  workspace?: string;
   /** The content of `$GITHUB_ENV`. */
   env: Record<string, Text>;
   /** The content of `$GITHUB_PATH`, with the latest directory first. */
@@ -30,6 +35,8 @@ export interface JobState {
   actions: { key: string; step: GithubStep }[];
   /** `job.services` */
   services: JsonObject;
+  /** The names of the locks that the job's services hold. */
+  locks?: string[];
   /** The values from `::add-mask::`, and the secrets that steps have themselves written to the job's files. */
   masks: string[];
   /** The warnings of a cleanup that ran with a skipped step, which cannot report them. */

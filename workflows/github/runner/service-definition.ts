@@ -7,12 +7,21 @@ import { mapValues, outsideText, stringOf, type Text } from "./text.ts";
 import { evaluateMapping, evaluateText, type TracingScope } from "./trace.ts";
 import { wordsOf } from "./values/words.ts";
 
+export interface ServicePort {
+  /** The address to listen on with its colon, or an empty string. */
+  readonly address: string;
+  /** The port on this machine. If the workflow does not specify it, the runner chooses it. */
+  readonly host: string | undefined;
+  readonly inner: string;
+  /** Such as `/udp`, or an empty string. */
+  readonly protocol: string;
+}
+
 export interface Service {
   readonly id: string;
   readonly image: string;
   readonly env: Readonly<Record<string, string>>;
-  /** Each is `OUTER:INNER`, optionally with an address before it and a protocol after it. */
-  readonly ports: readonly string[];
+  readonly ports: readonly ServicePort[];
   /** The shell command from `--health-cmd`. */
   readonly health: Text | undefined;
 }
@@ -53,13 +62,17 @@ function computedService(id: string, value: Json): Service {
   };
 }
 
-function portsOf(id: string, ports: Json | undefined): string[] {
+function portsOf(id: string, ports: Json | undefined): ServicePort[] {
   return [ports ?? []].flat().map((port) => {
-    const text = String(port);
-    if (!/^([\d.]+:)?(\d+:)?\d+(\/\w+)?$/.test(text)) {
-      throw new StepError(`services.${id}.ports: "${text}" is not a port. Use PORT or HOST_PORT:PORT.`);
+    const [, address = "", host, inner = "", protocol = ""] =
+      /^(\d+\.[\d.]+:)?(?:(\d*):)?(\d+)(\/\w+)?$/.exec(String(port)) ?? [];
+    if (!(Number(inner) >= 1 && Number(inner) <= 65_535 && Number(host ?? 0) <= 65_535)) {
+      throw new StepError(
+        `services.${id}.ports: "${port}" is not a port. Use PORT or HOST_PORT:PORT, from 1 to 65535.`,
+      );
     }
-    return text.includes(":") ? text : `${text.split("/")[0]}:${text}`;
+    // Docker also takes the host port 0 for any port.
+    return { address, host: Number(host) ? String(Number(host)) : undefined, inner, protocol };
   });
 }
 
@@ -72,10 +85,4 @@ function healthCommand(options: Text): Text | undefined {
   const [first, ...rest] = words[at] ?? [];
   if (first === undefined) return undefined;
   return first.value === flag ? words[at + 1] : [{ ...first, value: first.value.slice(flag.length + 1) }, ...rest];
-}
-
-/** Returns the ports of a service for `job.services`: the port on this machine for each port of the service. */
-export function publishedPorts({ ports }: Service): Record<string, string> {
-  const pairs = ports.map((port) => port.replace(/\/\w+$/, "").split(":"));
-  return Object.fromEntries(pairs.map((pair) => [pair.at(-1), pair.at(-2)]));
 }

@@ -2,15 +2,15 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import type { Job } from "./job.ts";
 
-/** The directory in the workspace where the agent puts the artifacts that a step can download. */
+/** The directory in the PersistentWorkspace where the agent puts the artifacts that a step can download. */
 const staging = ".krt-artifacts";
 /** The agent stores artifacts only when a Run succeeds. Those of a failed composite action wait here for the job's next Run. */
 const postponed = "postponed-artifacts";
 
-export function prepareArtifacts({ directories: { workspace, job }, inherited }: Job): void {
+export function prepareArtifacts({ directories: { job }, root, inherited }: Job): void {
   // Scripts and actions/checkout must not see the downloads in the workspace.
-  moveEntries(`${workspace}/${staging}`, `${job}/${staging}`);
-  rmSync(`${workspace}/${staging}`, { recursive: true, force: true });
+  moveEntries(`${root}/${staging}`, `${job}/${staging}`);
+  rmSync(`${root}/${staging}`, { recursive: true, force: true });
   if (inherited.KRUNTIME_ARTIFACTS_DIR !== undefined)
     moveEntries(`${job}/${postponed}`, inherited.KRUNTIME_ARTIFACTS_DIR);
 }

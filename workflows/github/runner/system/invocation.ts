@@ -7,6 +7,7 @@ import type { StepRecord } from "../job-state.ts";
 import { defaultVariables, type StepScope } from "../scope.ts";
 import { StepError } from "../step-error.ts";
 import { mapValues, outsideText, setMember, stringOf, type Text } from "../text.ts";
+import { homeVariables, jvmHomeVariables } from "./homes.ts";
 import type { Job } from "./job.ts";
 import { runProcess } from "./process.ts";
 import { toolchainVariables, withGlobalPackages } from "./toolchains.ts";
@@ -48,9 +49,11 @@ export class Invocation implements CommandEffects {
   environment(): Record<string, string> {
     const { inherited, directories, runner, state, request, node } = this.#job;
     const scope = this.#scope();
+    const hasOwnHomes = state.workspace !== undefined;
+    const base = { ...inherited, ...(!request.native && toolchainVariables(directories, inherited, hasOwnHomes)) };
     const env: Record<string, string> = {
-      ...inherited,
-      ...(!request.native && toolchainVariables(directories, inherited)),
+      ...base,
+      ...(hasOwnHomes && homeVariables(directories, base)),
       CI: "true",
       ...mapValues(scope.env, stringOf),
       // The executor finds the processes of a Run by these variables.
@@ -61,7 +64,11 @@ export class Invocation implements CommandEffects {
       RUNNER_NODE: node,
     };
     const path = [...state.path, env.PATH ?? "/usr/local/bin:/usr/bin:/bin"].join(":");
-    return { ...env, PATH: request.native ? path : withGlobalPackages(directories, path) };
+    return {
+      ...env,
+      ...(hasOwnHomes && jvmHomeVariables(directories, env)),
+      PATH: request.native ? path : withGlobalPackages(directories, path),
+    };
   }
 
   async exec(program: string, args: readonly string[], options: ExecOptions = {}): Promise<ExecResult> {

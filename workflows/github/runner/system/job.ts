@@ -1,5 +1,6 @@
 /** The files and the environment of the job that a step belongs to. */
 import { appendFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
 import type { StepRequest } from "../../../runner-protocol.ts";
 import type { JobDirectories } from "../built-in.ts";
 import { formatCommand, plainLines } from "../commands.ts";
@@ -17,6 +18,8 @@ export class Job implements JobFacts {
   readonly request: StepRequest;
   readonly state: JobState;
   readonly directories: JobDirectories;
+  /** The directory of the job's PersistentWorkspace, which contains `GITHUB_WORKSPACE`. */
+  readonly root: string;
   readonly secrets: Readonly<Record<string, string>>;
   readonly runner: Readonly<Record<string, string>>;
   /** The environment of the Run, without the variables that hold secrets. */
@@ -30,13 +33,22 @@ export class Job implements JobFacts {
   error: string | undefined;
 
   constructor(request: StepRequest, env: Environment, write: Output) {
-    const { HOME: home = "", GITHUB_WORKSPACE: workspace = process.cwd() } = env;
+    const { HOME: home = "", GITHUB_WORKSPACE: root = process.cwd() } = env;
     const job = `${home}/.github`;
+    const stored = readState(job);
+    const state = stored ?? newState(request);
+    const workspace = state.workspace === undefined ? root : `${root}/${state.workspace}`;
     const hidden = secretVariables(request.secrets);
     const visible = Object.entries(env).filter(([name, value]) => value !== undefined && !hidden.includes(name));
     this.request = request;
     this.write = write;
-    this.inherited = Object.fromEntries(visible) as Record<string, string>;
+    this.root = root;
+    this.state = request.native ? { ...state, env: {}, path: [] } : state;
+    this.inherited = {
+      ...(Object.fromEntries(visible) as Record<string, string>),
+      GITHUB_WORKSPACE: workspace,
+      KRUNTIME_WORKSPACE: workspace,
+    };
     this.secrets = secretValues(request.secrets, env);
     this.directories = {
       workspace,
@@ -57,10 +69,10 @@ export class Job implements JobFacts {
       environment: "self-hosted",
       temp: this.directories.temp,
       tool_cache: this.directories.toolCache,
-      workspace,
+      workspace: state.workspace === undefined ? root : dirname(workspace),
       ...(isDebugging.some((value) => value === "1" || value === "true") && { debug: "1" }),
     };
-    this.state = this.#load();
+    this.#createFiles(stored === undefined);
     this.node = nodeLauncher(this.directories);
   }
 
@@ -123,19 +135,29 @@ export class Job implements JobFacts {
     if (this.request.native && path !== undefined) appendFileSync(path, text);
   }
 
-  #load(): JobState {
-    const { job, temp } = this.directories;
+  #createFiles(isFirstStep: boolean): void {
+    const { job, temp, workspace } = this.directories;
     // A step might have deleted them.
-    for (const directory of [temp, `${job}/tmp`]) mkdirSync(directory, { recursive: true });
-    try {
-      const state: JobState = JSON.parse(readFileSync(`${job}/state.json`, "utf8"));
-      return this.request.native ? { ...state, env: {}, path: [] } : state;
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-    }
+    for (const directory of [workspace, temp, `${job}/tmp`]) mkdirSync(directory, { recursive: true });
+    if (!isFirstStep) return;
     writeFileSync(eventPath(this.directories), JSON.stringify(this.request.contexts.github.event ?? {}, null, 2));
     // Without this file, a package.json in a parent directory could turn the scripts of actions into ES modules.
     writeFileSync(`${job}/package.json`, "{}\n");
-    return emptyJobState();
   }
+}
+
+function readState(directory: string): JobState | undefined {
+  try {
+    return JSON.parse(readFileSync(`${directory}/state.json`, "utf8"));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+    return undefined;
+  }
+}
+
+/** As on GitHub, the workspace is `NAME/NAME`, so that its name is the repository's name and its parent belongs to the job. */
+function newState({ native, task, contexts }: StepRequest): JobState {
+  if (native || task.phase !== "setup") return emptyJobState();
+  const name = /\/(\w[\w.-]{0,99})$/.exec(String(contexts.github.repository))?.[1] ?? "repository";
+  return { ...emptyJobState(), workspace: `${name}/${name}` };
 }

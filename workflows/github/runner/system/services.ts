@@ -1,14 +1,14 @@
 /** Starts the services of a job as background processes. The executor stops them when the job ends. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, mkdtempSync, openSync, readFileSync } from "node:fs";
-import { connect } from "node:net";
 import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { publishedPorts, type Service } from "../service-definition.ts";
+import type { Service } from "../service-definition.ts";
 import { StepError } from "../step-error.ts";
 import { scriptOf } from "../values/script.ts";
 import type { Job } from "./job.ts";
 import { findProgram, runProcess } from "./process.ts";
+import { isListening, ServiceLocks } from "./service-locks.ts";
 import { shortDirectory } from "./short-directory.ts";
 
 const readyTimeoutMs = 120_000;
@@ -16,12 +16,63 @@ const readyTimeoutMs = 120_000;
 /** `docker run` does not stop a container when it is killed itself, so a shell removes the container. */
 const containerScript = `trap 'docker rm -f "$0"' EXIT; trap exit TERM; docker logs -f "$0" & wait`;
 
-/** Uses the Runtime's program for the image, or else Docker, or else a process that already listens on the service's port. */
-export async function startService(job: Job, service: Service, signal: AbortSignal): Promise<void> {
+const programOf = ({ image }: Service): string => `service-${basename(image).replace(/[:@].*/, "")}`;
+
+/** Uses the Runtime's program for each image, or else Docker, or else a process that already listens on the service's port. */
+export async function startServices(job: Job, services: readonly Service[], signal: AbortSignal): Promise<void> {
+  const programs = new Map(services.map((one) => [one, findProgram(programOf(one), job.inherited.PATH)]));
+  const options = { cwd: "/", env: job.inherited, signal, ownGroup: true, onOutput: () => {} };
+  const hasDocker = [...programs.values()].includes(undefined) && (await runProcess("docker", ["info"], options)) === 0;
+  const started = services.filter((service) => hasDocker || programs.get(service) !== undefined);
+  const locks = new ServiceLocks(job, signal);
+  try {
+    for (const service of services) if (!started.includes(service)) await useListener(job, service, locks);
+    // A program is told only its first port. It chooses any other port itself, and so does a program without ports.
+    const fixed = (service: Service) =>
+      service.ports.map(({ host, inner }, index) => host ?? (index > 0 && programs.get(service) ? inner : undefined));
+    const portless = started.filter((service) => service.ports.length === 0 && programs.get(service));
+    const ports = started.flatMap((service) => [...new Set(fixed(service))].flatMap((port) => port ?? []));
+    await locks.waitFor(ports, portless.map(programOf));
+    for (const service of started) {
+      const hostPorts: string[] = [];
+      for (const [index, { inner }] of service.ports.entries())
+        hostPorts.push(fixed(service)[index] ?? (await locks.choosePort(service.id, inner)));
+      await startService(job, service, { path: programs.get(service), hostPorts, locks }, signal);
+    }
+  } finally {
+    locks.handOver();
+  }
+}
+
+function publishPorts(job: Job, { id, ports }: Service, hostPorts: readonly string[]): void {
+  const published = Object.fromEntries(ports.map(({ inner }, index) => [inner, hostPorts[index] ?? inner]));
+  job.state.services = { ...job.state.services, [id]: { ports: published } };
+}
+
+async function useListener(job: Job, service: Service, locks: ServiceLocks): Promise<void> {
+  const hostPorts = service.ports.map(({ host, inner }) => host ?? inner);
+  const [port] = hostPorts;
+  if (port === undefined || !(await isListening(port)) || (await locks.isHeld(port))) {
+    throw new StepError(
+      `cannot run the service ${service.id} (${service.image}). Put a program named ${programOf(service)} on the Runtime's PATH, or install Docker.`,
+    );
+  }
+  publishPorts(job, service, hostPorts);
+  job.warn(`The service ${service.id} was not started. The job uses the process that already listens on port ${port}.`);
+}
+
+interface Placement {
+  /** The Runtime's program. Without it, Docker runs the image. */
+  readonly path: string | undefined;
+  readonly hostPorts: readonly string[];
+  readonly locks: ServiceLocks;
+}
+
+async function startService(job: Job, service: Service, placement: Placement, signal: AbortSignal): Promise<void> {
   const { id, image, ports } = service;
+  const { path, hostPorts, locks } = placement;
   const health = service.health && scriptOf(service.health, "sh");
-  const [port = ""] = ports.slice(0, 1).map((first) => first.split(":").at(-2));
-  const program = `service-${basename(image).replace(/[:@].*/, "")}`;
+  const [port = ""] = hostPorts;
   const directory = mkdtempSync(`${shortDirectory(job.directories) ?? job.directories.job}/service-`);
   const env = {
     ...job.inherited,
@@ -49,34 +100,30 @@ export async function startService(job: Job, service: Service, signal: AbortSign
   };
   const background = (name: string, args: readonly string[]): ChildProcess => {
     const log = openSync(`${directory}/log`, "a");
-    const child = spawn(name, args, { env, stdio: ["ignore", log, log] }).on("error", () => {});
+    // The service inherits the locks, so that the next job waits until the service has exited.
+    const stdio = ["ignore" as const, log, log, ...locks.descriptors];
+    const child = spawn(name, args, { cwd: job.directories.workspace, env, stdio }).on("error", () => {});
     closeSync(log);
     child.unref();
     return child;
   };
 
-  job.state.services = { ...job.state.services, [id]: { ports: publishedPorts(service) } };
+  publishPorts(job, service, hostPorts);
   let child: ChildProcess;
   let inside: string[] = [];
-  const path = findProgram(program, job.inherited.PATH);
   if (path !== undefined) child = background(path, []);
-  else if (await succeeds(["docker", "info"])) {
+  else {
     const name = `krt-${basename(directory)}`;
     const variables = (values: object = {}) => Object.keys(values).flatMap((variable) => ["-e", variable]);
-    const options = ["--name", name, ...ports.flatMap((one) => ["-p", one]), ...variables(service.env)];
+    const published = ports.map(
+      ({ address, inner, protocol }, index) => `${address}${hostPorts[index]}:${inner}${protocol}`,
+    );
+    const options = ["--name", name, ...published.flatMap((one) => ["-p", one]), ...variables(service.env)];
     if (!(await succeeds(["docker", "run", "-d", "--rm", ...options, "--", image]))) {
       throw new StepError(`Docker cannot start the service ${id}: ${output.trim()}`);
     }
     child = background("/bin/sh", ["-c", containerScript, name]);
     inside = ["docker", "exec", ...variables(health?.variables), name];
-  } else if (port !== "" && (await isListening(port))) {
-    return job.warn(
-      `The service ${id} was not started. The job uses the process that already listens on port ${port}.`,
-    );
-  } else {
-    throw new StepError(
-      `cannot run the service ${id} (${image}). Put a program named ${program} on the Runtime's PATH, or install Docker.`,
-    );
   }
 
   const limit = AbortSignal.any([signal, AbortSignal.timeout(readyTimeoutMs)]);
@@ -93,13 +140,4 @@ export async function startService(job: Job, service: Service, signal: AbortSign
     );
   }
   job.log(`The service ${id} is ready.`);
-}
-
-function isListening(port: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect(Number(port), "127.0.0.1", () => {
-      socket.destroy();
-      resolve(true);
-    }).on("error", () => resolve(false));
-  });
 }

@@ -9,6 +9,7 @@ import type { Environment } from "../secrets.ts";
 import { StepError } from "../step-error.ts";
 import { mapValues, stringOf } from "../text.ts";
 import { finishArtifacts, prepareArtifacts } from "./artifacts.ts";
+import { createHomes } from "./homes.ts";
 import { Job, type Output } from "./job.ts";
 import type { Stage } from "./run-action.ts";
 import { createShortDirectory } from "./short-directory.ts";
@@ -35,6 +36,8 @@ export async function runTask(
 ): Promise<number> {
   const job = new Job(request, env, write);
   let end: TaskEnd;
+  const { locks } = job.state;
+  const activity = locks && (await (await import("./service-locks.ts")).markActive(locks));
   try {
     prepareArtifacts(job);
     await cleanUpInterrupted(job, signal);
@@ -43,6 +46,7 @@ export async function runTask(
     reportFailure(job, error);
     end = { code: 1 };
   }
+  activity?.release();
   finishArtifacts(job, end.code === 0 && !end.result?.skipped);
   job.warnings.unshift(...(job.state.warnings ?? []));
   if (!end.result?.skipped) delete job.state.warnings;
@@ -82,17 +86,20 @@ async function perform(job: Job, task: StepTask, signal: AbortSignal): Promise<T
   switch (task.phase) {
     case "setup": {
       if (!job.request.native) {
+        // If the runner is killed, the next step must still find the workspace.
+        job.save();
+        createHomes(job.directories, job.inherited);
         createShortDirectory(job.directories, job.inherited);
         createPython(job.directories, job.inherited);
       }
       // This also reports an invalid `env` of the job before the first step.
       const scope = scopeOf(job);
       if (task.services === undefined) return { code: 0 };
-      const [{ servicesOf }, { startService }] = await Promise.all([
+      const [{ servicesOf }, { startServices }] = await Promise.all([
         import("../service-definition.ts"),
         import("./services.ts"),
       ]);
-      for (const service of servicesOf(task.services, scope)) await startService(job, service, signal);
+      await startServices(job, servicesOf(task.services, scope), signal);
       return { code: 0 };
     }
     case "complete": {

@@ -1,13 +1,23 @@
 /** Keeps what a job installs inside the job, because a Pod or a developer's machine runs many jobs. */
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname } from "node:path";
 import type { JobDirectories } from "../built-in.ts";
 import type { Environment } from "../secrets.ts";
 import { findProgram } from "./process.ts";
 import { shortDirectory } from "./short-directory.ts";
 
-const quote = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
+export const quote = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
 
 function writeScript(path: string, command: readonly string[]): void {
   writeFileSync(path, `#!/bin/sh\nexec ${command.map(quote).join(" ")} "$@"\n`, { mode: 0o755 });
@@ -28,26 +38,49 @@ export function nodeLauncher({ job }: JobDirectories, execPath = process.execPat
 
 /**
  * Creates a virtual environment for the job's default Python, so that `pip install` works without root and changes nothing outside the
- * job. The packages of the image stay available. An image whose Python is already a virtual environment is left as it is.
+ * job. The packages of the image stay available.
  */
 export function createPython({ job }: JobDirectories, env: Environment): void {
   const python = findProgram("python3", env.PATH);
   const directory = `${job}/python`;
   if (python === undefined || existsSync(directory)) return;
-  const isLocalRun = env.RUNNER_USER_HOME !== undefined;
-  if (!isLocalRun && existsSync(`${dirname(python)}/../pyvenv.cfg`)) return;
   // Installing pip would take seconds, and the pip of the base installation also works in the virtual environment.
   const { status } = spawnSync(python, ["-m", "venv", "--without-pip", "--system-site-packages", directory], {
     stdio: "ignore",
   });
-  if (status !== 0) rmSync(directory, { recursive: true, force: true });
-  else
-    for (const name of ["pip", "pip3"])
-      writeScript(`${directory}/bin/${name}`, [`${directory}/bin/python`, "-m", "pip"]);
+  if (status !== 0) {
+    rmSync(directory, { recursive: true, force: true });
+    return;
+  }
+  for (const name of ["pip", "pip3"]) writeScript(`${directory}/bin/${name}`, [`${directory}/bin/python`, "-m", "pip"]);
+  const prefix = dirname(dirname(python));
+  // In a local run, a virtual environment on PATH belongs to the user's shell, and a job on GitHub would not have its packages.
+  if (env.RUNNER_USER_HOME === undefined && existsSync(`${prefix}/pyvenv.cfg`)) inheritPackages(prefix, directory);
+}
+
+/** Makes the packages of the image's virtual environment available. Their programs must also find the packages that the job adds. */
+function inheritPackages(image: string, own: string): void {
+  for (const version of readdirSync(`${own}/lib`)) {
+    const packages = `lib/${version}/site-packages`;
+    writeFileSync(
+      `${own}/${packages}/image.pth`,
+      `import site; site.addsitedir(${JSON.stringify(`${image}/${packages}`)})\n`,
+    );
+  }
+  for (const name of readdirSync(`${image}/bin`)) {
+    const [program, target] = [`${image}/bin/${name}`, `${own}/bin/${name}`];
+    const stats = statSync(program, { throwIfNoEntry: false });
+    if (existsSync(target) || !stats?.isFile() || stats.size > 65_536) continue;
+    if (/^#!\S*python/.test(readFileSync(program, "utf8"))) writeScript(target, [`${own}/bin/python`, program]);
+  }
 }
 
 /** Returns the variables that give the job a separate npm prefix, Python and temporary directory. */
-export function toolchainVariables(directories: JobDirectories, env: Environment): Record<string, string> {
+export function toolchainVariables(
+  directories: JobDirectories,
+  env: Environment,
+  hasOwnHomes: boolean,
+): Record<string, string> {
   const { job, home } = directories;
   const short = shortDirectory(directories);
   // On a local cluster, the path contains the Pod's UID. npm takes any UID for a token, and does not print such a path.
@@ -62,7 +95,8 @@ export function toolchainVariables(directories: JobDirectories, env: Environment
     // npm reads both spellings, and an image might set this one.
     ...(env.npm_config_prefix !== undefined && { npm_config_prefix: prefix }),
     ...(existsSync(`${job}/python`) && { PATH: `${job}/python/bin:${env.PATH}` }),
-    ...(hasRustup && { RUSTUP_HOME: rustup }),
+    // A job that an earlier version of kruntimes set up has no toolchains in its home.
+    ...(hasRustup && !hasOwnHomes && { RUSTUP_HOME: rustup }),
   };
 }
 
