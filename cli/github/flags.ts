@@ -12,6 +12,7 @@ export interface GithubFlags {
   readonly var?: readonly string[];
   readonly varFile?: readonly string[];
   readonly platform?: Readonly<Record<string, string>>;
+  readonly allowToolSubstitution?: boolean;
 }
 
 type Parser = (text: string, before: never) => unknown;
@@ -26,6 +27,10 @@ const options: Record<keyof GithubFlags, readonly [flags: string, description: s
   var: ["--var <name[=value]>", "set vars.NAME (repeatable)", collected],
   varFile: ["--var-file <file>", "read vars from a file of NAME=value lines (repeatable)", collected],
   platform: ["-P, --platform <label=runtime>", "run the jobs that have this label on this Runtime (repeatable)", pairs],
+  allowToolSubstitution: [
+    "--allow-tool-substitution",
+    "use an installed version of a tool if the requested version is not available",
+  ],
 };
 
 export function withGithubOptions(command: Command): Command {

@@ -35,6 +35,7 @@ export async function readGithubOptions(flags: GithubFlags, sources: Sources): P
     });
   }
   const env = await readVariables("--env", flags.env, flags.envFile, sources);
+  if (flags.allowToolSubstitution) env.set("RUNNER_ALLOW_TOOL_SUBSTITUTION", "true");
   const vars = await readVariables("--var", flags.var, flags.varFile, sources);
   return {
     flag: firstGithubFlag(flags),
