@@ -55,8 +55,8 @@ const deep = [
   "workflows/compile.property",
   "workflows/github/builtin/artifacts/artifacts",
   "workflows/github/builtin/setup/{installed,javascript,python}",
-  "workflows/github/builtin/tools/registries",
-  "workflows/github/runner/system/{run-step,services,steps}",
+  "workflows/github/builtin/tools/{conda,go-proxy,registries}",
+  "workflows/github/runner/system/{homes,run-step,services,steps}",
   "workflows/github/runner/values/script",
   "workflows/script/{node,python,shell,shell-differential,shell-field,words}",
 ].map((name) => `${name}.test.ts`);

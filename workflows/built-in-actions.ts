@@ -46,21 +46,19 @@ const catalog = {
   "actions/setup-python": {
     inputs:
       "python-version python-version-file architecture update-environment allow-prereleases freethreaded pip-version cache " +
-      "cache-dependency-path",
+      "cache-dependency-path check-latest",
     irrelevant: "token",
-    only: { "check-latest": "false" },
     post: true,
   },
   "actions/setup-go": {
-    inputs: "go-version go-version-file architecture cache cache-dependency-path",
+    inputs: "go-version go-version-file architecture check-latest cache cache-dependency-path",
     irrelevant: "token",
-    only: { "check-latest": "false" },
     post: true,
   },
   "actions/setup-java": {
-    inputs: "java-version java-version-file distribution architecture cache cache-dependency-path",
+    inputs: "java-version java-version-file distribution architecture check-latest cache cache-dependency-path",
     irrelevant: "token",
-    only: { "check-latest": "false", "java-package": "jdk" },
+    only: { "java-package": "jdk" },
     post: true,
   },
   "ruby/setup-ruby": {

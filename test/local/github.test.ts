@@ -83,6 +83,8 @@ function offline(): Record<string, string> {
     PIP_INDEX_URL: url,
     UV_DEFAULT_INDEX: url,
     RUSTUP_DIST_SERVER: url.slice(0, -1),
+    GOPROXY: url,
+    RUNNER_CONDA_CHANNEL: url,
   };
 }
 
@@ -98,6 +100,8 @@ beforeAll(async () => {
   // The machine may have a database of its own.
   const database = join(workflows, "service-postgres.yml");
   await writeFile(database, (await readFile(database, "utf8")).replaceAll("5432", `${await freePort()}`));
+  const go = join(workflows, "go-vet-test.yml");
+  await writeFile(go, (await readFile(go, "utf8")).replace(/^ *GOPROXY: .*\n/m, ""));
   const git = (...args: string[]) =>
     execFileSync("git", ["-c", "user.name=A", "-c", "user.email=a@example.com", ...args], {
       cwd: join(directory, "project"),
@@ -135,10 +139,13 @@ const calls: readonly (readonly [workflow: string, call: string])[] = [
 test.each([[all], [more], [last]])("workflows of GitHub run as they are: %s", async (names) => {
   const paths = names.map((name) => `.github/workflows/${name}.yml`);
   const tools = join(directory, "tools");
-  const { code, out } = await krt(["local", "run", "--follow", "--timeout", "6m", ...paths], {
-    cwd: join(directory, "project"),
-    env: { PATH: `${tools}:${process.env.PATH}`, HOME: directory, XDG_CACHE_HOME: "", ...offline() },
-  });
+  const { code, out } = await krt(
+    ["local", "run", "--follow", "--timeout", "6m", "--allow-tool-substitution", ...paths],
+    {
+      cwd: join(directory, "project"),
+      env: { PATH: `${tools}:${process.env.PATH}`, HOME: directory, XDG_CACHE_HOME: "", ...offline() },
+    },
+  );
   const ended = [...out.matchAll(/^[✔✖] ([\w-]+)-\w{5} {2}(\w+)/gm)].map(([, name, phase]) => `${name} ${phase}`);
   expect(ended.toSorted(), out.split("\n").slice(-80).join("\n")).toEqual(
     names.map((name) => `${name} Succeeded`).toSorted(),

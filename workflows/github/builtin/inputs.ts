@@ -21,8 +21,14 @@ export function choiceInput<const Choice extends string>(
   throw new StepError(`the input "${name}" cannot be "${value}". Use one of: ${choices.filter(Boolean).join(", ")}.`);
 }
 
+/** Rejects a value other than `true` and `false`, for the inputs where GitHub's action does. */
 export function booleanInput(context: BuiltInContext, name: string, byDefault = false): boolean {
   return choiceInput(context, name, byDefault ? ["true", "false"] : ["false", "true"]) === "true";
+}
+
+/** Treats every value other than `true` as false, for the inputs where GitHub's action does. */
+export function isInputTrue(context: BuiltInContext, name: string, byDefault = false): boolean {
+  return (context.input(name) || String(byDefault)).toLowerCase() === "true";
 }
 
 /** Splits an input into its lines, or at another separator, and drops empty items. */

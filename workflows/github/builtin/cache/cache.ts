@@ -1,7 +1,7 @@
 /** `actions/cache` and its `restore` and `save` variants. As on GitHub, a cache that cannot be read or written does not fail the job. */
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
-import { booleanInput, listInput, requiredInput } from "../inputs.ts";
+import { isInputTrue, listInput, requiredInput } from "../inputs.ts";
 import { CacheStore } from "./store.ts";
 
 /** GitHub's limits. */
@@ -77,10 +77,10 @@ function readInputs(context: BuiltInContext): { patterns: string; key: string; k
 
 function restore(context: BuiltInContext): { patterns: string; key: string; matched: string | undefined } {
   const { patterns, key, keys } = readInputs(context);
-  const matched = restoreCache(context, patterns, keys, { lookupOnly: booleanInput(context, "lookup-only") });
+  const matched = restoreCache(context, patterns, keys, { lookupOnly: isInputTrue(context, "lookup-only") });
   // As on GitHub, `cache-hit` is empty instead of false if nothing matches.
   if (matched !== undefined) context.setOutput("cache-hit", String(matched === key));
-  else if (booleanInput(context, "fail-on-cache-miss")) {
+  else if (isInputTrue(context, "fail-on-cache-miss")) {
     throw new StepError(`no cache entry matches the key "${key}", and "fail-on-cache-miss" is set.`);
   }
   return { patterns, key, matched };

@@ -141,6 +141,9 @@ test("submodules are checked out on request", async () => {
   const allowFiles = { GIT_ALLOW_PROTOCOL: "file" };
   shell(source, `GIT_ALLOW_PROTOCOL=file git submodule -q add ${server}/acme/app lib; git commit -qm lib`);
   const job = new TestJob({ RUNNER_SOURCE: source, ...allowFiles });
+  // As on GitHub, any other value means false.
+  await job.uses(checkout, { submodules: "yes", clean: "no" });
+  expect(job.run("git submodule status")).toMatch(/^-/);
   await job.uses(checkout, { submodules: "recursive" });
   expect(job.run("cat lib/file")).toBe("2");
 });
@@ -151,7 +154,6 @@ test.each([
   [{ path: "link" }, "is outside the workspace"],
   [{ "fetch-depth": "all" }, 'the input "fetch-depth" cannot be "all"'],
   [{ repository: "app" }, "Use the form OWNER/NAME"],
-  [{ submodules: "yes" }, "Use one of: false, true, recursive"],
 ])("%j is rejected", async (inputs, message) => {
   const job = new TestJob({ RUNNER_SOURCE: `file://${server}/acme/app` });
   job.run("ln -s ~ link");

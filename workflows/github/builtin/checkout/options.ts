@@ -3,7 +3,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import type { BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
 import { isDirectory, isInside } from "../files.ts";
-import { booleanInput, choiceInput, listInput } from "../inputs.ts";
+import { isInputTrue, listInput } from "../inputs.ts";
 
 export interface CheckoutOptions {
   /** A URL, or the directory of the user's working tree. */
@@ -40,15 +40,16 @@ export function readOptions(context: BuiltInContext): CheckoutOptions {
     isOwnRepository,
     ref: isRunCommit ? "" : context.input("ref"),
     directory: targetDirectory(context),
-    clean: booleanInput(context, "clean", true),
+    clean: isInputTrue(context, "clean", true),
     depth: depthOf(context.input("fetch-depth") || "1"),
-    fetchTags: booleanInput(context, "fetch-tags"),
+    fetchTags: isInputTrue(context, "fetch-tags"),
     filter: context.input("filter"),
     sparsePatterns: listInput(context, "sparse-checkout"),
-    coneMode: booleanInput(context, "sparse-checkout-cone-mode", true),
-    submodules: choiceInput(context, "submodules", ["false", "true", "recursive"]),
-    persistCredentials: booleanInput(context, "persist-credentials", true),
-    setSafeDirectory: booleanInput(context, "set-safe-directory", true),
+    coneMode: isInputTrue(context, "sparse-checkout-cone-mode", true),
+    submodules:
+      (["true", "recursive"] as const).find((one) => one === context.input("submodules").toLowerCase()) ?? "false",
+    persistCredentials: isInputTrue(context, "persist-credentials", true),
+    setSafeDirectory: isInputTrue(context, "set-safe-directory", true),
   };
 }
 

@@ -14,9 +14,11 @@ export const setupBun: BuiltInAction = {
     const needsBaseline = cpu === "x64" && readText("/proc/cpuinfo")?.includes("avx2") === false;
     const packageName = `@oven/bun-${process.platform}-${cpu}${isMusl() ? "-musl" : ""}${needsBaseline ? "-baseline" : ""}`;
     const installed = await findInstalled(context, "bun", ["TOOLS/bun/*/*/bin/bun", "~/.bun/bin/bun"]);
+    const written = requestedVersion(context, "bun", { defaultFiles: ["package.json"] });
     const bun = await selectTool(context, {
       name: "Bun",
-      requested: requestedVersion(context, "bun", { defaultFiles: ["package.json"] }) || "latest",
+      requested: written || "latest",
+      isDefault: written === "",
       installed,
       releases: () => binaryReleases(context, { tool: "bun", packageName, executable: "bin/bun" }),
     });

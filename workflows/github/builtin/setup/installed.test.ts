@@ -1,12 +1,12 @@
 /** The actions that choose among the toolchains on the machine. */
 import { expect, test } from "vitest";
-import { shell, TestJob, temporaryDirectory, writeFiles } from "../testing/job.ts";
+import { allowSubstitution, shell, TestJob, temporaryDirectory, writeFiles } from "../testing/job.ts";
 import { printing } from "../testing/registry.ts";
 
 /** Returns a job whose user has these files in the home directory, with `bin` as the only directory on `PATH`. */
-function jobWith(files: Record<string, string>): TestJob {
+function jobWith(files: Record<string, string>, env: Record<string, string> = allowSubstitution): TestJob {
   const home = writeFiles(temporaryDirectory(), files);
-  return new TestJob({ PATH: `${home}/bin`, RUNNER_USER_HOME: home });
+  return new TestJob({ PATH: `${home}/bin`, RUNNER_USER_HOME: home, ...env });
 }
 
 test("setup-go selects the version in go.mod, and warns if it is missing", async () => {
@@ -57,23 +57,27 @@ test("setup-php warns about another version and about extensions", async () => {
 });
 
 /** A rustup that can install only `beta`, and a `rustc` that runs the default toolchain. */
-function rustJob(): TestJob {
+function rustJob(env?: Record<string, string>): TestJob {
   const toolchain = (name: string, version: string) => ({
     [`.rustup/toolchains/${name}-host/bin/rustc`]: printing(`rustc ${version}`),
     [`.rustup/toolchains/${name}-host/lib/rustlib/components`]: "clippy-preview-host\n",
   });
-  return jobWith({
-    ...toolchain("stable", "1.80.1"),
-    ...toolchain("nightly-2020-01-01", "1.42.0-nightly"),
-    ...toolchain("nightly", "1.82.0-nightly"),
-    ".rustup/settings.toml": "stable-host",
-    "bin/rustc": '#!/bin/bash\nexec "$RUSTUP_HOME/toolchains/$(< "$RUSTUP_HOME/settings.toml")/bin/rustc"',
-    "bin/rustup": `#!/bin/bash
+  return jobWith(
+    {
+      ...toolchain("stable", "1.80.1"),
+      ...toolchain("nightly-2020-01-01", "1.42.0-nightly"),
+      ...toolchain("nightly", "1.82.0-nightly"),
+      ".rustup/settings.toml": "stable-host",
+      "bin/rustc":
+        '#!/bin/bash\nexec "$RUSTUP_HOME/toolchains/$(/usr/bin/tail -1 "$RUSTUP_HOME/settings.toml")/bin/rustc"',
+      "bin/rustup": `#!/bin/bash
       PATH=/usr/bin:/bin; cd "$RUSTUP_HOME"
-      if [ "$1" = default ]; then echo "$2" > settings.toml; exit; fi
+      if [ "$1" = default ]; then echo "\${2%-host}-host" > settings.toml; exit; fi
       if [ "$3" != beta ]; then echo "error: no network: details" >&2; exit 1; fi
-      mkdir -p toolchains/beta-host/bin; echo "echo rustc 1.81.0-beta" > toolchains/beta-host/bin/rustc; chmod -R +x .`,
-  });
+      mkdir -p toolchains/beta-host/bin; echo "echo rustc 1.81.0-beta" > toolchains/beta-host/bin/rustc; chmod -R +x toolchains/beta-host`,
+    },
+    env,
+  );
 }
 
 test.each([
@@ -115,4 +119,46 @@ test("actions-rs/toolchain changes the default only on request", async () => {
 test("without rustup, nightly Rust becomes the machine's Rust with a warning", async () => {
   const { warnings } = await jobWith({ "bin/rustc": printing("rustc 1.63.0") }).uses("dtolnay/rust-toolchain@nightly");
   expect(warnings).toEqual([expect.stringMatching(/^Rust nightly is not available.*uses Rust 1.63.0 instead/)]);
+});
+
+test.each([
+  [
+    "actions/setup-go@v5",
+    { "go-version": "1.1" },
+    /^Go 1.1 is not available: GOPROXY.* To use Go \S+ instead, add --allow-tool/,
+  ],
+  ["actions/setup-go@v5", { architecture: "x86" }, /^Go for x86 is not available/],
+  ["actions/setup-java@v4", { "java-version": "6" }, /^Java 6 is not available: .*requires micromamba/],
+  ["actions/setup-java@v4", { "java-version": "7", distribution: "graalvm" }, /^the graalvm distribution of Java 7/],
+  ["actions/setup-python@v5", { "python-version": "pypy2.1" }, /only CPython can be downloaded/],
+  ["actions/setup-node@v4", { "node-version": "latest" }, /^Node.js latest is not available.* To use Node.js/],
+  ["ruby/setup-ruby@v1", { "ruby-version": "2.1" }, /^Ruby 2.1 is not available/],
+  ["shivammathur/setup-php@v2", { "php-version": "5.6" }, /^PHP 5.6 is not available/],
+  ["dtolnay/rust-toolchain@nightly", {}, /^Rust nightly is not available/],
+])("%s with %j fails instead of using another version", async (action, inputs, error) => {
+  const programs = ["go", "node", "ruby", "php", "rustc", "java"].map((name) => [`bin/${name}`, printing("8.2.7")]);
+  const job = jobWith(
+    { ...Object.fromEntries(programs), release: 'JAVA_VERSION="7.0.1"' },
+    { NPM_CONFIG_REGISTRY: "none" },
+  );
+  await expect(job.uses(action, inputs)).rejects.toThrow(error);
+});
+
+test.each([
+  ["1.70.0", {}, "Rust 1.70.0 is not available: rustup could not install it (no network)"],
+  ["nightly", { components: "miri" }, "Rust nightly lacks miri"],
+])("rust-toolchain@%s with %j fails if rustup cannot install it", async (ref, inputs, error) => {
+  await expect(rustJob({}).uses(`dtolnay/rust-toolchain@${ref}`, inputs)).rejects.toThrow(error);
+});
+
+test("setup-node treats any check-latest other than true as false", async () => {
+  const job = jobWith(
+    { "bin/node": printing("v3.1.0"), "bin/npm": printing("1.0.0") },
+    { NPM_CONFIG_REGISTRY: "none" },
+  );
+  const { outputs, warnings } = await job.uses("actions/setup-node@v4", {
+    "node-version": "3",
+    "check-latest": "sometimes",
+  });
+  expect([outputs["node-version"], warnings]).toEqual(["v3.1.0", []]);
 });

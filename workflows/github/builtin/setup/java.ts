@@ -1,14 +1,16 @@
-/** `actions/setup-java`, which selects a JDK that is installed. */
-import { realpathSync } from "node:fs";
+/** `actions/setup-java`. */
+import { realpathSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
 import { savePending } from "../cache/cache.ts";
 import { cacheDependencies } from "../cache/dependencies.ts";
 import { readText } from "../files.ts";
-import { choiceInput } from "../inputs.ts";
+import { booleanInput, choiceInput } from "../inputs.ts";
+import { condaReleases } from "../tools/conda.ts";
 import { findFiles, type Installation, which } from "../tools/machine.ts";
-import { requestedVersion, selectTool } from "../tools/select.ts";
+import { type Release, requestedVersion, selectTool, substituteOrFail } from "../tools/select.ts";
+import { UnavailableError } from "../tools/unavailable-error.ts";
 import { satisfies, versionIn } from "../tools/versions.ts";
 
 const locations = [
@@ -28,8 +30,13 @@ const vendors: Readonly<Record<string, string>> = {
   corretto: "amazon",
   liberica: "bellsoft",
   semeru: "ibm",
+  "adopt-openj9": "openj9",
+  "graalvm-community": "graalvm",
   sapmachine: "sap",
 };
+
+/** These distributions have another virtual machine. All others are builds of OpenJDK, which can replace each other. */
+const otherMachines = /graalvm|semeru|openj9/;
 
 const dependencyCaches = {
   maven: { directories: [".m2/repository"], files: ["**/pom.xml"] },
@@ -60,11 +67,21 @@ export const setupJava: BuiltInAction = {
       const fits = (jdk: Jdk) => satisfies(jdk.version, range);
       const hasExact = installed.some((jdk) => fits(jdk) && jdk.isRequestedDistribution);
       const accepts = (jdk: Jdk) => fits(jdk) && (jdk.isRequestedDistribution || !hasExact);
-      const jdk = await selectTool(context, { name: "Java", requested, installed, accepts });
+      const jdk = await selectTool(context, {
+        name: "Java",
+        requested,
+        range,
+        installed,
+        accepts,
+        releases: () => releases(context, distribution),
+        resolve: booleanInput(context, "check-latest") && requested !== "" ? "highest" : undefined,
+      });
       if (!jdk.isRequestedDistribution) {
-        context.warning(
-          `the ${distribution} distribution of Java ${requested} is not installed. The job uses a JDK from ${jdk.vendor} instead.`,
-        );
+        const problem = `the ${distribution} distribution of Java ${requested} is not installed.`;
+        const substitute = `a JDK from ${jdk.vendor}`;
+        if (otherMachines.test(distribution))
+          substituteOrFail(context, problem, substitute, "Install it, or use a Runtime whose image has it.");
+        else context.warning(`${problem} The job uses ${substitute} instead.`);
       }
       context.addPath(dirname(jdk.path));
       context.exportVariable("JAVA_HOME", jdk.home);
@@ -82,20 +99,49 @@ export const setupJava: BuiltInAction = {
   hasTrustedOutputs: true,
 };
 
-/** Reads each JDK's `release` file, which is much faster than starting it. The machine's default comes first. */
+async function releases(context: BuiltInContext, distribution: string): Promise<Release<Jdk>[]> {
+  const builds = (await condaReleases(context, "openjdk")).filter(({ build }) => !otherMachines.test(build));
+  return builds.map(({ version, install }) => ({
+    version,
+    async install() {
+      // Not every package has a release file.
+      const complete = (java: string) => {
+        const file = join(homeOf(realpathSync(java)), "release");
+        const written = version.replace(/^([5-8])\.0\./, "1.$1.0_");
+        const others = (readText(file) ?? "").replace(/^(JAVA_VERSION|IMPLEMENTOR)=.*\n?/gm, "");
+        writeFileSync(file, `JAVA_VERSION="${written}"\nIMPLEMENTOR="conda-forge"\n${others}`);
+      };
+      const path = await install({
+        name: "Java_conda-forge_jdk",
+        executable: "bin/java",
+        probe: ["-version"],
+        complete,
+      });
+      const jdk = readJdk(realpathSync(path), distribution);
+      if (jdk === undefined) throw new UnavailableError("the downloaded JDK does not report its version");
+      return jdk;
+    },
+  }));
+}
+
+/** The machine's default comes first. */
 function findJdks(context: BuiltInContext, distribution: string): Jdk[] {
   const { JAVA_HOME } = context.env();
   const patterns = [...(JAVA_HOME ? [`${JAVA_HOME}/bin/java`] : []), ...locations];
   const paths = [which(context, "java") ?? [], findFiles(context, patterns)].flat().map((path) => realpathSync(path));
-  return [...new Set(paths)].flatMap((path) => {
-    const home = dirname(dirname(path)).replace(/\/jre$/, "");
-    const release = readText(join(home, "release")) ?? "";
-    const field = (name: string) => new RegExp(`^${name}="(.*)"`, "m").exec(release)?.[1];
-    // Java 8 calls itself 1.8.0_392, and the first release of a later version has a single number.
-    const version = versionIn(`${field("JAVA_VERSION")?.replace(/^1\.(\d)\.0_/, "$1.0.")}.0`);
-    const isRequestedDistribution = release.toLowerCase().includes(vendors[distribution] ?? distribution);
-    return version === undefined
-      ? []
-      : { version, path, home, vendor: field("IMPLEMENTOR") ?? "another vendor", isRequestedDistribution };
-  });
+  return [...new Set(paths)].flatMap((path) => readJdk(path, distribution) ?? []);
+}
+
+const homeOf = (java: string): string => dirname(dirname(java)).replace(/\/jre$/, "");
+
+/** Reads the JDK's `release` file, which is much faster than starting it. */
+function readJdk(path: string, distribution: string): Jdk | undefined {
+  const home = homeOf(path);
+  const release = readText(join(home, "release")) ?? "";
+  const field = (name: string) => new RegExp(`^${name}="(.*)"`, "m").exec(release)?.[1];
+  // Java 8 calls itself 1.8.0_392, and the first release of a later version has a single number.
+  const version = versionIn(`${field("JAVA_VERSION")?.replace(/^1\.(\d)\.0_/, "$1.0.")}.0`);
+  const isRequestedDistribution = release.toLowerCase().includes(vendors[distribution] ?? distribution);
+  const vendor = field("IMPLEMENTOR") ?? "another vendor";
+  return version === undefined ? undefined : { version, path, home, vendor, isRequestedDistribution };
 }

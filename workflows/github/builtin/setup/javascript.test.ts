@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { temporaryDirectory, writeFiles } from "../testing/job.ts";
+import { allowSubstitution, temporaryDirectory, writeFiles } from "../testing/job.ts";
 import { printing, TestRegistry } from "../testing/registry.ts";
 
 const [setupNode, setupPnpm] = ["actions/setup-node@v4", "pnpm/action-setup@v4"];
@@ -52,8 +52,8 @@ test("a matching version later on PATH is used", async () => {
   expect([job.run("node"), warnings]).toEqual(["v20.1.0", []]);
 });
 
-test("another architecture gets a warning, and a missing version file is an error", async () => {
-  const job = (await TestRegistry.start()).job(machine);
+test("with substitution, another architecture gets a warning, and a missing version file is an error", async () => {
+  const job = (await TestRegistry.start()).job(machine, allowSubstitution);
   const { warnings } = await job.uses(setupNode, { "node-version": "20", architecture: "x86" });
   expect(warnings).toEqual([expect.stringContaining("Node.js for x86 is not available")]);
   await expect(job.uses(setupNode, { "node-version-file": ".nvmrc" })).rejects.toThrow('".nvmrc" does not exist');

@@ -6,7 +6,7 @@ import { StepError } from "../../runner/step-error.ts";
 import { savePending } from "../cache/cache.ts";
 import { cacheDependencies } from "../cache/dependencies.ts";
 import { isFile, readText } from "../files.ts";
-import { booleanInput, choiceInput } from "../inputs.ts";
+import { choiceInput, isInputTrue } from "../inputs.ts";
 import { outputOf, run } from "../programs.ts";
 import { addPrograms, findInstalled, type Installation, siblings, which } from "../tools/machine.ts";
 import { binaryReleases, installScripts, packageVersions, programsOf } from "../tools/npm-registry.ts";
@@ -46,7 +46,7 @@ async function selectNode(context: BuiltInContext): Promise<Installation> {
   const range = nodeRange(requested || "lts/*", new Date());
   const isAppleSilicon = process.platform === "darwin" && process.arch === "arm64";
   const packageName = `node-${isAppleSilicon ? "bin-" : ""}${process.platform}-${process.arch}`;
-  const wantsLatest = booleanInput(context, "check-latest") || /^(latest|current|node)$/.test(requested);
+  const wantsLatest = isInputTrue(context, "check-latest") || /^(latest|current|node)$/.test(requested);
   return selectTool(context, {
     name: "Node.js",
     requested,

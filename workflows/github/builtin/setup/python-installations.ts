@@ -1,15 +1,19 @@
-/** Finds the Python interpreters on the machine. */
+/** Finds the Python interpreters on the machine and on conda-forge. */
 import { realpathSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { z } from "zod";
 import type { BuiltInContext } from "../../runner/built-in.ts";
 import { isFile, namesIn } from "../files.ts";
 import { outputOf } from "../programs.ts";
+import { condaReleases } from "../tools/conda.ts";
 import { findFiles, searchPath, which } from "../tools/machine.ts";
+import type { Release } from "../tools/select.ts";
+import { UnavailableError } from "../tools/unavailable-error.ts";
 import { versionIn } from "../tools/versions.ts";
+import { isRequestedPython, type PythonOptions } from "./python-request.ts";
 
 const locations = [
-  "TOOLS/Python/*/*/bin/python",
+  "TOOLS/Python*/*/*/bin/python",
   "TOOLS/PyPy/*/*/bin/python",
   "~/.pyenv/versions/*/bin/python",
   "~/.local/share/uv/python/*/bin/python",
@@ -67,6 +71,33 @@ export async function findPythons(context: BuiltInContext): Promise<Python[]> {
   const paths = new Set([which(context, "python3") ?? [], others].flat());
   const found = await Promise.all([...paths].map((path) => inspectPython(context, path)));
   return found.filter((python) => python !== undefined);
+}
+
+export async function pythonReleases(
+  context: BuiltInContext,
+  requested: string,
+  options: PythonOptions,
+): Promise<Release<Python>[]> {
+  if (/^(pypy|graalpy)/i.test(requested))
+    throw new UnavailableError("it is not installed, and only CPython can be downloaded");
+  const releases = (await condaReleases(context, "python")).filter(({ build }) => !/pypy|graalpy|debug/.test(build));
+  return releases.map(({ version, build, install }) => {
+    const isFreeThreaded = /_cp\d+t$/.test(build);
+    return {
+      version,
+      matches: isRequestedPython(
+        { implementation: "CPython", version, release: version, isFreeThreaded },
+        requested,
+        options,
+      ),
+      async install() {
+        const name = isFreeThreaded ? "Python-freethreaded" : "Python";
+        const python = await inspectPython(context, await install({ name, executable: "bin/python" }));
+        if (python === undefined) throw new UnavailableError("the downloaded program does not run on this machine");
+        return python;
+      },
+    };
+  });
 }
 
 /** Such as `python3.13t` or `pypy3.11`. */

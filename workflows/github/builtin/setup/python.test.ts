@@ -1,6 +1,6 @@
 import { symlinkSync } from "node:fs";
 import { expect, test } from "vitest";
-import { shell, TestJob, temporaryDirectory } from "../testing/job.ts";
+import { allowSubstitution, shell, TestJob, temporaryDirectory } from "../testing/job.ts";
 import { printing, TestRegistry } from "../testing/registry.ts";
 import { cpuName } from "../tools/machine.ts";
 import { isRequestedPython, type PythonBuild } from "./python-request.ts";
@@ -41,7 +41,7 @@ test("a job gets a separate Python with only pip, and a warning if it is not the
   const PATH = temporaryDirectory();
   symlinkSync(shell("/", "python3 -c 'import sys; print(sys.executable)'", process.env), `${PATH}/python3`);
   const registry = await TestRegistry.start();
-  const job = new TestJob({ PATH, PIP_INDEX_URL: registry.url });
+  const job = new TestJob({ PATH, PIP_INDEX_URL: registry.url, ...allowSubstitution });
   const { outputs, warnings } = await job.uses("actions/setup-python@v5", { "python-version": "pypy-2.1" });
   expect(warnings).toEqual([expect.stringMatching(/^Python pypy-2.1 is not available.*The job uses CPython 3/)]);
   const script = `import importlib.metadata as m, os, ssl, sys, sysconfig
@@ -94,7 +94,7 @@ test("if the index is unavailable, the latest cached uv is used with a warning",
   await registry.job().uses(setupUv);
   registry.files.clear();
   const { warnings } = await registry.job().uses(setupUv);
-  expect(warnings).toEqual([expect.stringMatching(/^uv latest is not available.*The job uses uv 0.9.1 instead/)]);
+  expect(warnings).toEqual([expect.stringMatching(/^could not check for a newer uv.*The job uses uv 0.9.1/)]);
 });
 
 test("setup-uv sets the Python version, and activates an environment on request", async () => {

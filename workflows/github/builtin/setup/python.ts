@@ -1,4 +1,4 @@
-/** `actions/setup-python`. No package registry has Python, so this action selects an interpreter that is installed. */
+/** `actions/setup-python`. */
 import { join } from "node:path";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
@@ -8,7 +8,7 @@ import { booleanInput, choiceInput } from "../inputs.ts";
 import { run } from "../programs.ts";
 import { requestedVersion, selectTool } from "../tools/select.ts";
 import { createJobPython, type JobPython } from "./python-copy.ts";
-import { findPythons } from "./python-installations.ts";
+import { findPythons, pythonReleases } from "./python-installations.ts";
 import { describePython, isRequestedPython } from "./python-request.ts";
 
 const dependencyCaches = {
@@ -36,6 +36,8 @@ export const setupPython: BuiltInAction = {
         installed,
         accepts: (python) => isRequestedPython(python, requested, options),
         describe: describePython,
+        releases: () => pythonReleases(context, requested, options),
+        resolve: booleanInput(context, "check-latest") && requested !== "" ? "highest" : undefined,
         advice: "Install it with uv or pyenv, or use a Runtime whose image has it.",
       });
       const python = await createJobPython(context, base);

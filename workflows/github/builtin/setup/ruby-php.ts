@@ -4,7 +4,7 @@ import type { BuiltInAction } from "../../runner/built-in.ts";
 import { savePending } from "../cache/cache.ts";
 import { cacheDependencies } from "../cache/dependencies.ts";
 import { isFile } from "../files.ts";
-import { booleanInput, resolvePath } from "../inputs.ts";
+import { isInputTrue, resolvePath } from "../inputs.ts";
 import { run } from "../programs.ts";
 import { addPrograms, findInstalled, siblings } from "../tools/machine.ts";
 import { readProjectFile, requestedVersion, selectTool } from "../tools/select.ts";
@@ -38,7 +38,7 @@ export const setupRuby: BuiltInAction = {
     });
     context.setOutput("ruby-prefix", dirname(dirname(ruby.path)));
     const gemfile = resolvePath(context, context.env().BUNDLE_GEMFILE ?? "Gemfile", directory);
-    if (!booleanInput(context, "bundler-cache") || !isFile(gemfile)) return;
+    if (!isInputTrue(context, "bundler-cache") || !isFile(gemfile)) return;
     const vendor = join(directory, "vendor/bundle");
     cacheDependencies(context, {
       name: `bundler-${ruby.version}`,

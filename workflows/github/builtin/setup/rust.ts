@@ -1,13 +1,15 @@
 /** `dtolnay/rust-toolchain` and `actions-rs/toolchain`. */
-import { mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
-import { isDirectory, namesIn, readText } from "../files.ts";
+import { machineRustupHome } from "../../runner/system/homes.ts";
+import { createRustupHome } from "../../runner/system/rustup-home.ts";
+import { isDirectory, isInside, readText } from "../files.ts";
 import { booleanInput, choiceInput, listInput } from "../inputs.ts";
 import { outputOf, run } from "../programs.ts";
-import { findFiles, findInstalled, newJobDirectory, probe, which } from "../tools/machine.ts";
-import { selectTool } from "../tools/select.ts";
+import { findFiles, findInstalled, probe, which } from "../tools/machine.ts";
+import { selectTool, substituteOrFail } from "../tools/select.ts";
 import { rustMinorAt, rustToolchain, satisfies } from "../tools/versions.ts";
 
 interface RustRequest {
@@ -89,34 +91,26 @@ async function provide(context: BuiltInContext, request: RustRequest): Promise<s
     await useOnlyToolchain(context, request);
     return undefined;
   }
-  const home = createRustupHome(context);
+  const home = useJobRustupHome(context);
   const installed = await findToolchain(context, home, toolchain);
   if (installed !== undefined && missingParts(installed.directory, request).length === 0) {
     warnIfOutdated(context, toolchain, installed.version);
     context.log(`Using Rust ${installed.version}`);
     return basename(installed.directory);
   }
-  // rustup would update a linked toolchain in place, which belongs to the user. A separate home directory prevents that.
-  const scratch = newJobDirectory(context, "rustup-install");
-  const { code, stderr } = await context.exec("rustup", installArguments(request), {
-    env: { RUSTUP_HOME: scratch },
-    capture: true,
-  });
+  const { code, stderr } = await context.exec("rustup", installArguments(request), { capture: true });
   context.log(stderr);
-  const [name] = code === 0 ? namesIn(join(scratch, "toolchains")) : [];
-  if (name !== undefined) {
-    rmSync(join(home, "toolchains", name), { force: true });
-    symlinkSync(join(scratch, "toolchains", name), join(home, "toolchains", name));
-    return name;
-  }
+  if (code === 0) return toolchain;
   const reason = `rustup could not install it (${/^error: (.*?)(: | to '|$)/m.exec(stderr)?.[1]?.slice(0, 200) ?? `exit code ${code}`})`;
+  const advice = "Check RUSTUP_DIST_SERVER, or install the toolchain on the machine.";
   if (installed !== undefined) {
-    context.warning(`Rust ${toolchain} lacks ${missingParts(installed.directory, request).join(", ")}: ${reason}.`);
+    const problem = `Rust ${toolchain} lacks ${missingParts(installed.directory, request).join(", ")}: ${reason}.`;
+    substituteOrFail(context, problem, "the incomplete toolchain", advice);
     return basename(installed.directory);
   }
   const [substitute] = await findInstalled(context, "rustc");
   if (substitute === undefined) throw new StepError(`Rust ${toolchain} is not available: ${reason}.`);
-  context.warning(`Rust ${toolchain} is not available: ${reason}. The job uses Rust ${substitute.version} instead.`);
+  substituteOrFail(context, `Rust ${toolchain} is not available: ${reason}.`, `Rust ${substitute.version}`, advice);
   return undefined;
 }
 
@@ -129,17 +123,13 @@ function installArguments({ toolchain, components, targets, profile }: RustReque
   ];
 }
 
-/** Gives the job a `RUSTUP_HOME` with links to the machine's toolchains, so that `rustup default` does not change the user's default. */
-function createRustupHome(context: BuiltInContext): string {
-  const { RUSTUP_HOME, RUNNER_USER_HOME = context.directories.home } = context.env();
-  const original = RUSTUP_HOME ?? join(RUNNER_USER_HOME, ".rustup");
-  const home = newJobDirectory(context, "rustup");
-  mkdirSync(join(home, "toolchains"));
-  for (const name of namesIn(join(original, "toolchains"))) {
-    symlinkSync(join(original, "toolchains", name), join(home, "toolchains", name));
-  }
-  const settings = readText(join(original, "settings.toml"));
-  if (settings !== undefined) writeFileSync(join(home, "settings.toml"), settings);
+/** A job of a GitHub workflow usually has this directory already, but a job of a native workflow does not. */
+function useJobRustupHome(context: BuiltInContext): string {
+  const current = machineRustupHome(context.env());
+  const isOwn = [context.directories.home, context.directories.workspace].some((root) => isInside(current, root));
+  const home = isOwn ? current : join(context.directories.home, ".rustup");
+  createRustupHome(current, home);
+  mkdirSync(home, { recursive: true });
   context.exportVariable("RUSTUP_HOME", home);
   return home;
 }

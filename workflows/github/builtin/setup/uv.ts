@@ -5,7 +5,7 @@ import { unzipSync } from "fflate";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { savePending } from "../cache/cache.ts";
 import { cacheDependencies } from "../cache/dependencies.ts";
-import { booleanInput, choiceInput, listInput, majorVersion, resolvePath } from "../inputs.ts";
+import { booleanInput, choiceInput, isInputTrue, listInput, majorVersion, resolvePath } from "../inputs.ts";
 import { run } from "../programs.ts";
 import { addPrograms, checkExecutable, cpuName, findInstalled, isMusl, siblings } from "../tools/machine.ts";
 import { listWheels } from "../tools/pypi.ts";
@@ -29,12 +29,14 @@ export const setupUv: BuiltInAction = {
   async main(context) {
     const directory = resolvePath(context, context.input("working-directory"));
     const defaultFiles = ["uv.toml", "pyproject.toml"];
-    const requested = requestedVersion(context, "uv", { input: "version", defaultFiles, directory }) || "latest";
+    const written = requestedVersion(context, "uv", { input: "version", defaultFiles, directory });
+    const requested = written || "latest";
     const strategy = choiceInput(context, "resolution-strategy", ["highest", "lowest"]);
     const isLatest = requested.startsWith("latest");
     const uv = await selectTool(context, {
       name: "uv",
       requested,
+      isDefault: written === "",
       range: isLatest ? "*" : requested,
       installed: await findInstalled(context, "uv", ["TOOLS/uv/*/*/uv"]),
       releases: () => releases(context, requested),
@@ -53,7 +55,7 @@ export const setupUv: BuiltInAction = {
   },
   postIf: savePending.postIf,
   async post(context) {
-    if (context.state["cache-key"] && booleanInput(context, "prune-cache"))
+    if (context.state["cache-key"] && isInputTrue(context, "prune-cache"))
       await run(context, "uv", ["cache", "prune", "--ci"]);
     await savePending.post(context);
   },
@@ -103,7 +105,7 @@ async function selectPython(context: BuiltInContext): Promise<void> {
 }
 
 function restoreUvCache(context: BuiltInContext, directory: string): void {
-  const isEnabled = choiceInput(context, "enable-cache", ["auto", "true", "false"]) !== "false";
+  const isEnabled = ["", "auto", "true"].includes(context.input("enable-cache").toLowerCase());
   const local = context.input("cache-local-path");
   if (!isEnabled && local === "") return;
   const path = resolvePath(
@@ -121,8 +123,8 @@ function restoreUvCache(context: BuiltInContext, directory: string): void {
     files: patterns.map((pattern) =>
       pattern.replace(/^(!?)(.*)/, (_, not, rest) => not + resolvePath(context, rest, directory)),
     ),
-    restore: booleanInput(context, "restore-cache", true),
-    save: booleanInput(context, "save-cache", true),
+    restore: isInputTrue(context, "restore-cache", true),
+    save: isInputTrue(context, "save-cache", true),
   });
   context.setOutput("cache-key", key);
 }

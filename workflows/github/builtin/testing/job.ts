@@ -35,6 +35,11 @@ export function shell(cwd: string, script: string, env: NodeJS.ProcessEnv = { PA
   return execFileSync("/bin/bash", ["-ec", script], options).trim();
 }
 
+/** No test reaches a public registry, or the toolchains of the user who runs the tests. */
+const offline = { GOPROXY: "off", RUNNER_CONDA_CHANNEL: "none", RUNNER_USER_HOME: "/nonexistent" };
+
+export const allowSubstitution = { RUNNER_ALLOW_TOOL_SUBSTITUTION: "true" };
+
 export interface StepRecord {
   readonly outputs: Record<string, string>;
   readonly warnings: string[];
@@ -54,7 +59,7 @@ export class TestJob {
     const toolCache = env.RUNNER_TOOL_CACHE ?? join(job, "tools");
     this.directories = { workspace, home, job, temp: join(job, "temp"), toolCache };
     for (const directory of [workspace, this.directories.temp]) mkdirSync(directory, { recursive: true });
-    this.env = { PATH: "/usr/bin:/bin", HOME: home, RUNNER_NODE: process.execPath, ...env };
+    this.env = { PATH: "/usr/bin:/bin", HOME: home, RUNNER_NODE: process.execPath, ...offline, ...env };
   }
 
   write(files: Readonly<Record<string, string>>): this {

@@ -69,6 +69,11 @@ export async function download(
   }
 }
 
+/** Downloads a file from a server that has no settings apart from its URL. */
+export async function downloadFrom(context: BuiltInContext, server: URL, path: string): Promise<Buffer> {
+  return (await download(context, { authorization: () => undefined }, new URL(path, server))).body;
+}
+
 function createAgent(env: Readonly<Record<string, string>>, settings: NetworkSettings): EnvHttpProxyAgent {
   const variable = (name: string) => env[name] || env[name.toUpperCase()] || "";
   const proxy = (name: string) => (settings.proxy || variable(name)).replace(/^(?!\w+:\/\/)(?=.)/, "http://");

@@ -79,15 +79,16 @@ export async function probe(
 ): Promise<Installation | undefined> {
   // In a project's directory, some programs would download the version that the project asks for, and report that version.
   const env = { COREPACK_ENABLE_NETWORK: "0", GOTOOLCHAIN: "local", RUSTUP_AUTO_INSTALL: "0" };
-  const { code, stdout } = await context.exec(path, args, { cwd: "/", env, capture: true });
-  const version = code === 0 ? versionIn(stdout) : undefined;
+  const { code, stdout, stderr } = await context.exec(path, args, { cwd: "/", env, capture: true });
+  // Java and Python 2 print their version as an error.
+  const version = code === 0 ? versionIn(stdout || stderr) : undefined;
   return version === undefined ? undefined : { version, path };
 }
 
 /** A download can need a newer or different C library than the image has. It must then not enter the tool cache. */
-export async function checkExecutable(context: BuiltInContext, path: string): Promise<void> {
+export async function checkExecutable(context: BuiltInContext, path: string, args?: readonly string[]): Promise<void> {
   if (isFile(path)) chmodSync(path, 0o755);
-  if ((await probe(context, path)) === undefined)
+  if ((await probe(context, path, args)) === undefined)
     throw new UnavailableError("the downloaded program does not run on this machine");
 }
 

@@ -5,7 +5,7 @@ import { createServer as createTlsServer } from "node:https";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { shell, temporaryDirectory, writeFiles } from "../testing/job.ts";
+import { allowSubstitution, shell, temporaryDirectory, writeFiles } from "../testing/job.ts";
 import { listen, printing, TestRegistry } from "../testing/registry.ts";
 
 const action = "denoland/setup-deno@v2";
@@ -57,15 +57,16 @@ test.each<[string, (registry: TestRegistry) => unknown]>([
   ["no such version", (registry) => publish(registry, "3.0.0")],
   ["does not run on this machine", (registry) => registry.publish(name, "2.0.0", { deno: "#!/no/such/loader" })],
 ])(
-  "an unavailable version is replaced with a warning, or fails if there is no substitute: %s",
+  "an unavailable version fails, unless the job allows substitution and there is a substitute: %s",
   async (reason, prepare) => {
     const registry = await TestRegistry.start();
     prepare(registry);
-    const { warnings } = await registry.job({ deno: printing("deno 1.0.0") }).uses(action);
+    const { warnings } = await registry.job({ deno: printing("deno 1.0.0") }, allowSubstitution).uses(action);
     expect(warnings).toEqual([
       expect.stringMatching(`^Deno 2.x is not available: .*${reason}.*The job uses Deno 1.0.0 instead`),
     ]);
-    await expect(registry.job().uses(action)).rejects.toThrow(reason);
+    await expect(registry.job({}, allowSubstitution).uses(action)).rejects.toThrow(reason);
+    await expect(registry.job({ deno: printing("deno 1.0.0") }).uses(action)).rejects.toThrow(reason);
   },
 );
 
@@ -84,7 +85,7 @@ test("a password in the registry's URL is sent as a header, and is not shown in 
   const registry = await TestRegistry.start();
   const job = registry.job(
     { deno: printing("deno 1.0.0") },
-    { NPM_CONFIG_REGISTRY: registry.url.replace("//", "//me:s3cret@") },
+    { NPM_CONFIG_REGISTRY: registry.url.replace("//", "//me:s3cret@"), ...allowSubstitution },
   );
   const { warnings } = await job.uses(action);
   expect(registry.requests[0]?.headers.authorization).toBe(`Basic ${btoa("me:s3cret")}`);

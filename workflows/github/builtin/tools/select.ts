@@ -1,5 +1,6 @@
-/** Chooses a toolchain. A job gets the version that it asked for, or a warning that names the version that it got. */
+/** Chooses a toolchain. A job gets the version that it asked for, or fails, unless it allows substitution. */
 import { basename } from "node:path";
+import semver from "semver";
 import type { BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
 import { readText } from "../files.ts";
@@ -13,6 +14,8 @@ export interface Release<T = Installation> {
   readonly version: string;
   /** The registry's names for this release, such as `latest`. */
   readonly tags?: readonly string[];
+  /** Whether the release is what the workflow asks for. Defaults to a comparison with the range. */
+  readonly matches?: boolean;
   install(): Promise<T>;
 }
 
@@ -31,8 +34,26 @@ export interface ToolRequest<T extends Installation> {
   readonly releases?: () => Promise<readonly Release<T>[]>;
   /** Asks the registry for the newest or oldest match, even if a matching version is installed. */
   readonly resolve?: "highest" | "lowest" | undefined;
+  /** Whether `requested` is the action's default. The workflow then asks for no version, so any installed version can replace it. */
+  readonly isDefault?: boolean;
   /** How to get a missing version. */
   readonly advice?: string;
+}
+
+const substitutionVariable = "RUNNER_ALLOW_TOOL_SUBSTITUTION";
+
+/**
+ * Fails the step, or only warns if the job allows substitution.
+ *
+ * @param substitute what the job gets instead, such as `Go 1.22.1`
+ */
+export function substituteOrFail(context: BuiltInContext, problem: string, substitute: string, advice: string): void {
+  if (context.env()[substitutionVariable]?.toLowerCase() !== "true") {
+    throw new StepError(
+      `${problem} ${advice} To use ${substitute} instead, add --allow-tool-substitution, or set ${substitutionVariable}=true.`,
+    );
+  }
+  context.warning(`${problem} The job uses ${substitute} instead. ${advice}`);
 }
 
 export async function selectTool<T extends Installation>(context: BuiltInContext, request: ToolRequest<T>): Promise<T> {
@@ -42,12 +63,12 @@ export async function selectTool<T extends Installation>(context: BuiltInContext
     context.log(`Using ${describe(installation)} from ${installation.path}`);
     return installation;
   };
-  warnAboutArchitecture(context, name);
+  checkArchitecture(context, name);
   const match = requested === "" ? installed[0] : newestFirst(installed).find(accepts);
   if (match !== undefined && request.resolve === undefined) return use(match);
   let reason = "it is not installed";
   try {
-    if (request.releases !== undefined) return use(await install(await request.releases(), range, request));
+    if (request.releases !== undefined) return use(await install(await request.releases(), range, request, match));
   } catch (error) {
     if (!(error instanceof UnavailableError)) throw error;
     reason = error.message;
@@ -56,30 +77,34 @@ export async function selectTool<T extends Installation>(context: BuiltInContext
   const problem = `${`${name} ${requested}`.trim()} is not available: ${reason}.`;
   const substitute = match ?? installed[0];
   if (substitute === undefined) throw new StepError(`${problem} ${advice}`);
-  context.warning(`${problem} The job uses ${describe(substitute)} instead. ${advice}`);
+  // Without the registry, nothing shows that an installed version is the latest or the lowest.
+  const isRequested = match !== undefined && request.resolve !== "lowest" && !/^(latest|current|node)/.test(requested);
+  if (!isRequested && !request.isDefault) substituteOrFail(context, problem, describe(substitute), advice);
+  else context.warning(`could not check for a newer ${name}: ${reason}. The job uses ${describe(substitute)}.`);
   return use(substitute);
 }
 
 function install<T extends Installation>(
   releases: readonly Release<T>[],
   range: string,
-  { resolve, installed }: ToolRequest<T>,
+  { resolve, installed, accepts }: ToolRequest<T>,
+  match: T | undefined,
 ): Promise<T> | T {
   const matching = newestFirst(releases).filter(
-    ({ version, tags }) => tags?.includes(range) || satisfies(version, range),
+    ({ version, tags, matches }) => matches ?? (tags?.includes(range) || satisfies(version, range)),
   );
   const release = matching.at(resolve === "lowest" ? -1 : 0);
   if (release === undefined) throw new UnavailableError("the package registry has no such version for this platform");
-  return installed.find(({ version }) => version === release.version) ?? release.install();
+  if (resolve === "highest" && match !== undefined && semver.gt(match.version, release.version)) return match;
+  return installed.find((one) => one.version === release.version && (accepts?.(one) ?? true)) ?? release.install();
 }
 
-function warnAboutArchitecture(context: BuiltInContext, name: string): void {
+function checkArchitecture(context: BuiltInContext, name: string): void {
   const requested = context.input("architecture").toLowerCase();
   const aliases: Record<string, string> = { amd64: "x64", x86_64: "x64", aarch64: "arm64" };
   if (requested === "" || (aliases[requested] ?? requested) === process.arch) return;
-  context.warning(
-    `${name} for ${requested} is not available on this machine. The job uses ${name} for ${process.arch} instead.`,
-  );
+  const problem = `${name} for ${requested} is not available on this machine.`;
+  substituteOrFail(context, problem, `${name} for ${process.arch}`, 'Remove the input "architecture".');
 }
 
 /**

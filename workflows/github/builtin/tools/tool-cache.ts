@@ -28,7 +28,7 @@ export async function installOnce(
   context: BuiltInContext,
   name: string,
   version: string,
-  fill: (directory: string) => Promise<void>,
+  fill: (staging: string, target: string) => Promise<void>,
 ): Promise<string> {
   const shared = directoryOf(context.directories.toolCache, name, version);
   if (isDirectory(shared)) return shared;
@@ -44,7 +44,7 @@ export async function installOnce(
   }
   try {
     context.log(`Installing ${name} ${version}`);
-    await fill(staging);
+    await fill(staging, target);
     chmodSync(staging, 0o755);
     renameSync(staging, target);
   } catch (error) {

@@ -1,4 +1,4 @@
-/** A tool cannot be downloaded or cannot run here. The job can continue with another version and a warning. */
+/** A tool cannot be downloaded or cannot run here. If the job allows substitution, it continues with another version. */
 export class UnavailableError extends Error {
   override readonly name = "UnavailableError";
 }

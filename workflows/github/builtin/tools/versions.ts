@@ -52,7 +52,10 @@ export function npmRangeFor(nodeVersion: string): string {
 /** Translates `stable` and `oldstable`. Go has a new minor version each February and August, such as 1.24 in February 2025. */
 export function goRange(requested: string, now: Date): string {
   const stable = 24 + Math.floor(((now.getUTCFullYear() - 2025) * 12 + now.getUTCMonth() - 2) / 6);
-  return { stable: `>=1.${stable}`, oldstable: `1.${stable - 1}` }[requested] ?? requested;
+  return (
+    { stable: `>=1.${stable}`, oldstable: `1.${stable - 1}` }[requested] ??
+    requested.replace(/^(1\.\d+)(rc|beta)(\d+)$/, "$1.0-$2.$3")
+  );
 }
 
 const dayMs = 24 * 60 * 60 * 1000;
