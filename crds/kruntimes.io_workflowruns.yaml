@@ -99,6 +99,10 @@ spec:
                   message: inputs cannot be changed; create a new object instead
                   fieldPath: .inputs
                   reason: FieldValueForbidden
+                - rule: has(self.github) == has(oldSelf.github) && (!has(self.github) || self.github == oldSelf.github)
+                  message: github cannot be changed; create a new object instead
+                  fieldPath: .github
+                  reason: FieldValueForbidden
                 - rule: has(self.caller) == has(oldSelf.caller) && (!has(self.caller) || self.caller == oldSelf.caller)
                   message: caller cannot be changed; create a new object instead
                   fieldPath: .caller
@@ -490,6 +494,16 @@ spec:
                         description: The other keys of the job, as they are written in a GitHub workflow. Requires `spec.github`.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
+                github:
+                  description: The event and the commit of this run, if its Workflow was imported from GitHub Actions.
+                  type: object
+                  required:
+                    - context
+                  properties:
+                    context:
+                      description: Members of the `github` context, such as `sha`, `ref`, `event_name` and `event`. They replace the members in the Workflow. At most 128 KiB.
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
                 caller:
                   description: What a GitHub workflow inherits from the job that calls it. The controller sets this field.
                   type: object
@@ -660,6 +674,30 @@ spec:
                   description: Display name of the run, taken from the Workflow's `run-name` or `name`.
                   type: string
                   maxLength: 256
+                trigger:
+                  description: The event and the commit of the current attempt. Only set for a GitHub workflow.
+                  type: object
+                  properties:
+                    runNumber:
+                      description: Value of `github.run_number`.
+                      type: string
+                      maxLength: 256
+                    event:
+                      description: Name of the event, such as `push`.
+                      type: string
+                      maxLength: 256
+                    ref:
+                      description: Full name of the branch or tag.
+                      type: string
+                      maxLength: 256
+                    commit:
+                      description: ID of the commit. Not set if the run uses the latest commit of `ref`.
+                      type: string
+                      maxLength: 256
+                    actor:
+                      description: Value of `github.actor`.
+                      type: string
+                      maxLength: 256
                 concurrency:
                   description: Concurrency groups that the run and its jobs currently belong to.
                   type: array
@@ -1212,6 +1250,10 @@ spec:
                               description: Time at which the step finished.
                               type: string
                               format: date-time
+                            title:
+                              description: Title of a GitHub step with its expressions evaluated. Not set if the title has no expressions.
+                              type: string
+                              maxLength: 256
                             warnings:
                               description: How the step behaved differently than it would on GitHub, for example by using another toolchain.
                               type: array

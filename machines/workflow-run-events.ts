@@ -1,4 +1,4 @@
-import type { AppliedAction, JobStatus } from "#api/kinds/workflow-run.ts";
+import type { AppliedAction, JobStatus, Trigger } from "#api/kinds/workflow-run.ts";
 import type { OutputsFailedReason } from "./job-status.ts";
 import type { ParentEnding } from "./workflow-run-parent.ts";
 import type * as moves from "./workflow-run-status.ts";
@@ -8,7 +8,14 @@ export type WorkflowRunEvent =
   /** The workflow references templates, and their snapshot does not exist yet. `name` is the name for the snapshot. */
   | { type: "FREEZE"; name: string }
   /** The graph is known. `jobs` lists the job IDs, and `snapshotRef` names the snapshot, if there is one. */
-  | { type: "START"; jobs: readonly string[]; snapshotRef?: string; displayName?: string; now: number }
+  | {
+      type: "START";
+      jobs: readonly string[];
+      snapshotRef?: string;
+      displayName?: string;
+      trigger?: Trigger;
+      now: number;
+    }
   /** The workflow is invalid, or refers to something that does not exist. */
   | { type: "INVALID"; reason: moves.InvalidReason; message: string; now: number }
   /** The updated jobs and concurrency group entries, as computed by their statecharts. */
@@ -47,6 +54,7 @@ export type WorkflowRunEvent =
       type: "RETRY";
       jobs: Record<string, JobStatus>;
       inputs?: Record<string, unknown>;
+      trigger?: Trigger;
       suspend?: boolean;
       shutdown?: moves.Shutdown;
       now: number;

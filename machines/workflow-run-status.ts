@@ -1,7 +1,13 @@
 /** The status updates of a WorkflowRun's transitions, as pure functions from the old fields to the new fields. */
 import { type ConditionState, findCondition, setCondition } from "#api/conditions.ts";
 import { jsonEqual } from "#api/json.ts";
-import type { AppliedAction, ConcurrencyStatus, JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type {
+  AppliedAction,
+  ConcurrencyStatus,
+  JobStatus,
+  Trigger,
+  WorkflowRunStatus,
+} from "#api/kinds/workflow-run.ts";
 import type { Condition } from "#api/meta.ts";
 import type { Reason } from "#api/reasons.ts";
 import { parseTime, timestamp } from "#api/time.ts";
@@ -40,14 +46,15 @@ interface Why extends End {
 /** Lists the jobs and begins the first attempt. */
 export function start(
   fields: WorkflowRunFields,
-  begin: { jobs: readonly string[]; snapshotRef?: string; displayName?: string; now: number },
+  begin: { jobs: readonly string[]; snapshotRef?: string; displayName?: string; trigger?: Trigger; now: number },
 ): WorkflowRunFields {
-  const { snapshotRef, displayName, now } = begin;
+  const { snapshotRef, displayName, trigger, now } = begin;
   const jobs = Object.fromEntries(begin.jobs.map((id) => [id, newJob()]));
   return {
     ...fields,
     attempt: fields.attempt ?? 1,
     ...(displayName && { displayName: clip(displayName, 256) }),
+    ...(trigger && { trigger }),
     ...(snapshotRef !== undefined && { snapshotRef: { name: snapshotRef } }),
     startTime: timestamp(now),
     jobs,
@@ -156,6 +163,7 @@ export function retry(
   again: {
     jobs: Jobs;
     inputs?: Record<string, unknown>;
+    trigger?: Trigger;
     suspend?: boolean;
     shutdown?: Shutdown;
     now: number;
@@ -165,10 +173,11 @@ export function retry(
   const { shutdown: _shutdown, suspended: _suspended, conditions, observedSpecShutdown: _spec, ...rest } = left;
   const gone = new Set(["Succeeded", "Finished", "Suspended"]);
   const kept = conditions?.filter(({ type }) => !gone.has(type)) ?? [];
-  const { jobs, inputs, suspend, shutdown, now } = again;
+  const { jobs, inputs, trigger, suspend, shutdown, now } = again;
   return {
     ...rest,
     ...(inputs !== undefined && { inputs }),
+    ...(trigger && { trigger }),
     attempt: (fields.attempt ?? 1) + 1,
     startTime: timestamp(now),
     jobs,

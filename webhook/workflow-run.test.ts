@@ -13,6 +13,7 @@ inputs: {version: {required: true}, count: {type: number, default: 1}, dry: {typ
 jobs: {a: {runs-on: b, steps: [{name: s, run: x}]}}`);
 const workflows: Readonly<Record<string, Workflow["spec"]>> = {
   release,
+  imported: parse("{github: {}, jobs: {a: {github: {runs-on: b}, steps: [{id: s, github: {step: {run: x}}}]}}}"),
   broken: parse("{jobs: {a: {runs-on: b, needs: [b], steps: [{name: s, run: x}]}}}"),
   unready: parse("{jobs: {a: {runs-on: b, steps: [{name: s, uses: later}]}}}"),
   circle: parse("{jobs: {a: {uses: circle}}}"),
@@ -55,6 +56,19 @@ test.each([
     requester: { username },
   } as const;
   expect(await review(request, { controller, lookups: noLookups({}) })).toMatchObject({ kind });
+});
+
+test.each([
+  ["imported", { sha: "c0ffee" }, /"admitted"/],
+  ["imported", { Token: "made-up" }, /must not contain a token.*workflow-secrets/],
+  ["imported", { event: "x".repeat(140_000) }, /the limit is 131072/],
+  ["release", {}, /only a run of a GitHub workflow/],
+])("the GitHub context of a run of %s is checked (%#)", async (name, context, expected) => {
+  const inputs = name === "release" ? { version: "1" } : {};
+  const object = run(JSON.stringify({ workflowRef: { name }, inputs, github: { context } }));
+  const request = { operation: "CREATE", kind: "WorkflowRun", namespace: "n", object } as const;
+  const verdict = JSON.stringify(await review(request, { controller, lookups: { ...noLookups({}), ...lookups } }));
+  expect([verdict, verdict.includes("made-up")]).toEqual([expect.stringMatching(expected), false]);
 });
 
 const cases: Record<string, { spec: string; want: RegExp[] }> = {

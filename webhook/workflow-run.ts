@@ -1,8 +1,9 @@
+import { jsonBytes } from "#api/json.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { annotations } from "#api/labels.ts";
-import { invalid } from "#api/validation/rule.ts";
+import { annotations, workflowSecrets } from "#api/labels.ts";
+import { forbidden, invalid, tooLong } from "#api/validation/rule.ts";
 import { findingErrors } from "#workflows/compile-workflow.ts";
-import { formatErrors } from "#workflows/field-error.ts";
+import { type FieldError, formatErrors } from "#workflows/field-error.ts";
 import { inputValues } from "#workflows/inputs.ts";
 import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
 import { artifactWarnings } from "./artifact-warnings.ts";
@@ -28,9 +29,28 @@ export const checkWorkflowRun: Check<WorkflowRun> = async (
   if (errors.length > 0) return verdictOf(errors);
   const compiled = await compileWorkflowRun(object, namespace, lookups);
   if (compiled?.ok === false) return verdictOf(compiled.errors);
+  const contextErrors = githubContextErrors(object, compiled?.plan);
+  if (contextErrors.length > 0) return verdictOf(contextErrors);
   const warnings = compiled === undefined ? [] : await artifactWarnings(compiled.plan, namespace, lookups);
   return verdictOf([], [...changedByYaml(object.spec), ...warnings]);
 };
+
+/** Every step receives the context, so it must leave space for the step in a Run. */
+const maxContextBytes = 128 * 1024;
+
+function githubContextErrors({ spec: { github } }: WorkflowRun, plan: WorkflowPlan | undefined): FieldError[] {
+  if (github === undefined) return [];
+  if (plan?.github === undefined)
+    return [forbidden("spec.github", "only a run of a GitHub workflow can have this field", "Remove it.")];
+  const path = "spec.github.context";
+  if (Object.keys(github.context).some((name) => name.toLowerCase() === "token")) {
+    const advice = `Add the key GITHUB_TOKEN to Secret ${workflowSecrets} instead.`;
+    return [forbidden(`${path}.token`, "a WorkflowRun must not contain a token", advice)];
+  }
+  const bytes = jsonBytes(github.context);
+  const message = `the context has ${bytes} bytes, but the limit is ${maxContextBytes}`;
+  return bytes > maxContextBytes ? [tooLong(path, message, "Remove the fields that the workflow does not read.")] : [];
+}
 
 /**
  * Compiles a new WorkflowRun with the templates that it references. They must exist and be valid now, because they are

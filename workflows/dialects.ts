@@ -11,3 +11,8 @@ export const compileDialect = (
   uses: Uses,
 ): Work<Compiled<WorkflowPlan>> | undefined =>
   spec.github === undefined ? undefined : compileGithub(spec, spec.github, where, uses);
+
+/** Whether the runs of a workflow have numbers, which cost a write to the Workflow's status. */
+export const hasRunNumbers = (spec: WorkflowSpec): boolean => spec.github !== undefined;
+
+export { withRunNumbers } from "./github/plan/run-numbers.ts";

@@ -2,7 +2,7 @@ import type { FieldError } from "#api/field-error.ts";
 import type { GithubCaller, WorkflowGithub } from "#api/kinds/github.ts";
 import type { JobBatch, JobSpec } from "#api/kinds/job.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { Trigger, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Condition, Template } from "./expressions/compile.ts";
 import type { ContextValues, Evaluated } from "./expressions/evaluate.ts";
 import type { ValueTemplate } from "./expressions/value.ts";
@@ -225,6 +225,8 @@ export interface RunValues {
 
 /** The decisions that another workflow syntax, such as GitHub's, makes for the jobs of one run. */
 export interface Dialect {
+  /** Returns the event and the commit, for the status of the run. */
+  trigger(): Trigger;
   /** Returns the ID by which expressions refer to a job. */
   idOf(job: string): string;
   /** Returns why the run leaves out a job, regardless of the jobs that it needs. */

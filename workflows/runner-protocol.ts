@@ -70,7 +70,7 @@ export interface StepRequest {
   readonly task: StepTask;
   /** The step that was cancelled just before. If it was running a composite action, the action's cleanup steps run before `task`. */
   readonly interrupted?: { readonly key: string; readonly step: GithubStep };
-  /** The runner adds `env`, `steps`, `job`, `runner`, `secrets`, and the members of `github` that only the Pod knows. */
+  /** The runner adds `env`, `steps`, `runner`, `secrets`, and the members of `github` and `job` that only the Pod knows. */
   readonly contexts: {
     readonly github: JsonObject;
     readonly inputs: JsonObject;
@@ -78,6 +78,7 @@ export interface StepRequest {
     readonly needs: JsonObject;
     readonly matrix: JsonObject | null;
     readonly strategy: JsonObject;
+    readonly job?: JsonObject;
   };
   /** The members of `matrix` and `inputs` whose values are written in a workflow file. All other members come from outside. */
   readonly literal: { readonly matrix: readonly string[]; readonly inputs: readonly string[] };
@@ -89,7 +90,7 @@ export interface StepRequest {
   readonly jobStatus: "success" | "failure" | "cancelled";
   /** The results of the earlier steps that have an `id`. The runner keeps their outputs. */
   readonly steps: Readonly<Record<string, { readonly outcome: StepOutcome; readonly conclusion: StepOutcome }>>;
-  /** Only the secrets that the task, `interrupted`, `env` or `defaults` refer to. */
+  /** Only the secrets that the task, `interrupted`, `env` or `defaults` refer to, and the token if an action can read it. */
   readonly secrets: SecretSources;
   /** The repository and ref of the workflow file, if it is in another repository. `uses: $/path` is relative to them. */
   readonly origin?: { readonly repository: string; readonly ref: string };

@@ -42,6 +42,7 @@ export const WorkflowGithub = Type.Object(
       Opaque({ description: "The `run-name`, `env`, `defaults` and `concurrency` keys of the workflow file." }),
     ),
     events: Names("Events that trigger the workflow on GitHub."),
+    path: Type.Optional(text("Path of the workflow file in its repository.")),
     origin: Type.Optional(
       Type.Object(
         { repository: text("Repository, as `OWNER/NAME`."), ref: text("Branch, tag or commit.") },
@@ -81,3 +82,13 @@ export const GithubCaller = Type.Object(
   { description: "What a GitHub workflow inherits from the job that calls it. The controller sets this field." },
 );
 export type GithubCaller = Static<typeof GithubCaller>;
+
+export const WorkflowRunGithub = Type.Object(
+  {
+    context: Opaque({
+      description:
+        "Members of the `github` context, such as `sha`, `ref`, `event_name` and `event`. They replace the members in the Workflow. At most 128 KiB.",
+    }),
+  },
+  { description: "The event and the commit of this run, if its Workflow was imported from GitHub Actions." },
+);

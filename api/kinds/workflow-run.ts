@@ -16,7 +16,7 @@ import {
 } from "../schema.ts";
 import { jobPhases, stepPhases, workflowRunPhases } from "../workflow-phases.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
-import { GithubCaller } from "./github.ts";
+import { GithubCaller, WorkflowRunGithub } from "./github.ts";
 import { HistoryFields } from "./history.ts";
 import { Jobs } from "./job.ts";
 
@@ -43,6 +43,7 @@ export const WorkflowRunSpec = Type.Object(
     ),
     inputs: Type.Optional(Opaque({ description: "Values for the Workflow's inputs, by name.", maxProperties: 64 })),
     jobs: Type.Optional(withoutStepRules(Jobs("Jobs to run, by ID. This is an alternative to `workflowRef`."))),
+    github: Type.Optional(WorkflowRunGithub),
     caller: Type.Optional(GithubCaller),
     parallelism: Type.Optional(
       Type.Integer({ description: "Maximum number of jobs that run at the same time.", minimum: 1, maximum: 256 }),
@@ -77,7 +78,7 @@ export const WorkflowRunSpec = Type.Object(
         message: "inputs requires workflowRef",
         fieldPath: ".inputs",
       },
-      ...immutable("workflowRef", "inputs", "caller", "parallelism", "timeout"),
+      ...immutable("workflowRef", "inputs", "github", "caller", "parallelism", "timeout"),
     ],
   },
 );
@@ -130,6 +131,12 @@ const nestedStep = {
 
 export const StepStatus = Type.Object({
   ...nestedStep,
+  title: Type.Optional(
+    Type.String({
+      description: "Title of a GitHub step with its expressions evaluated. Not set if the title has no expressions.",
+      maxLength: 256,
+    }),
+  ),
   warnings: Type.Optional(
     AtomicList(Type.String({ maxLength: 512 }), {
       description: "How the step behaved differently than it would on GitHub, for example by using another toolchain.",
@@ -302,6 +309,20 @@ const JobDetails = Type.Object(
   },
 );
 
+const triggerFact = (description: string) => Type.Optional(Type.String({ description, maxLength: 256 }));
+
+export const Trigger = Type.Object(
+  {
+    runNumber: triggerFact("Value of `github.run_number`."),
+    event: triggerFact("Name of the event, such as `push`."),
+    ref: triggerFact("Full name of the branch or tag."),
+    commit: triggerFact("ID of the commit. Not set if the run uses the latest commit of `ref`."),
+    actor: triggerFact("Value of `github.actor`."),
+  },
+  { description: "The event and the commit of the current attempt. Only set for a GitHub workflow." },
+);
+export type Trigger = Static<typeof Trigger>;
+
 export const WorkflowRunStatus = Type.Object(
   {
     phase: Enum(workflowRunPhases, { description: "Current phase of the WorkflowRun." }),
@@ -314,6 +335,7 @@ export const WorkflowRunStatus = Type.Object(
         maxLength: 256,
       }),
     ),
+    trigger: Type.Optional(Trigger),
     concurrency: Type.Optional(
       AtomicList(ConcurrencyStatus, {
         description: "Concurrency groups that the run and its jobs currently belong to.",

@@ -72,6 +72,14 @@ const ObservedSchedule = Type.Object({
 });
 export type ObservedSchedule = Static<typeof ObservedSchedule>;
 
+/** The number of assignments that a Workflow remembers. It exceeds the number of runs that the controller starts at once. */
+export const maxNumberedRuns = 16;
+
+const NumberedRun = Type.Object({
+  uid: Type.String({ description: "UID of the WorkflowRun.", maxLength: 64 }),
+  number: Type.Integer({ description: "Value of `github.run_number` in the run.", minimum: 1 }),
+});
+
 export const WorkflowStatus = Type.Object(
   {
     observedGeneration: ObservedGeneration(),
@@ -90,6 +98,12 @@ export const WorkflowStatus = Type.Object(
       AtomicList(ObservedSchedule, {
         description: "The entries of `on.schedule` that the controller has observed.",
         maxItems: 16,
+      }),
+    ),
+    numberedRuns: Type.Optional(
+      AtomicList(NumberedRun, {
+        description: "The most recent runs of a GitHub workflow, oldest first. The next run gets the next number.",
+        maxItems: maxNumberedRuns,
       }),
     ),
     conditions: Type.Optional(Conditions()),

@@ -34,6 +34,12 @@ test("inputs are immutable, even if their number stays the same", () => {
   expect(errors.map((error) => error.path)).toContain("spec.inputs");
 });
 
+test("the event of a run is immutable", () => {
+  const withContext = (context: Record<string, unknown>) => run({ github: { context } });
+  const errors = validateUpdate("WorkflowRun", withContext({ sha: "a" }), withContext({ ref: "a" }));
+  expect(errors.map((error) => error.path)).toEqual(["spec.github"]);
+});
+
 test("the name must be a valid label", () => {
   expect(validateCreate("WorkflowRun", run({}, "a".repeat(63)))).toEqual([]);
   expect(validateCreate("WorkflowRun", run({}, "a".repeat(64))).map((error) => error.path)).toEqual(["metadata.name"]);

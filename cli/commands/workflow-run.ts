@@ -139,7 +139,9 @@ async function startFiles(paths: readonly string[], flags: Flags, cluster: Clust
     await requireRuntimesOf(object, ` of ${nameOf(manifest)}`, manifests, cluster);
   }
   const { rethrowWithInputAdvice } = await import("../inputs/set-inputs.ts");
-  const created = await submit(plan, client, (text) => env.err.write(`${text}\n`)).catch(rethrowWithInputAdvice);
+  const hasEvents = manifests.some(({ defaultContext }) => defaultContext !== undefined);
+  const submitted = hasEvents ? (await import("../github/submission.ts")).withEventsInRuns(plan) : plan;
+  const created = await submit(submitted, client, (text) => env.err.write(`${text}\n`)).catch(rethrowWithInputAdvice);
   return created.workflowRuns.map(({ metadata }) => metadata.name);
 }
 

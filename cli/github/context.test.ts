@@ -49,6 +49,11 @@ test("otherwise the event is the first trigger, with an activity type that the t
 test.each([
   ["push", { ref: "refs/tags/v2" }, { ref: "refs/tags/v2", ref_name: "v2", ref_type: "tag" }],
   ["push", { sender: { login: "bot" } }, { ref: "refs/heads/fix/login", actor: "bot" }],
+  [
+    "push",
+    { sender: { id: 1 }, repository: { id: 2 } },
+    { actor_id: "1", repository_id: "2", repository_owner_id: "" },
+  ],
   ["release", { release: { tag_name: "v3" } }, { ref: "refs/tags/v3" }],
   ["pull_request", { number: 7, pull_request: { head: { ref: "x" } } }, { ref: "refs/pull/7/merge", head_ref: "x" }],
   ["pull_request_target", { pull_request: { base: { ref: "dev" } } }, { ref: "refs/heads/dev", base_ref: "dev" }],

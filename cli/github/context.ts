@@ -45,17 +45,27 @@ export function githubContext(
     base_ref: hasBranches ? text("pull_request", "base", "ref") : "",
     repository: fullName,
     repository_owner: owner,
+    repository_id: text("repository", "id"),
+    repository_owner_id: text("repository", "owner", "id"),
     repositoryUrl: `${server.replace(/^https?/, "git")}/${fullName}.git`,
     server_url: server,
     api_url: api,
     graphql_url: `${api.replace(/\/v3$/, "")}/graphql`,
     workflow_ref: `${fullName}/${path}@${ref}`,
     workflow_sha: sha,
-    run_number: "1",
     retention_days: "90",
     actor: sender,
+    actor_id: text("sender", "id"),
     triggering_actor: sender,
+    secret_source: "Actions",
   };
+}
+
+/** Returns the context for the latest commit of the default branch. It is the same for every commit and every event. */
+export function defaultBranchContext(on: Triggers, path: string, repository: Repository): Map_ {
+  const { directory, origin, defaultBranch = repository.branch ?? "main" } = repository;
+  const latest = { directory, ...(origin && { origin }), defaultBranch, branch: defaultBranch };
+  return githubContext(on, path, latest, {}, true);
 }
 
 /** Returns the ref that GitHub derives from a payload, or an empty string if the payload does not specify one. */

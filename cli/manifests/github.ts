@@ -13,7 +13,7 @@ import { githubToken } from "#workflows/github/plan/secrets.ts";
 import { suggestion } from "../closest.ts";
 import type { InputFiles, Repository } from "../environment.ts";
 import { CliError } from "../errors.ts";
-import { githubContext } from "../github/context.ts";
+import { defaultBranchContext, githubContext } from "../github/context.ts";
 import type { GithubOptions } from "../github/options.ts";
 import { hostingOf } from "../github/payload.ts";
 import { Sources } from "../github/sources.ts";
@@ -47,6 +47,7 @@ interface WorkflowFile extends Required<Pick<ParsedWorkflow, "workflow" | "locat
 /** What a workflow shares with all workflows that it calls. */
 interface CallTree {
   readonly settings: GithubSettings;
+  readonly defaultContext: Manifest["defaultContext"];
   readonly sources: Sources;
   /** Returns the name for messages of a file in the top-level workflow's repository. */
   fileName(path: string): string;
@@ -135,7 +136,10 @@ class Reader {
       const advice = `The workflow's events are: ${Object.keys(workflow.on).join(", ")}.`;
       this.#found.warnings.push({ file, ...locate("on"), message, advice });
     }
-    const tree = { settings: this.#settings(workflow, path, repository), sources, fileName, called: new Map() };
+    const settings = this.#settings(workflow, path, repository);
+    const isSubmitted = this.#reading.target.kind === "cluster";
+    const defaultContext = isSubmitted ? defaultBranchContext(workflow.on, path, repository) : undefined;
+    const tree = { settings, defaultContext, sources, fileName, called: new Map() };
     tree.called.set(`./${path}`, circular);
     await this.#convert({ ...parsed, path }, tree, { isCalled: false, onlyJobs });
   }
@@ -155,8 +159,7 @@ class Reader {
     const { target, options, files } = this.#reading;
     const { sha: _, commit: __, baseSha: ___, ...withoutCommit } = repository;
     const isImport = target.kind === "import";
-    const runsLater = isImport || (target.kind === "cluster" && on.schedule !== undefined);
-    const context = githubContext(on, path, isImport ? withoutCommit : repository, options, runsLater);
+    const context = githubContext(on, path, isImport ? withoutCommit : repository, options, isImport);
     const { directory, origin } = repository;
     if (!this.#isLocal) return { ...options.settings, context, runner: { RUNNER_SOURCE: origin ?? directory } };
     const actionCache = files.downloadDirectory(hostingOf(repository).server);
@@ -196,6 +199,7 @@ class Reader {
         file,
         resource: workflows as ResourceType<KubeObject>,
         object,
+        ...(tree.defaultContext && { defaultContext: tree.defaultContext }),
         at: converted.locate,
         scalar: () => undefined,
         line: (number) => this.#found.texts.get(file)?.split(/\r?\n/, number)[number - 1] ?? "",

@@ -13,6 +13,8 @@ export interface Manifest {
   readonly resource: ResourceType<KubeObject>;
   /** The object, including its namespace if the kind is namespaced. */
   readonly object: New<KubeObject> & { readonly [field: string]: unknown };
+  /** For a GitHub workflow that is submitted to a cluster, the `github` context of runs that bring no event. */
+  readonly defaultContext?: Readonly<Record<string, unknown>>;
   at(path: string, inText?: Position): Position;
   scalar(path: string): Scalar | undefined;
   /** Returns a line of the file, counting from 1. */

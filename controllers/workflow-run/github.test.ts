@@ -2,7 +2,7 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { labels, workflowSecrets } from "#api/labels.ts";
-import { runs, runtimes, workflowRuns } from "#api/resources.ts";
+import { runs, runtimes } from "#api/resources.ts";
 import { artifact, WorkflowStage } from "#test/model/arrangements/workflow-stage.ts";
 import type { ConvertOptions } from "#workflows/github/file/convert.ts";
 import { requestIn } from "#workflows/github/runner/launch.ts";
@@ -50,7 +50,6 @@ async function run(text: string, { files, inputs = {}, ends = {}, listsSecret, .
   return {
     status,
     started,
-    all: (await client.of(workflowRuns).list({ namespace })).items,
     request: (key: string): StepRequest => requestIn(started.get(key)?.spec.source?.inline ?? ""),
     secretsOf: (key: string) =>
       started.get(key)?.spec.env?.flatMap(({ valueFrom }) => valueFrom?.secretKeyRef?.key ?? []) ?? [],
@@ -120,6 +119,37 @@ describe("steps", () => {
     expect([started.get("a/s")?.spec.timeout, started.get("a/t")?.spec.timeout]).toEqual(["120s", undefined]);
     expect(request("a/t").task).toMatchObject({ step: { "timeout-minutes": "${{ fromJSON(env.T) }}" } });
   });
+});
+
+test("the titles of steps are evaluated with the values that the controller has", async () => {
+  const titles = {
+    "Test ${{ matrix.n > 1 && 'many' || 'one' }} on ${{ github.ref }}": "Test many on refs/heads/main",
+    "${{ env.node }} ${{ env.OWN }} ${{ runner.os }} ${{ job.status }}": "v2 v2-own Linux success",
+    "${{ steps.first.outputs.version }} ${{ steps.first.outcome }}": "1.2 success",
+    "${{ secrets.KEY }} ${{ toJSON(github.token) }}": "*** ***",
+    "${{ env.HIDDEN }} ${{ toJSON(env) }} ${{ toJSON(secrets) }} ${{ toJSON(github) }}": "… … … …",
+    "${{ hashFiles('a') }} ${{ env.LATER || 'x' }} ${{ fromJSON('{') }}": "… … …",
+    "${{ vars.LINES }}": "one",
+    "${{ vars.LONG }}": `${"x".repeat(255)}…`,
+  };
+  const env = { OWN: "${{ env.NODE }}-own" };
+  const steps = [
+    { id: "first", name: "Plain", run: "${{ matrix.n }}" },
+    ...Object.keys(titles).map((name) => ({ name, env, run: "x" })),
+    { run: "make -j${{ matrix.n }}\necho ${{ github.sha }}" },
+    { name: "Skipped ${{ matrix.n }}", if: false, run: "x" },
+    { name: "Cache ${{ matrix.n }}", uses: "actions/cache@v4" },
+  ];
+  const keys = "strategy: {matrix: {n: [2]}}, env: {NODE: 'v${{ matrix.n }}', HIDDEN: '${{ secrets.KEY }}'}";
+  const result = await run(only(JSON.stringify(steps).slice(1, -1), keys), {
+    ends: { "a.0/first": { outputs: { version: "1.2" } } },
+    settings: { vars: { LINES: "one\ntwo", LONG: "x".repeat(300) } },
+  });
+  expect(result.steps("a.0").map(({ title }) => title)).toEqual([
+    undefined,
+    ...Object.values(titles),
+    ...["Run make -j2", "Skipped 2", "Cache 2", "Post Cache 2"],
+  ]);
 });
 
 describe("jobs", () => {
@@ -223,6 +253,22 @@ describe("secrets", () => {
     ]);
   });
 
+  test("the token is passed to the steps whose actions can read it, as a reference", async () => {
+    const steps = `{id: script, run: x}, {id: checkout, uses: actions/checkout@v4}, {id: cache, uses: actions/cache@v4},
+      {id: other, uses: ./unknown}`;
+    const { started, secretsOf } = await run(only(steps));
+    expect([...started.keys()].filter((key) => secretsOf(key).includes("GITHUB_TOKEN"))).toEqual([
+      "a/checkout",
+      "a/other",
+      "a/post-other",
+      "a/complete-job",
+    ]);
+    expect(started.get("a/other")?.spec.env).toContainEqual({
+      name: "KRT_SECRET_GITHUB_TOKEN",
+      valueFrom: { secretKeyRef: { name: workflowSecrets, key: "GITHUB_TOKEN", optional: true } },
+    });
+  });
+
   test("a secret is empty, with a warning, if the Runtime does not list the Secret", async () => {
     const { secretsOf, steps } = await run(only("{id: s, run: '${{ secrets.A }}'}"), { listsSecret: false });
     expect([secretsOf("a/s"), steps()[0]?.warnings]).toEqual([[], [expect.stringContaining("secrets.A is empty")]]);
@@ -248,7 +294,7 @@ ${only(undefined, "outputs: {o: x}")}`;
   const caller = `name: Top\njobs:
   call: {uses: o/r/b.yml@v1, strategy: {matrix: {c: [make]}}, with: {CMD: "\${{ matrix.c }}", title: "\${{ github.ref }}", n: 2}}
   after: ${job(undefined, "needs: call")}`;
-  const { request, status, all } = await run(caller, {
+  const { request, status } = await run(caller, {
     files: { "o/r/b.yml@v1": called },
     inputs: { github_sha: "other" },
     ends: { "a/complete-job": { outputs: { o: "back" } } },
@@ -257,8 +303,13 @@ ${only(undefined, "outputs: {o: x}")}`;
   expect(contexts.inputs).toEqual({ cmd: "make", title: "refs/heads/main", n: 2, sha: "other" });
   expect(contexts.github).toMatchObject({
     workflow: "Top",
-    run_id: all.find(({ metadata }) => metadata.name === "ci")?.metadata.uid,
+    run_id: request("after/s").contexts.github.run_id,
+    run_number: "1",
   });
+  expect([contexts.job, request("after/s").contexts.job]).toEqual([
+    { workflow_ref: "o/r/b.yml@v1", workflow_sha: "v1", workflow_repository: "o/r", workflow_file_path: "b.yml" },
+    expect.objectContaining({ workflow_sha: "other", workflow_file_path: "ci.yml" }),
+  ]);
   expect([literal.inputs.toSorted(), origin]).toEqual([["cmd", "n"], { repository: "o/r", ref: "v1" }]);
   expect(request("after/s").contexts.needs).toEqual({ call: { result: "success", outputs: { out: "back" } } });
   expect(status?.phase).toBe("Succeeded");

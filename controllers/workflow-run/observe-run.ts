@@ -62,10 +62,12 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunSeen>
     const [{ source, now }, name] = [seen, displayNameOf(seen)];
     if (source.kind !== "plan" || !source.compiled.ok || name?.ok === false) return undefined;
     const { compiled, snapshotRef } = source;
+    const trigger = valuesOf(seen).dialect?.trigger();
     return {
       jobs: compiled.plan.order,
       ...(name && { displayName: name.value }),
       ...(snapshotRef && { snapshotRef }),
+      ...(trigger && { trigger }),
       now,
     };
   },

@@ -21,6 +21,7 @@ import {
   usedBy,
 } from "#workflows/collect-templates.ts";
 import { compilingWorkflow } from "#workflows/compile-workflow.ts";
+import { hasRunNumbers, withRunNumbers } from "#workflows/dialects.ts";
 import type { Templates, WorkflowPlan } from "#workflows/plan.ts";
 import { inputsOfRun } from "#workflows/run-inputs.ts";
 import { withStepLimit } from "#workflows/run-size.ts";
@@ -29,6 +30,7 @@ import { readSnapshot, type Snapshot, snapshotOf } from "#workflows/snapshot.ts"
 import { maxLevels } from "#workflows/uses.ts";
 import { runValues } from "#workflows/values.ts";
 import { ownerOf } from "./family.ts";
+import { assignRunNumber } from "./run-number.ts";
 import type { Source } from "./seen.ts";
 
 /** Finds and caches the graphs of WorkflowRuns. */
@@ -151,7 +153,14 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
     async freeze(run, name) {
       const { workflow, spec, used } = await gather(run);
       if (spec === undefined || !used.ok) return;
-      const revision = snapshotOf(run, workflow, used);
+      const isNumbered = [spec, ...used.workflows.map((each) => each.spec)].some(hasRunNumbers);
+      const number = isNumbered && workflow !== undefined ? await assignRunNumber(client, workflow, run) : 1;
+      const numbered = (each: Workflow): Workflow => ({
+        ...each,
+        spec: withRunNumbers(each.spec, run.metadata.uid, number),
+      });
+      const called = used.workflows.map(numbered);
+      const revision = snapshotOf(run, workflow && numbered(workflow), { ...used, workflows: called });
       if (revision.metadata.name !== name) throw new Error(`expected a snapshot named ${name}`);
       try {
         await revisions.create(revision);

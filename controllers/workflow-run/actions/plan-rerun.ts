@@ -1,5 +1,5 @@
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
-import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { JobStatus, Trigger, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { formatErrors } from "#workflows/field-error.ts";
 import type { NodeFieldSelector } from "#workflows/node-field-selector.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
@@ -20,7 +20,7 @@ export type RerunPlan =
       readonly next: Record<string, JobStatus>;
       /** The names of the inputs that get a different value. */
       readonly changed: ReadonlySet<string>;
-      readonly given: { readonly inputs?: Record<string, unknown> };
+      readonly given: { readonly inputs?: Record<string, unknown>; readonly trigger?: Trigger };
       readonly addedBytes: number;
     };
 
@@ -45,7 +45,9 @@ export function planRerun(
   if (!chosen.ok) return chosen;
   const { set } = chosen;
   const next = reopenJobs(jobs, set, attempt + 1, now, plan);
-  const given = changed.size > 0 ? { inputs: { ...override.given } } : {};
+  const status = run.status && { ...run.status, inputs: { ...override.given } };
+  const trigger = status && plan.runValues?.({ ...run, status }, override.values).dialect?.trigger();
+  const given = changed.size > 0 ? { inputs: { ...override.given }, ...(trigger && { trigger }) } : {};
   // The jobs may be stored in pages, so the space that they free is not available for the inputs.
   const addedBytes = bytesOf(given) + Math.max(0, bytesOf(next) - bytesOf(jobs));
   return { ok: true, plan, set, jobs, next, changed, given, addedBytes };

@@ -1,6 +1,7 @@
 /** The controller's side of the steps that the GitHub step runner executes. */
 
 import { errorMessage } from "#api/error-message.ts";
+import { tryOrUndefined } from "#api/fallback.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
@@ -9,7 +10,7 @@ import { scriptVariables } from "#workflows/env.ts";
 import { artifactsOf, stageArtifacts } from "#workflows/github/plan/artifacts.ts";
 import { builtInCall } from "#workflows/github/plan/built-in-request.ts";
 import { placementIn } from "#workflows/github/plan/dialect.ts";
-import { githubCall, type RunnerCall } from "#workflows/github/plan/request.ts";
+import { type GithubStepInput, githubCall, githubTitle, type RunnerCall } from "#workflows/github/plan/request.ts";
 import { limitWarnings, readResult } from "#workflows/github/plan/result.ts";
 import type { GithubValues } from "#workflows/github/plan/run-values.ts";
 import { type RunnerInputs, runnerSpec } from "#workflows/github/plan/runner-run.ts";
@@ -19,7 +20,7 @@ import { headOf, type JobContext, runtimeNameOf } from "../job-context.ts";
 import { ownValues, resultSoFar, stepEnv } from "./context.ts";
 import type { BuiltSpec, RunnerStep, StepReport, StepRunner } from "./runner.ts";
 
-export const githubRunner: StepRunner = { runSpec: runnerRunSpec, report: reportOf };
+export const githubRunner: StepRunner = { runSpec: runnerRunSpec, report: reportOf, title: titleOf };
 
 const githubRunOf = ({ values }: JobContext) => (values as Partial<GithubValues>).githubRun;
 
@@ -43,15 +44,24 @@ function runnerRunSpec(input: RunnerStep, work: GithubWork | BuiltInWork, runtim
 const hasSecrets = ({ spec }: Runtime): boolean => spec.secrets?.includes(workflowSecrets) === true;
 
 /** As on GitHub, a secret that does not exist is empty. */
-function githubInputs(
-  { context, status }: RunnerStep,
-  { step }: GithubWork,
-  runtime: Runtime,
-): RunnerInputs & { call: RunnerCall } {
+function githubInputs(input: RunnerStep, work: GithubWork, runtime: Runtime): RunnerInputs & { call: RunnerCall } {
+  const step = stepInput(input, work);
+  const call = githubCall(step);
+  const variables = Object.entries(step.run.settings.runner ?? {}).map(([name, value]) => ({ name, value }));
+  const secrets = hasSecrets(runtime) ? call.secretKeys.map((key) => secretVariable(key, true)) : [];
+  return { call, env: [...variables, ...secrets] };
+}
+
+/** A title is only for display, so an invalid expression is left for the step to report. */
+function titleOf(input: RunnerStep, work: GithubWork | BuiltInWork): string | undefined {
+  return work.kind === "github" ? tryOrUndefined(() => githubTitle(stepInput(input, work))) : undefined;
+}
+
+function stepInput({ context, status }: RunnerStep, { step }: GithubWork): GithubStepInput {
   const { job, instance } = context;
   const run = githubRunOf(context);
   if (run === undefined) throw new Error("the step is not part of a GitHub workflow");
-  const call = githubCall({
+  return {
     job,
     jobId: instance?.job ?? job.id,
     step,
@@ -59,10 +69,7 @@ function githubInputs(
     contexts: headOf(context),
     statuses: status.steps ?? [],
     jobStatus: resultSoFar(status),
-  });
-  const variables = Object.entries(run.settings.runner ?? {}).map(([name, value]) => ({ name, value }));
-  const secrets = hasSecrets(runtime) ? call.secretKeys.map((key) => secretVariable(key, true)) : [];
-  return { call, env: [...variables, ...secrets] };
+  };
 }
 
 /** The Run of a built-in action has the same variables as the Run of a script. */

@@ -22,6 +22,8 @@ export type StepReport = StepResult & { readonly outputs: Readonly<Record<string
 export interface StepRunner {
   /** Builds the spec of the Run from the statuses of this pass. */
   runSpec(input: RunnerStep, work: StepPlan["work"], runtimeName: string): BuiltSpec;
+  /** Evaluates the title of a step whose turn has come. Returns undefined if the title needs no evaluation. */
+  title(input: RunnerStep, work: StepPlan["work"]): string | undefined;
   /** Reads what a finished Run has reported. */
   report(context: JobContext, work: StepPlan["work"], run: Run): StepReport;
 }

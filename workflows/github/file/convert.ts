@@ -181,6 +181,7 @@ function headOf(conversion: Conversion, onlyJobs: string[] | undefined): Omit<Wo
     github: present({
       workflow: present({ "run-name": workflow["run-name"], env, defaults, concurrency }),
       events: Object.keys(on),
+      path: options.path,
       origin: options.origin,
       callInputs: own.callInputs,
       dispatchInputs: own.dispatchInputs,

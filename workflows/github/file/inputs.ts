@@ -1,5 +1,4 @@
 /** The inputs of the stored Workflow: the inputs of the file, and inputs with which `--set` overrides `github` and `vars`. */
-import { isObject } from "#api/json.ts";
 import type { GithubSettings } from "#api/kinds/github.ts";
 import { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { boundOf } from "#api/schema.ts";
@@ -7,6 +6,7 @@ import { clip } from "#api/text.ts";
 import { convertInput } from "../../inputs.ts";
 import { conditionSource, expressionsIn, parseSource, usageOf } from "../expression.ts";
 import { runnerMembers } from "../plan/early.ts";
+import { overrideValue } from "../plan/run-values.ts";
 import type { GithubWorkflow, InputDefinition } from "./model.ts";
 import { flatSteps } from "./steps.ts";
 
@@ -80,12 +80,10 @@ export function overrideInputs(
   for (const [root = "", ...below] of paths) {
     const path = [root, ...below.map((name) => (root === "vars" ? name.toUpperCase() : name))];
     const name = path.join("_").replace(/[^\w-]/g, "_");
-    const value =
-      path.reduce<unknown>((parent, key) => (isObject(parent) ? parent[key] : undefined), { github: context, vars }) ??
-      "";
+    const value = overrideValue({ github: context, vars }, path);
     const isFull = Object.keys(declared).length + Object.keys(inputs).length >= maxInputs;
-    if (isFull || Object.hasOwn(declared, name) || typeof value === "object" || String(value).length > 1024) continue;
-    inputs[name] = { default: String(value), description: `Overrides ${path.join(".")}.` };
+    if (isFull || Object.hasOwn(declared, name) || value === undefined) continue;
+    inputs[name] = { default: value, description: `Overrides ${path.join(".")}.` };
     overrides[name] = path;
   }
   return { inputs, overrides };

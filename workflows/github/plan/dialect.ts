@@ -1,7 +1,8 @@
 import { errorMessage } from "#api/error-message.ts";
 import { isObject } from "#api/json.ts";
 import type { GithubSettings } from "#api/kinds/github.ts";
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { Trigger, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { clip } from "#api/text.ts";
 import type { ContextValues } from "../../expressions/evaluate.ts";
 import { chainOf, type Dialect, type JobPlan, type RunValues, runsOnOf } from "../../plan.ts";
 import { checkRuntimeName } from "../../runtime-name.ts";
@@ -15,6 +16,7 @@ export function withDialect(run: WorkflowRun, values: GithubValues): RunValues &
   const { settings, plan, idOf } = values.githubRun;
   const selected = run.spec.caller === undefined ? plan.onlyJobs : undefined;
   const dialect: Dialect = {
+    trigger: () => triggerOf(values),
     idOf,
     whyNotSelected: (job) => (selected?.includes(job) === false ? "--job does not select this job" : undefined),
     whyLeftOut(job, contexts) {
@@ -33,6 +35,11 @@ export function withDialect(run: WorkflowRun, values: GithubValues): RunValues &
     callArguments: (job, contexts) => callArguments(job, values.githubRun, contexts),
   };
   return { ...values, run: {}, dialect };
+}
+
+function triggerOf({ github: { run_number, event_name, ref, sha, actor } }: GithubValues): Trigger {
+  const facts = Object.entries({ runNumber: run_number, event: event_name, ref, commit: sha, actor });
+  return Object.fromEntries(facts.flatMap(([name, value]) => (value ? [[name, clip(String(value), 256)]] : [])));
 }
 
 /** Evaluates `runs-on` and `container` of a job that has steps. */

@@ -10,15 +10,16 @@ import { type EvaluationScope, evaluateJson, evaluateTree, expressionsIn, usageO
 const controllerContexts = new Set(["inputs", "vars", "needs", "matrix", "strategy"]);
 
 /** The members of `github` that the step runner adds. */
-export const runnerMembers =
-  /^(action(_\w+)?|env|event_path|output|path|secret_source|state|step_summary|token|workspace)$/;
+export const runnerMembers = /^(action(_\w+)?|env|event_path|output|path|state|step_summary|token|workspace)$/;
+
+/** Returns whether the controller has the value at a path of the contexts. */
+export const isEarlyPath = ([context = "", member]: readonly string[]): boolean =>
+  context === "github" ? member !== undefined && !runnerMembers.test(member) : controllerContexts.has(context);
 
 /** Returns whether the controller has every value that an expression reads. */
 export function isKnownEarly(tree: Expr): boolean {
   const { paths, functions } = usageOf(tree);
-  const isKnown = ([context = "", member]: readonly string[]) =>
-    context === "github" ? member !== undefined && !runnerMembers.test(member) : controllerContexts.has(context);
-  return paths.every(isKnown) && !functions.includes("hashfiles");
+  return paths.every(isEarlyPath) && !functions.includes("hashfiles");
 }
 
 /** Returns false only if a condition is false regardless of the state of the Pod. */

@@ -1,11 +1,12 @@
 /** Builds the request that the step runner receives for one step of a GitHub job. */
 import { isObject } from "#api/json.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
+import { clip } from "#api/text.ts";
 import { builtinInfo } from "../../built-in-actions.ts";
 import type { ContextValues } from "../../expressions/evaluate.ts";
 import type { JobForm } from "../../plain/github-forms.ts";
 import type { ListedStep } from "../../plain/github-steps.ts";
-import { type JobPlan, type StepPlan, stepsOf } from "../../plan.ts";
+import { type GithubPlan, type JobPlan, type StepPlan, stepsOf } from "../../plan.ts";
 import type { GithubStep, Json, JsonObject, Mapping, StepRequest, StepTask } from "../../runner-protocol.ts";
 import { outcomeOf, resultOf } from "../../values.ts";
 import { minutes } from "../../written-values.ts";
@@ -15,7 +16,8 @@ import { evaluateEarly } from "./early.ts";
 import { placementOf } from "./placement.ts";
 import { writtenValues } from "./provenance.ts";
 import type { GithubValues } from "./run-values.ts";
-import { secretsIn, traceSecrets } from "./secrets.ts";
+import { githubToken, secretsIn, traceSecrets } from "./secrets.ts";
+import { evaluateTitle } from "./title.ts";
 
 /** A step that is ready for the step runner. */
 export interface RunnerCall {
@@ -40,42 +42,23 @@ export interface GithubStepInput {
 }
 
 /** @throws Error if an expression is invalid, or the step exceeds a limit */
-export function githubCall({
-  job,
-  jobId,
-  step,
-  run,
-  contexts: values,
-  statuses,
-  jobStatus,
-}: GithubStepInput): RunnerCall {
+export function githubCall(input: GithubStepInput): RunnerCall {
+  const { job, step, run, statuses, jobStatus } = input;
   const { plan, settings } = run;
   const form = job.github ?? {};
-  const object = (value: unknown) => (isObject(value) ? value : {}) as JsonObject;
-  const contexts = {
-    github: { ...object(values.github), job: run.idOf(jobId) },
-    inputs: object(values.inputs),
-    vars: object(values.vars),
-    needs: object(values.needs),
-    matrix: values.matrix === undefined ? null : object(values.matrix),
-    strategy: object(values.strategy),
-  };
+  const contexts = contextsOf(input);
   const scope = { contexts };
   const cancelled = cancelledBefore(step, stepsOf(job), statuses);
   const interrupted = cancelled && { key: cancelled.key, step: cancelled.form.step };
   const { task, ...rest } = taskOf(step, form, scope, cancelled !== undefined);
-  const env = [escaped(settings.env), plan.workflow.env, containerEnv(form, scope), form.env].filter(
-    (layer) => layer !== undefined,
-  );
+  const env = envLayers(input, scope);
   const { labels, image } = placementOf(form, settings, scope);
   // As on GitHub, the default shell in a container is sh.
   const defaults = { ...(image !== "" && { shell: "sh" }), ...plan.workflow.defaults?.run, ...form.defaults?.run };
   const shared = { github: contexts.github, vars: contexts.vars };
-  const { sources: secrets, keys } = traceSecrets(
-    secretsIn([task, interrupted, env, defaults], scope),
-    run.secrets,
-    shared,
-  );
+  const named = secretsIn([task, interrupted, env, defaults], scope);
+  const implied = mayReadToken(step, job) || interrupted !== undefined ? [githubToken] : [];
+  const { sources: secrets, keys } = traceSecrets([...named, ...implied], run.secrets, shared);
   const request: StepRequest = {
     version: 1,
     task,
@@ -91,6 +74,58 @@ export function githubCall({
     labels,
   };
   return { request, secretKeys: keys, ...rest, ...(cancelled?.form.downloads && { downloads: {} }) };
+}
+
+/** Returns the title of a step whose turn has come, or undefined if the title has no expressions. */
+export function githubTitle(input: GithubStepInput): string | undefined {
+  const { job, step, statuses, jobStatus } = input;
+  if (!("form" in step)) return undefined;
+  const own = contextsOf(input);
+  const steps = resultsOf(stepsOf(job), statuses, ({ outputs = {} }) => ({ outputs }));
+  const contexts = { ...own, steps, job: { ...own.job, status: jobStatus } };
+  const title = evaluateTitle(step.form.step, contexts, envLayers(input, { contexts }));
+  return title && clip({ pre: "Pre ", main: "", post: "Post " }[step.phase] + title, 256);
+}
+
+function contextsOf({ jobId, run, contexts: values }: GithubStepInput): StepRequest["contexts"] {
+  const object = (value: unknown) => (isObject(value) ? value : {}) as JsonObject;
+  return {
+    github: { ...object(values.github), job: run.idOf(jobId) },
+    inputs: object(values.inputs),
+    vars: object(values.vars),
+    needs: object(values.needs),
+    matrix: values.matrix === undefined ? null : object(values.matrix),
+    strategy: object(values.strategy),
+    job: workflowOfJob(run.plan, object(values.github)),
+  };
+}
+
+const envLayers = ({ job: { github: form = {} }, run }: GithubStepInput, scope: EvaluationScope): Mapping[] =>
+  [escaped(run.settings.env), run.plan.workflow.env, containerEnv(form, scope), form.env].filter(
+    (layer) => layer !== undefined,
+  );
+
+/** Returns the members of `job` that identify the job's file. In a called workflow, `github` describes the caller's file. */
+function workflowOfJob({ path, origin }: GithubPlan, github: JsonObject): JsonObject {
+  if (path === undefined) return {};
+  const { repository = "", ref = "" } = origin ?? github;
+  return {
+    workflow_ref: `${repository}/${path}@${ref}`,
+    // The commit of another repository is not known, but its ref selects the same files in a checkout.
+    workflow_sha: origin?.ref ?? github.sha ?? "",
+    workflow_repository: repository,
+    workflow_file_path: path,
+  };
+}
+
+/** An action can read `github.token` in its `action.yml`, which only the Pod has. The last step runs leftover post scripts. */
+function mayReadToken(step: ListedStep, job: JobPlan): boolean {
+  if (step.phase === "complete")
+    return stepsOf(job).some(
+      ({ work }) => work.kind === "github" && "form" in work.step && mayReadToken(work.step, job),
+    );
+  const uses = "form" in step ? step.form.step.uses : undefined;
+  return uses !== undefined && (builtinInfo(uses) === undefined || /^actions\/checkout@/i.test(uses));
 }
 
 /**
@@ -150,12 +185,16 @@ function containerEnv({ container }: JobForm, scope: EvaluationScope): Mapping |
   return source !== undefined && isObject(evaluateEarly(env, scope)) ? env : undefined;
 }
 
-function resultsOf(plans: readonly StepPlan[], statuses: readonly StepStatus[]): StepRequest["steps"] {
+function resultsOf(
+  plans: readonly StepPlan[],
+  statuses: readonly StepStatus[],
+  more?: (status: StepStatus) => object,
+): StepRequest["steps"] {
   const results = plans.flatMap(({ work, index }) => {
     const status = statuses[index];
     const id = work.kind === "github" && work.step.phase === "main" ? work.step.form.step.id : undefined;
     const [outcome, conclusion] = status === undefined ? [] : [outcomeOf(status), resultOf(status)];
-    return id && outcome && conclusion ? [[id, { outcome, conclusion }] as const] : [];
+    return id && status && outcome && conclusion ? [[id, { outcome, conclusion, ...more?.(status) }] as const] : [];
   });
   return Object.fromEntries(results);
 }

@@ -31,7 +31,7 @@ type Inputs = GithubValues["inputs"];
 /** @param values the values of all declared inputs, including the inputs that override `github` and `vars` */
 export function githubValues(run: WorkflowRun, values: Inputs, workflow: WorkflowPlan, plan: GithubPlan): GithubValues {
   const { caller } = run.spec;
-  const settings = caller?.settings ?? ownSettings(run, values, workflow, plan);
+  const settings = caller?.settings ?? ownSettings(run, values, plan);
   const { context = {}, vars = {} } = settings;
   const { inputs, literalInputs } = inputsOf(run, values, workflow, plan, { github: context, vars });
   const hasEventInputs = caller === undefined && Object.keys(inputs).length > 0;
@@ -44,16 +44,21 @@ export function githubValues(run: WorkflowRun, values: Inputs, workflow: Workflo
 }
 
 /** Applies the inputs that override members of `github` and `vars`. */
-function ownSettings(run: WorkflowRun, values: Inputs, workflow: WorkflowPlan, plan: GithubPlan): GithubSettings {
+function ownSettings(run: WorkflowRun, values: Inputs, plan: GithubPlan): GithubSettings {
   const { settings = {}, overrides = {} } = plan;
   const attempt = String(run.status?.attempt ?? 1);
+  // A run that an earlier release started has no numbers in its snapshot, and must keep its ID.
+  const defaults = { run_id: originalUidOf(run), run_number: "1" };
   let contexts: Readonly<Record<string, unknown>> = {
-    github: { run_id: originalUidOf(run), ...settings.context, run_attempt: attempt },
+    github: { ...defaults, ...settings.context, ...run.spec.github?.context, run_attempt: attempt },
     vars: settings.vars ?? {},
   };
+  const given = givenInputs(run);
   for (const [input, path] of Object.entries(overrides)) {
-    const value = values[input];
-    if (value === undefined || value === (workflow.inputs.get(input)?.default ?? "")) continue;
+    const value = Object.hasOwn(given, input) ? values[input] : undefined;
+    // A client can send back every default. An unchanged value keeps its type, and an empty run number is automatic.
+    if (value === undefined || value === overrideValue(contexts, path) || (value === "" && path[1] === "run_number"))
+      continue;
     // Inputs are strings, but the flags in an event are booleans, and the string 'false' would count as true.
     const isFlag = path[0] === "github" && (value === "true" || value === "false");
     contexts = withValue(contexts, path, isFlag ? value === "true" : value);
@@ -64,6 +69,12 @@ function ownSettings(run: WorkflowRun, values: Inputs, workflow: WorkflowPlan, p
     context: isObject(github) ? github : {},
     vars: (isObject(vars) ? vars : {}) as Record<string, string>,
   };
+}
+
+/** Returns a member of the contexts as the value of an input, or undefined if an input cannot hold it. */
+export function overrideValue(contexts: object, path: readonly string[]): string | undefined {
+  const value = path.reduce<unknown>((parent, key) => (isObject(parent) ? parent[key] : undefined), contexts) ?? "";
+  return typeof value === "object" || String(value).length > 1024 ? undefined : String(value);
 }
 
 function withValue(object: unknown, [key = "", ...rest]: readonly string[], value: unknown): Record<string, unknown> {

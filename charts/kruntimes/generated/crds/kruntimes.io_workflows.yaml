@@ -554,6 +554,10 @@ spec:
                       items:
                         type: string
                         maxLength: 1024
+                    path:
+                      description: Path of the workflow file in its repository.
+                      type: string
+                      maxLength: 1024
                     origin:
                       description: Where the workflow file comes from, if it is in another repository.
                       type: object
@@ -723,6 +727,25 @@ spec:
                         description: Time at which the schedule entry was added or last edited. Scheduled times before this time do not start a run.
                         type: string
                         format: date-time
+                numberedRuns:
+                  description: The most recent runs of a GitHub workflow, oldest first. The next run gets the next number.
+                  type: array
+                  maxItems: 16
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required:
+                      - uid
+                      - number
+                    properties:
+                      uid:
+                        description: UID of the WorkflowRun.
+                        type: string
+                        maxLength: 64
+                      number:
+                        description: Value of `github.run_number` in the run.
+                        type: integer
+                        minimum: 1
                 conditions:
                   description: Conditions that describe the current state of the object.
                   type: array
