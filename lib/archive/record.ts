@@ -38,7 +38,7 @@ const union = <T extends KubeObject>(earlier: readonly T[], later: readonly T[])
 ];
 
 export function summaryOf(run: WorkflowRun): WorkflowRun {
-  const { jobs: _jobs, caller: _caller, ...spec } = run.spec;
+  const { jobs: _jobs, caller: _caller, github: _github, ...spec } = run.spec;
   const { jobs: _results, jobDetails: _details, history: _history, ...status } = run.status ?? { phase: "Pending" };
   return { ...run, spec, status };
 }
