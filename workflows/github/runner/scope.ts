@@ -54,7 +54,10 @@ export interface StepScope extends TracingScope {
 }
 
 /** The members of `github` that the runner sets, and that a script can therefore use in a command. */
-const ownGithubMembers = ["workspace", "action_path", "event_path"];
+const ownGithubMembers = ["workspace", "action_path", "event_path", "env", "output", "path", "state", "step_summary"];
+
+/** The members of `github` that GitHub does not export as variables. */
+const unexported = ["token", "action_status", "repositoryUrl", "secret_source"];
 
 export function scopeOf(job: JobFacts, position: StepPosition = {}): StepScope {
   // The job's env does not depend on the step, so it is evaluated without the step's position.
@@ -103,7 +106,12 @@ function scopeWith(job: JobFacts, position: StepPosition, env: Readonly<Record<s
       github,
       env: mapValues(env, stringOf),
       steps,
-      job: { status: request.jobStatus, check_run_id: checkRunId(request), services: state.services },
+      job: {
+        ...request.contexts.job,
+        status: request.jobStatus,
+        check_run_id: checkRunId(request),
+        services: state.services,
+      },
       runner: job.runner,
       secrets,
     },
@@ -155,7 +163,7 @@ export const repositoryMembers = ({ repository = "", ref = "" }: Omit<ActionLoca
 export function defaultVariables({ github }: StepScope, runner: JobFacts["runner"]): Record<string, string> {
   const variables = (prefix: string, context: JsonObject) =>
     Object.entries(context)
-      .filter(([name, value]) => typeof value !== "object" && name !== "token" && name !== "action_status")
+      .filter(([name, value]) => typeof value !== "object" && !unexported.includes(name))
       .map(([name, value]) => [`${prefix}_${name.toUpperCase()}`, String(value)]);
   return Object.fromEntries([...variables("GITHUB", github), ...variables("RUNNER", runner)]);
 }

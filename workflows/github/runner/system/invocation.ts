@@ -46,6 +46,11 @@ export class Invocation implements CommandEffects {
     for (const name of files) writeFileSync(this.#pathOf(name), "");
   }
 
+  /** The members of `github` that hold the paths of the environment files, such as `output`. */
+  fileMembers(): Record<string, string> {
+    return Object.fromEntries(files.map((name) => [name.slice("GITHUB_".length).toLowerCase(), this.#pathOf(name)]));
+  }
+
   environment(): Record<string, string> {
     const { inherited, directories, runner, state, request, node } = this.#job;
     const scope = this.#scope();

@@ -6,7 +6,7 @@ import { inputsOf, inputWarnings } from "../action-inputs.ts";
 import { recordOf, type StepRecord } from "../job-state.ts";
 import { type Composite, repositoryMembers, type StepScope, scopeOf } from "../scope.ts";
 import { StepError } from "../step-error.ts";
-import { mapValues, stringOf, type Text } from "../text.ts";
+import { mapValues, memberOf, outsideText, stringOf, type Text } from "../text.ts";
 import { evaluateMapping, evaluateText } from "../trace.ts";
 import { type Action, loadAction } from "./action-source.ts";
 import { type Deadline, Invocation } from "./invocation.ts";
@@ -231,10 +231,18 @@ class StepRun {
   #inputs(stage: Stage, action: Action): Record<string, Text> {
     const given = evaluateMapping(this.#step.with, "with", this.#scope());
     this.#github = { ...this.#github, ...repositoryMembers(action.location) };
-    if (action.kind === "built-in") return given;
+    if (action.kind === "built-in") return { ...this.#defaultToken(given), ...given };
     if (stage === "main")
       for (const warning of inputWarnings(action.inputs, given)) this.#job.command("warning", warning);
     return inputsOf(action.inputs, given, this.#scope());
+  }
+
+  /** As on GitHub, `actions/checkout` uses `github.token` by default. The token is not valid on another server. */
+  #defaultToken(given: Readonly<Record<string, Text>>): Record<string, Text> {
+    const token = this.#job.secrets.GITHUB_TOKEN;
+    const isCheckout = !this.#job.request.native && /^actions\/checkout@/i.test(this.#step.uses ?? "");
+    const isDefault = ["token", "github-server-url"].every((name) => memberOf(given, name) === undefined);
+    return token && isCheckout && isDefault ? { token: outsideText(token) } : {};
   }
 
   /** Saves the state before the action starts, so that its post script also runs if the runner is killed. */
@@ -299,6 +307,7 @@ class StepRun {
 
   async #invoke(work: (invocation: Invocation) => Promise<number>): Promise<number> {
     const invocation = new Invocation(this.#job, this.#record, () => this.#scope(), this.#context.deadline);
+    this.#github = { ...this.#github, ...invocation.fileMembers() };
     const code = await work(invocation).finally(() => invocation.finish());
     return code || Number(invocation.hasFailed);
   }
