@@ -12,7 +12,9 @@ export function withGithubValues(title: string, workflow: WorkflowSpec | undefin
   const inputs = run.status?.inputs ?? run.spec.inputs;
   return title.replace(/\$\{\{\s*((?:github|vars)(?:\.[\w-]+)+)\s*\}\}/g, (whole, reference: string) => {
     const [input = ""] = Object.entries(overrides).find(([, path]) => path.join(".") === reference) ?? [];
-    const stored = reference.split(".").reduce<unknown>(member, { github: settings.context, vars: settings.vars });
+    const stored = reference
+      .split(".")
+      .reduce<unknown>(member, { github: { ...settings.context, ...run.spec.github?.context }, vars: settings.vars });
     const value = member(inputs, input) ?? stored;
     return value === undefined || typeof value === "object" ? whole : String(value);
   });

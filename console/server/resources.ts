@@ -22,7 +22,7 @@ export function trimForList(resource: Watchable, object: KubeObject): KubeObject
   const { annotations: _, ...metadata } = object.metadata;
   if (resource === "workflowruns") {
     const { spec, status } = object as WorkflowRun;
-    const { jobs: _jobs, ...restOfSpec } = spec;
+    const { jobs: _jobs, github: _github, ...restOfSpec } = spec;
     const { jobs, outputs: _outputs, ...restOfStatus } = status ?? { phase: "Pending" as const };
     const gates = jobs && openGates(jobs);
     return { ...object, metadata, spec: restOfSpec, status: { ...restOfStatus, ...gates } } as KubeObject;

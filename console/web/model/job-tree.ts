@@ -97,6 +97,8 @@ function nodeOf(id: string, planned: PlannedJob | undefined, scope: Scope): JobN
   const steps = isPinned
     ? stepsOfRuns(family.stepRuns?.filter(isOfAttempt) ?? [], planned)
     : shownSteps(status, planned);
+  // The values in an evaluated title are data, even if they look like expressions.
+  const isEvaluated = (step: ShownStep) => status.steps?.some((one) => one.name === step.path && one.title);
   return {
     ...position,
     id,
@@ -107,7 +109,8 @@ function nodeOf(id: string, planned: PlannedJob | undefined, scope: Scope): JobN
     latest,
     called,
     needs: planned?.needs,
-    steps: kind === "steps" ? steps.map((step) => ({ ...step, title: fill(step.title) })) : [],
+    steps:
+      kind === "steps" ? steps.map((step) => (isEvaluated(step) ? step : { ...step, title: fill(step.title) })) : [],
     children: called === undefined ? failuresFirst(instances) : jobsIn({ ...scope, owner: called, caller: position }),
   };
 }

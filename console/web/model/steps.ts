@@ -21,7 +21,7 @@ export function shownSteps(job: JobStatus | undefined, planned: PlannedJob | und
   return steps.flatMap(({ steps: inner = [], ...step }) => {
     const { chart = "step", answers, title = step.name } = plans.get(step.name) ?? {};
     return [
-      { ...step, path: step.name, title, chart, ...(answers !== undefined && { answers }) },
+      { ...step, path: step.name, title: step.title ?? title, chart, ...(answers !== undefined && { answers }) },
       ...inner.map((one) => ({
         ...one,
         ...(step.continued && one.phase === "Failed" && { continued: step.continued }),

@@ -17,6 +17,7 @@ import { FilteredList, LinkedFilter, useSetFilter } from "../parts/object-list.t
 import { Phase } from "../parts/phase.tsx";
 import type { Column } from "../parts/table.tsx";
 import { Ago, Duration } from "../parts/time.tsx";
+import { TriggerFacts } from "../parts/trigger.tsx";
 
 export const workflowRunColumns = (gates: ReturnType<typeof waitingGates>): readonly Column<WorkflowRun>[] => [
   { title: "Phase", cell: ({ status }) => <Phase phase={runOutcome(status)} /> },
@@ -48,6 +49,13 @@ function Name({ run, gates }: { readonly run: WorkflowRun; readonly gates: reado
       <a href={runPath(namespace, lookupName(run))}>{title ?? name}</a>
       {title !== undefined && <small> {name}</small>}
       {isFromArchive(run) && <small> archived</small>}
+      {run.status?.trigger !== undefined && (
+        <div>
+          <small>
+            <TriggerFacts trigger={run.status.trigger} />
+          </small>
+        </div>
+      )}
       {gate !== undefined && (
         <a class="waits" href={gatePath}>
           {gates.length > 1 ? `${gates.length} gates` : "Gate"}: {gate.message ?? `${gate.job}/${gate.step}`}

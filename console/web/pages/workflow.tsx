@@ -59,7 +59,12 @@ function WorkflowDetails({ workflow: { metadata, spec, status } }: { readonly wo
         <RecentRuns namespace={namespace} name={name} />
         <div>
           <h2>Start a run</h2>
-          <StartForm namespace={namespace} name={name} inputs={plainTriggers(spec).inputs} />
+          <StartForm
+            namespace={namespace}
+            name={name}
+            inputs={plainTriggers(spec).inputs}
+            overrides={Object.keys(spec.github?.overrides ?? {})}
+          />
           {status?.schedule !== undefined && <Schedule text={status.schedule} times={outline.current?.upcoming} />}
         </div>
       </div>

@@ -5,10 +5,13 @@ import { Scheduled } from "../parts/scheduled.tsx";
 import type { Column } from "../parts/table.tsx";
 import { Ago } from "../parts/time.tsx";
 
+const ownInputs = (spec: Workflow["spec"]): string[] =>
+  Object.keys(plainTriggers(spec).inputs).filter((name) => !Object.hasOwn(spec.github?.overrides ?? {}, name));
+
 const columns: readonly Column<Workflow>[] = [
   nameColumn("workflows"),
   { title: "Jobs", wide: true, cell: ({ spec }) => Object.keys(spec.jobs).length },
-  { title: "Inputs", wide: true, cell: ({ spec }) => Object.keys(plainTriggers(spec).inputs).join(", ") },
+  { title: "Inputs", wide: true, cell: ({ spec }) => ownInputs(spec).join(", ") },
   { title: "Schedule", wide: true, cell: ({ status }) => status?.schedule },
   { title: "Next run", cell: ({ status }) => status?.nextScheduleTime && <Scheduled time={status.nextScheduleTime} /> },
   { title: "Created", wide: true, cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },

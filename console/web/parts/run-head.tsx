@@ -9,6 +9,7 @@ import { parentOf, verbsFor } from "../model/verbs.ts";
 import { Actions } from "./actions.tsx";
 import { Phase } from "./phase.tsx";
 import { Ago, Duration } from "./time.tsx";
+import { TriggerFacts } from "./trigger.tsx";
 import { Why } from "./why.tsx";
 
 interface Props {
@@ -26,6 +27,9 @@ export function RunHead({ run, inputs, mayAct, isExplained, onAction }: Props) {
   const { namespace = "", name } = metadata;
   const lack = lackOf(run);
   const actor = metadata.annotations?.[annotations.actor];
+  const submitter = metadata.annotations?.[annotations.submitter];
+  const trigger = status?.trigger;
+  const isOverride = ([input]: Input) => (trigger ?? spec.github) !== undefined && input.startsWith("github_");
   const parent = parentOf(run);
   const phase = runOutcome(status);
   return (
@@ -59,7 +63,16 @@ export function RunHead({ run, inputs, mayAct, isExplained, onAction }: Props) {
           )}
           {actor !== undefined && <span>last action by {actor}</span>}
         </p>
-        <Inputs inputs={inputs} />
+        {trigger !== undefined && (
+          <p class="facts">
+            <span>
+              <TriggerFacts trigger={trigger} />
+            </span>
+            {submitter !== undefined && <span>submitted by {submitter}</span>}
+          </p>
+        )}
+        <Inputs title="Inputs" inputs={Object.entries(inputs).filter((input) => !isOverride(input))} />
+        <Inputs title="GitHub context" inputs={Object.entries(inputs).filter(isOverride)} isFolded />
       </div>
       {mayAct && <Actions run={run} verbs={verbsFor(run)} onDone={onAction} />}
       {!isExplained && <Why of={{ ...status, phase }} />}
@@ -74,11 +87,19 @@ export function RunHead({ run, inputs, mayAct, isExplained, onAction }: Props) {
 /** More inputs than this are folded, so that they do not push the failures down. */
 const maxUnfolded = 8;
 
-function Inputs({ inputs }: Pick<Props, "inputs">) {
-  const all = Object.entries(inputs).map(([name, value]) => [name, valueText(value)] as const);
+type Input = readonly [name: string, value: unknown];
+
+interface InputsProps {
+  readonly title: string;
+  readonly inputs: readonly Input[];
+  readonly isFolded?: boolean;
+}
+
+function Inputs({ title, inputs, isFolded = false }: InputsProps) {
+  const all = inputs.map(([name, value]) => [name, valueText(value)] as const);
   if (all.length === 0) return null;
   const list = (
-    <ul class="inputs" aria-label="Inputs">
+    <ul class="inputs" aria-label={title}>
       {all.map(([name, value]) => (
         <li key={name}>
           <span class="dim">{name}</span> <code>{value || '""'}</code>
@@ -86,10 +107,12 @@ function Inputs({ inputs }: Pick<Props, "inputs">) {
       ))}
     </ul>
   );
-  if (all.length <= maxUnfolded && all.every(([, value]) => value.length <= 80)) return list;
+  if (!isFolded && all.length <= maxUnfolded && all.every(([, value]) => value.length <= 80)) return list;
   return (
     <details>
-      <summary>Inputs ({all.length})</summary>
+      <summary>
+        {title} ({all.length})
+      </summary>
       {list}
     </details>
   );

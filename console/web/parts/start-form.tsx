@@ -15,10 +15,12 @@ interface Props {
   readonly namespace: string;
   readonly name: string;
   readonly inputs: Inputs;
+  /** The inputs that override the contexts of a GitHub workflow. Most runs need none of them. */
+  readonly overrides: readonly string[];
 }
 
 /** A form that starts a Workflow with exactly the values that it shows. */
-export function StartForm({ namespace, name, inputs }: Props) {
+export function StartForm({ namespace, name, inputs, overrides }: Props) {
   const { route } = useLocation();
   const permissionsPath = pathTo("rights", namespace);
   const permissions = useFetched<Permissions>([permissionsPath]).get(permissionsPath);
@@ -31,7 +33,9 @@ export function StartForm({ namespace, name, inputs }: Props) {
       return [input, type === "boolean" ? String(value !== null) : String(value ?? "")] as const;
     });
     // Omitting an input would select its default, so an emptied field is sent as an empty string.
-    const sent = texts.filter(([input, text]) => text !== "" || presetOf(inputs[input]) !== "");
+    const sent = texts.filter(([input, text]) =>
+      overrides.includes(input) ? text !== presetOf(inputs[input]) : text !== "" || presetOf(inputs[input]) !== "",
+    );
     const request: StartRequest = { inputs: Object.fromEntries(sent) };
     setState({ busy: true });
     try {
@@ -45,11 +49,19 @@ export function StartForm({ namespace, name, inputs }: Props) {
   if (permissions.value?.start === false) {
     return <p class="dim">You do not have permission to create WorkflowRuns in {namespace}.</p>;
   }
+  const fields = (areOverrides: boolean) =>
+    Object.entries(inputs)
+      .filter(([input]) => overrides.includes(input) === areOverrides)
+      .map(([input, spec]) => <Input key={input} name={input} spec={spec} />);
   return (
     <form class="card fields start" onSubmit={submit} aria-label={`Start ${name}`}>
-      {Object.entries(inputs).map(([input, spec]) => (
-        <Input key={input} name={input} spec={spec} />
-      ))}
+      {fields(false)}
+      {overrides.length > 0 && (
+        <details>
+          <summary>Override the GitHub context ({overrides.length})</summary>
+          <div class="fields">{fields(true)}</div>
+        </details>
+      )}
       {state.error !== undefined && (
         <p class="notice bad" role="alert">
           {state.error}
