@@ -77,6 +77,11 @@ test("an effect that fails ends the pass with its error", async () => {
   expect(calls).toEqual(["persist Pending > Running"]);
 });
 
+test("a failed effect backs off although the next pass is due immediately", async () => {
+  const { outcome } = setup({ run: () => Promise.reject(new Error("no")), nextWake: () => after(0, "continue") });
+  expect(await outcome).toEqual({ kind: "retry", error: new Error("no") });
+});
+
 test("with lanes, a failed effect blocks only its own lane", async () => {
   const calls: string[] = [];
   const { outcome } = setup({

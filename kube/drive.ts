@@ -68,6 +68,6 @@ export async function drive<Seen, Status, Effect>(
   if (signal?.aborted) return retry(signal.reason);
   const wake = shape.nextWake(status, seen, now);
   if (failure === undefined) return wake;
-  // A deadline is honored however often an effect fails.
-  return retry(failure, wake.kind === "after" ? wake.ms : undefined);
+  // A deadline is honored however often an effect fails. An immediate pass would only repeat the failure without backoff.
+  return retry(failure, wake.kind === "after" && wake.ms > 0 ? wake.ms : undefined);
 }
