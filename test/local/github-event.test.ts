@@ -17,7 +17,7 @@ jobs:
           echo "id= $(( \${{ github.run_id }} - GITHUB_RUN_ID + \${{ github.run_number }} ))"
           echo "checkout= $(git config --get-regexp extraheader | sed 's/.* //' | base64 -d | wc -c)"
           echo "script= [$(env | grep -c made-up)]"
-          echo "variables= [$GITHUB_REPOSITORYURL$GITHUB_SECRET_SOURCE] \${{ github.secret_source }}"
+          echo "variables= [$GITHUB_SECRET_SOURCE] \${{ github.secret_source }}"
           echo "word=written" >> \${{ github.output }}
           mkdir probe
           printf 'inputs: {key: {default: "%s{{ github.token }}"}}\\nruns: {using: node24, main: main.js, post: main.js}' '$' > probe/action.yml

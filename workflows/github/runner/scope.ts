@@ -57,7 +57,7 @@ export interface StepScope extends TracingScope {
 const ownGithubMembers = ["workspace", "action_path", "event_path", "env", "output", "path", "state", "step_summary"];
 
 /** The members of `github` that GitHub does not export as variables. */
-const unexported = ["token", "action_status", "repositoryUrl", "secret_source"];
+const unexported = ["token", "action_status", "secret_source"];
 
 export function scopeOf(job: JobFacts, position: StepPosition = {}): StepScope {
   // The job's env does not depend on the step, so it is evaluated without the step's position.
