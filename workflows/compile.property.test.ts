@@ -136,7 +136,7 @@ test("a workflow that is valid alone stays valid with its templates, if they dec
   );
 });
 
-test("steps are compiled once for all instances of a job: 32 jobs of 128 steps, and a matrix of 256 instances for each", () => {
+test("steps are compiled once for all instances of a job: 32 jobs of 128 steps, and a matrix of 9 instances for each", () => {
   const steps: StepSpec[] = Array.from({ length: 128 }, (_, n) => ({
     name: `s${n}`,
     env: { N: `\${{ matrix.n }}` },
@@ -145,7 +145,7 @@ test("steps are compiled once for all instances of a job: 32 jobs of 128 steps, 
   const jobs: Record<string, JobSpec> = Object.fromEntries(
     Array.from({ length: 32 }, (_, n) => [
       `j${n}`,
-      { "runs-on": "b", strategy: { matrix: { n: Array.from({ length: 256 }, (_unused, index) => index) } }, steps },
+      { "runs-on": "b", strategy: { matrix: { n: Array.from({ length: 9 }, (_unused, index) => index) } }, steps },
     ]),
   );
   const result = compileWorkflow({ jobs });

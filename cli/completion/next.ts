@@ -75,6 +75,8 @@ export const argumentKinds: Readonly<Record<string, readonly WordKind[]>> = {
   explain: ["reason", "runOrWorkflowRun"],
   completion: ["shell"],
   "local run": ["file"],
+  "workflow usage": ["workflowRun"],
+  "workflow delete-archived": ["workflowRun"],
   "workflow lint": ["file"],
   "workflow import": ["file"],
   "local pod kill": ["pod"],

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { agentVersions } from "#api/agent-version.ts";
 import type { PersistentWorkspaceSpec } from "#api/kinds/persistent-workspace.ts";
 import { annotations, labels, workspaceFinalizer } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
@@ -14,6 +15,8 @@ beforeEach(async () => {
   await plane.start((deps, informers) => [createPersistentWorkspace(deps, informers)]);
 });
 afterEach(() => plane.stop());
+
+const currentAgent = { [annotations.agentVersion]: `${agentVersions.current}` };
 
 /** Creates a Runtime and its ReplicaSet, as the pool controller would. */
 async function pool() {
@@ -31,7 +34,10 @@ async function pool() {
     },
     spec: {
       selector: { matchLabels: labelled },
-      template: { metadata: { labels: labelled }, spec: { containers: [{ name: "runtime", image: "x" }] } },
+      template: {
+        metadata: { labels: labelled, annotations: currentAgent },
+        spec: { containers: [{ name: "runtime", image: "x" }] },
+      },
     },
   });
 }
@@ -44,6 +50,7 @@ async function pod(name: string, set?: Awaited<ReturnType<typeof pool>>, ready =
         name,
         namespace,
         labels: { [labels.runtime]: "bash" },
+        annotations: currentAgent,
         ...(set === undefined ? {} : { ownerReferences: [controllerReference(replicaSets, set)] }),
       },
       spec: { containers: [{ name: "runtime", image: "x" }], nodeName: "n" },

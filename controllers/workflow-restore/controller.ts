@@ -22,7 +22,7 @@ import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import { StatusError } from "#kube/transport.ts";
 import { isPlaceholder } from "#workflows/restored-run.ts";
-import { archiveObservers } from "./observe-archive.ts";
+import { archiveObservers, refusalObservers } from "./observe-archive.ts";
 import { completePlaceholder, isCopyOf, placeholderOf } from "./recreate.ts";
 import { retryArchived } from "./retry-archived.ts";
 
@@ -136,7 +136,7 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
     if (!(error instanceof StatusError && [400, 403, 413, 422].includes(error.code))) throw error;
     const message = `could not recreate the archived run: ${error.message}`;
     const action = await answering.find(metadata, metadata.namespace);
-    const answer = rejectionOf({ RUN_REFUSED: () => ({ message, now: clock.now() }) }, undefined);
+    const answer = rejectionOf(refusalObservers, { message, now: clock.now() });
     if (action && answer) await answering.answer(action, answer);
     return again;
   }

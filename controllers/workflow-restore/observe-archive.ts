@@ -28,3 +28,12 @@ export const archiveObservers: Observers<typeof workflowActionMachine, ArchiveSe
     return { name, wantedUid, isArchived: archived !== undefined || isAboutToBeArchived, holder, now };
   },
 };
+
+interface Refusal {
+  readonly message: string;
+  readonly now: number;
+}
+
+export const refusalObservers: Observers<typeof workflowActionMachine, Refusal> = {
+  RUN_REFUSED: ({ message, now }) => ({ message, now }),
+};
