@@ -98,7 +98,6 @@ export const adapters: readonly string[] = [
   "runtime/executor/terminal.ts",
   "runtime/executor/confinement/landlock.ts",
   "runtime/executor/confinement/paths.ts",
-  "runtime/executor/confinement/threads.ts",
   "runtime/link/abstract-socket.ts",
   "runtime/link/direct-channel.ts",
   "runtime/link/direct-server.ts",

@@ -106,7 +106,7 @@ export async function testNamespace(purpose: string, labels: Readonly<Record<str
   const namespace: TestNamespace = {
     name,
     async [Symbol.asyncDispose]() {
-      await kubectl(["delete", "namespace", name, "--wait=false"]);
+      await kubectl(["delete", "namespace", name, "--wait=false", "--ignore-not-found"]);
     },
   };
   return namespace;

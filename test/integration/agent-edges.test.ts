@@ -83,6 +83,9 @@ test("an agent lists and watches the Runs and the workspaces of its own Pod, and
     return undefined;
   };
   world.start();
+  // For a workspace that may be older than the agent, the agent also lists its Pod's finished Runs.
+  const startedAt = world.clock.now();
+  await world.until(() => world.clock.now() > startedAt + 2000);
   await world.createWorkspace("ws");
   await world.createRun("a", { workspace: { name: "ws" } });
   await world.assign("a");
