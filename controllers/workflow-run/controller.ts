@@ -27,6 +27,7 @@ import { createEffects, effectsAtOnce } from "./effects.ts";
 import { familyOf, ownerOf, waitsForResume } from "./family.ts";
 import { isUnasked, lacksTtl } from "./follow-ups.ts";
 import { gatheringMs, isRoutine, isWide } from "./pace.ts";
+import { createRightOfWay } from "./right-of-way.ts";
 import type { Found, Seen, Source } from "./seen.ts";
 import { createSources } from "./source.ts";
 import { deprecatedUse } from "./spec-fields.ts";
@@ -62,6 +63,7 @@ export function createWorkflowRunController(
   const sources = createSources(deps, informers);
   const actionInbox = createActionInbox(deps, informers);
   const memories = new Map<string, Memory>();
+  const rightOfWay = createRightOfWay(clock);
   const family = familyOf(informers);
   const turnsOf = createGroups(informers, (run) => controller.enqueue(keyOf(run)));
   const effects = createEffects(deps, informers, {
@@ -104,8 +106,15 @@ export function createWorkflowRunController(
   function wakeOwner(child: KubeObject | undefined, canWait = false): void {
     const owner = ownerOf(child);
     if (owner === undefined) return;
-    const gathers = canWait || isWide(memories.get(owner.uid)?.activeJobs ?? 0);
+    const wide = isWideRun(owner.uid);
+    // A step of a small run is about to start.
+    if (canWait && !wide) rightOfWay.claim();
+    const gathers = canWait || wide;
     controller.enqueue(`${child?.metadata.namespace}/${owner.name}`, { afterMs: gathers ? gatheringMs : 0 });
+  }
+
+  function isWideRun(uid: string): boolean {
+    return isWide(memories.get(uid)?.activeJobs ?? 0);
   }
 
   function forget(uid: string): void {
@@ -124,6 +133,7 @@ export function createWorkflowRunController(
   }
 
   function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    const yielding = rightOfWay.yielding(signal);
     return drive<Seen, WorkflowRunStatus, Effect | FollowUp | AnswerActions>(
       {
         gather: () => gather(key),
@@ -131,6 +141,7 @@ export function createWorkflowRunController(
           const pass = await inSlices(advancing(seen, now), clock);
           const { status, changed, effects: due, answers, applied } = pass;
           memoryOf(seen.run.metadata.uid).activeJobs = Object.values(status.jobs ?? {}).filter(isActive).length;
+          if (due.length > 0 && !isWideRun(seen.run.metadata.uid)) rightOfWay.claim();
           // Actions that changed nothing are not recorded, but still get a result.
           const answer: AnswerActions = {
             type: "answer",
@@ -169,7 +180,8 @@ export function createWorkflowRunController(
             }
             return actionInbox.reportResults(effects.stored(seen), effect.answers, seen.inbox);
           }
-          return effects.perform(effect, seen);
+          const perform = () => effects.perform(effect, seen);
+          return effect.type === "createRun" && isWideRun(seen.run.metadata.uid) ? yielding(perform) : perform();
         },
         lanes: {
           laneOf: (effect) =>
