@@ -53,7 +53,7 @@ export interface Effects {
 /**
  * The maximum number of concurrent requests for the children of one run. Jobs do not wait for each other's requests, so
  * a child that the API server does not accept blocks only its own job. The value is half of a client's
- * connection pool, so that the requests of other runs do not queue behind those of a huge run.
+ * connection pool, so that a huge run does not block the requests of other runs.
  */
 export const effectsAtOnce = 8;
 
