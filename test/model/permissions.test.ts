@@ -3,6 +3,8 @@
 import { expect, test } from "vitest";
 import { tlsLink } from "#agent-link/links.ts";
 import { batches, runs } from "#api/resources.ts";
+import { sqliteArchive } from "#archive/sqlite.ts";
+import { ArchiveReader } from "#extension-api/archive/reader.ts";
 import { keptLogs } from "#extension-api/kept-logs/kept-logs.ts";
 import { clusterRuns } from "#extension-api/pod-logs/cluster-runs.ts";
 import { podLogs } from "#extension-api/pod-logs/pod-logs.ts";
@@ -133,6 +135,9 @@ test("the run-extension-api has exactly the permissions that its code needs", as
   await route(deps, asked);
   const upload = { digest: `sha256:${"0".repeat(64)}`, sizeBytes: 1 };
   await expect(relayUpload({ ...deps, link }, { namespace, name: "r" }, upload)).rejects.toThrow("not found");
+  const archive = sqliteArchive(":memory:");
+  await expect(new ArchiveReader(archive, deps).get(batches, batch.metadata)).rejects.toThrow("not found");
+  await archive.close();
   const session = { namespace, name: "a" };
   await expect(requireCreate(deps.client.transport)({ user: "ann", groups: [] }, session)).rejects.toThrow("check");
   await warn(deps, asked);
