@@ -6,6 +6,7 @@ import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { timestamp } from "#api/time.ts";
+import { executingAfterMs } from "#controllers/workflow-run/backlog.ts";
 import { ControlPlane } from "../integration/support/control-plane.ts";
 import { Life } from "../integration/support/life.ts";
 
@@ -35,7 +36,7 @@ beforeEach(async () => {
     metadata: { name: "ci", namespace },
     spec: { jobs: { a: fan, b: fan, z: { "runs-on": "bash", needs: ["a", "b"], steps } } },
   });
-  await plane.until(async () => (await open()).length === count);
+  await untilRunning(count);
   startMs = processorMs(begun);
   await finish("Failed", count);
   await plane.until(async () => (await phase()) === "Failed");
@@ -60,25 +61,30 @@ const ask = () =>
   });
 const isAnswered = async () => (await plane.find(workflowActions, "again"))?.status?.phase === "Succeeded";
 
-/** Waits for the given number of child Runs and finishes them, as the scheduler and agent would. */
-async function finish(end: "Succeeded" | "Failed", many: number): Promise<void> {
-  await plane.until(async () => (await open()).length === many);
-  const now = timestamp(plane.clock.now());
-  const claimed = { assignedPod: "p", assignedPodUID: "u", assignmentEpoch: 1, attempt: 1, startTime: now };
-  const why = end === "Failed" ? { reason: "ExitNonZero", message: "no" } : {};
-  for (const child of await open()) {
-    const { attempt: _attempt, startTime: _time, ...placed } = claimed;
-    let object: Run = child;
-    for (const status of [
-      { phase: "Scheduled", ...placed },
-      { phase: "Running", ...claimed },
-      { phase: end, ...claimed, ...why, completionTime: now },
-    ] as const)
-      object = await plane.client.of(runs).update({ ...object, status }, "status");
+/** Starts the new child Runs, as the scheduler and agent would. They look like long steps, so they do not hold back other jobs. */
+async function claim(): Promise<void> {
+  const placed = { assignedPod: "p", assignedPodUID: "u", assignmentEpoch: 1 };
+  const startTime = timestamp(plane.clock.now() - executingAfterMs);
+  const client = plane.client.of(runs);
+  for (const child of (await open()).filter(({ status }) => status?.phase !== "Running")) {
+    const scheduled = await client.update({ ...child, status: { phase: "Scheduled", ...placed } }, "status");
+    await client.update({ ...scheduled, status: { phase: "Running", ...placed, attempt: 1, startTime } }, "status");
   }
+  await plane.settle();
 }
 
-test("300 failed jobs run again at once, with two status writes in total", async () => {
+const untilRunning = (many: number) => plane.until(() => claim().then(async () => (await open()).length === many));
+
+/** Waits for the given number of child Runs, and finishes them. */
+async function finish(phase: "Succeeded" | "Failed", many: number): Promise<void> {
+  await untilRunning(many);
+  const end = { phase, completionTime: timestamp(plane.clock.now()) };
+  const why = phase === "Failed" ? { reason: "ExitNonZero", message: "no" } : {};
+  for (const child of await open())
+    await plane.client.of(runs).update({ ...child, status: { ...child.status, ...end, ...why } }, "status");
+}
+
+test("300 failed jobs run again, and the Retry has its result after two status writes", async () => {
   const { counters } = plane.api;
   const life = new Life(plane);
   await plane.settle();
@@ -88,14 +94,14 @@ test("300 failed jobs run again at once, with two status writes in total", async
   await plane.until(isAnswered);
   const answered = processorMs(begun);
   const statusWrites = counters.count("update", "workflowruns.kruntimes.io", "status");
-  await plane.until(async () => (await open()).length === count);
+  await untilRunning(count);
   const all = processorMs(begun);
   const waited = plane.clock.now() - virtual;
   console.log(
     `Retry of ${count} jobs: answered after ${answered.toFixed(0)} ms of processor, all Runs there after ${all.toFixed(0)} ms ` +
       `(at the start ${startMs.toFixed(0)} ms), ${waited} ms of waiting, ${counters.count("create", "runs.kruntimes.io")} Runs and ${counters.count("create", "persistentworkspaces.kruntimes.io")} workspaces created`,
   );
-  // One write for the Retry, and one for the pass that starts all jobs.
+  // One write for the Retry, and one for the pass that starts the first jobs.
   expect(statusWrites).toBeLessThanOrEqual(2);
   expect(waited).toBeLessThan(2000);
   expect(counters.count("create", "runs.kruntimes.io")).toBe(count);
@@ -107,11 +113,10 @@ test.each([2, 60, 310, 590])(
   async (writes) => {
     await ask();
     const first = new Life(plane, writes);
-    await plane.elapse(5000);
-    expect(first.isOver).toBe(true);
+    await plane.until(() => claim().then(() => first.isOver));
     const second = new Life(plane);
     await plane.until(isAnswered);
-    await plane.until(async () => (await open()).length === count);
+    await untilRunning(count);
     await plane.elapse(5000);
     const made = await children();
     const attempts = (objects: readonly { metadata: Run["metadata"] }[]) =>
