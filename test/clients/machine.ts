@@ -79,7 +79,10 @@ async function installPythonDependencies(): Promise<string> {
     ]);
     // The drivers import the SDK from its source.
     await rm(join(packages, "kruntimes"), { recursive: true });
-    await rename(packages, target);
+    await rename(packages, target).catch((error: NodeJS.ErrnoException) => {
+      // Another test file has installed the same packages in the meantime.
+      if (error.code !== "ENOTEMPTY") throw error;
+    });
     return target;
   } finally {
     await rm(work, { recursive: true, force: true });
