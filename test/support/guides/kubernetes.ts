@@ -139,6 +139,11 @@ export const exemptBlocks: readonly (BlockSelector & { readonly reason: string }
     reason: "test/console/statechart-explorer.test.ts runs the command",
   },
   { page: "docs/statecharts.md", contains: "--decisions", reason: "mutation testing takes too long" },
+  ...["archive.secretName", "restore-archive"].map((contains) => ({
+    page: "docs/archive-setup.md",
+    contains,
+    reason: "it needs PostgreSQL; test/cluster/long/archive-outage.test.ts enables the archive and restores runs",
+  })),
   { page: "docs/rollouts.md", contains: "argocd-cm", reason: "it needs Argo CD" },
   { page: "docs/install.md", contains: "oc adm policy", reason: "it needs OpenShift" },
   { page: "docs/performance.md", contains: "npm run bench", reason: "the benchmarks need an idle machine" },

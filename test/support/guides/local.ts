@@ -134,6 +134,13 @@ const workflows: readonly BlockTest[] = [
     script: (block) => `${githubProject}${block}kubectl apply -f ci.yaml`,
     output: "workflow.kruntimes.io/ci ...",
   },
+  {
+    page: "docs/github-actions.md",
+    contains: "--secret GITHUB_TOKEN",
+    replace: { "generic workflow-secrets": "generic token-example" },
+    script: (block) => `${githubProject}export GITHUB_TOKEN=made-up; echo made-up > token.txt\n${block}`,
+    output: "...Succeeded...\nsecret/token-example created",
+  },
   { page: "docs/expressions.md", contains: "bash -c", script: asStep, output: "...| a $(b) c" },
   { page: "docs/expressions.md", contains: "jq --arg", script: asStep, output: '..."title": "a $(b) c"' },
   {
@@ -451,12 +458,55 @@ const archive: readonly BlockTest[] = [
     replace: { nightly: "to-erase" },
     script: (block) => archivedRun("to-erase") + block,
   },
+  {
+    page: "docs/archive-retry.md",
+    contains: "metadata.uid",
+    replace: { demo: "to-identify" },
+    script: (block) => archivedRun("to-identify") + block,
+    output: "...-...-...-...-...",
+  },
+  {
+    page: "docs/archive-setup.md",
+    contains: "kubectl annotate",
+    script: (block) => archivedRun("to-annotate") + block,
+  },
+];
+
+/** Returns the commands of a block that also shows their output. */
+const commandsOf = (block: string): string => [...block.matchAll(/^\$ (.*)$/gm)].map(([, line]) => line).join("\n");
+
+const confinedRuntime = apply({ ...bashRuntime, metadata: { name: "confined" } });
+
+const containment: readonly BlockTest[] = [
+  {
+    page: "docs/limits.md",
+    contains: "greedy",
+    script: (block) => commandsOf(block).replace("\n", " || true\n"),
+    output: "Reason: DiskLimitExceeded",
+  },
+  {
+    page: "docs/confinement.md",
+    contains: "kubectl patch",
+    replace: { bash: "confined" },
+    script: (block) => confinedRuntime + block,
+    output: "...confined patched",
+  },
+  {
+    page: "docs/confinement.md",
+    contains: "jsonpath",
+    replace: { bash: "reported" },
+    script: (block) => `
+      ${apply({ ...bashRuntime, metadata: { name: "reported" }, spec: { ...bashRuntime.spec, confinement: "BestEffort" } })}
+      until ${commandsOf(block)} | grep Landlock; do sleep 0.2; done`,
+    output: "...Landlock...",
+  },
 ];
 
 export const localBlockTests: readonly BlockTest[] = [
   ...commandLine,
   ...actions,
   ...archive,
+  ...containment,
   ...workflows,
   ...functions,
   ...sessions,
