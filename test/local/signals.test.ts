@@ -89,6 +89,7 @@ const usingTheCluster = [
     "session url a 8000",
   ],
   ...["run", "get", "watch", "suspend", "resume", "stop", "terminate", "retry"].map((verb) => `workflow ${verb} a`),
+  ...["workflow usage a", "workflow list-archived", "workflow delete-archived a"],
   ...["workflow list", "function deploy greet.py", "function call a", "function list", "function delete a"],
   ...["function scale a --replicas 2", "function history a", "function rollback a"],
   ...[
