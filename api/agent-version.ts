@@ -20,7 +20,7 @@ export const agentVersions = {
   limits: 5,
   /** Reads the artifacts of a large WorkflowRun from `status.jobDetails`. */
   jobDetails: 5,
-  current: 5,
+  current: 6,
 } as const;
 
 interface Container {
