@@ -13,7 +13,7 @@ export const labels = {
   keepsLogs: "kruntimes.io/keeps-logs",
   /** The `spec.confinement` with which a shared Pod was created. Absent for `Disabled`. */
   confinement: "kruntimes.io/confinement",
-  /** Set to `Pod` on a single-use Pod that serves one Run with `isolation: Pod`, and on its ReplicaSet. */
+  /** Set to `Pod` on a single-use Pod that serves one Run with `isolation: Pod` or one workspace, and on its ReplicaSet. */
   isolation: "kruntimes.io/isolation",
   /** On a replica or a revision of a Function, the name of the Function. */
   function: "kruntimes.io/function",
@@ -70,6 +70,8 @@ export const annotations = {
   draining: "kruntimes.io/draining",
   /** Set to `true` on a Runtime Pod that is draining only because its node is cordoned. */
   cordoned: "kruntimes.io/cordoned",
+  /** On the ReplicaSet of an isolated Pod, the UID of the only workspace that can use the Pod. */
+  reservedFor: "kruntimes.io/reserved-for",
   /** On the Lease of a Runtime Pod, the address and certificate of its agent, as JSON. */
   endpoint: "kruntimes.io/endpoint",
   /** On the Lease of a Runtime Pod, the confinement that is in force, as JSON. */

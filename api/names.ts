@@ -118,8 +118,8 @@ export function replicaSetName(runtime: string, templateHash: string): string {
 }
 
 /** Returns the path of a workspace, which is the same in every Pod of its Runtime. */
-export function workspacePath(workspace: string): string {
-  return `/workspace/persistent/${workspace}`;
+export function workspacePath(workspace: string, volume = "/workspace"): string {
+  return `${volume}/persistent/${workspace}`;
 }
 
 /**

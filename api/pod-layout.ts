@@ -10,6 +10,9 @@ export const podContainers = {
   injector: "kruntimes-injector",
 } as const;
 
+/** The prefix of the containers that run the services of a workspace. */
+export const servicePrefix = "service-";
+
 /** Volumes of a Runtime Pod. */
 export const podVolumes = {
   workspace: "workspace",

@@ -155,8 +155,15 @@ const workspace = {
     "Check the Runtime's Pods and conditions.",
   ],
   BoundPodDeleted: ["The bound Pod no longer exists.", "Create a new workspace."],
-  BoundPodReplaced: ["The bound Pod was replaced by another Pod with the same name.", "Create a new workspace."],
+  BoundPodReplaced: [
+    "The bound Pod was replaced by another Pod with the same name, or an isolated Run took it first.",
+    "Create a new workspace.",
+  ],
   BoundPodDeleting: ["The bound Pod is being deleted.", "Create a new workspace."],
+  PodStartFailed: [
+    "The dedicated Pod of a job could not start, for example because an image is not allowed or a service exited.",
+    "See the status message. Check the job's container and services, and the Runtime's isolatedPods.allowedImages.",
+  ],
   BoundPodFailed: ["The bound Pod has failed or terminated.", "Create a new workspace."],
   PodReady: ["The bound Pod is ready.", "No action is needed."],
   PodNotReady: [

@@ -34,13 +34,14 @@ export interface Controllers {
 export function createControllers(deps: ControllerDeps, settings: ControllerSettings): Controllers {
   const informers = createInformers(deps);
   const archiver = createArchiver(deps, informers, settings.archive);
+  const hasContainers = settings.pool.cluster !== undefined;
   const all = [
     createRuntimePool(deps, informers, { ...settings.pool, hasArchive: deps.archive !== undefined }),
     createRunRecovery(deps, informers),
     createFunctionController(deps, informers, settings.pool.cluster?.installation),
     createBatchController(deps, informers),
-    createPersistentWorkspace(deps, informers),
-    createWorkflowRunController(deps, informers, settings.workflow),
+    createPersistentWorkspace(deps, informers, hasContainers),
+    createWorkflowRunController(deps, informers, { ...settings.workflow, hasContainers }),
     createWorkflowActionController(deps, informers, settings.actions),
     createWorkflowRestore(deps, informers),
     createWorkflowTemplate(deps, informers),

@@ -1,3 +1,4 @@
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -17,12 +18,14 @@ import {
 } from "#api/resources.ts";
 import { isIgnoredAfterRestore } from "#api/restored.ts";
 import { isTerminal } from "#api/runs.ts";
+import { isDedicated } from "#api/workspace-pod.ts";
 import type { Archive } from "#archive/port.ts";
 import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { createInformer } from "#kube/informer.ts";
 import type { Clock, Logger, Random, Recorder } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { usedBy } from "#workflows/collect-templates.ts";
+import { reservationOf } from "./pods.ts";
 import type { Tally } from "./tally.ts";
 
 export interface ControllerDeps {
@@ -98,6 +101,7 @@ export function createInformers(deps: ControllerDeps) {
         pod: (workspace) => inNamespace(workspace, workspace.status?.boundPod),
         owner: controllerOf,
         runtime: (workspace) => inNamespace(workspace, workspace.spec.runtime),
+        needsPod: (workspace) => (needsPod(workspace) ? inNamespace(workspace, workspace.spec.runtime) : []),
       },
     }),
     workflowRuns: createInformer(client, workflowRuns, {
@@ -120,7 +124,10 @@ export function createInformers(deps: ControllerDeps) {
       ...ofPools,
       transform: withoutContainers,
     }),
-    replicaSets: createInformer<ReplicaSet, "runtime" | "namespace" | "owner">(client, replicaSets, ofPools),
+    replicaSets: createInformer<ReplicaSet, "runtime" | "namespace" | "owner" | "reservedFor">(client, replicaSets, {
+      ...ofPools,
+      indexes: { ...ofPools.indexes, reservedFor: (set) => [reservationOf(set) ?? []].flat() },
+    }),
   };
 }
 
@@ -133,6 +140,12 @@ export async function startInformers(informers: Informers, signal: AbortSignal):
 /** Whether the Run needs a dedicated Pod and does not have one yet. */
 export const awaitsPod = ({ spec, status }: Run): boolean =>
   spec.isolation === "Pod" && (status?.phase ?? "Pending") === "Pending";
+
+/** Whether the workspace has a dedicated Pod that it still needs, or is waiting for one. */
+const needsPod = (workspace: PersistentWorkspace): boolean =>
+  isDedicated(workspace) &&
+  workspace.metadata.deletionTimestamp === undefined &&
+  ["Pending", "Bound"].includes(workspace.status?.phase ?? "Pending");
 
 /** Whether the Run is waiting for a slot on any shared Pod. A Run that has a workspace can use only the workspace's Pod. */
 export const awaitsSlot = ({ spec, status }: Run): boolean =>

@@ -1,5 +1,5 @@
 import { annotations, labels } from "#api/labels.ts";
-import { conditionOf, type Pod } from "#kube/builtin.ts";
+import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
 
 /** Pod predicates that several controllers share. */
 
@@ -21,9 +21,13 @@ export const isDeleting = (pod: Pod): boolean => pod.metadata.deletionTimestamp 
 /** Whether the Pod has stopped accepting work because it is going to be replaced. */
 export const isDraining = (pod: Pod): boolean => pod.metadata.annotations?.[annotations.draining] !== undefined;
 
-/** Whether the object is a single-Run Pod or its ReplicaSet. */
+/** Whether the object is a single-use Pod or its ReplicaSet. */
 export const isIsolated = ({ metadata }: Pick<Pod, "metadata">): boolean =>
   metadata.labels?.[labels.isolation] !== undefined;
+
+/** Returns the UID of the workspace for which the ReplicaSet of an isolated Pod is reserved. */
+export const reservationOf = (set: ReplicaSet | undefined): string | undefined =>
+  set?.metadata.annotations?.[annotations.reservedFor];
 
 /** Returns why Kubernetes is removing a Pod that nobody asked to delete (the Pod condition DisruptionTarget). */
 const disruptionOf = (pod: Pod): string | undefined => {

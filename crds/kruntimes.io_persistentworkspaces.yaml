@@ -76,6 +76,13 @@ spec:
                   message: mode cannot be changed; create a new object instead
                   fieldPath: .mode
                   reason: FieldValueForbidden
+                - rule: has(self.pod) == has(oldSelf.pod) && (!has(self.pod) || self.pod == oldSelf.pod)
+                  message: pod cannot be changed; create a new object instead
+                  fieldPath: .pod
+                  reason: FieldValueForbidden
+                - rule: "!has(self.pod) || self.mode == 'DedicatedPod'"
+                  message: pod requires the mode DedicatedPod
+                  fieldPath: .pod
               required:
                 - runtime
               properties:
@@ -86,11 +93,96 @@ spec:
                   minLength: 1
                   maxLength: 63
                 mode:
-                  description: How the workspace is stored. `RuntimePodLocal` is a directory on one Runtime Pod.
+                  description: How the workspace is stored. `RuntimePodLocal` is a directory on one of the Runtime's shared Pods. `DedicatedPod` is a directory on an unused Pod from `isolatedPods`, which is deleted with the workspace.
                   type: string
                   enum:
                     - RuntimePodLocal
+                    - DedicatedPod
                   default: RuntimePodLocal
+                pod:
+                  description: Containers of the workspace's Pod. Requires the mode `DedicatedPod`, and images that the Runtime lists in `isolatedPods.allowedImages`.
+                  type: object
+                  properties:
+                    image:
+                      description: Image in which Runs execute, instead of the Runtime's image. Scripts without a `#!` line run with `sh`.
+                      type: string
+                      pattern: ^[A-Za-z0-9][-\w.:/@]*$
+                      maxLength: 512
+                    services:
+                      description: Containers that run next to the Runs.
+                      type: array
+                      maxItems: 16
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                      items:
+                        type: object
+                        required:
+                          - name
+                          - image
+                        properties:
+                          name:
+                            description: Host name of the service. Its container is named `service-NAME`.
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            maxLength: 55
+                          image:
+                            description: Image of the service. It runs with its default command.
+                            type: string
+                            pattern: ^[A-Za-z0-9][-\w.:/@]*$
+                            maxLength: 512
+                          env:
+                            description: Environment variables of the service.
+                            type: array
+                            maxItems: 128
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
+                              - name
+                            items:
+                              type: object
+                              required:
+                                - name
+                              properties:
+                                name:
+                                  description: Name of the variable.
+                                  type: string
+                                  pattern: ^[A-Za-z_][-\w.]*$
+                                  maxLength: 256
+                                value:
+                                  description: Value of the variable.
+                                  type: string
+                                  maxLength: 32768
+                                secretKeyRef:
+                                  description: Reads the value from a Secret instead. The Secret must be listed in the Runtime's `spec.secrets`.
+                                  type: object
+                                  required:
+                                    - name
+                                    - key
+                                  properties:
+                                    name:
+                                      description: Name of the Secret or ConfigMap.
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                    key:
+                                      description: Key to read. Its value must be text, not binary data.
+                                      type: string
+                                      pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
+                                      minLength: 1
+                                      maxLength: 253
+                                    optional:
+                                      description: If true, the variable is omitted when the object or the key does not exist.
+                                      type: boolean
+                          healthCommand:
+                            description: Shell command that must succeed in the service's container before the workspace is bound.
+                            type: string
+                            maxLength: 8192
+                          healthDelaySeconds:
+                            description: Number of seconds before the first health check.
+                            type: integer
+                            minimum: 0
+                            maximum: 60
                 ttlSecondsAfterUnused:
                   description: Number of seconds for which the workspace can be unused before it is deleted. If not set, it is never deleted automatically.
                   type: integer

@@ -201,7 +201,7 @@ spec:
                       pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
                 isolatedPods:
-                  description: "Single-use Pods for Runs that set `isolation: Pod`. These Pods do not count toward `replicas`."
+                  description: "Single-use Pods for Runs and jobs that set `isolation: Pod`. These Pods do not count toward `replicas`."
                   type: object
                   x-kubernetes-validations:
                     - rule: "!has(self.warm) || !has(self.max) || self.warm <= self.max"
@@ -209,7 +209,7 @@ spec:
                       messageExpression: "'warm must not be greater than max, but warm is %d and max is %d'.format([self.warm, self.max])"
                   properties:
                     warm:
-                      description: Number of unused Pods to keep ready for new Runs. Defaults to 0, which starts each Pod on demand.
+                      description: Number of unused Pods to keep ready for new Runs and jobs. Defaults to 0, which starts each Pod on demand.
                       type: integer
                       minimum: 0
                       maximum: 1000
@@ -218,6 +218,21 @@ spec:
                       type: integer
                       minimum: 0
                       maximum: 1000
+                    defaultForJobs:
+                      description: "If true, each job of a workflow gets a dedicated Pod, unless the job sets `isolation: None`."
+                      type: boolean
+                    allowedImages:
+                      description: Images that an isolated job can use in `container` and `services`. An entry without a tag allows all versions of that image, and a final `*` matches any suffix. By default, no image is allowed.
+                      type: array
+                      maxItems: 128
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        pattern: ^([A-Za-z0-9][-\w.:/@]*\*?|\*)$
+                        maxLength: 512
+                    allowSudo:
+                      description: If true, programs in isolated Pods can become root with `sudo`, a job's `container` runs as root, and services run as the user of their image. The Pods then satisfy the `baseline` Pod Security Standard, but not `restricted`. The template cannot mount a writable volume that Pods share.
+                      type: boolean
                     mountHome:
                       description: If true, `/home` in the runtime container is part of the workspace volume, so that the `home` of a session is a real directory in any image. This hides the files that the image has in `/home`.
                       type: boolean

@@ -4,12 +4,15 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
+#include <linux/capability.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "launcher.h" // generated: NODE_ARGUMENTS, STEP_NODE_ARGUMENTS, KEPT_VARIABLES, KEPT_PREFIX, INCOMPLETE_MARKER
@@ -97,12 +100,31 @@ static void create_user_workspace(void) {
   if (path != NULL && mkdir(path, 0755) != 0 && errno != EEXIST) fail(path);
 }
 
+// In a Pod that allows sudo, the container starts as root, because Kubernetes gives capabilities to no other user. This switches to the
+// Pod's user. The executor can then still stop root's processes, and the agent can still read and delete root's files.
+static void switch_user(int is_executor) {
+  const char *text = getenv("KRUNTIMES_USER");
+  uid_t user = text == NULL ? 0 : (uid_t)strtoul(text, NULL, 10);
+  unsetenv("KRUNTIMES_USER");
+  if (user == 0 || getuid() != 0) return;
+  unsigned kept = is_executor ? 1u << CAP_KILL : 1u << CAP_DAC_OVERRIDE | 1u << CAP_FOWNER;
+  struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
+  struct __user_cap_data_struct sets[2] = {{kept, kept, kept}, {0, 0, 0}};
+  if (prctl(PR_SET_KEEPCAPS, 1) != 0 || setuid(user) != 0 || syscall(SYS_capset, &header, sets) != 0)
+    fail("kruntimes: isolatedPods.allowSudo: cannot switch to the Pod's user");
+  for (int capability = 0; capability < 32; capability++) {
+    if ((kept >> capability & 1) != 0 && prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, capability, 0, 0) != 0)
+      fail("kruntimes: isolatedPods.allowSudo needs a container runtime with ambient capabilities");
+  }
+}
+
 int main(int count, char **arguments) {
   char self[PATH_MAX + 1];
   ssize_t length = readlink("/proc/self/exe", self, PATH_MAX);
   if (length < 0) fail("kruntimes: /proc/self/exe");
   self[length] = '\0';
   const char *here = dirname(self);
+  switch_user(count > 1 && strcmp(arguments[1], "executor") == 0);
   wait_for_copy(here);
 
   // The step runner of GitHub workflows has a separate build, which starts faster.
@@ -110,7 +132,7 @@ int main(int count, char **arguments) {
   const char *const *options = is_step ? step_node_arguments : node_arguments;
   size_t option_count = is_step ? COUNT(step_node_arguments) : COUNT(node_arguments);
 
-  char **command = calloc(6 + option_count + (size_t)count, sizeof(char *));
+  char **command = calloc(7 + option_count + (size_t)count, sizeof(char *));
   if (command == NULL) fail("kruntimes: memory");
   size_t next = 0;
   command[next++] = joined(here, "/lib/ld.so");
@@ -118,6 +140,8 @@ int main(int count, char **arguments) {
   command[next++] = joined(here, "/lib");
   command[next++] = joined(here, "/node");
   for (size_t i = 0; i < option_count; i++) command[next++] = (char *)options[i];
+  // The agent needs the larger heap that the entry point of the image gives it.
+  if (count > 1 && strcmp(arguments[1], "agent") == 0) command[next++] = "--max-semi-space-size=16";
   command[next++] = joined(here, is_step ? "/app/github-step/main.cjs" : "/app/kruntimes.mjs");
   for (int i = 1; i < count; i++) command[next++] = arguments[i];
   int is_inject = count == 3 && strcmp(arguments[1], "inject") == 0 && strncmp(arguments[2], "--target=", 9) == 0;

@@ -113,7 +113,8 @@ export function createController(options: ControllerOptions): Controller {
       case "after":
         outcomes.after++;
         queue.forget(key); // a planned wait is not a failure
-        queue.add(key, { afterMs: outcome.ms });
+        // A deadline that stays overdue must not keep the process from doing anything else.
+        queue.add(key, { afterMs: outcome.ms < 0 ? 1 : outcome.ms });
         logger.debug(`${name}: requeued`, { key, ms: outcome.ms, why: outcome.why });
         return;
       case "retry": {

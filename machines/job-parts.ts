@@ -38,8 +38,8 @@ export type JobEvent =
   | { type: "WORKSPACE_MISSING" }
   /** An object with another owner has the workspace's name. No step was claimed (otherwise the event is WORKSPACE_LOST). */
   | { type: "NAME_TAKEN"; message: string; now: number }
-  /** The API server rejected the workspace. */
-  | { type: "WORKSPACE_REFUSED"; message: string; now: number }
+  /** The API server rejected the workspace, or the workspace's dedicated Pod cannot start. */
+  | { type: "WORKSPACE_REFUSED"; reason: "ChildRefused" | "PodStartFailed"; message: string; now: number }
   /** The job exceeded its timeout. */
   | { type: "TIME_OUT"; message: string; now: number };
 

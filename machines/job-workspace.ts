@@ -41,9 +41,9 @@ export const whileQueued = charts.createStateConfig({
     ],
     WORKSPACE_REFUSED: {
       target: "Failed",
-      actions: write(moves.end, { reason: "ChildRefused" }),
-      description: "The API server rejected the job's workspace.",
-      meta: { writer: "controller", reason: "ChildRefused" },
+      actions: write(moves.end),
+      description: "The API server rejected the job's workspace, or the job's dedicated Pod cannot start.",
+      meta: { writer: "controller", reason: ["ChildRefused", "PodStartFailed"] },
     },
   },
 }).on;
@@ -107,15 +107,16 @@ export const whileRunning = charts.createStateConfig({
       {
         guard: "aStepIsActive",
         target: "Stopping",
-        actions: write(moves.stop, { reason: "ChildRefused" }),
-        description: "The API server rejected the job's workspace. The running step is asked to stop.",
-        meta: { writer: "controller", reason: "ChildRefused" },
+        actions: write(moves.stop),
+        description:
+          "The API server rejected the job's workspace, or the job's dedicated Pod cannot start. The running step is asked to stop.",
+        meta: { writer: "controller", reason: ["ChildRefused", "PodStartFailed"] },
       },
       {
         target: "Failed",
-        actions: write(moves.end, { reason: "ChildRefused" }),
-        description: "The API server rejected the job's workspace.",
-        meta: { writer: "controller", reason: "ChildRefused" },
+        actions: write(moves.end),
+        description: "The API server rejected the job's workspace, or the job's dedicated Pod cannot start.",
+        meta: { writer: "controller", reason: ["ChildRefused", "PodStartFailed"] },
       },
     ],
   },

@@ -188,7 +188,10 @@ export const jobMachine = charts.createMachine({
             target: "Failed",
             actions: write(moves.stopped),
             description: "The job could not continue, and no running or cleanup steps remain.",
-            meta: { writer: "controller", reason: ["NameCollision", "ChildRefused", "WorkspaceLost", "Timeout"] },
+            meta: {
+              writer: "controller",
+              reason: ["NameCollision", "ChildRefused", "PodStartFailed", "WorkspaceLost", "Timeout"],
+            },
           },
         ],
       },

@@ -59,7 +59,7 @@ export function bind(
 }
 
 /** Records that the files are lost. */
-export function lose(fields: WorkspaceFields, why: Why<LoseReason>): WorkspaceFields {
+export function lose(fields: WorkspaceFields, why: Why<LoseReason | "PodStartFailed">): WorkspaceFields {
   const { reason, now } = why;
   const message = clip(why.message);
   const unbound = set(fields, { type: "Bound", status: "False", reason, message }, now);

@@ -12,6 +12,8 @@ export type PersistentWorkspaceEvent =
   | { type: "WAIT"; reason: moves.UnboundReason; message: string; now: number }
   /** A Pod is chosen. `finalizer` is true if the object already has the cleanup finalizer. */
   | { type: "BIND"; runtime: string; pod: string; podUID: string; path: string; finalizer: boolean; now: number }
+  /** The Runtime does not allow the workspace's containers, or they cannot start. */
+  | { type: "POD_FAILED"; message: string; now: number }
   /** The bound Pod and its files are permanently lost. */
   | { type: "LOSE"; reason: moves.LoseReason; message: string; now: number }
   | { type: "DELETED"; now: number }
@@ -94,6 +96,12 @@ export const persistentWorkspaceMachine = setup({
           ],
           description: "The workspace was deleted before it was bound, so there are no files to clean up.",
           meta: { writer: "controller", reason: "DeletionRequested" },
+        },
+        POD_FAILED: {
+          target: "Lost",
+          actions: [write(moves.lose, { reason: "PodStartFailed" }), "removeFinalizer"],
+          description: "The workspace's dedicated Pod cannot start, so the workspace is never bound.",
+          meta: { writer: "controller", reason: "PodStartFailed" },
         },
         BIND: [
           {

@@ -32,6 +32,7 @@ export const skipReasons = [
   "InstanceFailed",
   "NameCollision",
   "ChildRefused",
+  "PodStartFailed",
   ...cannotStartReasons,
 ] as const satisfies readonly Reason[];
 export type SkipReason = (typeof skipReasons)[number];

@@ -177,7 +177,7 @@ test("a job that cannot continue stops its step first, and then is Failed, not C
   const { status } = moveJob(
     working,
     { type: "STEPS", steps: [ordered, newStep("package")] },
-    { type: "WORKSPACE_REFUSED", message: "quota exceeded", now },
+    { type: "WORKSPACE_REFUSED", reason: "ChildRefused", message: "quota exceeded", now },
   );
   expect(status).toMatchObject({ phase: "Stopping", reason: "ChildRefused", message: "quota exceeded" });
   const gone = moveStep(ordered, { type: "CANCEL" }, { type: "CHILD_MISSING", now }).status;

@@ -3,6 +3,7 @@ import type { Kind } from "#api/crd/kinds.ts";
 import { validateCreate, validateUpdate } from "#api/validation/index.ts";
 import { checkBatch, checkChunkOwner } from "./batch.ts";
 import { type Check, onCreate, type Review, type ReviewDeps } from "./check.ts";
+import { checkDedicatedWorkspace } from "./dedicated-workspace.ts";
 import { checkFunction, checkNameClash, checkReplicaOwner } from "./function.ts";
 import { checkRestored } from "./restored.ts";
 import { checkRuntime } from "./run-runtime.ts";
@@ -18,6 +19,7 @@ const checks: Partial<Record<Kind, Check<never>>> = {
   Run: onCreate(checkWorkspace, checkSnapshot, checkRuntime, checkNameClash),
   Function: checkFunction,
   Batch: onCreate(checkBatch),
+  PersistentWorkspace: onCreate(checkDedicatedWorkspace),
   Workflow: checkWorkflow,
   Action: checkAction,
   WorkflowRun: onCreate(checkWorkflowRun),

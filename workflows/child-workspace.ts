@@ -1,4 +1,4 @@
-import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import type { PersistentWorkspace, WorkspacePod } from "#api/kinds/persistent-workspace.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { apiVersion, workspaceFinalizer } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
@@ -9,6 +9,8 @@ import { childMeta } from "./child-meta.ts";
 export interface ChildWorkspaceInput {
   readonly owner: WorkflowRun;
   readonly job: { readonly id: string; readonly runsOn: string };
+  /** Set if the job needs a dedicated Pod. It is empty if that Pod has no containers of the job. */
+  readonly pod?: WorkspacePod | undefined;
   /** The job's attempt, starting at 1. */
   readonly jobAttempt: number;
   /** The number of names already tried that belonged to other objects. */
@@ -21,7 +23,7 @@ export interface ChildWorkspaceInput {
  * queue never loses files.
  */
 export function childWorkspace(input: ChildWorkspaceInput): New<PersistentWorkspace> {
-  const { owner, job, jobAttempt } = input;
+  const { owner, job, jobAttempt, pod } = input;
   const belonging = { owner, job: job.id, jobAttempt, runtime: job.runsOn };
   return {
     apiVersion,
@@ -30,7 +32,12 @@ export function childWorkspace(input: ChildWorkspaceInput): New<PersistentWorksp
       ...childMeta(childWorkspaceName(input), "workflow-workspace", belonging),
       finalizers: [workspaceFinalizer],
     },
-    spec: { runtime: job.runsOn, mode: "RuntimePodLocal", cleanupPolicy: "DeleteAfterTTL" },
+    spec: {
+      runtime: job.runsOn,
+      mode: pod === undefined ? "RuntimePodLocal" : "DedicatedPod",
+      ...((pod?.image ?? pod?.services) && { pod }),
+      cleanupPolicy: "DeleteAfterTTL",
+    },
   };
 }
 

@@ -141,6 +141,9 @@ export interface StepsWork {
   readonly runsOn: Template;
   /** Set if the value is the `container` image, whose letters and digits identify a Runtime. */
   readonly isImage?: true;
+  /** The `runs-on` of a job that also has a `container`. An isolated job runs the image in a Pod of this Runtime. */
+  readonly host?: { readonly runsOn: Template; readonly image: Template };
+  readonly isolation?: JobSpec["isolation"];
   /** Copied to the Run of each step. */
   readonly resources?: JobSpec["resources"];
   readonly steps: readonly StepPlan[];
@@ -223,6 +226,11 @@ export interface RunValues {
   readonly dialect?: Dialect;
 }
 
+export interface JobContainer {
+  readonly runtime: string;
+  readonly image: string;
+}
+
 /** The decisions that another workflow syntax, such as GitHub's, makes for the jobs of one run. */
 export interface Dialect {
   /** Returns the event and the commit, for the status of the run. */
@@ -234,6 +242,8 @@ export interface Dialect {
   /** Returns why the run leaves out a job or matrix instance that is ready. */
   whyLeftOut(job: JobPlan, contexts: ContextValues): string | undefined;
   runtimeName(job: JobPlan, contexts: ContextValues): Evaluated;
+  /** Returns the image of the job's container, and the Runtime that could run it in a dedicated Pod. */
+  container(job: JobPlan, contexts: () => ContextValues): JobContainer | undefined;
   limits(job: JobPlan, contexts: ContextValues): Omit<StrategyPlan, "matrix">;
   timeoutMs(job: JobPlan, contexts: () => ContextValues): number | undefined;
   /** Returns what a job passes to the Workflow that it calls. @throws Error if an expression fails */

@@ -47,7 +47,12 @@ export type StepOutcome = "success" | "failure" | "cancelled" | "skipped";
 /** What the runner has to do. `key` is the name of the main step in the job's status, and is unique within the job. */
 export type StepTask =
   /** Prepares the job's directories and starts its services. This is always the first Run of a job. */
-  | { readonly phase: "setup"; readonly services?: Json }
+  | {
+      readonly phase: "setup";
+      readonly services?: Json;
+      /** The services already run as containers of the Pod. */
+      readonly inPod?: true;
+    }
   /**
    * `main` first runs any `pre` script that has not run yet. `post` runs the post scripts that the main step registered, in
    * reverse order.

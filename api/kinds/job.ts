@@ -285,6 +285,12 @@ export const JobSpec = Type.Object(
         { description: "Resources that the job can use." },
       ),
     ),
+    isolation: Type.Optional(
+      Enum(["Pod", "None"], {
+        description:
+          "With `Pod`, the steps run in a dedicated Pod, which is deleted when the job ends. With `None`, they run in a shared Pod. The default is set by the Runtime's `isolatedPods.defaultForJobs`.",
+      }),
+    ),
     retry: Retry(),
     steps: Type.Optional(
       AtomicList(StepSpec, { description: "Steps of the job, which run in order.", minItems: 1, maxItems: 128 }),
@@ -298,12 +304,13 @@ export const JobSpec = Type.Object(
     container: Type.Optional(
       AnyValue({
         description:
-          "Container image, as a string or as `{image, env}`. The job runs on the Runtime whose name is derived from the image name.",
+          "Container image, as a string or as `{image, env}`. If the job is isolated on its `runs-on` Runtime, the steps run in this image. Otherwise, the job runs on the Runtime that is named after the image.",
       }),
     ),
     services: Type.Optional(
       MapOf(AnyValue(), {
-        description: "Service containers that run for the duration of the job, each as `{image, env, ports, options}`.",
+        description:
+          "Services that run for the duration of the job, each as `{image, env, ports, options}`. In an isolated job, they are containers of the job's Pod.",
         maxProperties: 16,
       }),
     ),

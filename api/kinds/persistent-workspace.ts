@@ -1,19 +1,80 @@
 import { type Static, Type } from "@sinclair/typebox";
 import type { Resource } from "../meta.ts";
-import { Conditions, Enum, immutable, LabelName, ObservedGeneration, reasonAndMessage, Time } from "../schema.ts";
+import {
+  Conditions,
+  Enum,
+  immutable,
+  LabelName,
+  ListMap,
+  ObservedGeneration,
+  reasonAndMessage,
+  Time,
+} from "../schema.ts";
 import { HistoryFields } from "./history.ts";
+import { KeyRef } from "./run.ts";
 
 export const workspacePhases = ["Pending", "Bound", "Lost", "Released"] as const;
+
+const Image = (description: string) =>
+  Type.String({ description, maxLength: 512, pattern: "^[A-Za-z0-9][-\\w.:/@]*$" });
+
+const ServiceVariable = Type.Object({
+  name: Type.String({ description: "Name of the variable.", maxLength: 256, pattern: "^[A-Za-z_][-\\w.]*$" }),
+  value: Type.Optional(Type.String({ description: "Value of the variable.", maxLength: 32768 })),
+  secretKeyRef: Type.Optional(
+    KeyRef("Reads the value from a Secret instead. The Secret must be listed in the Runtime's `spec.secrets`."),
+  ),
+});
+
+const PodService = Type.Object({
+  name: Type.String({
+    description: "Host name of the service. Its container is named `service-NAME`.",
+    maxLength: 55,
+    pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$",
+  }),
+  image: Image("Image of the service. It runs with its default command."),
+  env: Type.Optional(
+    ListMap(ServiceVariable, ["name"], { description: "Environment variables of the service.", maxItems: 128 }),
+  ),
+  healthCommand: Type.Optional(
+    Type.String({
+      description: "Shell command that must succeed in the service's container before the workspace is bound.",
+      maxLength: 8192,
+    }),
+  ),
+  healthDelaySeconds: Type.Optional(
+    Type.Integer({ description: "Number of seconds before the first health check.", minimum: 0, maximum: 60 }),
+  ),
+});
+export type PodService = Static<typeof PodService>;
+
+const WorkspacePod = Type.Object(
+  {
+    image: Type.Optional(
+      Image("Image in which Runs execute, instead of the Runtime's image. Scripts without a `#!` line run with `sh`."),
+    ),
+    services: Type.Optional(
+      ListMap(PodService, ["name"], { description: "Containers that run next to the Runs.", maxItems: 16 }),
+    ),
+  },
+  {
+    description:
+      "Containers of the workspace's Pod. Requires the mode `DedicatedPod`, and images that the Runtime lists in `isolatedPods.allowedImages`.",
+  },
+);
+export type WorkspacePod = Static<typeof WorkspacePod>;
 
 export const PersistentWorkspaceSpec = Type.Object(
   {
     runtime: LabelName("Name of the Runtime whose workspace volume holds the directory."),
     mode: Type.Optional(
-      Enum(["RuntimePodLocal"], {
-        description: "How the workspace is stored. `RuntimePodLocal` is a directory on one Runtime Pod.",
+      Enum(["RuntimePodLocal", "DedicatedPod"], {
+        description:
+          "How the workspace is stored. `RuntimePodLocal` is a directory on one of the Runtime's shared Pods. `DedicatedPod` is a directory on an unused Pod from `isolatedPods`, which is deleted with the workspace.",
         default: "RuntimePodLocal",
       }),
     ),
+    pod: Type.Optional(WorkspacePod),
     ttlSecondsAfterUnused: Type.Optional(
       Type.Integer({
         description:
@@ -32,7 +93,14 @@ export const PersistentWorkspaceSpec = Type.Object(
   {
     description:
       "Desired state of the workspace, a directory that several Runs share. A workspace does not isolate its users, so they must trust each other.",
-    "x-kubernetes-validations": immutable("runtime", "mode"),
+    "x-kubernetes-validations": [
+      ...immutable("runtime", "mode", "pod"),
+      {
+        rule: "!has(self.pod) || self.mode == 'DedicatedPod'",
+        message: "pod requires the mode DedicatedPod",
+        fieldPath: ".pod",
+      },
+    ],
   },
 );
 export type PersistentWorkspaceSpec = Static<typeof PersistentWorkspaceSpec>;

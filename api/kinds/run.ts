@@ -151,7 +151,7 @@ const EnvVar = Type.Object(
 );
 export type EnvVar = Static<typeof EnvVar>;
 
-function KeyRef(description: string) {
+export function KeyRef(description: string) {
   return Type.Object(
     {
       name: ObjectName("Name of the Secret or ConfigMap."),

@@ -317,7 +317,7 @@ export const RuntimeSpec = Type.Object(
           warm: Type.Optional(
             Type.Integer({
               description:
-                "Number of unused Pods to keep ready for new Runs. Defaults to 0, which starts each Pod on demand.",
+                "Number of unused Pods to keep ready for new Runs and jobs. Defaults to 0, which starts each Pod on demand.",
               minimum: 0,
               maximum: 1000,
             }),
@@ -330,6 +330,25 @@ export const RuntimeSpec = Type.Object(
               maximum: 1000,
             }),
           ),
+          defaultForJobs: Type.Optional(
+            Type.Boolean({
+              description:
+                "If true, each job of a workflow gets a dedicated Pod, unless the job sets `isolation: None`.",
+            }),
+          ),
+          allowedImages: Type.Optional(
+            AtomicList(Type.String({ maxLength: 512, pattern: "^([A-Za-z0-9][-\\w.:/@]*\\*?|\\*)$" }), {
+              description:
+                "Images that an isolated job can use in `container` and `services`. An entry without a tag allows all versions of that image, and a final `*` matches any suffix. By default, no image is allowed.",
+              maxItems: 128,
+            }),
+          ),
+          allowSudo: Type.Optional(
+            Type.Boolean({
+              description:
+                "If true, programs in isolated Pods can become root with `sudo`, a job's `container` runs as root, and services run as the user of their image. The Pods then satisfy the `baseline` Pod Security Standard, but not `restricted`. The template cannot mount a writable volume that Pods share.",
+            }),
+          ),
           mountHome: Type.Optional(
             Type.Boolean({
               description:
@@ -338,7 +357,8 @@ export const RuntimeSpec = Type.Object(
           ),
         },
         {
-          description: "Single-use Pods for Runs that set `isolation: Pod`. These Pods do not count toward `replicas`.",
+          description:
+            "Single-use Pods for Runs and jobs that set `isolation: Pod`. These Pods do not count toward `replicas`.",
           "x-kubernetes-validations": [
             {
               rule: "!has(self.warm) || !has(self.max) || self.warm <= self.max",

@@ -22,7 +22,7 @@ import { runDurations, runEnvironment, runIsolation, runPaths, runResources, run
 import { runAffinity } from "./run-affinity.ts";
 import { runFunction } from "./run-function.ts";
 import { runSource } from "./run-source.ts";
-import { runtimeCapacity, runtimeDurations, runtimeServiceAccount, runtimeVolumes } from "./runtime.ts";
+import { runtimeCapacity, runtimeDurations, runtimeServiceAccount, runtimeSudo, runtimeVolumes } from "./runtime.ts";
 import { runtimeBucket } from "./runtime-bucket.ts";
 import { runtimeContainers } from "./runtime-containers.ts";
 import { runtimeIdentity } from "./runtime-identity.ts";
@@ -48,6 +48,7 @@ const runtimeRules: readonly Rule<Runtime>[] = [
   runtimeContainers,
   runtimePod,
   runtimeVolumes,
+  runtimeSudo,
   runtimeIdentity,
   runtimeServiceAccount,
   runtimeBucket,

@@ -71,3 +71,28 @@ export const runtimeVolumes: Rule<Runtime> = ({ spec }) => [
     }),
   ),
 ];
+
+/** The volume types whose contents belong to one Pod, or cannot be written. */
+const privateVolumes = ["emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI", "image"];
+
+/** Root could leave a setuid program for other Pods on a shared volume, or change any of their files. */
+export const runtimeSudo: Rule<Runtime> = ({ spec }) => {
+  if (!spec.isolatedPods?.allowSudo) return [];
+  const shared = listOf(objectOf(spec.template.spec).volumes)
+    .map(objectOf)
+    .filter(({ name: _, ...source }) =>
+      Object.entries(source).some(([type, options]) => !privateVolumes.includes(type) && !objectOf(options).readOnly),
+    )
+    .map(({ name }) => name);
+  return containersOf(spec.template).flatMap(({ path, container }) =>
+    (["volumeMounts", "volumeDevices"] as const).flatMap((list) =>
+      listOf(container[list]).flatMap((mount, index) => {
+        const { name, readOnly } = objectOf(mount);
+        if (!shared.includes(name) || (list === "volumeMounts" && readOnly === true)) return [];
+        const message = `isolatedPods.allowSudo would let root write to the volume ${name}, which Pods share`;
+        const advice = "Set readOnly: true on the mount, use an emptyDir, or turn off allowSudo.";
+        return [forbidden(`${path}.${list}[${index}]`, message, advice)];
+      }),
+    ),
+  );
+};

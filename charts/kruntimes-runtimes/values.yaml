@@ -105,7 +105,7 @@ runtimes:
     autoscaling: {}
     # Number of Runs that each Pod can execute at the same time.
     runs: 2
-    # Pods that each serve a single Run with `isolation: Pod`, for example `{ warm: 2, max: 20 }`.
+    # Pods that each serve a single Run or job with `isolation: Pod`, for example `{ warm: 2, max: 20 }`.
     isolatedPods: {}
     # How Pods are replaced when the cluster is full, for example `{ maxUnavailable: 25% }`.
     rollout: {}

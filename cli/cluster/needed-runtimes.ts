@@ -1,3 +1,4 @@
+import { runtimes } from "#api/resources.ts";
 import { requireRuntime } from "#sdk/runs/runs.ts";
 import { writtenRuntime } from "#workflows/runtime-name.ts";
 import { maxLevels } from "#workflows/uses.ts";
@@ -12,6 +13,8 @@ export interface Need {
   /** The path to the job, including the jobs that call it: `call/build`. */
   readonly job: string;
   readonly runtime: string;
+  /** The Runtime is named after the job's image, which a Runtime that isolates jobs could run instead. */
+  readonly isImage?: true;
 }
 
 /**
@@ -29,7 +32,9 @@ export async function neededRuntimes(
   for (const [id, job] of certain(entries(jobs))) {
     const [runtime, uses] = [writtenRuntime(job), member(job, "uses")];
     const here = [...path, id];
-    if (runtime !== undefined) needs.push({ job: here.join("/"), runtime });
+    const isImage = (member(job, "container") ?? member(job, "github", "container")) !== undefined;
+    if (runtime !== undefined && !(isImage && member(job, "isolation") === "Pod"))
+      needs.push({ job: here.join("/"), runtime, ...(isImage && { isImage }) });
     if (typeof uses === "string" && here.length < maxLevels) {
       needs.push(...(await neededRuntimes(await jobsOf(uses), jobsOf, here)));
     }
@@ -70,7 +75,9 @@ export async function requireRuntimes(
     );
     if (error === undefined) return [];
     if (!(error instanceof CliError)) throw error;
-    const jobs = needs.filter(({ runtime }) => runtime === name).map(({ job }) => job);
+    const own = needs.filter(({ runtime }) => runtime === name);
+    if (own.every(({ isImage }) => isImage) && (await isolatesJobs(cluster))) return [];
+    const jobs = own.map(({ job }) => job);
     return [
       { error, text: `${jobs.length > 1 ? "jobs" : "job"} ${jobs.join(", ")}${of} cannot run: ${error.message}` },
     ];
@@ -85,4 +92,12 @@ export async function requireRuntimes(
     cause: first.error,
     ...(advice !== "" && { advice }),
   });
+}
+
+async function isolatesJobs({ client, namespace }: ClusterContext): Promise<boolean> {
+  const found = await client
+    .of(runtimes)
+    .list({ namespace })
+    .catch(() => undefined); // the user may be unable to list them
+  return found?.items.some(({ spec }) => spec.isolatedPods?.defaultForJobs) ?? true;
 }

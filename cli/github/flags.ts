@@ -13,6 +13,7 @@ export interface GithubFlags {
   readonly varFile?: readonly string[];
   readonly platform?: Readonly<Record<string, string>>;
   readonly allowToolSubstitution?: boolean;
+  readonly isolated?: boolean;
 }
 
 type Parser = (text: string, before: never) => unknown;
@@ -27,6 +28,7 @@ const options: Record<keyof GithubFlags, readonly [flags: string, description: s
   var: ["--var <name[=value]>", "set vars.NAME (repeatable)", collected],
   varFile: ["--var-file <file>", "read vars from a file of NAME=value lines (repeatable)", collected],
   platform: ["-P, --platform <label=runtime>", "run the jobs that have this label on this Runtime (repeatable)", pairs],
+  isolated: ["--isolated", "run each job in a dedicated Pod, with its container and services"],
   allowToolSubstitution: [
     "--allow-tool-substitution",
     "use an installed version of a tool if the requested version is not available",

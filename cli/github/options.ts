@@ -16,6 +16,7 @@ export interface GithubOptions {
   /** One of the flags that were set. It is an error to set a flag if none of the files is a GitHub workflow. */
   readonly flag?: string | undefined;
   readonly jobs?: readonly string[] | undefined;
+  readonly isolated?: boolean | undefined;
   readonly event?: string | undefined;
   readonly payload?: Map_ | undefined;
   readonly settings?: Pick<GithubSettings, "env" | "vars" | "platforms" | "matrix">;
@@ -40,6 +41,7 @@ export async function readGithubOptions(flags: GithubFlags, sources: Sources): P
   return {
     flag: firstGithubFlag(flags),
     jobs,
+    isolated: flags.isolated,
     event,
     payload: eventFile === undefined ? undefined : await readPayload(eventFile, sources),
     settings: {

@@ -181,6 +181,7 @@ class Reader {
       path,
       origin,
       onlyJobs,
+      isolated: this.#reading.options.isolated,
       settings: tree.settings,
       // GitHub does not run the schedule of another repository's workflow for this repository.
       schedule: target.kind === "lint" ? "check" : this.#isLocal || origin !== undefined ? "warn" : "store",

@@ -77,7 +77,14 @@ function ofJobs(spec: unknown): Reference[] {
   return entries(member(spec, "jobs")).flatMap(([id, job]) => {
     const steps = member(job, "steps");
     return [
-      { kind: "Runtime", name: writtenRuntime(job), path: `spec.jobs[${id}].runs-on` },
+      {
+        kind: "Runtime",
+        name:
+          member(job, "isolation") === "Pod" && member(job, "container")
+            ? writtenRuntime({ "runs-on": member(job, "runs-on") })
+            : writtenRuntime(job),
+        path: `spec.jobs[${id}].runs-on`,
+      },
       { kind: "Workflow", name: member(job, "uses"), path: `spec.jobs[${id}].uses` },
       ...(Array.isArray(steps) ? steps : []).map((step: unknown, index) => ({
         kind: "Action",

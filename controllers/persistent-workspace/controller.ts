@@ -1,12 +1,14 @@
 import type { PersistentWorkspace, PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
 import { withKstatus } from "#api/kstatus.ts";
 import { labels, workspaceFinalizer } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { withStatus } from "#api/status.ts";
-import type { ControllerDeps, Informers } from "#controllers/informers.ts";
-import { hasEnded, isDeleting, isDraining, isIsolated, isReady } from "#controllers/pods.ts";
+import { isDedicated } from "#api/workspace-pod.ts";
+import { type ControllerDeps, controllerOf, type Informers } from "#controllers/informers.ts";
+import { hasEnded, isDeleting, isDraining, isIsolated, isReady, reservationOf } from "#controllers/pods.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { recordWarning, workspaceWarning } from "#controllers/status-events.ts";
 import { type Pod, pods, type ReplicaSet } from "#kube/builtin.ts";
@@ -25,6 +27,7 @@ import {
   restorePersistentWorkspace,
 } from "#machines/persistent-workspace.ts";
 import { nextDeadline } from "./deadlines.ts";
+import { podProgress } from "./dedicated-pod.ts";
 import { isOfRunningJob, isPending, jobsPerPod, podsForJobs } from "./jobs.ts";
 import { endOfUse, LastUse } from "./last-use.ts";
 import { lossOfPod, type Seen, workspaceObservers } from "./observe.ts";
@@ -36,8 +39,16 @@ interface Gathered extends Seen {
   readonly cacheIsStale: boolean;
 }
 
-/** Creates the controller that binds workspaces, fences them by their Pod's UID, tracks their use, and triggers their cleanup. */
-export function createPersistentWorkspace(deps: ControllerDeps, informers: Informers): Controller {
+/**
+ * Creates the controller that binds workspaces, fences them by their Pod's UID, tracks their use, and triggers their cleanup.
+ *
+ * @param hasContainers false on a local cluster
+ */
+export function createPersistentWorkspace(
+  deps: ControllerDeps,
+  informers: Informers,
+  hasContainers = false,
+): Controller {
   const { client, clock } = deps;
   const workspaceClient = client.of(persistentWorkspaces);
   const podClient = client.of(pods);
@@ -82,10 +93,12 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
     const pod = next ?? old;
     if (pod === undefined) return;
     for (const workspace of informers.workspaces.byIndex("pod", keyOf(pod))) controller.enqueue(keyOf(workspace));
-    if (next !== undefined && isCandidate(next) && (old === undefined || !isCandidate(old)))
+    if (isIsolated(pod)) wakeClaimant(setOf(pod));
+    else if (next !== undefined && isCandidate(next) && (old === undefined || !isCandidate(old)))
       wakeUnbound(runtimeOf(next));
   });
   informers.replicaSets.onChange((old, next) => {
+    for (const set of [old, next]) wakeClaimant(set);
     // Its Pods belonged to no pool until it was observed.
     if (old === undefined && next !== undefined) wakeUnbound(runtimeOf(next));
   });
@@ -99,6 +112,15 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
     for (const workspace of informers.workspaces.byIndex("runtime", keyOf(runtime)))
       controller.enqueue(keyOf(workspace));
   });
+
+  function wakeClaimant(set: ReplicaSet | undefined): void {
+    const uid = reservationOf(set);
+    if (set === undefined || uid === undefined) return;
+    const workspace = informers.workspaces
+      .byIndex("needsPod", runtimeOf(set) ?? "")
+      .find((one) => one.metadata.uid === uid);
+    if (workspace !== undefined) controller.enqueue(keyOf(workspace));
+  }
 
   function wakeUnbound(runtime: string | undefined): void {
     if (runtime === undefined) return;
@@ -124,9 +146,10 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
     // Each step counts separately, so a job with short steps causes no write.
     if (activeRuns === 0 && isOfRunningJob(workspace)) pace.forget(uid);
     const status = workspace.status ?? persistentWorkspaceStatus(restorePersistentWorkspace(undefined));
-    const ready = isPending(workspace)
-      ? informers.pods.byIndex("runtime", runtime).filter(isCandidate).filter(isOfPool)
-      : [];
+    const ready =
+      isPending(workspace) && !isDedicated(workspace)
+        ? informers.pods.byIndex("runtime", runtime).filter(isCandidate).filter(isOfPool)
+        : [];
     const upToDate = ready.filter(isPodUpToDate);
     const candidates = upToDate.length > 0 ? upToDate : ready;
     const seen: Gathered = {
@@ -140,11 +163,27 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
       activeRuns,
       lastCompletion: lastUse.of(key, status),
       usageDue: activeRuns > 0 ? pace.due(uid, clock.now()) : 0,
+      ...(isDedicated(workspace) && gatherDedicated(workspace, informers.runtimes.get(runtime))),
     };
     if (status.phase === "Lost" || lossOfPod(seen, status) === undefined) return seen;
     // Lost is permanent, so read the Pod from the API server first.
     const live = await orNothing(podClient.get({ namespace, name: status.boundPod ?? "" }));
     return { ...seen, cacheIsStale: true, podNamed: () => live };
+  }
+
+  function gatherDedicated(workspace: PersistentWorkspace, runtime: Runtime | undefined): Partial<Seen> {
+    const { uid } = workspace.metadata;
+    const isTaken = (pod: Pod) => setOf(pod) !== undefined && reservationOf(setOf(pod)) !== uid;
+    if (runtime === undefined || !isPending(workspace)) return { isTaken };
+    const set = informers.replicaSets
+      .byIndex("reservedFor", uid)
+      .find((one) => controllerOf(one).includes(runtime.metadata.uid));
+    const pod = informers.pods
+      .byIndex("owner", set?.metadata.uid ?? "")
+      .find((one) => !isDeleting(one) && !hasEnded(one));
+    const progress = podProgress({ workspace, runtime, hasContainers, set, pod }, clock.now());
+    const isUsable = pod !== undefined && isReady(pod) && !isDraining(pod) && !progress.hasFailed;
+    return isUsable ? { candidates: [pod], areOutdated: false, awaitsMorePods: () => false } : { progress };
   }
 
   /** Whether jobs fill the Pod, and the Runtime's jobs will get more Pods than are ready now. */

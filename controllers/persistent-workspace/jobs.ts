@@ -5,6 +5,7 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { autoscalingOf, capacityOf } from "#api/runtimes.ts";
+import { isDedicated } from "#api/workspace-pod.ts";
 import { controllerOf } from "#controllers/informers.ts";
 
 /** How long a job's workspace waits for more Pods. A quota or a full cluster may prevent them from ever starting. */
@@ -24,5 +25,8 @@ export const jobsPerPod = ({ spec }: Runtime): number => Math.max(1, capacityOf(
 /** Returns the number of Pods that give each running job a slot, within the maximum. Returns 0 without autoscaling. */
 export function podsForJobs(runtime: Runtime, workspaces: readonly PersistentWorkspace[]): number {
   const max = autoscalingOf(runtime.spec)?.maxReplicas ?? 0;
-  return Math.min(max, Math.ceil(workspaces.filter(isOfRunningJob).length / jobsPerPod(runtime)));
+  return Math.min(
+    max,
+    Math.ceil(workspaces.filter((one) => isOfRunningJob(one) && !isDedicated(one)).length / jobsPerPod(runtime)),
+  );
 }

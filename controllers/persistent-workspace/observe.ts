@@ -2,12 +2,15 @@ import { fnv1a32 } from "#api/hash.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { workspaceFinalizer } from "#api/labels.ts";
 import { workspacePath } from "#api/names.ts";
+import { dedicatedPaths } from "#api/pod-layout.ts";
 import { parseTime, timestamp } from "#api/time.ts";
+import { isDedicated } from "#api/workspace-pod.ts";
 import { describeEnd, hasEnded, isDeleting, isEvicted, isReady } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { persistentWorkspaceMachine } from "#machines/persistent-workspace.ts";
 import type { LoseReason, Retention, WorkspaceFields } from "#machines/persistent-workspace-status.ts";
+import type { PodProgress } from "./dedicated-pod.ts";
 import { isOfRunningJob, maxGrowthWaitMs } from "./jobs.ts";
 
 export interface Seen {
@@ -19,6 +22,10 @@ export interface Seen {
   readonly areOutdated: boolean;
   /** Whether the workspace belongs to a job, other jobs fill this Pod, and autoscaling is adding Pods for them. */
   awaitsMorePods(pod: Pod): boolean;
+  /** Set if the workspace is waiting for a dedicated Pod of an existing Runtime. */
+  readonly progress?: PodProgress | undefined;
+  /** Whether the Pod is no longer reserved for this workspace, which has the mode `DedicatedPod`. */
+  isTaken?(pod: Pod): boolean;
   /** Returns the Pod that currently has the given name. */
   podNamed(name: string): Pod | undefined;
   /** The number of unfinished Runs that refer to the workspace. */
@@ -47,7 +54,7 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Se
       runtime: workspace.spec.runtime,
       pod: pod.metadata.name,
       podUID: pod.metadata.uid,
-      path: workspacePath(workspace.metadata.name),
+      path: workspacePath(workspace.metadata.name, isDedicated(workspace) ? dedicatedPaths.volume : undefined),
       finalizer: hasFinalizer(workspace),
       now,
     };
@@ -55,6 +62,7 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Se
   WAIT: (seen, status) => {
     const { workspace, candidates, runtimeExists, areOutdated, now } = seen;
     const { runtime } = workspace.spec;
+    if (seen.progress !== undefined) return { reason: "NoReadyRuntimePods", message: seen.progress.message, now };
     if (candidates.length === 0) {
       const wait = runtimeExists
         ? ({ reason: "NoReadyRuntimePods", message: `Runtime ${runtime} has no ready Pod` } as const)
@@ -67,6 +75,7 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Se
       : `other jobs fill the Pod for this workspace; waiting for Runtime ${runtime} to add Pods`;
     return { reason: "NoReadyRuntimePods", message, now };
   },
+  POD_FAILED: ({ progress, now }) => (progress?.hasFailed ? { message: progress.message, now } : undefined),
   LOSE: (seen, status) => {
     const loss = lossOfPod(seen, status);
     return loss && { ...loss, now: seen.now };
@@ -116,6 +125,7 @@ export function lossOfPod(
   if (pod.metadata.uid !== boundPodUID) {
     return { reason: "BoundPodReplaced", message: `Pod ${name} was replaced by another Pod with the same name` };
   }
+  if (seen.isTaken?.(pod)) return { reason: "BoundPodReplaced", message: `an isolated Run took Pod ${name} first` };
   if (isDeleting(pod)) return { reason: "BoundPodDeleting", message: `Pod ${name} is being deleted` };
   if (hasEnded(pod))
     return {

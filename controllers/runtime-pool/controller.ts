@@ -1,7 +1,7 @@
 import { isTrue } from "#api/conditions.ts";
 import { hash8 } from "#api/hash.ts";
 import { jsonEqual } from "#api/json.ts";
-import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import type { PersistentWorkspace, WorkspacePod } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime, RuntimeStatus } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
@@ -9,13 +9,16 @@ import { keyOf } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { autoscalingOf, capacityOf, drainTimeoutOf, isolatedPodsOf, replicasOf } from "#api/runtimes.ts";
+import { isDedicated } from "#api/workspace-pod.ts";
 import { awaitsPod, awaitsSlot, type ControllerDeps, type Informers } from "#controllers/informers.ts";
-import { isIsolated } from "#controllers/pods.ts";
+import { isPending } from "#controllers/persistent-workspace/jobs.ts";
+import { isIsolated, reservationOf } from "#controllers/pods.ts";
 import { apiVersionOf, type Pod, type PodTemplateSpec, type ReplicaSet } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import { autoscale, type SeenScaled } from "./autoscale.ts";
 import type { Backlog } from "./backlog.ts";
+import { claimsOf } from "./claims.ts";
 import { observeConfinement, withConfinement } from "./confinement.ts";
 import { confinementReportOf, watchConfinement } from "./confinement-watch.ts";
 import { observeCordons, type PlacedSet, placementOf, splitCordoned, withCordoned } from "./cordon.ts";
@@ -23,18 +26,21 @@ import { poolEffects } from "./effects.ts";
 import { eventsOf, scalingEventsOf } from "./events.ts";
 import { observeEviction } from "./eviction.ts";
 import { createIdentityKeeper } from "./identity-keeper.ts";
-import { isolatedTemplate, observeIsolated, type SeenIsolated } from "./isolated.ts";
+import { observeIsolated, type SeenIsolated } from "./isolated.ts";
+import { isolatedTemplate } from "./isolated-template.ts";
 import { watchNodes } from "./node-watch.ts";
-import { observe, observeOld, observeQuota, type Plan, rolloutOf, type Seen } from "./observe.ts";
+import { observe, observeOld, observeQuota, type Plan, type PoolChange, rolloutOf, type Seen } from "./observe.ts";
 import { isOrphanOf, observeOrphans } from "./orphans.ts";
 import { type PoolSettings, podTemplate } from "./pod-template.ts";
-import { problemRetryMs } from "./problem.ts";
+import { type Problem, problemRetryMs } from "./problem.ts";
 import { observeReader, readerHash, readerTemplate } from "./reader.ts";
 import { minAvailableOf } from "./rollout-status.ts";
 import { observeStartup } from "./startup.ts";
 import { statusOf } from "./status.ts";
 import { observeStuckPods } from "./stuck-pods.ts";
+import { withSudo } from "./sudo.ts";
 import { poolUsage } from "./usage.ts";
+import { withContainers } from "./workspace-containers.ts";
 
 /** A status that differs only in its counts of Runs and slots is written at most this often. */
 const countIntervalMs = 5000;
@@ -88,7 +94,11 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     const run = next ?? old;
     const pool = `${run?.metadata.namespace}/${run?.spec.runtime}`;
     for (const memory of [unneededSince, worklessSince]) memory.get(pool)?.delete(run?.status?.assignedPodUID ?? "");
-    wakeLater(run);
+    // The Run is the first user of a workspace that needs a Pod.
+    const workspace =
+      old === undefined && informers.workspaces.get(`${run?.metadata.namespace}/${run?.spec.workspace?.name}`);
+    if (workspace && isDedicated(workspace) && isPending(workspace)) wake(pool);
+    else wakeLater(run);
   });
   informers.workspaces.onChange((old, next) => {
     wakeLater(next ?? old);
@@ -142,10 +152,27 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     const plans: Plan[] = split && sizing ? [withCordoned(sizing, split, clock.now()), ...others] : shared;
     if (plans.every(({ changes }) => changes.length === 0)) plans.push(observeQuota(split?.actual.set, clock.now()));
     if (plans.every(({ changes }) => changes.length === 0)) plans.push(observeStuckPods(split?.actual, clock.now()));
-    const { mountHome } = runtime.spec.isolatedPods ?? {};
-    const isolatedHash = mountHome ? hash8([hash, "mountHome"]) : hash;
-    const isolated = gatherIsolated(runtime, isolatedHash);
-    const apart = observeIsolated(isolated, clock.now());
+    const options = (["mountHome", "allowSudo"] as const).filter((option) => runtime.spec.isolatedPods?.[option]);
+    const isolatedHash = options.length > 0 ? hash8([hash, ...options]) : hash;
+    const claims = claimsOf(informers, runtime, settings.cluster !== undefined);
+    const allIsolated = gatherIsolated(runtime, isolatedHash);
+    const apart = observeIsolated({ ...allIsolated, claims }, clock.now());
+    const podOf = (workspace: string | undefined) => claims.find(({ uid }) => uid === workspace)?.pod;
+    // A Pod with the containers of a workspace says nothing about the Runtime's health. The workspace reports its problems.
+    const isolated = {
+      ...allIsolated,
+      sets: allIsolated.sets.filter(
+        ({ set, pods }) =>
+          pods.some(({ activeRuns }) => activeRuns > 0) ||
+          reservationOf(set) === undefined ||
+          claims.some(({ uid, pod }) => uid === reservationOf(set) && pod === undefined),
+      ),
+    };
+    const podFor = (one: PoolChange) => (one.kind === "create" ? podOf(one.reservedFor) : undefined);
+    const changeIsolated = async (changes: readonly PoolChange[], pod?: WorkspacePod) =>
+      changes.length === 0
+        ? undefined
+        : change(runtime, dedicatedTemplate(runtime, pod), isolatedHash, { changes }, signal);
     const reader = observeReader(runtime, setsOf(runtime).find(isReader), clock.now());
     const eviction = planEviction(runtime);
     const identityProblem = await identities?.ensure(runtime, signal);
@@ -153,14 +180,17 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     const problem =
       identityProblem ??
       (await change(runtime, template, hash, { changes: plans.flatMap(({ changes }) => changes) }, signal)) ??
-      (await change(runtime, isolatedTemplate(template, mountHome), isolatedHash, apart, signal)) ??
+      (await changeIsolated(apart.changes.filter((one) => podFor(one) === undefined))) ??
       (await change(runtime, readerTemplate(template), readerHash, reader, signal));
+    let containerProblem: Problem | undefined;
+    for (const one of identityProblem ? [] : apart.changes.filter(podFor))
+      containerProblem = (await changeIsolated([one], podFor(one))) ?? containerProblem;
     // Busy Pods need protection even while the pool has a problem.
     const evictionProblem = await change(runtime, template, hash, eviction, signal);
     const orphans = informers.replicaSets.byIndex("runtime", key).filter((set) => isOrphanOf(runtime, set));
     const orphanProblem = await change(runtime, template, hash, observeOrphans(runtime, orphans.map(withPods)), signal);
     const trouble = problem ?? evictionProblem;
-    const warning = budgetProblem ?? orphanProblem;
+    const warning = budgetProblem ?? orphanProblem ?? containerProblem;
     const runs = [split?.actual, ...seen.old].flatMap((set) => set?.pods ?? []).flatMap((one) => one.runs);
     const allPods = [seen.current, ...seen.old, ...isolated.sets].flatMap((set) => set?.pods ?? []);
     const startup = observeStartup(
@@ -187,6 +217,13 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     const deadlines = [...plans, apart, reader, eviction, backlog, startup].map(({ nextDeadlineMs }) => nextDeadlineMs);
     // No event reports that a rejected write would now succeed, or that failing Pods have stalled.
     return next(...deadlines, again, isTrue(status.conditions, "Degraded") ? problemRetryMs : undefined);
+  }
+
+  /** @param pod the containers of the workspace for which the Pod is created */
+  function dedicatedTemplate(runtime: Runtime, pod: WorkspacePod = {}): PodTemplateSpec {
+    const { mountHome, allowSudo } = runtime.spec.isolatedPods ?? {};
+    const template = withContainers(isolatedTemplate(templateOf(runtime).template, mountHome), pod);
+    return allowSudo && settings.cluster ? withSudo(template, pod) : template;
   }
 
   function gatherIsolated(runtime: Runtime, hash: string): SeenIsolated {

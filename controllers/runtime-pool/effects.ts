@@ -57,7 +57,9 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
   async function apply(runtime: Runtime, template: PodTemplateSpec, hash: string, change: PoolChange): Promise<void> {
     switch (change.kind) {
       case "create":
-        return create(runtime, template, hash, change.replicas);
+        return create(runtime, template, hash, change);
+      case "reserve":
+        return annotateSet(change.set, annotations.reservedFor, change.workspace);
       case "drain":
         return annotate(change.pod, { [annotations.draining]: timestamp(clock.now()) });
       case "undrain":
@@ -76,7 +78,7 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
       case "grow":
         return scale(change.set, change.replicas);
       case "retry":
-        return retry(change.set);
+        return annotateSet(change.set, annotations.retriedAt, timestamp(clock.now()));
       case "remove":
         return remove(change.set);
       default:
@@ -84,7 +86,12 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
     }
   }
 
-  async function create(runtime: Runtime, template: PodTemplateSpec, hash: string, replicas: number): Promise<void> {
+  async function create(
+    runtime: Runtime,
+    template: PodTemplateSpec,
+    hash: string,
+    { replicas, reservedFor }: Extract<PoolChange, { kind: "create" }>,
+  ): Promise<void> {
     // Each isolated Pod has a dedicated ReplicaSet, and therefore a dedicated selector.
     const own = template.metadata?.labels?.[labels.isolation] && hash8(random.uuid());
     const identity = {
@@ -99,6 +106,7 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
         name: replicaSetName(runtime.metadata.name, own || hash),
         ...(runtime.metadata.namespace === undefined ? {} : { namespace: runtime.metadata.namespace }),
         labels: { ...identity, [labels.managedBy]: "kruntimes", [labels.excludeFromBackup]: isExcluded },
+        ...(reservedFor !== undefined && { annotations: { [annotations.reservedFor]: reservedFor } }),
         ownerReferences: [controllerReference(runtimes, runtime)],
       },
       spec: {
@@ -148,8 +156,9 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
     informers.replicaSets.noteWrite(written, set.metadata.resourceVersion);
   }
 
-  async function retry(set: ReplicaSet): Promise<void> {
-    const marks = { ...set.metadata.annotations, [annotations.retriedAt]: timestamp(clock.now()) };
+  async function annotateSet(set: ReplicaSet, key: string, value: string | undefined): Promise<void> {
+    const { [key]: _old, ...others } = set.metadata.annotations ?? {};
+    const marks = value === undefined ? others : { ...others, [key]: value };
     const written = await setClient.update({ ...set, metadata: { ...set.metadata, annotations: marks } });
     informers.replicaSets.noteWrite(written, set.metadata.resourceVersion);
   }

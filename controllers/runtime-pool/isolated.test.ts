@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
+import { annotations } from "#api/labels.ts";
 import { makePod, makeReplicaSet, makeRuntime, type PodOptions } from "#controllers/scheduler/testing/builders.ts";
-import { isolatedTemplate, observeIsolated } from "./isolated.ts";
+import { type Claim, observeIsolated } from "./isolated.ts";
+import { isolatedTemplate } from "./isolated-template.ts";
 import { podTemplate } from "./pod-template.ts";
 
 /** The time at which the builders make a Pod start draining. */
@@ -13,7 +15,9 @@ function one(name: string) {
   const running = [{ name: "runtime", ready: false, restartCount: 0, state: { running: { startedAt: start } } }];
   const pod = { ...made, status: { ...made.status, containerStatuses: name === "starting" ? [] : running } };
   const pods = name === "unborn" ? [] : [{ pod, activeRuns: Number(name.includes("busy")), holdsWorkspace: false }];
-  return { set: { ...makeReplicaSet(), metadata: { uid: "uid", name } }, isCurrent: !name.includes("old"), pods };
+  const [, workspace] = /for (\w+)/.exec(name) ?? [];
+  const metadata = { uid: "uid", name, ...(workspace && { annotations: { [annotations.reservedFor]: workspace } }) };
+  return { set: { ...makeReplicaSet(), metadata }, isCurrent: !name.includes("old"), pods };
 }
 
 test.each<[string, string[], number, number, string[], number?]>([
@@ -37,6 +41,62 @@ test.each<[string, string[], number, number, string[], number?]>([
     change.kind === "create" ? "create" : `${change.kind} ${("pod" in change ? change.pod : change.set).metadata.name}`,
   );
   expect([reported, plan.nextDeadlineMs]).toEqual([changes, deadlineMs]);
+});
+
+const claim = (uid: string, more: Partial<Claim> = {}): Claim => ({
+  uid,
+  isBound: false,
+  hasContainers: false,
+  runsAhead: 0,
+  ...more,
+});
+const [bound, withContainers] = [claim("w", { isBound: true }), claim("w", { hasContainers: true })];
+
+test.each<[string, string[], Claim[], number, string[], number?]>([
+  [
+    "gets the warmest Pod, which is replaced",
+    ["starting", "fresh"],
+    [claim("w")],
+    2,
+    ["reserve fresh for w", "create"],
+  ],
+  ["gets a new Pod if none is unused", [], [claim("w")], 0, ["create for w"]],
+  ["with containers never gets a warm Pod", ["fresh"], [withContainers], 1, ["create for w"]],
+  [
+    "with containers displaces a warm Pod",
+    ["busy", "busy", "fresh"],
+    [withContainers],
+    1,
+    ["create for w", "drain fresh"],
+  ],
+  ["waits at the maximum", ["busy", "busy", "for v"], [claim("v"), claim("w")], 1, []],
+  ["leaves a Pod for a Run that has waited longer", ["fresh"], [claim("w", { runsAhead: 1 })], 1, ["create for w"]],
+  ["does not take the last slot from such a Run", ["busy", "busy"], [claim("w", { runsAhead: 1 })], 1, ["create"]],
+  ["keeps its Pod between Runs, also in a rollout or a drain", ["old draining for w"], [bound], 0, [], 1e9],
+  ["is not bound to an outdated Pod", ["old for w"], [claim("w")], 0, ["remove old for w"]],
+  ["loses a Pod that stays unready", ["unready for w"], [bound], 0, ["remove unready for w"], 120_000],
+  ["with containers decides how long they can take", ["unready for w"], [withContainers], 0, [], 1e9],
+  ["that is deleted releases its Pod", ["for w"], [], 1, ["drain for w", "create"]],
+  ["that is bound gets no second Pod", [], [bound], 0, []],
+  [
+    "gives way to a Run that took its Pod",
+    ["busy used for w"],
+    [claim("w")],
+    0,
+    ["reserve busy used for w", "create for w"],
+  ],
+])("a workspace %s", (_, names, claims, wanted, ...[expected, afterMs = 0]) => {
+  const wasUsed: (pod: { metadata: { name: string } }) => boolean = ({ metadata }) => metadata.name.includes("used");
+  const { changes } = observeIsolated(
+    { wanted, max: 3, wasUsed, claims, sets: names.map(one) },
+    Date.parse(start) + afterMs,
+  );
+  const reported = changes.map((change) => {
+    const workspace = change.kind === "create" ? change.reservedFor : change.kind === "reserve" && change.workspace;
+    const subject = change.kind !== "create" && ("pod" in change ? change.pod : change.set).metadata.name;
+    return [change.kind, subject, workspace && `for ${workspace}`].filter(Boolean).join(" ");
+  });
+  expect(reported).toEqual(expected);
 });
 
 test("an isolated Pod has its Runtime's sandbox, but not its claim, artifact port or cloud identity", () => {

@@ -1,19 +1,15 @@
 /**
- * Manages the Pods of Runs with `isolation: Pod`. Each Pod has a dedicated ReplicaSet and is deleted with it. A shared
- * ReplicaSet would choose which Pod to delete, and would pick a starting Pod instead of the used one.
+ * Manages single-use Pods, which serve one Run with `isolation: Pod` or one workspace with the mode `DedicatedPod`. Each Pod has a
+ * dedicated ReplicaSet and is deleted with it. A shared ReplicaSet would choose which Pod to delete, and would pick a starting Pod
+ * instead of the used one.
+ *
+ * The scheduler gives unused Pods to Runs, and this planner reserves them for workspaces. If both choose the same Pod, its agent accepts
+ * only the first of them.
  */
-import { annotations, labels } from "#api/labels.ts";
-import { dedicatedPaths, podContainers, podPaths, podVolumes } from "#api/pod-layout.ts";
+import { annotations } from "#api/labels.ts";
 import { parseTime } from "#api/time.ts";
-import { hasEnded, isDeleting, isReady } from "#controllers/pods.ts";
-import {
-  type Container,
-  conditionOf,
-  type Pod,
-  type PodTemplateSpec,
-  type ReplicaSet,
-  type VolumeMount,
-} from "#kube/builtin.ts";
+import { hasEnded, isDeleting, isReady, reservationOf } from "#controllers/pods.ts";
+import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
 import type { Plan, PoolChange, PoolPod } from "./observe.ts";
 
 /** How long a finished Pod is kept for log readers and for an assignment in flight, in milliseconds. */
@@ -24,12 +20,24 @@ const lingerMs = 30_000;
  */
 const unreadyMs = 120_000;
 
+/** A workspace that needs a dedicated Pod. */
+export interface Claim {
+  readonly uid: string;
+  readonly isBound: boolean;
+  /** Whether it specifies containers, so that it cannot use a warm Pod. */
+  readonly hasContainers: boolean;
+  /** The number of Runs that have waited longer for a Pod. */
+  readonly runsAhead: number;
+}
+
 export interface SeenIsolated {
   /** The desired number of unused Pods, which is the warm Pods plus one for each waiting Run. */
   readonly wanted: number;
   readonly max: number;
-  /** Whether a running Run was observed on the Pod. */
+  /** Whether a running Run with `isolation: Pod` was observed on the Pod. */
   readonly wasUsed: (pod: Pod) => boolean;
+  /** Oldest first. */
+  readonly claims?: readonly Claim[];
   readonly sets: readonly {
     readonly set: ReplicaSet;
     readonly isCurrent: boolean;
@@ -40,35 +48,65 @@ export interface SeenIsolated {
 /**
  * Determines the changes that the isolated Pods need.
  *
- * - S1: A Pod that has a Run is kept, whatever else changes.
+ * - S1: A Pod that has a Run or a workspace is kept, even if it is outdated.
  * - S2: If there are too few unused Pods and the maximum allows it, create more.
  * - S3: Drain a Pod that is used, outdated, unready for too long, or surplus. Remove such a ReplicaSet if it has no Pod.
  * - S4: Remove a Pod that has drained for long enough.
+ * - S5: Reserve an unused or new Pod for each workspace, but leave Pods for the Runs that have waited longer.
+ * - S6: End the reservation of a Pod that a Run took first.
  */
-export function observeIsolated({ wanted, max, wasUsed, sets }: SeenIsolated, now: number): Plan {
+export function observeIsolated({ wanted, max, wasUsed, claims = [], sets }: SeenIsolated, now: number): Plan {
   const changes: PoolChange[] = [];
   const deadlines: number[] = [];
   const isOver = (since: number | undefined, ms: number) => {
     if (since !== undefined && now < since + ms) deadlines.push(since + ms - now);
     return since !== undefined && now >= since + ms;
   };
-  const idle = sets
-    .filter(({ pods }) => pods.every(({ activeRuns }) => activeRuns === 0))
-    .map((one) => ({ ...one, pod: one.pods.find(({ pod }) => !isDeleting(pod) && !hasEnded(pod))?.pod }))
-    .sort((a, b) => warmth(b.pod) - warmth(a.pod));
-  let missing = Math.min(wanted, max - (sets.length - idle.length));
-  for (const { set, pod, isCurrent } of idle) {
+  const isBroken = (pod: Pod | undefined) => pod !== undefined && isOver(unreadySince(pod), unreadyMs);
+  const retire = ({ set, pod }: Candidate) => changes.push(pod ? { kind: "drain", pod } : { kind: "remove", set });
+  const waiting = new Map(claims.map((claim) => [claim.uid, claim]));
+  const unused: Candidate[] = [];
+  let free = max;
+  for (const { set, pods, isCurrent } of sets) {
+    const pod = pods.find(({ pod }) => !isDeleting(pod) && !hasEnded(pod))?.pod;
+    const isBusy = pods.some(({ activeRuns }) => activeRuns > 0);
+    const isUsed = pod !== undefined && wasUsed(pod);
     const drainingSince = parseTime(pod?.metadata.annotations?.[annotations.draining]);
-    if (drainingSince !== undefined) {
-      if (isOver(drainingSince, lingerMs)) changes.push({ kind: "remove", set });
-      continue;
+    const reservation = reservationOf(set);
+    const claim = isUsed ? undefined : waiting.get(reservation ?? "");
+    if (reservation !== undefined && isUsed) changes.push({ kind: "reserve", set, workspace: undefined });
+    else if (claim !== undefined) {
+      waiting.delete(claim.uid);
+      // The workspace reports containers that do not start, and then gives up its claim.
+      const isStarting = claim.hasContainers && !claim.isBound;
+      const isUseless = !claim.isBound && (drainingSince !== undefined || !isCurrent);
+      if (!isBusy && (isUseless || (!isStarting && isBroken(pod)))) changes.push({ kind: "remove", set });
+    } else if (!isBusy) {
+      if (drainingSince !== undefined) {
+        if (isOver(drainingSince, lingerMs)) changes.push({ kind: "remove", set });
+      } else if (reservation === undefined && isCurrent && !isUsed && !isBroken(pod)) unused.push({ set, pod });
+      else retire({ set, pod });
     }
-    const isFresh = isCurrent && (pod === undefined || !(wasUsed(pod) || isOver(unreadySince(pod), unreadyMs)));
-    if (isFresh && missing > 0) missing--;
-    else changes.push(pod === undefined ? { kind: "remove", set } : { kind: "drain", pod });
+    if (isBusy || claim !== undefined) free--;
   }
-  for (; missing > 0; missing--) changes.push({ kind: "create", replicas: 1 });
+  unused.sort((a, b) => warmth(b.pod) - warmth(a.pod));
+  for (const { uid, isBound, hasContainers, runsAhead } of waiting.values()) {
+    if (isBound || free <= runsAhead) continue;
+    const [warm] = hasContainers ? [] : unused.splice(runsAhead, 1);
+    changes.push(
+      warm ? { kind: "reserve", set: warm.set, workspace: uid } : { kind: "create", replicas: 1, reservedFor: uid },
+    );
+    free--;
+  }
+  const needed = Math.max(0, Math.min(wanted, free));
+  for (const surplus of unused.slice(needed)) retire(surplus);
+  for (let count = unused.length; count < needed; count++) changes.push({ kind: "create", replicas: 1 });
   return { changes, nextDeadlineMs: deadlines.length === 0 ? undefined : Math.min(...deadlines) };
+}
+
+interface Candidate {
+  readonly set: ReplicaSet;
+  readonly pod: Pod | undefined;
 }
 
 const warmth = (pod: Pod | undefined) => (pod === undefined ? 0 : isReady(pod) ? 2 : 1);
@@ -79,59 +117,4 @@ function unreadySince(pod: Pod): number | undefined {
   const started = parseTime(containerStatuses?.[0]?.state?.running?.startedAt);
   if (isReady(pod) || started === undefined) return undefined;
   return Math.max(started, parseTime(conditionOf(conditions, "Ready")?.lastTransitionTime ?? undefined) ?? 0);
-}
-
-const stateDirectory = "/agent-state";
-
-const withMovedVolume = ({ volumeMounts = [] }: Container): VolumeMount[] =>
-  volumeMounts.map((one) => (one.name === podVolumes.workspace ? { ...one, mountPath: dedicatedPaths.volume } : one));
-
-/**
- * Returns the pool's template without the parts that Pods or their programs would share: a workspace volume that outlives them,
- * and the artifact port. `/workspace` becomes a directory for the user, and the only Run has no neighbours to protect.
- */
-export function isolatedTemplate({ metadata, spec }: PodTemplateSpec, mountHome = false): PodTemplateSpec {
-  const initContainers = (spec.initContainers ?? []).map((one) =>
-    one.name !== podContainers.agent
-      ? one
-      : {
-          ...one,
-          args: [
-            ...(one.args ?? []).filter((arg) => !/^--(artifact-port|workspace-root)=/.test(arg)),
-            `--workspace-root=${dedicatedPaths.volume}`,
-            `--one-run=${stateDirectory}/run`,
-          ],
-          // The agent's postStart hook creates this directory before the kubelet mounts it.
-          env: [
-            ...(one.env ?? []),
-            { name: "KRUNTIMES_USER_WORKSPACE", value: `${dedicatedPaths.volume}/${dedicatedPaths.userWorkspace}` },
-          ],
-          volumeMounts: [...withMovedVolume(one), { name: podVolumes.agentState, mountPath: stateDirectory }],
-        },
-  );
-  const volumes = (spec.volumes ?? []).map((one) =>
-    one.name === podVolumes.workspace && !("emptyDir" in one || "ephemeral" in one)
-      ? { name: one.name, emptyDir: {} }
-      : one,
-  );
-  const workspace = {
-    name: podVolumes.workspace,
-    mountPath: podPaths.workspace,
-    subPath: dedicatedPaths.userWorkspace,
-  };
-  const home = { name: podVolumes.workspace, mountPath: "/home", subPath: "home" };
-  const containers = spec.containers.map((one) =>
-    one.name === podContainers.runtime
-      ? {
-          ...one,
-          ...(one.args && { args: one.args.filter((arg) => !/^--(confinement|workspace-root|storage)=/.test(arg)) }),
-          volumeMounts: [...withMovedVolume(one), workspace, ...(mountHome ? [home] : [])],
-        }
-      : one,
-  );
-  const { [labels.confinement]: _mode, ...otherLabels } = metadata?.labels ?? {};
-  return {
-    metadata: { ...metadata, labels: { ...otherLabels, [labels.isolation]: "Pod" } },
-    spec: { ...spec, initContainers, containers, volumes: [...volumes, { name: podVolumes.agentState, emptyDir: {} }] },
-  };
 }

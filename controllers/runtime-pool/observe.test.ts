@@ -71,6 +71,7 @@ function words(given: Seen): string[] {
       case "grow":
         return `grow ${change.set.metadata.name} to ${change.replicas}`;
       case "retry":
+      case "reserve":
       case "remove":
         return `${change.kind} ${change.set.metadata.name}`;
       default:

@@ -32,7 +32,9 @@ export type Marks = Readonly<Record<string, string | null>>;
 
 /** One change to the pool. Each change is idempotent, and is recomputed from the observed state. */
 export type PoolChange =
-  | { readonly kind: "create"; readonly replicas: number }
+  | { readonly kind: "create"; readonly replicas: number; readonly reservedFor?: string }
+  /** Reserves an isolated Pod for the workspace with this UID, or ends the reservation. */
+  | { readonly kind: "reserve"; readonly set: ReplicaSet; readonly workspace: string | undefined }
   /** Marks a Pod as draining, so that it gets no new work, or removes the mark. */
   | { readonly kind: "drain"; readonly pod: Pod }
   | { readonly kind: "undrain"; readonly pod: Pod }

@@ -28,7 +28,7 @@ export interface ClusterSettings {
 }
 
 /** The directory of the programs in the kruntimes image. */
-const imagePrograms = "/usr/lib/kruntimes";
+export const imagePrograms = "/usr/lib/kruntimes";
 
 /** The exact lifetime does not matter, because the kubelet replaces a token after 80% of its lifetime. */
 const tokenSeconds = 3600;

@@ -3,6 +3,7 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { keyOf } from "#api/meta.ts";
+import { isDedicated } from "#api/workspace-pod.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { isOfRunningJob, isPending, podsForJobs } from "#controllers/persistent-workspace/jobs.ts";
 import { poolKey, workloadOf } from "#controllers/scheduler/workload.ts";
@@ -77,15 +78,18 @@ export function poolUsage(informers: Informers) {
     };
   }
 
+  const sharedWorkspaces = (runtime: Runtime) =>
+    informers.workspaces.byIndex("runtime", keyOf(runtime)).filter((one) => !isDedicated(one));
+
   /** Returns the number of Pods that the workspaces need before they are bound, or 0 if no workspace is waiting. */
   function podsForWorkspaces(runtime: Runtime): number {
-    const workspaces = informers.workspaces.byIndex("runtime", keyOf(runtime));
+    const workspaces = sharedWorkspaces(runtime);
     return workspaces.some(isPending) ? Math.max(1, podsForJobs(runtime, workspaces)) : 0;
   }
 
-  /** Returns the status fields that count the waiting work. A job creates no Run until its workspace is bound. */
+  /** Returns the status fields that count the waiting work. */
   function waitingOf(runtime: Runtime, backlog: Backlog) {
-    const unbound = informers.workspaces.byIndex("runtime", keyOf(runtime)).filter(isPending);
+    const unbound = sharedWorkspaces(runtime).filter(isPending);
     return { waitingRuns: pendingRuns.get(keyOf(runtime)) ?? 0, waitingForPods: backlog.count + unbound.length };
   }
 

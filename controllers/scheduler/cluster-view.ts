@@ -4,6 +4,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { group, labels } from "#api/labels.ts";
 import { listedKeys } from "#api/references.ts";
 import { capacityOf } from "#api/runtimes.ts";
+import { reservationOf } from "#controllers/pods.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { describeStore } from "#stores/descriptors.ts";
 import type { Ledger } from "./ledger.ts";
@@ -70,7 +71,8 @@ export class ClusterView implements World {
     const owner = (set: ReplicaSet | undefined) =>
       set?.metadata.ownerReferences?.find((one) => one.kind === "Runtime" && one.apiVersion.startsWith(`${group}/`));
     const [before, now] = [owner(old), owner(next)];
-    if (old?.metadata.uid === next?.metadata.uid && before?.uid === now?.uid) return; // only its counts changed
+    const isSame = old?.metadata.uid === next?.metadata.uid && before?.uid === now?.uid;
+    if (isSame && reservationOf(old) === reservationOf(next)) return; // only its counts changed
     const namespace = (next ?? old)?.metadata.namespace;
     for (const name of new Set([before?.name, now?.name])) {
       if (name !== undefined) this.#reviewPods(poolKey(namespace, name));

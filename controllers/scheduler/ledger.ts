@@ -57,7 +57,7 @@ export class Ledger {
     const slot = this.#slotOf(view.key);
     if (slot.view !== undefined && slot.view.pool !== view.pool) this.#leavePool(slot);
     slot.view = view;
-    if (view.availability !== "available") this.#dropHold(slot);
+    if (view.availability !== "available" || view.reserved) this.#dropHold(slot);
     this.#poolOf(view.pool).place(slot);
   }
 

@@ -5,7 +5,7 @@ import { isReservedVolume, podContainers, podVolumes } from "#api/pod-layout.ts"
 import { type Amounts, wholeNumbers } from "#api/quantity.ts";
 import { referenceKey } from "#api/references.ts";
 import { capacityOf } from "#api/runtimes.ts";
-import { hasEnded, isDeleting, isDraining, isIsolated, isReady } from "#controllers/pods.ts";
+import { hasEnded, isDeleting, isDraining, isIsolated, isReady, reservationOf } from "#controllers/pods.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { describeStore, storeOfPod } from "#stores/descriptors.ts";
 import { poolKey } from "./workload.ts";
@@ -33,8 +33,10 @@ export interface PodView {
   readonly node?: string;
   readonly availability: Availability;
   readonly capacity: Amounts;
-  /** The Pod serves exactly one Run with `isolation: Pod`. */
+  /** The Pod serves exactly one Run with `isolation: Pod`, or one workspace. */
   readonly isolated?: true;
+  /** The isolated Pod is reserved for a workspace. */
+  readonly reserved?: true;
   /** The Pod is ready only if it confines its Runs. */
   readonly requiresConfinement?: true;
   /** Keys of the Secrets and ConfigMaps that its agent can read. */
@@ -83,6 +85,7 @@ export function viewPod(
     availability: availabilityOf(pod, replicaSet, runtimeUID),
     capacity: capacityOfPod(pod),
     ...(isIsolated(pod) && { isolated: true }),
+    ...(isIsolated(pod) && reservationOf(setOf(pod, replicaSet)) !== undefined && { reserved: true }),
     ...(pod.metadata.labels?.[labels.confinement] === "Required" && { requiresConfinement: true }),
     references: referencesOfPod(pod),
     store: describeStore(storeOfPod(pod)),
@@ -124,13 +127,16 @@ export function isReadyEarly(pod: Pod): boolean {
   return initial.at(-1)?.name === podContainers.agent && initial.every(({ ready }) => ready);
 }
 
-/** Verifies the chain of owners by UID, because anyone who can create Pods can set a label. */
-function isOwned(pod: Pod, replicaSet: (name: string) => ReplicaSet | undefined, runtimeUID: string): boolean {
+function setOf(pod: Pod, replicaSet: (name: string) => ReplicaSet | undefined): ReplicaSet | undefined {
   const owner = pod.metadata.ownerReferences?.find((one) => one.controller === true && one.kind === "ReplicaSet");
   const set = owner === undefined ? undefined : replicaSet(owner.name);
-  if (set === undefined || set.metadata.uid !== owner?.uid) return false;
+  return set?.metadata.uid === owner?.uid ? set : undefined;
+}
+
+/** Verifies the chain of owners by UID, because anyone who can create Pods can set a label. */
+function isOwned(pod: Pod, replicaSet: (name: string) => ReplicaSet | undefined, runtimeUID: string): boolean {
   return (
-    set.metadata.ownerReferences?.some(
+    setOf(pod, replicaSet)?.metadata.ownerReferences?.some(
       (one) =>
         one.controller === true &&
         one.kind === "Runtime" &&

@@ -3,7 +3,7 @@ import { resolveArtifacts } from "#workflows/artifacts.ts";
 import { type ChildRunResult, childRun, childRunNameOf, stepRun } from "#workflows/child-run.ts";
 import { chainOf, type StepPlan } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
-import { headOf, type JobContext, runtimeNameOf, workspaceNameOf } from "./job-context.ts";
+import { containerOf, headOf, type JobContext, runtimeNameOf, workspaceNameOf } from "./job-context.ts";
 import { ownValues, type StepListContext, stepEnv } from "./steps/context.ts";
 import { stepRunners } from "./steps/runners.ts";
 
@@ -71,7 +71,7 @@ export function buildRun(
   const found = seen.runtimeOf(runtime.value);
   return childRun({
     ...child,
-    language: found && runtimeLanguage(found.spec),
+    language: found && (containerOf(context) ? "sh" : runtimeLanguage(found.spec)),
     values: values.values,
     env: { ...inherited.env, ...env.env },
     ownAbove: parent?.env.keys(),

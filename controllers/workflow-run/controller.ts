@@ -38,6 +38,7 @@ export interface WorkflowSettings {
   readonly workspaceTtlSeconds: number;
   /** Whether spec.shutdown, and changes to spec.suspend after the start, are honored. By default they are. */
   readonly deprecatedFields?: "honour" | "ignore";
+  readonly hasContainers?: Seen["hasContainers"];
 }
 
 /** The in-memory state for a run. Losing it costs only a little time. */
@@ -241,6 +242,7 @@ export function createWorkflowRunController(
       batches: await find(run, ownBatches, namedBatches(run), informers.batches, client.of(batches)),
       relatives: () => family.relativesOf(run),
       runtimeOf: (name) => informers.runtimes.get(`${run.metadata.namespace}/${name}`),
+      hasContainers: settings.hasContainers,
       turns: turnsOf(run),
       refused: memory.refused,
       sightings: memory.sightings,

@@ -6,6 +6,7 @@ import { type KubeObject, keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { autoscalingOf } from "#api/runtimes.ts";
 import { boundOf } from "#api/schema.ts";
+import { isDedicated } from "#api/workspace-pod.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import type { Informer } from "#kube/informer.ts";
@@ -23,6 +24,7 @@ import { buildRun } from "./build-run.ts";
 import { childKinds } from "./child-kinds.ts";
 import { followUps } from "./follow-ups.ts";
 import { type JobContext, jobContext, runtimeNameOf } from "./job-context.ts";
+import { podOf } from "./job-pod.ts";
 import type { Seen } from "./seen.ts";
 import { stepListOf } from "./steps/context.ts";
 import { neverClaimed } from "./steps/observe-script.ts";
@@ -80,7 +82,11 @@ export function createEffects(
         const runtime = runtimeNameOf(context);
         if (!runtime.ok) return;
         const job = { id: effect.job, runsOn: runtime.value };
-        const workspace = childWorkspace({ owner: seen.run, job, jobAttempt: attempt, collision });
+        const planned = podOf(context, runtime.value);
+        const input = { owner: seen.run, job, jobAttempt: attempt, collision };
+        const workspace = childWorkspace({ ...input, pod: planned.ok ? planned.pod : undefined });
+        // The Runtime has changed since the job was checked.
+        if (!planned.ok) return refuse(seen, workspace, planned.message);
         if (await create(seen, workspace, workspaceClient, informers.workspaces)) return;
         // A child Run must never refer to another owner's workspace, so the remaining effects wait for the next pass.
         const taken = await orNothing(workspaceClient.get({ namespace, name: workspace.metadata.name }));
@@ -165,10 +171,14 @@ export function createEffects(
         recordEvent(recorder, workflowRuns, seen.run, { type: "Warning", reason: "ChildRefused", message });
       }
       if (!isRefusal(error)) throw error;
-      wiring.onRefused(seen.run, object.metadata.name, error.message);
-      wiring.again(seen.run);
+      refuse(seen, object, error.message);
     }
     return true;
+  }
+
+  function refuse({ run }: Seen, child: { readonly metadata: { readonly name: string } }, message: string): void {
+    wiring.onRefused(run, child.metadata.name, message);
+    wiring.again(run);
   }
 
   async function deleteUnclaimed(run: Run): Promise<void> {
@@ -199,6 +209,15 @@ export function createEffects(
     }
   }
 
+  /** Deleting a workspace releases its dedicated Pod. */
+  async function deleteWorkspace(workspace: PersistentWorkspace): Promise<void> {
+    try {
+      await workspaceClient.delete(workspace.metadata, { preconditions: { uid: workspace.metadata.uid } });
+    } catch (error) {
+      if (!isNotFound(error) && !isConflict(error)) throw error; // deleted, or replaced by an object with the same name
+    }
+  }
+
   /** A finished job's files must not keep a Pod that autoscaling would otherwise remove, or keep a Pod's disk full. */
   function ttlSecondsOf({ metadata, spec }: PersistentWorkspace, fillers: readonly Run[]): number {
     if (fillers.some((run) => run.spec.workspace?.name === metadata.name)) return 0;
@@ -221,6 +240,7 @@ export function createEffects(
         name: workspace.metadata.name,
         do: async () => {
           if (isAsked()) return;
+          if (isDedicated(workspace)) return deleteWorkspace(workspace);
           const spec = { ttlSecondsAfterUnused: ttlSecondsOf(workspace, fillers) };
           const patch = { metadata: { uid: workspace.metadata.uid }, spec };
           await patchChild(workspaceClient, informers.workspaces, workspace, patch);

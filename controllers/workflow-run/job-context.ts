@@ -1,11 +1,12 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { ConcurrencyStatus, JobStatus } from "#api/kinds/workflow-run.ts";
+import { isDedicated } from "#api/workspace-pod.ts";
 import type { JobFields } from "#machines/job-status.ts";
 import { childWorkspaceName } from "#workflows/child-workspace.ts";
 import { type EnvResult, evaluateEnv } from "#workflows/env.ts";
-import type { ContextValues, Evaluated } from "#workflows/expressions/evaluate.ts";
+import { type ContextValues, type Evaluated, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { planOf } from "#workflows/matrix.ts";
-import { chainOf, type JobPlan, type RunValues, type WorkflowPlan } from "#workflows/plan.ts";
+import { chainOf, type JobContainer, type JobPlan, type RunValues, type WorkflowPlan } from "#workflows/plan.ts";
 import { runtimeName } from "#workflows/runtime-name.ts";
 import { headValues, type Instance, memberOf, runValues } from "#workflows/values.ts";
 import type { Found, Seen } from "./seen.ts";
@@ -66,9 +67,44 @@ export function runtimeNameOf(context: JobContext): Evaluated {
   const work = chainOf(context.job);
   if (work === undefined) return { ok: false, message: "it has no steps" };
   const { dialect } = context.values;
+  const container = containerOf(context);
+  if (container !== undefined) return { ok: true, value: container.runtime };
   if (dialect && work.runsOn.text === "") return dialect.runtimeName(context.job, headOf(context));
   if (work.runsOn.expressions.length === 0) return { ok: true, value: work.runsOn.text };
   return runtimeName(work.runsOn, headOf(context), work.isImage);
+}
+
+/** Whether the job asks for a dedicated Pod of this Runtime, or gets one by default. */
+export function isIsolatedOn({ job, seen }: JobContext, runtime: string): boolean {
+  const isolation = chainOf(job)?.isolation;
+  return isolation === undefined
+    ? seen.runtimeOf(runtime)?.spec.isolatedPods?.defaultForJobs === true
+    : isolation === "Pod";
+}
+
+/** Returns the job's current workspace, if it exists. */
+export function ownWorkspace(context: JobContext): PersistentWorkspace | undefined {
+  const found = workspaceOf(context, memberOf(context.jobs, context.job.id) ?? {});
+  return found.kind === "owned" ? found.object : undefined;
+}
+
+/** Returns the image of a job that runs in its `container`. The job's workspace decides, because the Runtime can change later. */
+export function containerOf(context: JobContext): JobContainer | undefined {
+  const written = writtenContainer(context);
+  const spec = written && ownWorkspace(context)?.spec;
+  if (spec === undefined) return written && isIsolatedOn(context, written.runtime) ? written : undefined;
+  return spec.pod?.image === undefined ? undefined : { runtime: spec.runtime, image: spec.pod.image };
+}
+
+/** Returns the job's `container`, with the Runtime of its `runs-on`. */
+function writtenContainer(context: JobContext): JobContainer | undefined {
+  const { seen, job, values } = context;
+  if (!seen.hasContainers) return undefined;
+  if (values.dialect) return values.dialect.container(job, () => headOf(context));
+  const host = chainOf(job)?.host;
+  if (host === undefined) return undefined;
+  const [runtime, image] = [runtimeName(host.runsOn, headOf(context)), evaluateTemplate(host.image, headOf(context))];
+  return runtime.ok && image.ok ? { runtime: runtime.value, image: image.value } : undefined;
 }
 
 /** Returns the timeout of the job, in milliseconds. */
@@ -97,8 +133,22 @@ export function workspaceNameOf(
 /** Returns why a job's files are unavailable, or undefined if they exist or the workspace is still being bound. */
 export function whyUnavailable(found: Found<PersistentWorkspace>): string | undefined {
   const phase = found.kind === "owned" ? (found.object.status?.phase ?? "Pending") : "Released";
-  if (phase === "Lost") return "the job's Pod was lost, along with its files";
+  if (phase === "Lost") return startFailure(found) ?? "the job's Pod was lost, along with its files";
   return phase === "Released" ? "the job's files were deleted" : undefined;
+}
+
+/** Returns why a job that has no files yet needs another workspace. Its workspace can be older than a Runtime that isolates jobs. */
+export function whyReplaced(context: JobContext, found: Found<PersistentWorkspace>): string | undefined {
+  if (found.kind !== "owned" || startFailure(found) !== undefined) return undefined;
+  const runtimes = isDedicated(found.object) ? [] : [found.object.spec.runtime, writtenContainer(context)?.runtime];
+  const lacksIsolation = runtimes.some((runtime) => runtime !== undefined && isIsolatedOn(context, runtime));
+  return lacksIsolation ? "the job's Runtime requires a dedicated Pod" : whyUnavailable(found);
+}
+
+/** Returns why the dedicated Pod of a workspace could not start. A new workspace would fail in the same way. */
+export function startFailure(found: Found<PersistentWorkspace>): string | undefined {
+  const status = found.kind === "owned" ? found.object.status : undefined;
+  return status?.reason === "PodStartFailed" ? (status.message ?? "") : undefined;
 }
 
 /** Looks up the object that has the workspace name of a job's current attempt. */

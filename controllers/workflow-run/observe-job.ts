@@ -18,10 +18,13 @@ import {
   type JobContext,
   jobTimeoutMs,
   runtimeNameOf,
+  startFailure,
+  whyReplaced,
   whyUnavailable,
   workspaceNameOf,
   workspaceOf,
 } from "./job-context.ts";
+import { podOf } from "./job-pod.ts";
 import {
   type JobSeen,
   needsObservers,
@@ -82,7 +85,7 @@ export const jobObservers: Observers<typeof jobMachine, StepsSeen> = {
   },
   EMPTY_WORKSPACE_LOST(seen, job) {
     const found = unusedWorkspace(seen, job)?.found;
-    const message = found?.kind === "owned" ? whyUnavailable(found) : undefined;
+    const message = found && whyReplaced(seen.context, found);
     return message === undefined ? undefined : { message, now: seen.context.now };
   },
   WORKSPACE_MISSING(seen, job) {
@@ -90,14 +93,23 @@ export const jobObservers: Observers<typeof jobMachine, StepsSeen> = {
     return workspace?.found.kind === "absent" && !seen.context.seen.refused.has(workspace.name) ? {} : undefined;
   },
   NAME_TAKEN: (seen, job) => observeTaken(seen.context, "PersistentWorkspace", unusedWorkspace(seen, job)),
-  WORKSPACE_REFUSED: (seen, job) => observeRefusal(seen.context, unusedWorkspace(seen, job), seen.budget),
+  WORKSPACE_REFUSED(seen, job) {
+    const { context, budget } = seen;
+    const workspace = unusedWorkspace(seen, job);
+    const failure = workspace && startFailure(workspace.found);
+    if (failure !== undefined) return { reason: "PodStartFailed", message: budget.fit(failure), now: context.now };
+    const refusal = observeRefusal(context, workspace, budget);
+    return refusal && { ...refusal, reason: "ChildRefused" };
+  },
 };
 
-/** Finds a missing prerequisite of a due job: the name of its Runtime, its artifacts, or a store shared with their producers. */
+/** Finds a missing prerequisite of a due job: the name of its Runtime, its services, its artifacts, or a store shared with their producers. */
 function missingPart(context: JobContext): StartError | undefined {
   const { seen, plan, job, jobs } = context;
   const runtime = runtimeNameOf(context);
   if (!runtime.ok) return { reason: "ExpressionFailed", message: `runs-on: ${runtime.message}` };
+  const pod = podOf(context, runtime.value);
+  if (!pod.ok) return { reason: "ExpressionFailed", message: pod.message };
   const artifacts = resolveArtifacts(job, jobs, headOf(context));
   if (!artifacts.ok) return { reason: artifacts.reason, message: artifacts.message };
   const ownerOf = (name: string) => storeOwner(seen.runtimeOf(name));

@@ -63,6 +63,8 @@ export interface Seen {
   /** The other runs that belong to the current attempt of the same top-level run. */
   relatives?(): readonly WorkflowRun[];
   runtimeOf(name: string): Runtime | undefined;
+  /** Whether the cluster can run container images, which a local cluster cannot. */
+  readonly hasContainers?: boolean | undefined;
   /** The API server's responses for rejected children, by name. */
   readonly refused: ReadonlyMap<string, string>;
   /** When this process first saw a child Run, by UID, milliseconds since the epoch. */

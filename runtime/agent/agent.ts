@@ -40,6 +40,9 @@ const removals = 4;
 /** How long a terminating Pod waits for its store to accept the last logs. */
 const keepLogsMs = 15_000;
 
+/** Marks the user of an isolated Pod as a workspace, all of whose Runs the Pod accepts. */
+const workspacePrefix = "workspace/";
+
 /** Returns whether a Run is claimed and not finished. */
 const isAtWork = ({ status }: Run) => ["Running", "Ready", "Finalizing"].includes(status?.phase ?? "");
 
@@ -207,10 +210,10 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   function refusalOf(runner: AttemptRunner): string | undefined {
     if (draining) return `Pod ${self.pod} is draining`;
     const isIsolated = runner.run.spec.isolation === "Pod";
-    if (isIsolated !== (deps.oneRun !== undefined))
+    if (deps.oneRun === undefined ? isIsolated : !isIsolated && runner.workspace === undefined)
       return `Pod ${self.pod} is ${isIsolated ? "shared" : "reserved for an isolated Run"}`;
-    if (deps.oneRun?.take(`${runner.runUid}/${runner.epoch}`) === false)
-      return `Pod ${self.pod} is single-use and has already accepted a Run`;
+    const user = isIsolated ? `${runner.runUid}/${runner.epoch}` : `${workspacePrefix}${runner.workspace}`;
+    if (deps.oneRun?.take(user) === false) return `Pod ${self.pod} is single-use and has already accepted a Run`;
     const others = [...runners.values()].filter((other) => other !== runner && !other.done);
     const lacking = fits(
       self.capacity,
@@ -357,7 +360,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
         if (ready) logger.warn("the executor stopped responding", { error });
         else logger.debug("the executor is not responding", { error });
       }
-      const isSpent = deps.oneRun?.isTaken && runners.size === 0;
+      const isSpent = deps.oneRun?.user?.startsWith(workspacePrefix) === false && runners.size === 0;
       setReady(healthy && !draining && !isSpent);
       await sleep(clock, ready || isSpent ? healthIntervalMs : firstHealthIntervalMs * 5, life.signal);
     }

@@ -32,11 +32,12 @@ export interface Collections {
   end(id: ExecutionId): Promise<void>;
 }
 
-/** Tracks the single assignment of an isolated Pod, across agent restarts. */
+/** Tracks the only user of an isolated Pod, which is one assignment of a Run or one workspace, across agent restarts. */
 export interface OneRun {
-  readonly isTaken: boolean;
-  /** @returns false if the Pod has already had another assignment */
-  take(assignment: string): boolean;
+  /** Undefined while the Pod is unused. */
+  readonly user: string | undefined;
+  /** @returns false if the Pod has already had another user */
+  take(user: string): boolean;
 }
 
 /** The agent's dependencies and identity. */

@@ -14,7 +14,7 @@ import { krtStartup } from "./parts/krt.ts";
 import { backlog, idle, taskRuns, workflows } from "./parts/runs.ts";
 import { firstCommand, sessions } from "./parts/sessions.ts";
 import { stepRunner } from "./parts/step-runner.ts";
-import { hugeRun, matrices, stepLatency } from "./parts/steps.ts";
+import { hugeRun, isolatedJob, matrices, stepLatency } from "./parts/steps.ts";
 import { scheduler } from "./scheduler.ts";
 import { openSite, type Site } from "./site.ts";
 import type { Table } from "./table.ts";
@@ -30,6 +30,7 @@ const onCluster: Record<string, (site: Site, table: Table, repeats: number, opti
   backlog,
   workflows,
   steps: stepLatency,
+  "isolated-job": isolatedJob,
   matrices,
   "huge-run": hugeRun,
   batches,

@@ -18,6 +18,7 @@ export const batchJob: JobKind<BatchWork> = {
   foreign: {
     with: "Use env to set variables. The with field only passes inputs to a called Workflow.",
     outputs: `Remove it. The job has the outputs ${batchOutputs.join(", ")}.`,
+    isolation: "Remove it. The items of a Batch run in shared Pods.",
     timeout: "Set batch.itemTimeout, or the timeout of the WorkflowRun.",
   },
   inheritsEnv: true,

@@ -44,9 +44,20 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
     errors.push(...wrong);
     return { ...step, artifacts: references };
   });
-  const { resources } = job;
+  const { resources, isolation } = job;
+  const host = job.host === undefined ? undefined : compileTemplate(job.host, scopes.head, under(path, "runs-on"));
+  const image = compileTemplate(job["runs-on"] ?? "", scopes.head, at).template;
   return {
-    work: { kind: "steps", runsOn, ...(resources && { resources }), ...(isImage && { isImage }), steps: withArtifacts },
+    work: {
+      kind: "steps",
+      runsOn,
+      ...(resources && { resources }),
+      ...(isolation && { isolation }),
+      ...(isImage && { isImage }),
+      // Earlier versions ignored runs-on next to a container, so an invalid value cannot be an error.
+      ...(host?.errors.length === 0 && { host: { runsOn: host.template, image } }),
+      steps: withArtifacts,
+    },
     errors,
   };
 }

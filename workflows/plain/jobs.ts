@@ -68,7 +68,7 @@ function plainJob({ steps, needs: written = [], ...job }: JobSpec, around: Norma
   );
   return {
     ...head,
-    ...(inside && { "runs-on": inside.image, env: { ...inside.env, ...job.env } }),
+    ...(inside && { "runs-on": inside.image, host: job["runs-on"], env: { ...inside.env, ...job.env } }),
     steps: [...services, ...plainSteps(steps, around)],
   };
 }

@@ -15,12 +15,18 @@ import { limitWarnings, readResult } from "#workflows/github/plan/result.ts";
 import type { GithubValues } from "#workflows/github/plan/run-values.ts";
 import { type RunnerInputs, runnerSpec } from "#workflows/github/plan/runner-run.ts";
 import { githubToken, secretsIn, secretVariable } from "#workflows/github/plan/secrets.ts";
+import { serviceContainers, withServicesInPod } from "#workflows/github/plan/service-containers.ts";
 import type { BuiltInWork, GithubWork } from "#workflows/plan.ts";
-import { headOf, type JobContext, runtimeNameOf } from "../job-context.ts";
+import { headOf, isIsolatedOn, type JobContext, ownWorkspace, runtimeNameOf } from "../job-context.ts";
 import { ownValues, resultSoFar, stepEnv } from "./context.ts";
-import type { BuiltSpec, RunnerStep, StepReport, StepRunner } from "./runner.ts";
+import type { BuiltSpec, JobService, RunnerStep, StepReport, StepRunner } from "./runner.ts";
 
-export const githubRunner: StepRunner = { runSpec: runnerRunSpec, report: reportOf, title: titleOf };
+export const githubRunner: StepRunner = {
+  runSpec: runnerRunSpec,
+  services: servicesOf,
+  report: reportOf,
+  title: titleOf,
+};
 
 const githubRunOf = ({ values }: JobContext) => (values as Partial<GithubValues>).githubRun;
 
@@ -30,8 +36,9 @@ function runnerRunSpec(input: RunnerStep, work: GithubWork | BuiltInWork, runtim
   if (runtime === undefined)
     return { ok: false, reason: "RuntimeNotFound", message: `there is no Runtime "${runtimeName}"` };
   try {
-    const { call, ...inputs } =
-      work.kind === "github" ? githubInputs(input, work, runtime) : builtInInputs(input, work);
+    const { call: plain, ...inputs } = inputsOf(input, work, runtime);
+    const call =
+      startsServices(context, work) && hasServiceContainers(context, runtimeName) ? withServicesInPod(plain) : plain;
     const owner = { name: runtimeName, spec: runtime.spec };
     const artifacts =
       call.downloads && stageArtifacts(availableArtifacts(context, status), call.downloads.query, owner);
@@ -41,10 +48,35 @@ function runnerRunSpec(input: RunnerStep, work: GithubWork | BuiltInWork, runtim
   }
 }
 
-const hasSecrets = ({ spec }: Runtime): boolean => spec.secrets?.includes(workflowSecrets) === true;
+const inputsOf = (input: RunnerStep, work: GithubWork | BuiltInWork, runtime: Runtime | undefined) =>
+  work.kind === "github" ? githubInputs(input, work, runtime) : builtInInputs(input, work);
+
+const startsServices = ({ job }: JobContext, work: GithubWork | BuiltInWork): boolean =>
+  work.kind === "github"
+    ? work.step.phase === "setup" && job.github?.services !== undefined
+    : work.task.phase === "setup";
+
+/** The first Run of a job is built in the same pass as its workspace. */
+function hasServiceContainers(context: JobContext, runtimeName: string): boolean {
+  const workspace = ownWorkspace(context);
+  if (workspace !== undefined) return workspace.spec.pod?.services !== undefined;
+  return context.seen.hasContainers === true && isIsolatedOn(context, runtimeName);
+}
+
+function servicesOf(input: RunnerStep, work: GithubWork | BuiltInWork, runtimeName: string): readonly JobService[] {
+  if (!startsServices(input.context, work)) return [];
+  const { call, env } = inputsOf(input, work, input.context.seen.runtimeOf(runtimeName));
+  return serviceContainers(call.request, env);
+}
+
+const hasSecrets = (runtime: Runtime | undefined): boolean => runtime?.spec.secrets?.includes(workflowSecrets) === true;
 
 /** As on GitHub, a secret that does not exist is empty. */
-function githubInputs(input: RunnerStep, work: GithubWork, runtime: Runtime): RunnerInputs & { call: RunnerCall } {
+function githubInputs(
+  input: RunnerStep,
+  work: GithubWork,
+  runtime: Runtime | undefined,
+): RunnerInputs & { call: RunnerCall } {
   const step = stepInput(input, work);
   const call = githubCall(step);
   const variables = Object.entries(step.run.settings.runner ?? {}).map(([name, value]) => ({ name, value }));

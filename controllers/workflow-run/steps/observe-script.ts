@@ -10,7 +10,7 @@ import type { StepPlan } from "#workflows/plan.ts";
 import { type Budget, bytesOf } from "../budget.ts";
 import { buildRun, runNameOf } from "../build-run.ts";
 import { holds, notMet } from "../conditions.ts";
-import { type JobContext, whyUnavailable, workspaceOf } from "../job-context.ts";
+import { type JobContext, whyReplaced, whyUnavailable, workspaceOf } from "../job-context.ts";
 import { messageOf } from "../waiting.ts";
 import {
   firstSeen,
@@ -97,8 +97,12 @@ export const stepObservers: Observers<typeof stepMachine, StepContext> = {
   EMPTY_WORKSPACE_LOST(seen, step) {
     // A new Run is useless unless the job gets a new workspace.
     if (!ownedObject(seen.child) || !noStepEnded(seen.job.steps ?? []) || !hasNamesLeft(seen.job)) return undefined;
-    const loss = lossBeforeClaim(seen, step);
-    return loss && { ...loss, runName: nextName(seen, step) };
+    const { context, job } = seen;
+    const workspace = workspaceOf(context, job);
+    const message = workspace.kind === "owned" ? whyReplaced(context, workspace) : lostFiles(context, job);
+    return message !== undefined && isUnclaimed(seen, step)
+      ? { message, runName: nextName(seen, step), now: context.now }
+      : undefined;
   },
   CHILD_MISSING: (seen, step) => observeMissing(seen.context, requested(seen, step)),
   CHILD_SEEN(seen, step) {
@@ -130,12 +134,15 @@ function lostFiles(context: JobContext, job: JobStatus): string | undefined {
 export const neverClaimed = (run: Run): boolean =>
   (run.status?.attempt ?? 0) === 0 && (run.status?.phase ?? "Pending") === "Pending";
 
-/** Reports files that were lost before the step's Run was created or claimed. */
-function lossBeforeClaim(seen: StepContext, step: StepFields) {
+function isUnclaimed(seen: StepContext, step: StepFields): boolean {
   const child = requested(seen, step);
   const run = ownedObject(child);
-  const isUnclaimed = run ? neverClaimed(run) : child !== undefined && step.startTime === undefined;
-  const message = isUnclaimed ? lostFiles(seen.context, seen.job) : undefined;
+  return run ? neverClaimed(run) : child !== undefined && step.startTime === undefined;
+}
+
+/** Reports files that were lost before the step's Run was created or claimed. */
+function lossBeforeClaim(seen: StepContext, step: StepFields) {
+  const message = isUnclaimed(seen, step) ? lostFiles(seen.context, seen.job) : undefined;
   return message === undefined ? undefined : { message, now: seen.context.now };
 }
 

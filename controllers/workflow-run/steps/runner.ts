@@ -1,3 +1,4 @@
+import type { PodService } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import type { ChildRunResult, StepRunSpec } from "#workflows/child-run.ts";
@@ -18,10 +19,20 @@ export interface RunnerStep {
 
 export type StepReport = StepResult & { readonly outputs: Readonly<Record<string, string>> };
 
+/** A service of a job that has a dedicated Pod. */
+export interface JobService {
+  readonly id: string;
+  readonly container: PodService;
+  /** The ports that the service occupies in the Pod. */
+  readonly ports: readonly string[];
+}
+
 /** A program that executes a step in its child Run, instead of a script. */
 export interface StepRunner {
   /** Builds the spec of the Run from the statuses of this pass. */
   runSpec(input: RunnerStep, work: StepPlan["work"], runtimeName: string): BuiltSpec;
+  /** Returns the services that the step would start. @throws Error if a service is invalid */
+  services(input: RunnerStep, work: StepPlan["work"], runtimeName: string): readonly JobService[];
   /** Evaluates the title of a step whose turn has come. Returns undefined if the title needs no evaluation. */
   title(input: RunnerStep, work: StepPlan["work"]): string | undefined;
   /** Reads what a finished Run has reported. */

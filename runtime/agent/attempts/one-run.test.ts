@@ -6,9 +6,14 @@ import { oneRun } from "./one-run.ts";
 test("a Pod accepts one assignment in its lifetime, and none that it cannot record", async () => {
   await using directory = await mkdtempDisposable(`${tmpdir()}/one-run-`);
   const first = oneRun(`${directory.path}/run`);
-  expect([first.isTaken, first.take("a/1"), first.isTaken, first.take("b/1")]).toEqual([false, true, true, false]);
+  expect([first.user !== undefined, first.take("a/1"), first.user !== undefined, first.take("b/1")]).toEqual([
+    false,
+    true,
+    true,
+    false,
+  ]);
   const restarted = oneRun(`${directory.path}/run`);
-  expect([restarted.isTaken, restarted.take("a/2"), restarted.take("a/1")]).toEqual([true, false, true]);
+  expect([restarted.user !== undefined, restarted.take("a/2"), restarted.take("a/1")]).toEqual([true, false, true]);
   const broken = oneRun(`${directory.path}/missing/run`);
-  expect([broken.take("a/1"), broken.isTaken]).toEqual([false, true]);
+  expect([broken.take("a/1"), broken.user !== undefined]).toEqual([false, true]);
 });

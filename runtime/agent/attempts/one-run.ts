@@ -1,22 +1,22 @@
-/** Adapter: limits an isolated Pod to one assignment in its lifetime, by recording it in a file that only the agent can access. */
+/** Adapter: limits an isolated Pod to one user in its lifetime, by recording it in a file that only the agent can access. */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import type { OneRun } from "../deps.ts";
 
 export function oneRun(file: string): OneRun {
   let taken = existsSync(file) ? readFileSync(file, "utf8") : undefined;
   return {
-    get isTaken() {
-      return taken !== undefined;
+    get user() {
+      return taken;
     },
-    take(assignment) {
-      if (taken !== undefined) return taken === assignment;
+    take(user) {
+      if (taken !== undefined) return taken === user;
       try {
-        writeFileSync(file, assignment, { flush: true });
-        taken = assignment;
+        writeFileSync(file, user, { flush: true });
+        taken = user;
       } catch {
-        taken = ""; // an assignment that cannot be recorded is not started
+        taken = ""; // a Run that cannot be recorded is not started
       }
-      return taken === assignment;
+      return taken === user;
     },
   };
 }

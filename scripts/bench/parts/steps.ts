@@ -1,7 +1,9 @@
 /** Compares the steps of workflows with plain Runs of the same command on the same pool, and with a Pod for each step. */
 import { setTimeout } from "node:timers/promises";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
+import { isDraining, isReady } from "#controllers/pods.ts";
 import { pods } from "#kube/builtin.ts";
 import { countCpu, largestMemory } from "../cpu.ts";
 import { follower, poolOf, type Sighting, timesTo } from "../pool.ts";
@@ -52,6 +54,29 @@ export async function stepLatency(site: Site, table: Table, repeats: number): Pr
     table.add("step in a job of 100, against a job of 10, ms", await stepMs(100, 1), { floor: short, budget: "1.2" });
     if (site.kubeconfig === undefined)
       table.add("step in a job of 10, against a Pod for each step, ms", short, { floor: await podMs(site) });
+  }
+}
+
+/** Compares a job of one step on a warm isolated Pod with the same job on a shared Pod. */
+export async function isolatedJob(site: Site, table: Table, repeats: number): Promise<void> {
+  await using _pool = await poolOf(site, runtime, 4, 1, { isolatedPods: { warm: 1, max: 2 } });
+  using workflows = await follower(site, workflowRuns);
+  const hasWarmPod = async () => {
+    const { items } = await site.client.of(pods).list({ namespace: site.namespace, labelSelector: labels.isolation });
+    const unused = items.filter((pod) => !isDraining(pod));
+    return unused.length === 1 && unused.every(isReady);
+  };
+  const jobMs = async (isolation: "Pod" | "None") => {
+    // Neither job competes with the start of a Pod.
+    do await setTimeout(1000);
+    while (!(await hasWarmPod()));
+    return durationOf(await workflows.create({ jobs: { job: { ...workflowOf(1).jobs?.job, isolation } } }));
+  };
+  await repeat(5, 1, () => jobMs("None"));
+  for (let n = 0; n < repeats; n++) {
+    const floor = median(await repeat(5, 1, () => jobMs("None")));
+    const isolated = median(await repeat(5, 1, () => jobMs("Pod")));
+    table.add("isolated job of one step, against a shared Pod, ms", isolated, { floor, budget: "2" });
   }
 }
 

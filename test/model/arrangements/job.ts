@@ -43,7 +43,7 @@ const retry = { attempts: 2, backoffMs: 0 };
 const replace: JobEvent = { type: "EMPTY_WORKSPACE_LOST", message, now };
 const taken: JobEvent = { type: "NAME_TAKEN", message, now };
 const missing: JobEvent = { type: "WORKSPACE_MISSING" };
-const refused: JobEvent = { type: "WORKSPACE_REFUSED", message, now };
+const refused: JobEvent = { type: "WORKSPACE_REFUSED", reason: "ChildRefused", message, now };
 
 const statusOf = (snapshot: AnyMachineSnapshot) => (snapshot as ReturnType<typeof restoreJob>).context.status;
 const phasesOf = (snapshot: AnyMachineSnapshot) => statusOf(snapshot).steps?.map(({ phase }) => phase) ?? [];

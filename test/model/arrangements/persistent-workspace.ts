@@ -1,4 +1,5 @@
 import type { AnyMachineSnapshot } from "xstate";
+import type { PersistentWorkspaceSpec } from "#api/kinds/persistent-workspace.ts";
 import { workspaceFinalizer } from "#api/labels.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
@@ -19,6 +20,7 @@ type Sample<T extends PersistentWorkspaceEvent["type"]> = Extract<PersistentWork
 
 interface WorkspaceFixture {
   readonly ttlSeconds?: number;
+  readonly spec?: Pick<PersistentWorkspaceSpec, "mode" | "pod">;
   readonly finalizers?: readonly string[];
   /** The first request of this kind is lost. */
   readonly loses?: (request: FaultRequest) => boolean;
@@ -48,10 +50,10 @@ class WorkspaceStage implements Stage {
   /** Creates the subject when an arrangement first needs it. */
   async exists(): Promise<void> {
     if ((await this.plane.find(persistentWorkspaces, name)) !== undefined) return;
-    const { ttlSeconds, finalizers = [] } = this.#fixture;
+    const { ttlSeconds, finalizers = [], spec } = this.#fixture;
     await this.plane.create(persistentWorkspaces, {
       metadata: { name, namespace, finalizers: [keeper, ...finalizers] },
-      spec: { runtime: "bash", ...(ttlSeconds !== undefined && { ttlSecondsAfterUnused: ttlSeconds }) },
+      spec: { runtime: "bash", ...spec, ...(ttlSeconds !== undefined && { ttlSecondsAfterUnused: ttlSeconds }) },
     });
   }
 
@@ -186,6 +188,11 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
       { Pending: () => [bindTo(true)], Bound: () => [loss], Lost: () => [expiry] },
     ),
     scene(
+      "a workspace whose image is not allowed",
+      { spec: { mode: "DedicatedPod", pod: { image: "node:22" } } },
+      { Pending: () => [{ type: "POD_FAILED", message, now }] },
+    ),
+    scene(
       "a deletion that is lost on its way",
       { ttlSeconds: 60, finalizers: [workspaceFinalizer], loses: ({ verb }) => verb === "delete" },
       { Pending: () => [bindTo(true)], Bound: () => [expiry] },
@@ -205,6 +212,10 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
     },
     async BIND(stage) {
       await stage.pool.ensurePod(podName);
+      await stage.exists();
+    },
+    async POD_FAILED(stage) {
+      await stage.pool.ensureRuntime();
       await stage.exists();
     },
     async LOSE(stage) {

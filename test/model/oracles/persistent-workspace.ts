@@ -47,7 +47,7 @@ export const persistentWorkspaceOracle: Oracle = {
   terminal,
   handles: {
     Pending: {
-      ...always("DELETED", "BIND"),
+      ...always("DELETED", "POD_FAILED", "BIND"),
       WAIT: (before, event) =>
         conditionChanged(before, "Bound", {
           status: "False",
@@ -79,6 +79,7 @@ export const persistentWorkspaceOracle: Oracle = {
     WAIT: ["Pending"],
     BIND: ({ event }) => [field(event, "finalizer") === true ? "Bound" : "Pending"],
     LOSE: ["Lost"],
+    POD_FAILED: ["Lost"],
     DELETED: ["Released"],
     TTL_SEEN: ({ before }) => [before.phase === "Lost" ? "Lost" : "Released"],
     USE: ["stays"],
@@ -112,6 +113,8 @@ export const persistentWorkspaceOracle: Oracle = {
         event.type === "NOT_DELETED" ||
         (event.type === "TTL_SEEN" && before.phase === "Lost") ||
         (after.phase === "Released" && after.reason === "TTLExpired"),
+      "a Pod that cannot start is recorded as the reason, and leaves no finalizer":
+        event.type !== "POD_FAILED" || (after.reason === "PodStartFailed" && effects.includes("removeFinalizer")),
       "a deletion is recorded as the reason": event.type !== "DELETED" || after.reason === "DeletionRequested",
       "the time of the last use never goes back": time(after.lastUsedTime) >= time(before.lastUsedTime),
       "InUse says what activeRuns says":

@@ -14,6 +14,7 @@ export const persistentWorkspaceSamples: Samples<PersistentWorkspaceEvent> = {
     { type: "BIND", ...pod, finalizer: false, now: at(10) },
     { type: "BIND", ...pod, finalizer: true, now: at(11) },
   ],
+  POD_FAILED: [{ type: "POD_FAILED", message, now: at(5) }],
   LOSE: [{ type: "LOSE", reason: "BoundPodDeleted", message, now: at(90) }],
   DELETED: [{ type: "DELETED", now: at(81) }],
   TTL_SEEN: [

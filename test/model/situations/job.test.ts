@@ -65,7 +65,7 @@ const unavailable =
     const unused = {
       Lost: { type: "EMPTY_WORKSPACE_LOST", message: podLost, now },
       absent: { type: "WORKSPACE_MISSING" },
-      refused: { type: "WORKSPACE_REFUSED", message: "no quota", now },
+      refused: { type: "WORKSPACE_REFUSED", reason: "ChildRefused", message: "no quota", now },
       foreign: {
         type: "NAME_TAKEN",
         message: `a PersistentWorkspace named ${workspaceName(status)} already exists and has a different owner`,

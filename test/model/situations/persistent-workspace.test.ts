@@ -93,6 +93,18 @@ testObservers("persistent-workspace", {
       { awaitsMorePods: () => true },
       waits("other jobs fill the Pod for this workspace; waiting for Runtime bash to add Pods"),
     ),
+    "its dedicated Pod is starting": situation(
+      { candidates: [], progress: { hasFailed: false, message: "starting" } },
+      waits("starting"),
+    ),
+    "its dedicated Pod cannot start": situation(
+      { candidates: [], progress: { hasFailed: true, message: "no image" } },
+      { ...waits("no image"), POD_FAILED: { message: "no image", now } },
+    ),
+    "a Run took its dedicated Pod": situation(
+      { isTaken: () => true },
+      { LOSE: { reason: "BoundPodReplaced", message: "an isolated Run took Pod a first", now } },
+    ),
     deleted: situation(
       { spec, meta: { finalizers, deletionTimestamp: ago(0) } },
       { ...withFinalizer, DELETED: { now }, NOT_DELETED: false },

@@ -31,7 +31,7 @@ import { knownPlacements } from "./placements.ts";
 import { type Origin, resolveWorkflow, storedName } from "./references.ts";
 import { scriptWarnings } from "./script-warnings.ts";
 import { sequentialSteps } from "./steps.ts";
-import { expressionWarnings, jobWarnings, stepWarnings } from "./warnings.ts";
+import { dockerWarnings, expressionWarnings, jobWarnings, stepWarnings } from "./warnings.ts";
 
 export interface ConvertOptions extends ActionSources {
   /** The path of the file in its repository. */
@@ -42,6 +42,8 @@ export interface ConvertOptions extends ActionSources {
   readonly settings: GithubSettings;
   /** The IDs of the jobs to run. The jobs that they need also run. */
   readonly onlyJobs?: readonly string[] | undefined;
+  /** Whether each job asks for a dedicated Pod. */
+  readonly isolated?: boolean | undefined;
   /** Whether to store `on.schedule`, only to check it, or to warn about its errors. */
   readonly schedule: "store" | "check" | "warn";
   /** Returns whether a secret has a value. The name is in upper case. Omit this function if that is not known. */
@@ -264,6 +266,7 @@ function convertSteps(job: GithubJob, path: string, isSelected: boolean, convers
     const facts = inspect(withShell, options.origin);
     warnings.push(
       ...stepWarnings(step, at, facts),
+      ...(options.settings.machine === undefined ? dockerWarnings(step, at) : []),
       ...scriptWarnings(withShell, at, workflow.on),
       ...missingSecrets(step, at, conversion),
     );
@@ -282,8 +285,12 @@ function convertSteps(job: GithubJob, path: string, isSelected: boolean, convers
   for (const runtime of placements.runtimes) runtimes.add(runtime);
   problems.push(...placements.warnings);
   if (!placements.isLeftOut)
-    problems.push(...jobWarnings(job, path), ...missingSecrets([job.env, job.services], path, conversion), ...warnings);
-  return { ...present({ "runs-on": placements.fixed }), steps: specs };
+    problems.push(
+      ...jobWarnings(job, path, options.isolated && options.settings.machine === undefined),
+      ...missingSecrets([job.env, job.services], path, conversion),
+      ...warnings,
+    );
+  return { ...present({ "runs-on": placements.fixed }), ...(options.isolated && { isolation: "Pod" }), steps: specs };
 }
 
 function convertCall(job: GithubJob, uses: string, path: string, conversion: Conversion): JobSpec {

@@ -19,7 +19,7 @@ const unusedJobKeys = {
   "cancel-timeout-minutes": ["a cancelled job always has five minutes to clean up", "No change is needed."],
 } as const;
 
-export function jobWarnings(job: GithubJob, path: string): Problem[] {
+export function jobWarnings(job: GithubJob, path: string, isIsolated = false): Problem[] {
   const { steps: _, ...head } = job;
   const unused = (value: unknown, at: string, used: readonly string[]) =>
     membersOf(value)
@@ -29,10 +29,11 @@ export function jobWarnings(job: GithubJob, path: string): Problem[] {
       );
   const services = membersOf(job.services).flatMap(([id, service]) => {
     const at = under(path, "services", id);
-    const hostName = warning(at, `the service has no host name "${id}"`, "Connect to localhost.");
+    const advice = "Add --isolated, or connect to localhost.";
+    const hostName = warning(at, `the service has the host name "${id}" only in an isolated job on Kubernetes`, advice);
     return [
       ...unused(service, at, ["image", "env", "ports", "options"]),
-      ...(job.container === undefined ? [] : [hostName]),
+      ...(job.container === undefined || isIsolated ? [] : [hostName]),
     ];
   });
   return [
@@ -57,6 +58,15 @@ export function stepWarnings(step: GithubStep, path: string, { obstacle }: StepF
     ),
     ...expressionWarnings(step, path),
   ];
+}
+
+/** Warns about a step that needs a Docker engine, which a Pod does not have. */
+export function dockerWarnings({ run, uses = "" }: GithubStep, path: string): Problem[] {
+  const runsDocker = /(^|[;&|(])[ \t]*(sudo +)?docker(-compose)? +\w/m.test(String(run ?? ""));
+  if (!runsDocker && !/^docker\/(setup-buildx|setup-qemu|build-push|bake)-action@/i.test(uses)) return [];
+  const message = "this step needs a Docker engine, which kruntimes does not provide on a cluster";
+  const advice = "Use services or container in an isolated job, or set DOCKER_HOST to a remote engine.";
+  return [warning(under(path, runsDocker ? "run" : "uses"), message, advice)];
 }
 
 export function expressionWarnings(value: { readonly if?: Scalar }, path: string): Problem[] {

@@ -82,7 +82,7 @@ export function* compileGithub(
 type JobBody = Omit<JobPlan, "id" | "path" | "needs" | "ancestors" | "dependents">;
 
 function* compileJob(job: JobSpec, path: string, uses: Uses, errors: Errors): Work<JobBody | undefined> {
-  const known = ["name", "needs", "if", "runs-on", "uses", "steps", "github"];
+  const known = ["name", "needs", "if", "runs-on", "uses", "steps", "github", ...(job.steps ? ["isolation"] : [])];
   const others = Object.keys(job).filter((key) => !known.includes(key));
   errors.push(...unusedFields(job, others, path, "the job's github field"));
   const { github: form } = job;
@@ -147,7 +147,8 @@ function* compileSteps(job: JobSpec, path: string, errors: Errors): Work<JobPlan
     steps.push({ name: step.name, index, path: at, env: new Map(), artifacts: [], work, ...conditions });
     yield;
   }
-  return { kind: "steps", runsOn: { text: job["runs-on"] ?? "", expressions: [] }, steps };
+  const { isolation, "runs-on": text = "" } = job;
+  return { kind: "steps", runsOn: { text, expressions: [] }, ...(isolation && { isolation }), steps };
 }
 
 /** The controller only skips a step that is certain to be skipped. The step runner makes the final decision. */

@@ -30,6 +30,10 @@ export function withDialect(run: WorkflowRun, values: GithubValues): RunValues &
       const placement = placementIn(job, settings, contexts);
       return placement.ok ? checkRuntimeName(placement.runtime ?? "") : placement;
     },
+    container(job, contexts) {
+      const placement = job.github?.container === undefined ? undefined : placementIn(job, settings, contexts());
+      return placement?.ok && placement.host ? { runtime: placement.host, image: placement.image } : undefined;
+    },
     limits: limitsOf,
     timeoutMs: timeoutOf,
     callArguments: (job, contexts) => callArguments(job, values.githubRun, contexts),

@@ -12,6 +12,8 @@ export interface Placement {
   readonly image: string;
   /** Undefined if no machine matches the labels. */
   readonly runtime: string | undefined;
+  /** The Runtime of the labels, if it could run the job's container. `--platform` can select a Runtime for the image instead. */
+  readonly host?: string;
   /** How the machine differs from the one that the job asks for. */
   readonly warnings: readonly string[];
 }
@@ -30,8 +32,16 @@ export function placementOf(
     Object.entries(platforms).find(([name]) => name.toLowerCase() === label.toLowerCase())?.[1];
   const selected = labels.map(mapped).find((name) => name !== undefined);
   if (machine === undefined) {
-    const runtime = image === "" ? (selected ?? namedLike(labels[0] ?? "")) : (mapped(image) ?? namedLike(image));
-    return { labels, image, runtime, warnings: [] };
+    const host = selected ?? namedLike(labels[0] ?? "");
+    if (image === "") return { labels, image, runtime: host, warnings: [] };
+    const runtime = mapped(image);
+    return {
+      labels,
+      image,
+      runtime: runtime ?? namedLike(image),
+      ...(runtime === undefined && { host }),
+      warnings: [],
+    };
   }
   const runtime = selected ?? (labels.length === 0 ? "" : matches(labels, machine.os) ? machine.runtime : undefined);
   const arch = architectureOf(labels);

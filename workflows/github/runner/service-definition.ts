@@ -26,6 +26,13 @@ export interface Service {
   readonly health: Text | undefined;
 }
 
+/** Returns the name under which a service is reached in a Pod. Kubernetes does not allow underscores in host names. */
+export const hostNameOf = (id: string): string =>
+  id
+    .toLowerCase()
+    .replaceAll("_", "-")
+    .replace(/^-+|-+$/g, "");
+
 type Members = Readonly<Record<string, Json>>;
 
 /** As on GitHub, a service whose image is empty is left out. */

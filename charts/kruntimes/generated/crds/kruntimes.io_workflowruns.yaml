@@ -221,6 +221,12 @@ spec:
                                 anyOf:
                                   - type: integer
                                   - type: string
+                      isolation:
+                        description: With `Pod`, the steps run in a dedicated Pod, which is deleted when the job ends. With `None`, they run in a shared Pod. The default is set by the Runtime's `isolatedPods.defaultForJobs`.
+                        type: string
+                        enum:
+                          - Pod
+                          - None
                       retry:
                         description: How to retry after a failure.
                         type: object
@@ -446,10 +452,10 @@ spec:
                         type: string
                         maxLength: 256
                       container:
-                        description: Container image, as a string or as `{image, env}`. The job runs on the Runtime whose name is derived from the image name.
+                        description: Container image, as a string or as `{image, env}`. If the job is isolated on its `runs-on` Runtime, the steps run in this image. Otherwise, the job runs on the Runtime that is named after the image.
                         x-kubernetes-preserve-unknown-fields: true
                       services:
-                        description: Service containers that run for the duration of the job, each as `{image, env, ports, options}`.
+                        description: Services that run for the duration of the job, each as `{image, env, ports, options}`. In an isolated job, they are containers of the job's Pod.
                         type: object
                         maxProperties: 16
                         additionalProperties:

@@ -1,9 +1,11 @@
-/** Starts the services of a job as background processes. The executor stops them when the job ends. */
+/** Makes the services of a job available. The executor stops the background processes when the job ends. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, mkdtempSync, openSync, readFileSync } from "node:fs";
+import { hostname } from "node:os";
 import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Service } from "../service-definition.ts";
+import { servicePrefix } from "#api/pod-layout.ts";
+import { hostNameOf, type Service } from "../service-definition.ts";
 import { StepError } from "../step-error.ts";
 import { scriptOf } from "../values/script.ts";
 import type { Job } from "./job.ts";
@@ -41,6 +43,44 @@ export async function startServices(job: Job, services: readonly Service[], sign
     }
   } finally {
     locks.handOver();
+  }
+}
+
+/** A program that forwards the connections to one local port to another. */
+const forwarder = `const net = require("node:net");
+const [from, to] = process.argv.slice(1).map(Number);
+net.createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
+  const server = net.connect({ port: to, host: "127.0.0.1", allowHalfOpen: true, noDelay: true });
+  client.on("error", () => server.destroy()).pipe(server.on("error", () => client.destroy())).pipe(client);
+}).listen(from);`;
+
+/** Waits for services that are containers of the Pod, and forwards the host ports that differ from the services' own ports. */
+export async function connectServices(job: Job, services: readonly Service[], signal: AbortSignal): Promise<void> {
+  for (const service of services) {
+    const { id, ports } = service;
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(readyTimeoutMs)]);
+    const waitFor = async (port: string, problem: string) => {
+      while (!(await isListening(port))) {
+        if (limit.aborted) throw new StepError(`${problem} within 2 minutes`);
+        await sleep(100);
+      }
+    };
+    for (const [index, { inner, host = inner, protocol }] of ports.entries()) {
+      const isTcp = ["", "/tcp"].includes(protocol);
+      if (isTcp && index === 0) await waitFor(inner, `the service ${id} did not listen on port ${inner}`);
+      if (host === inner) continue;
+      if (!isTcp) throw new StepError(`services.${id}.ports: only TCP ports can be mapped. Use ${inner}${protocol}.`);
+      spawn(job.node, ["-e", forwarder, host, inner], { cwd: "/", stdio: "ignore" }).unref();
+      await waitFor(host, `port ${host} of the service ${id} could not be opened`);
+    }
+    publishPorts(
+      job,
+      service,
+      ports.map(({ host, inner }) => host ?? inner),
+    );
+    if (hostNameOf(id) !== id.toLowerCase()) job.warn(`The service ${id} has the host name ${hostNameOf(id)}.`);
+    const logs = `kubectl logs -n ${job.inherited.KRUNTIME_NAMESPACE} ${hostname()} -c ${servicePrefix}${hostNameOf(id)}`;
+    job.log(`The service ${id} is ready. To read its log while the job runs: ${logs}`);
   }
 }
 

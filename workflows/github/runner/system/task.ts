@@ -95,11 +95,11 @@ async function perform(job: Job, task: StepTask, signal: AbortSignal): Promise<T
       // This also reports an invalid `env` of the job before the first step.
       const scope = scopeOf(job);
       if (task.services === undefined) return { code: 0 };
-      const [{ servicesOf }, { startServices }] = await Promise.all([
+      const [{ servicesOf }, { connectServices, startServices }] = await Promise.all([
         import("../service-definition.ts"),
         import("./services.ts"),
       ]);
-      await startServices(job, servicesOf(task.services, scope), signal);
+      await (task.inPod ? connectServices : startServices)(job, servicesOf(task.services, scope), signal);
       return { code: 0 };
     }
     case "complete": {

@@ -1,0 +1,55 @@
+import { expect, test } from "vitest";
+import { timestamp } from "#api/time.ts";
+import { makeReplicaSet, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
+import type { ContainerStatus } from "#kube/builtin.ts";
+import { podProgress, type SeenPod } from "./dedicated-pod.ts";
+
+const start = Date.parse("2026-01-01T00:00:00Z");
+const running = { running: { startedAt: timestamp(start) } };
+const runtime = makeRuntime();
+const seen: SeenPod = {
+  workspace: {
+    metadata: { name: "w", uid: "w" },
+    spec: { runtime: "bash", mode: "DedicatedPod", pod: { services: [{ name: "db", image: "redis" }] } },
+  },
+  runtime: { ...runtime, spec: { ...runtime.spec, isolatedPods: { allowedImages: ["redis"], max: 3 } } },
+  hasContainers: true,
+  set: makeReplicaSet(),
+  pod: undefined,
+};
+const exit = { terminated: { exitCode: 3, message: "no password\n" } };
+
+test.each<[string, Partial<ContainerStatus>, number | undefined, RegExp]>([
+  ["a large image", { state: { waiting: { reason: "ContainerCreating" } } }, undefined, /starting/],
+  ["a missing image", { state: { waiting: { reason: "ImagePullBackOff" } } }, 60_000, /db \(redis\) cannot start/],
+  ["a missing Secret", { state: { waiting: { reason: "CreateContainerConfigError" } } }, 0, /ConfigError/],
+  ["a failing health check", { state: running }, 300_000, /db did not pass its health check/],
+  ["a first exit", { state: running, lastState: exit, restartCount: 1 }, 300_000, /health check/],
+  ["a second exit", { state: exit, restartCount: 1 }, 0, /db exited with code 3 .*\nno password$/],
+])("a service with %s", (_, status, failsAfterMs, message) => {
+  const pod = {
+    metadata: { name: "secret-name", uid: "p" },
+    spec: { containers: [] },
+    status: {
+      conditions: [{ type: "Initialized", status: "True" as const, lastTransitionTime: timestamp(start) }],
+      containerStatuses: [{ name: "service-db", image: "redis", ready: false, restartCount: 0, ...status }],
+    },
+  };
+  const at = (ms: number) => podProgress({ ...seen, pod }, start + ms);
+  expect(at(failsAfterMs ?? 1e9)).toMatchObject({ hasFailed: failsAfterMs !== undefined, message });
+  expect(at(failsAfterMs ?? 1e9).message).toMatch(message);
+  if (failsAfterMs) expect(at(failsAfterMs - 1)).toMatchObject({ hasFailed: false, deadline: start + failsAfterMs });
+});
+
+test("a workspace waits for a slot or a quota, but fails if a policy rejects its Pod", () => {
+  const rejected = (message: string) => {
+    const status = { replicas: 0, conditions: [{ type: "ReplicaFailure", status: "True" as const, message }] };
+    return podProgress({ ...seen, set: { ...makeReplicaSet(), status } }, start);
+  };
+  expect(podProgress({ ...seen, set: undefined }, start).message).toContain("allows 3 in isolatedPods.max");
+  expect(rejected('pods "p" is forbidden: exceeded quota: q').hasFailed).toBe(false);
+  expect(rejected('pods "p" is forbidden: violates PodSecurity')).toEqual({
+    hasFailed: true,
+    message: "Kubernetes rejected the isolated Pod: it is forbidden: violates PodSecurity",
+  });
+});

@@ -1,0 +1,88 @@
+/** Determines how far the dedicated Pod of an unbound workspace has got. */
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
+import { podContainers, servicePrefix } from "#api/pod-layout.ts";
+import { isolatedPodsOf } from "#api/runtimes.ts";
+import { parseTime } from "#api/time.ts";
+import { whyPodIsRejected } from "#api/workspace-pod.ts";
+import { type ContainerStatus, conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
+
+/** How long an image may fail to be pulled, because a registry can fail briefly. */
+const pullErrorMs = 60_000;
+/** How long the containers have to become ready after they have started. */
+const startMs = 300_000;
+
+export interface PodProgress {
+  /** The Pod will not become ready. */
+  readonly hasFailed: boolean;
+  /** It does not name the Pod, because the status of a workflow repeats it. */
+  readonly message: string;
+  /** The time at which the Pod counts as failed if nothing changes. */
+  readonly deadline?: number;
+}
+
+export interface SeenPod {
+  readonly workspace: PersistentWorkspace;
+  readonly runtime: Runtime;
+  readonly hasContainers: boolean;
+  /** The ReplicaSet that is reserved for the workspace, and its Pod. */
+  readonly set: ReplicaSet | undefined;
+  readonly pod: Pod | undefined;
+}
+
+/** A Pod without the workspace's own containers never fails the workspace, because the pool replaces such a Pod. */
+export function podProgress({ workspace, runtime, hasContainers, set, pod }: SeenPod, now: number): PodProgress {
+  const { pod: containers } = workspace.spec;
+  const rejection = containers && whyPodIsRejected(containers, runtime, hasContainers);
+  if (rejection !== undefined) return { hasFailed: true, message: rejection };
+  if (set === undefined) {
+    const limit = `Runtime ${runtime.metadata.name} allows ${isolatedPodsOf(runtime.spec).max} in isolatedPods.max`;
+    return { hasFailed: false, message: `waiting for an isolated Pod; ${limit}` };
+  }
+  const refusal = conditionOf(set.status?.conditions, "ReplicaFailure");
+  if (pod === undefined && refusal?.status === "True") {
+    const { message = "" } = refusal;
+    const hasFailed = containers !== undefined && !message.includes("exceeded quota");
+    return { hasFailed, message: `Kubernetes rejected the isolated Pod: ${message.replace(/^pods "[^"]*" /, "it ")}` };
+  }
+  const placed = conditionOf(pod?.status?.conditions, "PodScheduled");
+  if (placed?.status === "False")
+    return { hasFailed: false, message: `the isolated Pod has no node: ${placed.message}` };
+  const starting = { hasFailed: false, message: "the isolated Pod is starting" };
+  if (pod === undefined || containers === undefined) return starting;
+  const own = (pod.status?.containerStatuses ?? []).filter(
+    ({ name, ready }) => !ready && (name.startsWith(servicePrefix) || name === podContainers.runtime),
+  );
+  const started = parseTime(conditionOf(pod.status?.conditions, "Initialized")?.lastTransitionTime ?? undefined) ?? now;
+  const problems = own.flatMap((container) => problemOf(container, started) ?? []);
+  const running = pod.status?.containerStatuses?.find(({ name }) => name === podContainers.runtime)?.state?.running;
+  if (own.length === 0 && running !== undefined) {
+    const message = "the job's container did not become ready within 5 minutes; check that its image has sh";
+    problems.push({ deadline: (parseTime(running.startedAt) ?? now) + startMs, message });
+  }
+  const [first] = problems.toSorted((a, b) => a.deadline - b.deadline);
+  if (first === undefined) return starting;
+  return now >= first.deadline
+    ? { hasFailed: true, message: first.message }
+    : { ...starting, deadline: first.deadline };
+}
+
+/** @param since when the kubelet began to start the Pod's containers */
+function problemOf({ name, image, state, lastState, restartCount }: ContainerStatus, since: number) {
+  const what =
+    name === podContainers.runtime ? "the job's container" : `the service ${name.slice(servicePrefix.length)}`;
+  const { reason = "", message = "" } = state?.waiting ?? {};
+  const ended = state?.terminated ?? lastState?.terminated;
+  // A service may exit once because it started before another service that it needs.
+  if (ended !== undefined && restartCount + (state?.running ? 0 : 1) >= 2) {
+    const output = ended.message ? `. Its last output was:\n${ended.message.trim().slice(-700)}` : "";
+    return { deadline: 0, message: `${what} exited with code ${ended.exitCode} before it was ready${output}` };
+  }
+  if (/Err|Invalid|PullBackOff/.test(reason)) {
+    const deadline = /^(ErrImagePull|ImagePullBackOff)$/.test(reason) ? since + pullErrorMs : 0;
+    return { deadline, message: `${what} (${image}) cannot start: ${reason}: ${message}` };
+  }
+  const started = parseTime(state?.running?.startedAt);
+  if (started === undefined) return undefined;
+  return { deadline: started + startMs, message: `${what} did not pass its health check within 5 minutes` };
+}

@@ -1,0 +1,36 @@
+/** Reads from the caches which workspaces need a dedicated Pod of a Runtime. */
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
+import { type KubeObject, keyOf } from "#api/meta.ts";
+import { parseTime } from "#api/time.ts";
+import { whyPodIsRejected } from "#api/workspace-pod.ts";
+import type { Informers } from "#controllers/informers.ts";
+import type { Claim } from "./isolated.ts";
+
+const createdAt = ({ metadata }: KubeObject): number => parseTime(metadata.creationTimestamp) ?? 0;
+
+/**
+ * A workspace claims its Pod when a Run first refers to it. Otherwise, a job that is waiting for its turn could hold the Pod that the
+ * running jobs are waiting for.
+ */
+export function claimsOf(
+  informers: Informers,
+  runtime: Runtime,
+  hasContainers: boolean,
+): (Claim & Pick<PersistentWorkspace["spec"], "pod">)[] {
+  const waitingRuns = informers.runs.byIndex("awaitsPod", keyOf(runtime)).map(createdAt);
+  return informers.workspaces
+    .byIndex("needsPod", keyOf(runtime))
+    .toSorted((a, b) => createdAt(a) - createdAt(b))
+    .flatMap((workspace) => {
+      const { uid } = workspace.metadata;
+      const { pod } = workspace.spec;
+      const isBound = workspace.status?.phase === "Bound";
+      const isWanted =
+        informers.replicaSets.byIndex("reservedFor", uid).length > 0 ||
+        informers.runs.byIndex("workspace", keyOf(workspace)).length > 0;
+      if (!isBound && (!isWanted || (pod && whyPodIsRejected(pod, runtime, hasContainers)))) return [];
+      const runsAhead = isBound ? 0 : waitingRuns.filter((time) => time < createdAt(workspace)).length;
+      return [{ uid, isBound, hasContainers: pod !== undefined, runsAhead, ...(pod && { pod }) }];
+    });
+}

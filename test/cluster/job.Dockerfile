@@ -1,0 +1,10 @@
+# Stands in for three images in the tests of isolated jobs: a Runtime's image with sudo, a job's container, and a database.
+ARG DEBIAN
+FROM ${DEBIAN}
+RUN apt-get update \
+  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends git redis-server sudo \
+  && rm -rf /var/lib/apt/lists/* \
+  && useradd --uid 65532 runner && echo 'runner ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/runner
+# Like the official images of databases, it needs a password, and switches to another user if it starts as root.
+CMD : "${PASSWORD:?set a password}"; cd /tmp; [ "$(id -u)" != 0 ] || as="setpriv --reuid=redis"; \
+  exec $as redis-server --requirepass "$PASSWORD" --port "${PORT:-6379}" --save ''

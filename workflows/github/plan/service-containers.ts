@@ -1,0 +1,65 @@
+/** Converts the `services` of a job to containers. Only the image, `env` and the health check apply, so a file cannot widen their access. */
+import type { PodService } from "#api/kinds/persistent-workspace.ts";
+import type { EnvVar } from "#api/kinds/run.ts";
+import type { StepRequest } from "../../runner-protocol.ts";
+import { emptyJobState } from "../runner/job-state.ts";
+import { scopeOf } from "../runner/scope.ts";
+import { secretValues } from "../runner/secrets.ts";
+import { hostNameOf, type Service, servicesOf } from "../runner/service-definition.ts";
+import { scriptOf } from "../runner/values/script.ts";
+import type { RunnerCall } from "./request.ts";
+
+/** Surrounds the name of the variable that holds a secret, in the place of the secret's value, which the controller does not have. */
+const mark = "\0";
+
+/** Without a port, only a delay keeps the health check from seeing the temporary server that a database starts to initialize itself. */
+const portlessDelaySeconds = 5;
+
+/**
+ * @param env the variables of the Run that would start the services
+ * @throws Error if a service is invalid
+ */
+export function serviceContainers(request: StepRequest, env: readonly EnvVar[]) {
+  const references = new Map(env.map(({ name, valueFrom }) => [mark + name + mark, valueFrom?.secretKeyRef]));
+  const marked = Object.fromEntries(env.map(({ name, value = mark + name + mark }) => [name, value]));
+  const scope = scopeOf({
+    request,
+    state: emptyJobState(),
+    directories: { workspace: "", home: "", job: "", temp: "", toolCache: "" },
+    secrets: secretValues(request.secrets, marked),
+    runner: { os: "Linux" },
+    hashFiles: () => "",
+  });
+  const convert = ({ id, image, env: variables, ports, health }: Service): PodService => {
+    const check = health && scriptOf(health, "sh");
+    const checked = (field: string, text: string) => {
+      if (!text.includes(mark)) return text;
+      throw new Error(
+        `services.${id}.${field}: in an isolated job, a secret must be the whole value of a variable; move the secret into a separate variable of the service`,
+      );
+    };
+    return {
+      name: hostNameOf(id),
+      image: checked("image", image.replace(/^docker:\/\//, "")),
+      env: Object.entries({ ...variables, ...check?.variables }).map(([name, value]) => {
+        const secretKeyRef = references.get(value);
+        return secretKeyRef ? { name, secretKeyRef } : { name, value: checked(`env.${name}`, value) };
+      }),
+      ...(check && { healthCommand: checked("options", check.source) }),
+      ...(check && ports.length === 0 && { healthDelaySeconds: portlessDelaySeconds }),
+    };
+  };
+  return servicesOf(request.task.phase === "setup" ? request.task.services : undefined, scope).map((service) => ({
+    id: service.id,
+    container: convert(service),
+    ports: service.ports.flatMap(({ inner, host = inner, protocol }) =>
+      [inner, host].map((port) => port + protocol.replace("/tcp", "")),
+    ),
+  }));
+}
+
+/** Tells the step runner that the services already run. */
+export function withServicesInPod(call: RunnerCall): RunnerCall {
+  const { task } = call.request;
+  return task.phase === "setup" ? { ...call, request: { ...call.request, task: { ...task, inPod: true } } } : call;
+}
