@@ -24,10 +24,25 @@ export async function lintFiles(
   env: Pick<Environment, "files" | "clock" | "random">,
   dialect?: FileDialect,
 ): Promise<Linted> {
-  const { manifests, problems, warnings, ...read } = await parseFiles(paths, namespace, env.files, "default", {
-    dialect,
-  });
+  const { manifests, problems, warnings, emptyFiles, ...read } = await parseFiles(
+    paths,
+    namespace,
+    env.files,
+    "default",
+    {
+      dialect,
+    },
+  );
+  // As with kubectl, an empty file is an error only if no file has any content.
+  const severity = emptyFiles.length === read.fileCount ? "error" : "warning";
+  const empty = {
+    line: 1,
+    column: 1,
+    message: "the file defines no objects",
+    advice: "Add a manifest or a GitHub workflow.",
+  };
   const findings = ordered([
+    ...emptyFiles.map((file): Finding => ({ file, ...empty, severity })),
     ...problems.map((problem): Finding => ({ ...problem, severity: "error" })),
     ...warnings.map((problem): Finding => ({ ...problem, severity: "warning" })),
     ...(await lintManifests(manifests, env)),

@@ -222,3 +222,38 @@ test.each([
   const text = `${header}\nkind: Runtime\nmetadata: { name: z }\nspec: { ${fields}, ${template} }\n`;
   expect((await lint({ "z.yaml": text })).out).toMatch(message);
 });
+
+test.each(["", "\n", "# only a comment\n", "---\n---\n", "apiVersion: v1\nkind: List\nitems: []\n"])(
+  "a file that contains only %j is an error alone, and a warning beside other files",
+  async (text) => {
+    const message = "the file defines no objects. Add a manifest or a GitHub workflow.\n";
+    expect(await lint({ "a.yaml": text })).toEqual({
+      code: 2,
+      out: `a.yaml:1:1: ${message}`,
+      err: "1 file: 1 error\n",
+    });
+    expect(await lint({ "d/a.yaml": text, "d/ci.yaml": joined(runtime, workflow) }, "d")).toEqual({
+      code: 0,
+      out: `d/a.yaml:1:1: warning: ${message}`,
+      err: "2 files: 1 warning\n",
+    });
+  },
+);
+
+test("empty standard input and an empty directory are errors", async () => {
+  expect(await lint({}, "-")).toMatchObject({
+    code: 2,
+    out: expect.stringContaining("stdin:1:1: the file defines no"),
+  });
+  expect(await lint({ "d/": "" }, "d")).toMatchObject({ code: 2, err: expect.stringContaining("no manifests found") });
+});
+
+test.each(["my ci.yaml", "C:\\My Files\\ci.yaml", "a:1:2: b.yaml", "größe 🙂.yaml", "$1 $&.yaml"])(
+  "a warning for the file %s has its label after the position",
+  async (file) => {
+    const { findings } = JSON.parse((await lint({ [file]: workflow }, file, "-o", "json")).out);
+    expect(findings).toMatchObject([{ file, severity: "warning" }]);
+    const [{ line, column }] = findings;
+    expect((await lint({ [file]: workflow })).out).toContain(`${file}:${line}:${column}: warning: Runtime bash`);
+  },
+);

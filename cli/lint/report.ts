@@ -25,8 +25,7 @@ const width = 120;
 export function findingLines(finding: Finding, line: (file: string, number: number) => string): string[] {
   const { severity, file, column } = finding;
   const text = line(file, finding.line).replaceAll("\t", " ");
-  const problem = formatProblem(finding);
-  const head = severity === "warning" ? problem.replace(/^(\S+:\d+:\d+: )/, "$1warning: ") : problem;
+  const head = formatProblem(severity === "warning" ? { ...finding, message: `warning: ${finding.message}` } : finding);
   if (text.trim() === "") return [head];
   // For a long line, show only the part around the column.
   const from = column > width ? column - width / 2 : 0;

@@ -37,6 +37,8 @@ export interface ParsedFiles {
   readonly warnings: readonly Problem[];
   /** The number of files that the paths refer to. */
   readonly fileCount: number;
+  /** The files that have neither objects nor errors, such as a file with only comments. */
+  readonly emptyFiles: readonly string[];
   /** Returns a line of a file, counting from 1, or an empty string if it is not available. */
   line(file: string, number: number): string;
 }
@@ -85,10 +87,13 @@ export async function parseFiles(
   const mayBeUnreadable = foreign.length === 0 && problems.length > 0;
   const converted = mayBeUnreadable ? undefined : await dialect?.read(foreign, namespace ?? fallback, files);
   const manifests: Manifest[] = [];
+  const emptyFiles: string[] = [];
   for (const [file, text] of texts.filter((entry) => !foreign.includes(entry))) {
     const parsed = parseManifests(file, text);
     problems.push(...parsed.problems);
-    for (const document of parsed.documents.flatMap(objectsOf)) {
+    const documents = parsed.documents.flatMap(objectsOf);
+    if (documents.length === 0 && parsed.problems.length === 0) emptyFiles.push(file);
+    for (const document of documents) {
       const manifest = toManifest(document, namespace, fallback);
       if ("message" in manifest) problems.push(manifest);
       else manifests.push(manifest);
@@ -100,7 +105,7 @@ export async function parseFiles(
     converted?.texts.get(file)?.split(/\r?\n/, number)[number - 1] ??
     manifests.find((one) => one.file === file)?.line(number) ??
     "";
-  return { manifests, problems, warnings: converted?.warnings ?? [], fileCount, line };
+  return { manifests, problems, warnings: converted?.warnings ?? [], fileCount, emptyFiles, line };
 }
 
 /** Returns the items of a `kind: List`, which `kubectl get a b -o yaml` prints, or else the document itself. */
