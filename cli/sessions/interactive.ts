@@ -35,9 +35,12 @@ export async function attachTerminal(command: SessionCommand, env: Environment):
   const stopListening = whenInterrupted(env, () =>
     wasAbortedBy(env.interrupted, "SIGINT", "SIGTERM") ? command.cancel() : hungUp.resolve(exitCodes.interrupted),
   );
+  let message: string | undefined;
   const showing = async () => {
     for await (const { data } of command.output) env.out.write(data);
-    return (await command.result).exitCode;
+    const result = await command.result;
+    message = result.message;
+    return result.exitCode;
   };
   try {
     return await Promise.race([showing(), hungUp.promise]);
@@ -47,6 +50,8 @@ export async function attachTerminal(command: SessionCommand, env: Environment):
     stopListening();
     forget();
     keyboard.close();
+    // Written last, because a terminal in raw mode does not return to the start of a line.
+    if (message !== undefined) env.err.write(`krt: ${message}\n`);
   }
 }
 

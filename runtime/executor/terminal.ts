@@ -37,8 +37,18 @@ interface NativePty {
 
 /** Loaded on first use, so that an executor without terminals stays small. */
 function nativePty(): NativePty {
-  return createRequire(import.meta.url)("@lydell/node-pty/requireBinary.js").requireBinary("pty.node");
+  try {
+    return createRequire(import.meta.url)("@lydell/node-pty/requireBinary.js").requireBinary("pty.node");
+  } catch (cause) {
+    throw missingLibrary("node-pty", { cause });
+  }
 }
+
+const missingLibrary = (name: string, options?: ErrorOptions): Error =>
+  new Error(
+    `terminals need the native library of ${name}; reinstall kruntimes with its optional dependencies (npm install --include=optional), and restart the local cluster`,
+    options,
+  );
 
 /**
  * Starts a process that leads a new session and process group, with the terminal as its controlling terminal. All of its output
@@ -53,9 +63,7 @@ export function startOnTerminal(
   listener: ProcessListener,
   { libc, clock }: { readonly libc?: Libc | undefined; readonly clock: Clock },
 ): RunningProcess {
-  if (libc === undefined) {
-    throw new Error("terminals need the native library of Koffi; reinstall kruntimes with its optional dependencies");
-  }
+  if (libc === undefined) throw missingLibrary("Koffi");
   const pty = nativePty();
   const env = { PWD: command.workingDir, ...command.env, TERM: command.env.TERM ?? "xterm-256color" };
   let hasExited = false;
