@@ -34,6 +34,7 @@ import { FileLines } from "./node/file-lines.ts";
 import { nodeLayout } from "./node/layout.ts";
 import { createNode, type LocalNode } from "./node/node.ts";
 import { PodLogs } from "./node/pod-logs.ts";
+import { openSocketRoot } from "./node/socket-root.ts";
 import { systemDirectories } from "./node/system-directories.ts";
 import { systemProcesses } from "./node/system-processes.ts";
 import { podPort } from "./pod-ports.ts";
@@ -130,7 +131,9 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
     random,
   });
   begun.defer(() => api.close());
-  const layout = nodeLayout(options.stateDirectory);
+  const socketRoot = openSocketRoot(options.stateDirectory, state.credentials.token, clock);
+  begun.defer(() => socketRoot.close());
+  const layout = nodeLayout(options.stateDirectory, socketRoot.path);
   const files = new FileLines();
   begun.defer(() => files.close());
   const logs = new PodLogs(files);

@@ -1,11 +1,10 @@
-import { runningCluster } from "#local/state/endpoint.ts";
 import { aborted } from "../aborted.ts";
 import { inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { stateDirectory } from "../local/state-directory.ts";
+import { defaultKubeconfig } from "../local/state-directory.ts";
 import { type AddCommand, wholeNumber, withExamples } from "./command.ts";
 
 interface Flags extends ClusterFlags {
@@ -58,9 +57,9 @@ async function withLocal(flags: Flags, env: Environment): Promise<ClusterFlags> 
     return flags;
   } catch (error) {
     const isNamed = flags.kubeconfig !== undefined || flags.context !== undefined || env.variables.KUBECONFIG;
-    const local = isNamed ? undefined : runningCluster(stateDirectory(undefined, env.variables));
-    if (local === undefined) throw error;
-    return { ...flags, kubeconfig: local.kubeconfig };
+    const kubeconfig = isNamed ? undefined : defaultKubeconfig(env);
+    if (kubeconfig === undefined) throw error;
+    return { ...flags, kubeconfig };
   }
 }
 

@@ -23,6 +23,7 @@ export async function startLocal(
     return await startCluster({ stateDirectory: directory, storage, entry, clock, random, logger, archive });
   } catch (error) {
     if (isDiskFull(error)) throw directoryError(directory, error);
+    if (error instanceof Error && error.name === "SocketRootError") throw directoryError(directory, error);
     if (!(error instanceof Error && error.name === "StateInUseError")) throw error;
     throw new CliError(error.message, {
       advice: `Stop that cluster with \`${invokedAs} local down\`, or choose another directory with --state-dir.`,

@@ -1,4 +1,5 @@
 import { join, resolve } from "node:path";
+import { tryOrUndefined } from "#api/fallback.ts";
 import { stateLayout } from "#local/state/layout.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
@@ -6,32 +7,19 @@ import { exitCodes } from "../exit-codes.ts";
 import { clusterOn } from "./directory-error.ts";
 
 /**
- * The maximum length of a state directory's path. A Pod's socket adds about 65 bytes (`pods/UID/socket/NAME.sock`), and a socket path
- * is limited to 107 bytes (unix(7)).
- */
-export const maxStatePath = 40;
-
-/**
  * Returns the local cluster's directory, which defaults to `krt` in the XDG state directory
  * (https://specifications.freedesktop.org/basedir-spec).
- *
- * @throws CliError if the path is too long for the sockets inside it
  */
 export function stateDirectory(named: string | undefined, variables: Environment["variables"]): string {
   const { XDG_STATE_HOME: state, HOME: home } = variables;
   // The specification requires ignoring a relative XDG_STATE_HOME.
   const base = state?.startsWith("/") ? state : join(home || "/", ".local/state");
-  const directory = resolve(named ?? join(base, "krt"));
-  if (Buffer.byteLength(directory) > maxStatePath) {
-    throw new CliError(
-      `the path ${directory} is too long, because a local cluster creates Unix sockets in this directory`,
-      {
-        advice: `Use --state-dir to choose a path of at most ${maxStatePath} bytes.`,
-      },
-    );
-  }
-  return directory;
+  return resolve(named ?? join(base, "krt"));
 }
+
+/** Returns the kubeconfig of the cluster in the default state directory, if that cluster is running. */
+export const defaultKubeconfig = ({ variables }: Pick<Environment, "variables">): string | undefined =>
+  tryOrUndefined(() => clusterOn(stateDirectory(undefined, variables)))?.kubeconfig;
 
 /** Returns the path of the log of a background cluster and its components. */
 export const logOf = (directory: string): string => `${directory}/cluster.log`;

@@ -3,16 +3,16 @@ import { mkdtemp, realpath, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { errorMessage } from "#api/error-message.ts";
+import { maxSocketRoot } from "#local/node/layout.ts";
 import type { StateDirectories } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { maxStatePath } from "../local/state-directory.ts";
 
 export const systemStateDirectories: StateDirectories = {
   async make() {
     for (const parent of [tmpdir(), "/tmp"]) {
       const prefix = join(await realpath(parent).catch(() => parent), "krt-");
-      if (Buffer.byteLength(prefix) + 6 > maxStatePath) continue;
+      if (Buffer.byteLength(prefix) + 6 > maxSocketRoot) continue;
       try {
         return await mkdtemp(prefix);
       } catch (error) {
@@ -25,7 +25,7 @@ export const systemStateDirectories: StateDirectories = {
       }
     }
     throw new CliError("the path of the temporary directory is too long for Unix sockets", {
-      advice: `Set TMPDIR to a directory with a path of at most ${maxStatePath - 11} bytes.`,
+      advice: `Set TMPDIR to a directory with a path of at most ${maxSocketRoot - 11} bytes.`,
       exitCode: exitCodes.platform,
     });
   },

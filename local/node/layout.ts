@@ -27,20 +27,27 @@ export interface NodeLayout {
   readonly tokenFile: string;
 }
 
-/** @param stateDirectory absolute path of the state directory of the cluster */
-export function nodeLayout(stateDirectory: string): NodeLayout {
+/** A Pod's socket adds about 65 bytes (`pods/UID/socket/NAME.sock`), and a socket path is limited to 107 bytes (unix(7)). */
+export const maxSocketRoot = 40;
+
+/**
+ * @param stateDirectory absolute path of the state directory of the cluster
+ * @param socketRoot a path of the same directory that has at most {@link maxSocketRoot} bytes
+ */
+export function nodeLayout(stateDirectory: string, socketRoot = stateDirectory): NodeLayout {
   const pods = `${stateDirectory}/pods`;
   const podDirectory = (uid: string) => `${pods}/${uid}`;
+  const sockets = (uid: string) => `${socketRoot}/pods/${uid}`;
   return {
     stateDirectory,
     pods,
     sessionLinks: `${stateDirectory}/session-links`,
     podDirectory,
-    podVolume: (uid, volume) => `${podDirectory(uid)}/${volume}`,
+    podVolume: (uid, volume) => `${volume === podVolumes.socket ? sockets(uid) : podDirectory(uid)}/${volume}`,
     podReference: (uid, kind, name) => `${podDirectory(uid)}/references/${referencePaths[kind]}/${name}`,
-    artifactSocket: (uid) => `${podDirectory(uid)}/artifacts.sock`,
-    serviceSocket: (uid) => `${podDirectory(uid)}/services.sock`,
-    executorSocket: (uid) => `${podDirectory(uid)}/${podVolumes.socket}/executor.sock`,
+    artifactSocket: (uid) => `${sockets(uid)}/artifacts.sock`,
+    serviceSocket: (uid) => `${sockets(uid)}/services.sock`,
+    executorSocket: (uid) => `${sockets(uid)}/${podVolumes.socket}/executor.sock`,
     claim: (namespace, name) => `${stateDirectory}/claims/${namespace}/${name}`,
     containerLog: (uid, container) => `${podDirectory(uid)}/${container}.log`,
     tokenFile: `${stateDirectory}/token`,

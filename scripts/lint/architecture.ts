@@ -51,8 +51,9 @@ const hosts: Readonly<Record<string, readonly string[]>> = {
   "workflows/github/file/github-parser.ts": ["node_modules"],
   "cli/local/": ["local"],
   "cli/system/machine.ts": ["local"],
+  "cli/system/state-directories.ts": ["local"],
   "cli/lint/server.ts": ["apiserver", "local"],
-  "cli/commands/console.ts": ["console", "local"],
+  "cli/commands/console.ts": ["console"],
 };
 
 /** Front ends use `sdk/typescript/` to follow and wait. The console's server forwards watches of any kind unchanged. */
@@ -182,6 +183,7 @@ export const adapters: readonly string[] = [
   "local/apiserver/sqlite/lock.ts",
   "local/apiserver/sqlite/private-file.ts",
   "local/apiserver/sqlite/reserve.ts",
+  "local/node/socket-root.ts",
   "local/state/files.ts",
   "lib/agent-link/links.ts",
   "lib/agent-link/session-relay.ts",
