@@ -11,6 +11,8 @@ import { nodePackage, packagedNode, tooOld } from "./node-versions.mjs";
  * @param {string} name a file in `programs/`, without its extension
  */
 export async function launch(name) {
+  // Windows would otherwise prefer a git.exe in the current directory, which can be an untrusted repository.
+  if (process.platform === "win32") process.env.NoDefaultCurrentDirectoryInExePath = "1";
   const reason = tooOld(name);
   if (reason === undefined) {
     const source = new URL(`programs/${name}.ts`, import.meta.url);
@@ -19,7 +21,9 @@ export async function launch(name) {
   }
   const node = packagedNode();
   if (node === undefined) {
-    console.error(`${reason}, and the package ${nodePackage} is not installed.`);
+    const alternative =
+      nodePackage === undefined ? "" : `, or reinstall kruntimes with its optional package ${nodePackage}`;
+    console.error(`${reason}. Upgrade Node.js${alternative}.`);
     process.exit(1);
   }
   handOver(node, name);

@@ -3,7 +3,7 @@ import { packagedNode, tooOld } from "./node-versions.mjs";
 
 const reason = tooOld("kruntimes");
 if (reason !== undefined) {
-  const way =
-    packagedNode() === undefined ? "" : ". Start your program with the one that came along: npm exec -- node PROGRAM";
-  throw new Error(`${reason}${way}`);
+  const alternative =
+    packagedNode() === undefined ? "" : ", or use the Node.js that kruntimes installed: npm exec -- node PROGRAM";
+  throw new Error(`${reason}. Upgrade Node.js${alternative}`);
 }

@@ -10,11 +10,13 @@ export function tooOld(name) {
   return `${name} needs Node ${neededMajor} or newer; this is ${process.version}`;
 }
 
-/** The package that provides Node for this machine. It exists only for Linux. */
-export const nodePackage = `node-${process.platform}-${process.arch}`;
+/** The optional package that provides Node for this machine, if there is one. */
+export const nodePackage =
+  process.platform === "linux" && ["x64", "arm64"].includes(process.arch) ? `node-linux-${process.arch}` : undefined;
 
 /** Returns the Node that ships with this package, if it is installed. */
 export function packagedNode() {
+  if (nodePackage === undefined) return undefined;
   try {
     return createRequire(import.meta.url).resolve(`${nodePackage}/bin/node`);
   } catch {

@@ -1,9 +1,10 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { cp, mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { parse } from "acorn";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
 import { launch, stepNodeArguments } from "#workflows/github/runner/launch.ts";
@@ -95,6 +96,27 @@ test.each([
   const program = { KRUNTIMES_NODE: process.execPath, KRUNTIMES_PROGRAM: join(home, "runner/main.cjs") };
   const env = { PATH: process.env.PATH, HOME: home, ...program };
   expect((await promisify(execFile)("sh", ["script"], { cwd: home, env })).stdout).toMatch(/^13$/m);
+});
+
+test("Node.js 20 can parse and link the library, so that its entry point can report the old version", async () => {
+  const files = new Set(["./index.mjs"]);
+  for (const file of files) {
+    const { body } = parse(await readFile(join(directory, "app", file), "utf8"), {
+      ecmaVersion: 2024,
+      sourceType: "module",
+    });
+    for (const node of body) {
+      if (node.type !== "ImportDeclaration") continue;
+      const from = String(node.source.value);
+      if (from.startsWith("./")) files.add(from);
+      else
+        expect(
+          node.specifiers.map(({ type }) => type),
+          `${file}: ${from}`,
+        ).not.toContain("ImportSpecifier");
+    }
+  }
+  expect(files.size).toBeGreaterThan(1);
 });
 
 test("the launcher's lists are generated as C", () => {

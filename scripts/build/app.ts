@@ -2,7 +2,7 @@
 import { rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type OutputChunk, rolldown } from "rolldown";
+import { type OutputChunk, type Plugin, rolldown } from "rolldown";
 import { buildPage } from "#console/assets/build-page.ts";
 import { programPaths } from "#runtime/agent/interpreters/program-files.ts";
 import { embeddedInterpreters } from "./interpreters.ts";
@@ -25,6 +25,19 @@ const programs = {
 /** This package contains a native library, which cannot be bundled. It is either installed or placed next to the programs. */
 export const terminalPackage = "@lydell/node-pty";
 
+/** A named import that an older Node lacks, such as `hash` from node:crypto, is a SyntaxError. Each line keeps its number. */
+const builtInNamespaces: Plugin = {
+  name: "built-in-namespaces",
+  renderChunk: (code) => ({
+    map: null,
+    code: code.replace(
+      /^import (?:([\w$]+), )?\{(.*)\} from ("[^.].*");$/gm,
+      (_, whole: string | undefined, names: string, module: string, at: number) =>
+        `import * as builtIn${at} from ${module}; const {${whole ? ` default: ${whole},` : ""}${names.replaceAll(" as ", ": ")}} = builtIn${at};`,
+    ),
+  }),
+};
+
 /**
  * Writes an entry point for each program, and shared chunks. Chunks keep the programs that start processes small. After startup,
  * the executor used 34 MB of private memory as one file, and 21 MB in chunks. The code is not minified, so that stack traces
@@ -42,7 +55,9 @@ export async function buildApp(directory: string): Promise<readonly OutputChunk[
     input: programs,
     platform: "node",
     external: [terminalPackage],
-    plugins,
+    // Node parses and links the whole library before bin/library-node.mjs can report that it is too old.
+    transform: { target: "node20" },
+    plugins: [...plugins, builtInNamespaces],
     onLog(level, log) {
       if (level === "warn") throw new Error(`building: ${log.message}`);
     },

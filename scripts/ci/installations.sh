@@ -41,3 +41,28 @@ for node in "" "$(dirname "$(readlink -f "$root/node_modules/.bin/node")"):"; do
     echo "ok: $way with Node $(node --version)"
   done
 ); done
+
+# The oldest release of each older major version that `engines` names: krt works, and the SDK explains what to do.
+cd "$(mktemp -d -p "$place")"
+echo '{}' >package.json
+install "$tarball"
+for version in 20.0.0 22.0.0; do
+  install --prefix "$place/node-$version" "node-linux-$(node -p process.arch)@$version"
+  old=$(echo "$place/node-$version"/node_modules/node-linux-*/bin/node)
+  "$old" node_modules/kruntimes/bin/krt.mjs --version >/dev/null
+  printed=$("$old" --input-type=module -e 'import { connect } from "kruntimes"' 2>&1) && exit 1
+  grep 'kruntimes needs Node 24 or newer; .* npm exec -- node PROGRAM' <<<"$printed" >/dev/null
+  echo "ok: krt and the SDK's advice with Node $version"
+done
+
+# Without the optional packages, commands work, and a shell explains what is missing. The home path is too long for a socket.
+rm -r node_modules package-lock.json
+install --omit=optional
+export HOME=$place/a-home-directory-with-a-very-long-name XDG_STATE_HOME=
+krt=("$(readlink -f "$root/node_modules/.bin/node")" node_modules/kruntimes/bin/krt.mjs)
+trap "${krt[*]@Q} local down >/dev/null; rm -rf '$place'" EXIT
+KUBECONFIG=$("${krt[@]}" local up --detach --runtimes bash)
+[ "$("${krt[@]}" run -- echo there </dev/null)" = there ]
+printed=$(TERM=xterm timeout 60 script -qec "${krt[*]@Q} session shell" /dev/null </dev/null) && exit 1
+grep 'npm install --include=optional' <<<"$printed" >/dev/null
+echo "ok: a long home path, without the optional packages"

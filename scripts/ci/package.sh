@@ -44,7 +44,3 @@ npm exec -- node -e '
   if (!(await fetch(origin + script)).ok) throw new Error(`${script} is missing`);
 ' "$link"
 kill "$console"
-# On an older Node, loading the library fails with a message that explains what to do.
-older='data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.1.0"})'
-! npm exec -- node --import "$older" first.mjs 2>refused
-grep -q 'kruntimes needs Node 24 or newer; .* npm exec -- node PROGRAM' refused
