@@ -1,4 +1,5 @@
 import { type Command, CommanderError } from "commander";
+import { withRecentOutput } from "./advice/recent-output.ts";
 import type { Environment } from "./environment.ts";
 import { CliError, errorLines } from "./errors.ts";
 import { type ExitCode, exitCodes } from "./exit-codes.ts";
@@ -37,19 +38,28 @@ export async function runCommand(
   base: Environment,
   onStart?: (path: string) => void,
 ): Promise<ExitCode> {
-  const env = { ...base, out: humanReadable(base.out), err: humanReadable(base.err) };
+  const err = withRecentOutput(humanReadable(base.err));
+  const env = { ...base, out: humanReadable(base.out), err };
   let code: ExitCode = exitCodes.succeeded;
   const end = (ended: ExitCode) => {
     code = ended;
   };
+  let program: Command | undefined;
+  let error: unknown;
   try {
-    await createRootCommand(env, end, await loadCommands(argv))
+    program = createRootCommand(env, end, await loadCommands(argv));
+    await program
       .hook("preAction", (_, command) => onStart?.(wordsOf(command).join(" ")))
       .parseAsync(argv, { from: "user" });
-    return code;
-  } catch (error) {
-    return report(sessionError(error), env);
+  } catch (thrown) {
+    error = sessionError(thrown);
+    code = report(error, env);
   }
+  if (program === undefined || code === exitCodes.succeeded || env.interrupted.aborted) return code;
+  const { hintFor } = await import("./advice/hints.ts");
+  const hint = await hintFor(program, { exitCode: code, error, stderr: err.recent() }, env);
+  if (hint !== undefined) err.write(`Hint: ${hint}\n`);
+  return code;
 }
 
 /** A request that an interrupt has aborted fails with an error that wraps the reason. */

@@ -9,6 +9,7 @@ import { itemFields } from "#sdk/batches/items.ts";
 import { specOfWork } from "#sdk/batches/work.ts";
 import { FunctionCodeError } from "#sdk/functions/code.ts";
 import { uploadThroughApi } from "#sdk/source/upload.ts";
+import { warnAboutLanguage } from "../advice/script-language.ts";
 import { followBatch } from "../batches/follow.ts";
 import { batchArgs, type PlaceholderFlags, placeholderWarnings } from "../batches/placeholders.ts";
 import { type ItemFlags, readItems } from "../batches/read-items.ts";
@@ -122,6 +123,7 @@ function checkProgram(args: readonly string[], { file, handler, replace = "{}" }
 async function map(args: readonly string[], flags: Flags, cluster: ClusterContext): Promise<ExitCode> {
   const { env, client, namespace } = cluster;
   const program = await programOf(args, flags, cluster);
+  if (!flags.handler) await warnAboutLanguage(flags.file, program.source?.inline, program.runtime, cluster);
   const list = flags.count ?? (await readItems(flags, env));
   if (typeof list !== "number" && list.bytes.length === 0) {
     env.err.write("Standard input has no items, so nothing was run.\n");

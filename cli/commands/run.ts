@@ -2,6 +2,7 @@ import { formatDuration } from "#api/duration.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { createRun } from "#sdk/runs/runs.ts";
+import { warnAboutLanguage } from "../advice/script-language.ts";
 import { inCluster } from "../cluster/context.ts";
 import { followRun } from "../cluster/follow-run.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
@@ -50,6 +51,7 @@ export const addRun: AddCommand = (parent, env, end) => {
       if (flags.file !== "-" && env.files.hasInput()) env.err.write(noInput);
       end(
         await inCluster(flags, env, async (cluster) => {
+          await warnAboutLanguage(flags.file, script, flags.runtime, cluster);
           const created = await createRun(run, cluster);
           if (flags.detach) env.out.write(`${created.metadata.name}\n`);
           return flags.detach ? exitCodes.succeeded : followRun(created, cluster);

@@ -6,6 +6,7 @@ import { type AddCommand, duration, withExamples } from "../commands/command.ts"
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import { exportLine } from "../output/shell-word.ts";
 import { clusterOn } from "./directory-error.ts";
 import { parseRuntimes, provideRuntimes } from "./runtimes.ts";
 import { startLocal } from "./start.ts";
@@ -91,7 +92,7 @@ async function foreground(
 }
 
 const readyText = (kubeconfig: string) =>
-  `The cluster is ready. Press Ctrl-C to stop it. To use it, run this in another terminal:\n  export KUBECONFIG=${kubeconfig}\n`;
+  `The cluster is ready. Press Ctrl-C to stop it. To use it, run this in another terminal:\n  ${exportLine(kubeconfig)}\n`;
 
 async function detached(directory: string, runtimes: Runtimes, flags: Flags, env: Environment): Promise<ExitCode> {
   const path = await env.machine.makeDirectory(directory);
@@ -110,6 +111,8 @@ async function detached(directory: string, runtimes: Runtimes, flags: Flags, env
     provideRuntimes(runtimes, { ...env, client }, env.interrupted),
   );
   env.out.write(`${kubeconfigOf(path)}\n`);
+  if (env.out.isTerminal && env.variables.KUBECONFIG !== kubeconfigOf(path))
+    env.err.write(`To use the cluster, run:\n  ${exportLine(kubeconfigOf(path))}\n`);
   return env.interrupted.aborted ? exitCodes.interrupted : exitCodes.succeeded;
 }
 

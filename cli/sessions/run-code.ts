@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { errorMessage } from "#api/error-message.ts";
 import type { CodeInterpreter, CodeLanguage, CodeResult } from "#sdk/sessions/code.ts";
+import { scriptLanguage } from "../advice/script-language.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -17,7 +18,8 @@ export interface RunCodeFlags {
 }
 
 /** @throws CliError unless exactly one of the argument and --file is given */
-export async function sourceOf(code: string | undefined, { file }: RunCodeFlags, env: Environment): Promise<string> {
+export async function sourceOf(code: string | undefined, flags: RunCodeFlags, env: Environment): Promise<string> {
+  const { file, language = flags.in === undefined ? "python" : undefined } = flags;
   const exitCode = exitCodes.usage;
   if ((code === undefined) === (file === undefined)) {
     throw new CliError("specify the code either as an argument or with --file", { exitCode });
@@ -26,6 +28,11 @@ export async function sourceOf(code: string | undefined, { file }: RunCodeFlags,
   const bytes = await (file === "-" ? env.files.readInput() : env.files.read(file)).catch((error: unknown) => {
     throw new CliError(`could not read ${file}: ${errorMessage(error)}`, { exitCode });
   });
+  const found = scriptLanguage(file)?.name;
+  if (language !== undefined && found !== undefined && found.toLowerCase() !== language) {
+    const advice = "Select python or javascript with --language. Run any other script with `krt session exec`.";
+    env.err.write(`Warning: ${file} looks like a ${found} script, but it runs as ${language}. ${advice}\n`);
+  }
   return new TextDecoder().decode(bytes);
 }
 

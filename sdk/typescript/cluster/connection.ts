@@ -185,6 +185,6 @@ export function kubeconfigFiles(
   if (env.KUBERNETES_SERVICE_HOST && existsSync(`${tokenDirectory}/token`)) return [];
   throw new NoClusterError(
     "no cluster is configured",
-    `Pass ${option("kubeconfig")} or set KUBECONFIG; \`krt local up\` starts a cluster on this machine.`,
+    `Pass ${option("kubeconfig")} or set KUBECONFIG; \`krt local up\` starts a cluster on this machine, and \`krt local status\` shows its kubeconfig.`,
   );
 }
