@@ -145,6 +145,7 @@ export interface Environment {
   ask(question: string, signal?: AbortSignal): Promise<string | undefined>;
   /** The environment variables of this process. */
   readonly variables: Readonly<Record<string, string | undefined>>;
+  readonly platform: NodeJS.Platform;
   /** How the command was called: `krt`, or `kubectl krt` as a plug-in. */
   readonly invokedAs: string;
   /** @throws CliError if no kubeconfig identifies a cluster */

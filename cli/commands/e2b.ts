@@ -108,7 +108,10 @@ async function tokenOf(
 
 /** The SDKs read CAs only from a file, and Python's SDK then trusts no other CAs. */
 async function saveCas(bundle: string, { copies, variables }: Environment): Promise<string> {
-  const directory = join(variables.XDG_CACHE_HOME || join(variables.HOME || "/", ".cache"), "kruntimes");
+  const directory = join(
+    variables.XDG_CACHE_HOME || join(variables.HOME || variables.USERPROFILE || "/", ".cache"),
+    "kruntimes",
+  );
   const path = join(directory, `e2b-ca-${sha256(bundle).slice(0, 12)}.pem`);
   await copies.makeDirectory(directory);
   await copies.write(path, Readable.from([Buffer.from(bundle)]), 0o644);

@@ -20,7 +20,7 @@ export function isGithubFile(file: string, text: string): boolean {
   }
   const { contents } = parseDocument(text, { uniqueKeys: false, logLevel: "silent" });
   if (!isMap(contents) || manifestKeys.some((key) => contents.has(key))) return false;
-  return contents.has("jobs") || contents.has("on") || /(^|\/)\.github\/workflows\//.test(file);
+  return contents.has("jobs") || contents.has("on") || /(^|[\\/])\.github[\\/]workflows[\\/]/.test(file);
 }
 
 /** Returns the reader of GitHub workflow files. */

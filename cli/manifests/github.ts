@@ -1,6 +1,6 @@
 /** Reads GitHub workflow files, and the workflows that they call, as Workflows. */
 
-import { basename, isAbsolute, relative, resolve } from "node:path";
+import { basename, isAbsolute, relative, resolve, sep } from "node:path";
 import type { GithubSettings } from "#api/kinds/github.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflows } from "#api/resources.ts";
@@ -121,8 +121,10 @@ class Reader {
   async add(parsed: Omit<WorkflowFile, "path">, onlyJobs: readonly string[] | undefined): Promise<void> {
     const { file, workflow, locate } = parsed;
     const { repository, sources } = await this.#repositoryOf(file);
-    const inRepository = relative(repository.directory, file);
-    const path = inRepository.startsWith("..") ? `.github/workflows/${basename(file)}` : inRepository;
+    const inRepository = relative(repository.directory, file).replaceAll(sep, "/");
+    // On Windows, the path to another drive is absolute.
+    const isOutside = inRepository.startsWith("..") || isAbsolute(inRepository);
+    const path = isOutside ? `.github/workflows/${basename(file)}` : inRepository;
     const fileName = (other: string) => {
       const absolute = resolve(repository.directory, other);
       return isAbsolute(file) ? absolute : relative(".", absolute);

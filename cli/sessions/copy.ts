@@ -17,9 +17,9 @@ export interface CopyEnd {
 }
 
 /** Parses `NAME:PATH` or a local path. A local path that contains a colon needs a `./` prefix. */
-export function parseEnd(text: string): CopyEnd {
+export function parseEnd(text: string, platform = process.platform): CopyEnd {
   const [, session, path] = /^([a-z0-9][a-z0-9.-]*):(.*)$/s.exec(text) ?? [];
-  const isDrive = process.platform === "win32" && /^[a-z]:\\/.test(text);
+  const isDrive = platform === "win32" && /^[a-z]:[\\/]/.test(text);
   return session === undefined || isDrive ? { path: text } : { session, path: path || "." };
 }
 

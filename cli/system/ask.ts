@@ -19,8 +19,8 @@ export function canAsk(): boolean {
 export async function ask(question: string, signal?: AbortSignal): Promise<string | undefined> {
   if (!canAsk() || signal?.aborted) return undefined;
   const lines = createInterface({ input: process.stdin, output: process.stderr });
-  // readline would otherwise swallow Ctrl-C.
-  lines.on("SIGINT", () => process.kill(process.pid, "SIGINT"));
+  // readline would otherwise swallow Ctrl-C. On Windows, a real signal would end the process without its cleanup.
+  lines.on("SIGINT", () => process.emit("SIGINT", "SIGINT"));
   const closed = new Promise<undefined>((resolve) => lines.once("close", () => resolve(undefined)));
   try {
     return await Promise.race([lines.question(question, signal === undefined ? {} : { signal }), closed]);

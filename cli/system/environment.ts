@@ -1,4 +1,3 @@
-import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { basename } from "node:path";
 import type { ReadStream } from "node:tty";
@@ -9,6 +8,7 @@ import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
 import { systemCopies } from "#sdk/sessions/copy-files.ts";
 import type { Environment, Input } from "../environment.ts";
 import { ask } from "./ask.ts";
+import { openInBrowser } from "./browser.ts";
 import { systemConnect, systemContexts } from "./connect.ts";
 import { systemFiles } from "./input-files.ts";
 import type { Interrupts } from "./interrupts.ts";
@@ -43,6 +43,7 @@ export function systemEnvironment(interrupts: Interrupts): Environment {
     onSecondInterrupt: (listener) => interrupts.onSecond(listener),
     ask,
     variables: process.env,
+    platform: process.platform,
     invokedAs: basename(process.argv[1] ?? "").startsWith("kubectl-") ? "kubectl krt" : "krt",
     connect: (choice) => whileReading(systemConnect(choice)),
     contexts: systemContexts,
@@ -52,16 +53,6 @@ export function systemEnvironment(interrupts: Interrupts): Environment {
     version,
     entry: [process.execPath, fileURLToPath(new URL("bin/kruntimes.mjs", root))],
   };
-}
-
-/** Opens a URL in the desktop's browser. Does nothing without a desktop, because the caller also prints the URL. */
-function openInBrowser(url: string): void {
-  const { DISPLAY, WAYLAND_DISPLAY, SSH_CONNECTION } = process.env;
-  const isMac = process.platform === "darwin";
-  if (SSH_CONNECTION || !(isMac || DISPLAY || WAYLAND_DISPLAY)) return;
-  const child = spawn(isMac ? "open" : "xdg-open", [url], { detached: true, stdio: "ignore" });
-  child.on("error", () => {});
-  child.unref();
 }
 
 /** Standard input of this process. */

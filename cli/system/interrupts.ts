@@ -10,8 +10,8 @@ import { exitAfterInterrupt } from "./exit.ts";
  */
 const echoMs = 300;
 
-/** The errors of a stream that has lost its reader: a closed pipe and a closed terminal. */
-const readerGone: ReadonlySet<string | undefined> = new Set(["EPIPE", "EIO"]);
+/** The errors of a stream that has lost its reader: a closed pipe, a closed terminal, and a closed pipe on Windows. */
+const readerGone: ReadonlySet<string | undefined> = new Set(["EPIPE", "EIO", "EOF"]);
 
 export interface Interrupts {
   /** Aborted by the first signal, or when the output has lost its reader. The message of the reason is the name of the signal. */

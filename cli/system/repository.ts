@@ -36,7 +36,7 @@ export async function repositoryOf(path: string): Promise<Repository> {
   const origin = address?.replace(/^(https?:\/\/)[^/]*@/i, "$1");
   const [branch, tag] = [head?.replace(/^refs\/heads\//, ""), tags?.split("\n")[0]];
   return {
-    directory: root ?? start.replace(/\/\.github\/workflows$/, ""),
+    directory: root ?? start.replace(/[\\/]\.github[\\/]workflows$/, ""),
     ...(sha && { sha }),
     ...(branch && { branch }),
     ...(tag && { tag }),

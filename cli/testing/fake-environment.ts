@@ -51,6 +51,7 @@ export function fakeEnvironment(files: InputFiles = fakeFiles({})) {
     onSecondInterrupt: () => () => {},
     ask: async () => undefined,
     variables: {},
+    platform: "linux",
     invokedAs: "krt",
     connect: never,
     contexts: async () => ["here", "there"],

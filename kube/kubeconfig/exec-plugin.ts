@@ -1,9 +1,11 @@
 import { spawn } from "node:child_process";
-import { dirname, resolve, sep } from "node:path";
+import { statSync } from "node:fs";
+import { tryOrUndefined } from "#api/fallback.ts";
 import { isObject } from "#api/json.ts";
 import { parseTime } from "#api/time.ts";
 import type { Clock } from "#kube/ports.ts";
 import { type Entry, type Fields, text } from "./merge.ts";
+import { type PluginCommand, pluginCommand } from "./plugin-command.ts";
 
 /** The result of a credential plugin: a token, a certificate with its key, or both. */
 export interface ExecCredential {
@@ -58,16 +60,21 @@ async function run(user: Entry, exec: Fields, cluster: () => Promise<Fields>): P
   const apiVersion = text(exec.apiVersion) ?? "client.authentication.k8s.io/v1beta1";
   const interactive = isInteractive(text(exec.interactiveMode) ?? "IfAvailable", command);
   const spec = { interactive, ...(exec.provideClusterInfo === true && { cluster: await cluster() }) };
+  const isFile = (path: string) => tryOrUndefined(() => statSync(path).isFile()) ?? false;
+  const host = { platform: process.platform, env: process.env, isFile };
+  const found = pluginCommand(command, Array.isArray(exec.args) ? exec.args.map(String) : [], user.file, host);
+  const hint = text(exec.installHint) === undefined ? "" : `\n${exec.installHint}`;
+  if (found === undefined) throw new Error(`the credential plugin ${command} was not found${hint}`);
   const output = await outputOf(
-    command.includes(sep) ? resolve(dirname(user.file), command) : command,
-    Array.isArray(exec.args) ? exec.args.map(String) : [],
+    found.windowsVerbatimArguments ? command : found.file,
+    found,
     {
       ...process.env,
       ...environmentOf(exec.env),
       KUBERNETES_EXEC_INFO: JSON.stringify({ apiVersion, kind: "ExecCredential", spec }),
     },
     interactive,
-    text(exec.installHint),
+    hint,
   );
   let answer: unknown;
   try {
@@ -106,13 +113,14 @@ function environmentOf(list: unknown): Record<string, string> {
 
 function outputOf(
   command: string,
-  args: readonly string[],
+  { file, args, ...options }: PluginCommand,
   env: NodeJS.ProcessEnv,
   interactive: boolean,
-  installHint: string | undefined,
+  hint: string,
 ): Promise<string> {
   return new Promise((done, fail) => {
-    const child = spawn(command, args, {
+    const child = spawn(file, args, {
+      ...options,
       env,
       stdio: [interactive ? "inherit" : "ignore", "pipe", "inherit"],
       timeout: pluginTimeoutMs,
@@ -126,7 +134,6 @@ function outputOf(
     });
     child.once("error", (cause: NodeJS.ErrnoException) => {
       const why = cause.code === "ENOENT" ? "was not found" : `cannot be started: ${cause.message}`;
-      const hint = installHint === undefined ? "" : `\n${installHint}`;
       fail(new Error(`the credential plugin ${command} ${why}${hint}`, { cause }));
     });
     child.once("close", (code, signal) => {

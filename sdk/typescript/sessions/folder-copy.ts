@@ -2,7 +2,7 @@
 
 import { join, sep } from "node:path";
 import type { CopyFiles } from "#sdk/local-files.ts";
-import { isLocalName } from "../artifacts/local-names.ts";
+import { foldedName, isLocalName } from "../artifacts/local-names.ts";
 import { OperationFailedError } from "./errors.ts";
 import type { Sandbox } from "./sandbox.ts";
 
@@ -88,7 +88,7 @@ export class FolderCopy {
     const byFoldedName = new Map<string, string>();
     for (const { name, kind, mode, validName } of entries) {
       const [remote, local] = [remoteJoin(from, name), join(to, name)];
-      const folded = name.normalize().toLowerCase();
+      const folded = foldedName(name);
       const twin = byFoldedName.get(folded);
       // The file system can only be asked about the twin once the twin has been written.
       if (twin !== undefined) await Promise.allSettled(this.#pending);

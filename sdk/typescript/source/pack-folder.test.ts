@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { linkSync } from "node:fs";
 import { chmod, readFile, stat, symlink, truncate, utimes, writeFile } from "node:fs/promises";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { sourceLimits } from "#api/source.ts";
 import { folderOf } from "#test/support/folders.ts";
 import { describeLeftOut, packFolder, SourceFolderError } from "./pack-folder.ts";
@@ -18,6 +18,16 @@ test("tar restores binary files, long and non-ASCII names, and the executable bi
     expect(await readFile(`${target}/${path}`)).toEqual(Buffer.from(content));
     expect(((await stat(`${target}/${path}`)).mode & 0o100) !== 0).toBe(path === "bin/run");
   }
+});
+
+test("on Windows, scripts with a #! line and Linux binaries become executable", async () => {
+  const folder = await folderOf({ binary: "\x7fELF", empty: "", script: "#!/bin/sh\n", text: "# !" });
+  for (const name of ["binary", "script"]) await chmod(`${folder}/${name}`, 0o755);
+  const { archive } = await packFolder(folder);
+  for (const name of ["binary", "script"]) await chmod(`${folder}/${name}`, 0o666);
+  expect((await packFolder(folder)).archive).not.toEqual(archive);
+  using _ = vi.spyOn(process, "platform", "get").mockReturnValue("win32");
+  expect((await packFolder(folder)).archive).toEqual(archive);
 });
 
 test("only paths, contents and executable bits affect the archive", async () => {

@@ -60,7 +60,11 @@ async function archiveOf(directory: string, files: readonly SourceFile[]): Promi
   let pendingBytes = 0;
   for (const { path, file, isExecutable } of files) {
     const content = await readFile(file);
-    const entry = [headerOf(path, content.length, isExecutable), content, Buffer.alloc(-content.length & 511)];
+    const entry = [
+      headerOf(path, content.length, isExecutable || needsExecutableBit(content)),
+      content,
+      Buffer.alloc(-content.length & 511),
+    ];
     pending.push(...entry);
     pendingBytes += entry.reduce((sum, { length }) => sum + length, 0);
     // Each push ends a compressed block, so small files are pushed together.
@@ -71,6 +75,10 @@ async function archiveOf(directory: string, files: readonly SourceFile[]): Promi
   gzip.push(Buffer.concat([...pending, Buffer.alloc(2 * blockBytes)]), true);
   return Buffer.concat(chunks);
 }
+
+/** Windows has no executable bit, so a script with a `#!` line or a Linux binary gets the bit there. */
+const needsExecutableBit = (content: Buffer): boolean =>
+  process.platform === "win32" && ["#!", "\x7fELF"].some((magic) => content.toString("latin1", 0, 4).startsWith(magic));
 
 const headerOf = (path: string, size: number, isExecutable: boolean): Buffer =>
   tarHeader({ path, type: "File", mode: isExecutable ? 0o755 : 0o644, size, modifiedAt: 0 });

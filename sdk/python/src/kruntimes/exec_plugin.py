@@ -61,6 +61,8 @@ class ExecPlugin(Identity):
         added = {one.text("name") or "": one.text("value") or "" for one in plugin.children("env")}
         # The search uses this process's PATH, not the plugin's.
         program = str(plugin.file.parent / self._command) if os.path.dirname(self._command) else shutil.which(self._command)
+        if program is not None and os.name == "nt":
+            program = next(filter(os.path.isfile, (program + end for end in (".com", ".exe", ".bat", ".cmd"))), program)
         if program is None or not os.path.exists(program):
             raise self._failed(f"was not found\n{plugin.text('installHint') or ''}".strip())
         try:

@@ -6,6 +6,7 @@ import errno
 import os
 import re
 import threading
+import unicodedata
 from collections.abc import Generator
 from dataclasses import dataclass
 from pathlib import Path
@@ -18,8 +19,12 @@ MAX_ENTRIES = 1_000_000
 NAMED_FAILURES = 5
 NOT_UTF8 = "its name is not valid UTF-8"
 SPECIAL_FILE = "it is a pipe, socket or device"
-INVALID_ON_WINDOWS = re.compile(r'[<>:"\\|?*\x00-\x1f]|[. ]\Z|\A(con|prn|aux|nul|com[1-9¹²³]|lpt[1-9¹²³]) *(\.|\Z)', re.I)
-"""Windows reads these characters as separators, drives or streams, and these names as devices."""
+INVALID_ON_WINDOWS = re.compile(
+    r'[<>:"\\|?*\x00-\x1f]|[. ]\Z|\A(con|conin\$|conout\$|prn|aux|nul|com[1-9¹²³]|lpt[1-9¹²³]) *(\.|\Z)'
+    r"|\A(?=[^.]{1,8}(\.[^.]{1,3})?\Z)[^.]+~[0-9]+(\.|\Z)",
+    re.I,
+)
+"""Windows reads these characters as separators, drives or streams, and these names as devices or as short names of other files."""
 
 
 @dataclass(frozen=True)
@@ -117,6 +122,11 @@ def is_local_name(name: str, system: str = os.name) -> bool:
     if name in ("", ".", "..") or "/" in name or "\0" in name:
         return False
     return system != "nt" or not INVALID_ON_WINDOWS.search(name)
+
+
+def folded_name(name: str) -> str:
+    """Returns a key that is equal for all names that macOS or Windows may treat as one, such as `Maß`, `MASS` and `mass`."""
+    return unicodedata.normalize("NFD", name.lower().upper())
 
 
 def reason_not_to_write(directory: Path, name: str, twin: str | None) -> str | None:

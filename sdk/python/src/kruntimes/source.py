@@ -9,6 +9,7 @@ import io
 import os
 import re
 import stat
+import sys
 import tarfile
 from collections.abc import Awaitable, Callable, Generator, Iterator
 from dataclasses import dataclass
@@ -25,6 +26,7 @@ _MAX_ENTRIES = 20_000
 _MAX_BYTES = 256 * _MIB
 _MAX_DEPTH = 100
 _MAX_REWINDS = 3
+_JUNCTION_TAG = 0xA0000003
 
 _TRIM_ADVICE = "list the files that the program does not need in .gitignore"
 _NEVER_INCLUDED = {
@@ -140,7 +142,7 @@ def _pack(root: Path, shown: str) -> PackedFolder:
                     raise SourceFolderError(f"{shown} exceeds the limit of {_MAX_BYTES // _MIB} MiB at {path}; {_TRIM_ADVICE}")
                 entry = tarfile.TarInfo(path)
                 entry.size = info.st_size
-                entry.mode = 0o755 if info.st_mode & stat.S_IXUSR else 0o644
+                entry.mode = 0o755 if _is_executable(file, info) else 0o644
                 with file.open("rb") as content:
                     archive.addfile(entry, content)
                 files.append(path)
@@ -156,14 +158,14 @@ def _walk(parents: list[Path], prefix: str, inherited: list[_Rules], left_out: l
     rules = inherited + _rules_in(parents[-1], "", len(prefix))
     for name in sorted(os.listdir(parents[-1]), key=os.fsencode):
         path, file = prefix + name, parents[-1] / name
-        is_directory = file.is_dir() and not file.is_symlink()
+        is_directory = file.is_dir() and not _is_link(file)
         reason = _why_never(file) or _why_ignored(rules, f"{path}/" if is_directory else path)
         if reason is not None:
             left_out.append(LeftOut(path, reason))
             continue
         if re.search("[\x00-\x1f\x7f-\x9f\u2028\u2029\ud800-\udfff\ufffd]", name):
             raise _invalid(path, "has a name that is not printable UTF-8")
-        real = _follow(parents[0], file, path) if file.is_symlink() else file
+        real = _follow(parents[0], file, path) if _is_link(file) else file
         yield path, real
         if real.is_dir():
             if real in parents:
@@ -171,6 +173,19 @@ def _walk(parents: list[Path], prefix: str, inherited: list[_Rules], left_out: l
             if len(parents) >= _MAX_DEPTH:
                 raise _invalid(path, f"is more than {_MAX_DEPTH - 1} levels deep")
             yield from _walk([*parents, real], f"{path}/", rules, left_out)
+
+
+def _is_executable(file: Path, info: os.stat_result, platform: str = sys.platform) -> bool:
+    """Windows has no executable bit, so a script with a `#!` line or a Linux binary gets the bit there."""
+    if platform != "win32":
+        return bool(info.st_mode & stat.S_IXUSR)
+    with file.open("rb") as content:
+        return content.read(4).startswith((b"#!", b"\x7fELF"))
+
+
+def _is_link(file: Path) -> bool:
+    """A junction on Windows is not a symbolic link, but it can also lead out of the folder."""
+    return file.is_symlink() or getattr(file.lstat(), "st_reparse_tag", 0) == _JUNCTION_TAG
 
 
 def _invalid(path: str, problem: str) -> SourceFolderError:

@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import os
-import unicodedata
 import uuid
 from collections import deque
 from collections.abc import Generator, Callable
@@ -15,7 +14,7 @@ from typing import Any
 from .sync_concurrency import Worker, to_thread, uninterrupted
 from .sync_files import FileMethods
 from .content import chunks_of
-from .folders import DEFAULT_MAX_BYTES, NOT_UTF8, SPECIAL_FILE, FolderReport, reason_not_to_write, remote_join, walk
+from .folders import DEFAULT_MAX_BYTES, NOT_UTF8, SPECIAL_FILE, FolderReport, folded_name, reason_not_to_write, remote_join, walk
 from .models import FolderResult
 
 MAX_TRANSFERS = 16
@@ -99,7 +98,7 @@ class _FolderCopy:
         for entry in entries:
             self.report.count(entries=1)
             source = remote_join(remote, entry.name)
-            folded = unicodedata.normalize("NFC", entry.name).lower()
+            folded = folded_name(entry.name)
             if twin := by_folded_name.get(folded):
                 # The file system can only be asked about the twin once the twin has been written.
                 self._wait_until(0)
