@@ -19,6 +19,7 @@ test.each<[Partial<RunSpec>, number]>([
   [{ mode: { task: { workingDir: "app" } } }, 2],
   [{ mode: { session: { pauseOnDrain: false } } }, 2],
   [{ mode: { function: { handler: "a.b", installDependencies: true } } }, 3],
+  [{ mode: { function: { handler: "main.app" } } }, 6],
   [{ mode: { session: { snapshot: "a" } } }, 4],
   [{ source: { archive: "AA==" } }, 3],
 ])("%j requires version %i", (spec, version) => {

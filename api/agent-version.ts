@@ -20,6 +20,8 @@ export const agentVersions = {
   limits: 5,
   /** Reads the artifacts of a large WorkflowRun from `status.jobDetails`. */
   jobDetails: 5,
+  /** Serves ASGI, WSGI and Node.js applications. */
+  webApps: 6,
   current: 6,
 } as const;
 
@@ -59,6 +61,8 @@ export function requiredAgentVersion({
 }: Pick<Run, "spec" | "status">): number {
   const { task, session, function: handler } = mode ?? {};
   const isAnySet = (...fields: readonly unknown[]) => fields.some((field) => field !== undefined && field !== false);
+  // Only the worker can recognize an application, so this relies on the usual names. An older agent would fail every call.
+  if (/\.(?:app|application|default)$/.test(handler?.handler ?? "")) return agentVersions.webApps;
   if (isAnySet(resources?.limits)) return agentVersions.limits;
   if (isAnySet(status?.snapshot, session?.snapshot, isolation === "Pod" && session?.home))
     return agentVersions.relocation;

@@ -13,10 +13,24 @@ const runPath = (namespace: string, name: string): string =>
  * The path that calls a Function or a function Run. The subresource is named `proxy`, because the API server ends requests to
  * most other subresources after 60 seconds, and counts them against its concurrency limits.
  */
-export const aggregatedCallPath = (namespace: string, name: string): string => `${runPath(namespace, name)}/proxy/call`;
+export const aggregatedCallPath = (namespace: string, name: string, route = "call"): string =>
+  `${runPath(namespace, name)}/proxy/${route}`;
 
 /** The path that returns the {@link FunctionMetrics} of a Function or a function Run. */
 export const functionMetricsPath = (namespace: string, name: string): string => `${runPath(namespace, name)}/metrics`;
+
+/** The headers in which a router describes a request to the agent, for web applications. A caller cannot set them. */
+export const appHeaders = {
+  /** The path of the function's `http` route. */
+  prefix: "kruntimes-app-prefix",
+  host: "kruntimes-app-host",
+  client: "kruntimes-app-client",
+  /** The cookies that start with {@link appCookiePrefix}, without that prefix. */
+  cookie: "kruntimes-app-cookie",
+} as const;
+
+/** Starts the name of each cookie of a web application. Other cookies of the host can be credentials, so no function gets them. */
+export const appCookiePrefix = "kruntimes-app.";
 
 /** Replaces `Location` in responses through the API server, so that a function cannot redirect a client that has credentials. */
 export const locationHeader = "kruntimes-location";

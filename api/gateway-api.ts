@@ -22,8 +22,8 @@ export const defaultCallMs = 30_000;
 
 export const functionsPath = (namespace: string): string => `/v1/namespaces/${encodeURIComponent(namespace)}/functions`;
 
-export const callPath = (namespace: string, name: string): string =>
-  `${functionsPath(namespace)}/${encodeURIComponent(name)}/call`;
+export const callPath = (namespace: string, name: string, route = "call"): string =>
+  `${functionsPath(namespace)}/${encodeURIComponent(name)}/${route}`;
 
 /** The name of the Run that a request with this idempotency key creates. */
 export const nameForKey = (mode: "task" | "session", key: string): string => `${mode}-${sha256(key).slice(0, 20)}`;

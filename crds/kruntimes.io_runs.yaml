@@ -402,7 +402,7 @@ spec:
                           type: integer
                           minimum: 1
                         parallelism:
-                          description: Maximum number of concurrent calls. Each runs in a separate worker process. Defaults to 4.
+                          description: Maximum number of concurrent calls. Each runs in a separate worker process. Defaults to 4. A web application serves all calls in one process, and defaults to 32.
                           type: integer
                           minimum: 1
                           maximum: 64

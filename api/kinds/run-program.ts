@@ -133,7 +133,8 @@ export const Mode = Type.Object(
           ),
           parallelism: Type.Optional(
             Type.Integer({
-              description: "Maximum number of concurrent calls. Each runs in a separate worker process. Defaults to 4.",
+              description:
+                "Maximum number of concurrent calls. Each runs in a separate worker process. Defaults to 4. A web application serves all calls in one process, and defaults to 32.",
               minimum: 1,
               maximum: 64,
             }),

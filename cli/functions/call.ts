@@ -3,7 +3,7 @@ import { errorMessage } from "#api/error-message.ts";
 import { functions, runs } from "#api/resources.ts";
 import { StatusError } from "#kube/transport.ts";
 import { IncompleteAnswerError } from "#sdk/functions/answer-body.ts";
-import { callFunction } from "#sdk/functions/functions.ts";
+import { type CallTarget, callFunction } from "#sdk/functions/functions.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
@@ -14,7 +14,11 @@ import { type ExitCode, exitCodes } from "../exit-codes.ts";
 interface CallFlags extends ClusterFlags {
   readonly file?: string;
   readonly type: string;
+  readonly path?: string;
+  readonly method?: string;
 }
+
+const methods = ["GET", "POST", "PUT", "PATCH", "DELETE"] as const;
 
 /** `krt function call` */
 export const addCall: AddCommand = (parent, env, end) => {
@@ -22,12 +26,17 @@ export const addCall: AddCommand = (parent, env, end) => {
     .command("call")
     .summary("call a function and print its response")
     .description(
-      "Calls a function through the API server and prints its response. If the handler yields values, each value is printed as it arrives.",
+      "Calls a function through the API server and prints its response. If the handler yields values, each value is printed as it arrives. A web application receives the call as POST /, unless you set --path or --method.",
     )
     .argument("<NAME>", "name of the function")
     .argument("[INPUT]", "input for the handler, as JSON (default: no input)")
     .option("--file <file>", "read the input from this file, or from standard input if the file is -")
     .option("--type <content type>", "content type of the input", "application/json")
+    .option("--path <path>", "send an HTTP request for this path and query, such as /items?limit=5")
+    .option(
+      "--method <method>",
+      `method of the HTTP request: ${methods.join(", ")} (default: POST with input, and GET without)`,
+    )
     .action(async (name: string, input: string | undefined, flags: CallFlags) => {
       if (input !== undefined && flags.file !== undefined) {
         throw new CliError("the INPUT argument cannot be combined with --file", {
@@ -35,7 +44,8 @@ export const addCall: AddCommand = (parent, env, end) => {
         });
       }
       const body = await inputOf(input, flags, env);
-      end(await inCluster(flags, env, (cluster) => call(name, body, flags.type, cluster)));
+      const http = httpOf(flags, (input ?? flags.file) !== undefined);
+      end(await inCluster(flags, env, (cluster) => call({ name, http }, body, flags.type, cluster)));
     });
   withExamples(withClusterOptions(command), env, "function call", [
     ["Call a function with JSON input", `function call greet '{"name": "Ada"}'`],
@@ -43,8 +53,23 @@ export const addCall: AddCommand = (parent, env, end) => {
       "Call a function with a file that is not JSON",
       "function call thumbnail --file photo.png --type image/png > small.png",
     ],
+    ["Send a GET request to a web application", "function call shop --path /items/1"],
   ]);
 };
+
+function httpOf(flags: CallFlags, hasInput: boolean): CallTarget["http"] {
+  if (flags.path === undefined && flags.method === undefined) return undefined;
+  const { path = "/", method: given = hasInput ? "POST" : "GET" } = flags;
+  const method = methods.find((one) => one === given.toUpperCase());
+  if (method === undefined)
+    throw new CliError(`--method ${given} is not supported`, { advice: `Use one of ${methods.join(", ")}.` });
+  if (method === "GET" && hasInput)
+    throw new CliError("a GET request cannot have input", { advice: "Put the input in the query of --path." });
+  if (!path.startsWith("/")) throw new CliError(`--path ${path} must start with a slash`, { advice: `Use /${path}.` });
+  // Parsing encodes the path and resolves "..", so that the request cannot leave the function's route.
+  const { pathname, search } = new URL(`https://localhost${path}`);
+  return { method, path: pathname + search };
+}
 
 async function inputOf(
   text: string | undefined,
@@ -60,13 +85,18 @@ async function inputOf(
   }
 }
 
-async function call(name: string, body: Uint8Array, contentType: string, cluster: ClusterContext): Promise<ExitCode> {
+async function call(
+  { name, http }: Omit<CallTarget, "namespace">,
+  body: Uint8Array,
+  contentType: string,
+  cluster: ClusterContext,
+): Promise<ExitCode> {
   const { env, namespace, client, clock, gateway } = cluster;
   // The routes load the HTTP client, which would slow down the start of every other command.
   const { preferApiServer } = await import("#sdk/functions/call-routes.ts");
   const route = preferApiServer({ transport: client.transport, gateway, clock });
   try {
-    const answer = await callFunction(route, { namespace, name }, body, {
+    const answer = await callFunction(route, { namespace, name, http }, body, {
       contentType,
       signal: env.interrupted,
     });
@@ -76,6 +106,11 @@ async function call(name: string, body: Uint8Array, contentType: string, cluster
       last = chunk.at(-1);
     }
     if (env.out.isTerminal && last !== undefined && last !== 0x0a) env.out.write("\n");
+    if (answer.code >= 300) {
+      const isUnrouted = http === undefined && (answer.code === 404 || answer.code === 405);
+      const advice = isUnrouted ? " To choose a route of a web application, set --path." : "";
+      env.err.write(`Function ${name} responded with HTTP status ${answer.code}.${advice}\n`);
+    }
     return answer.code < 400 ? exitCodes.succeeded : exitCodes.failed;
   } catch (error) {
     throw callError(name, error, env.invokedAs);

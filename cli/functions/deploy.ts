@@ -51,7 +51,7 @@ export const addDeploy: AddCommand = (parent, env, end) => {
     .addOption(limitOption())
     .option(
       "--parallelism <number>",
-      "maximum number of concurrent calls for each replica, each in a separate process (default: 4)",
+      "maximum number of concurrent calls for each replica, each in a separate process (default: 4); a web application uses one process (default: 32)",
       wholeNumber(1, 64),
     )
     .option("--call-timeout <duration>", "time limit for each call (default: 30s)", duration)
@@ -75,6 +75,7 @@ export const addDeploy: AddCommand = (parent, env, end) => {
       "Deploy another handler and set an environment variable",
       "function deploy greet.py --handler hello --env NAME=Ada",
     ],
+    ["Deploy the FastAPI, Flask or Express application in a folder", "function deploy ./shop"],
     ["Deploy a folder with its dependencies on two replicas", "function deploy ./thumbnails --replicas 2"],
     [
       "Deploy a tag of a Git repository, and scale to zero",

@@ -53,6 +53,8 @@ export function forwardResponse(
         return;
       }
       raw.writeHead(code, headersFor(headers));
+      // The first event of a stream may come much later than its headers.
+      if (headers["content-length"] === undefined) raw.flushHeaders();
       reply.hijack();
       deliver({ kind: "answered", failure });
     },

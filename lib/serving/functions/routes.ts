@@ -1,6 +1,7 @@
 import { Type } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { Text } from "#api/contract.ts";
+import { appCookiePrefix, appHeaders } from "#api/function-api.ts";
 import { framingHeader } from "#api/function-stream.ts";
 import { callIdHeader } from "#api/gateway-api.ts";
 import type { Random } from "#kube/ports.ts";
@@ -55,7 +56,16 @@ const withheld = new Set([
   "host",
   "content-length",
   "expect",
+  ...Object.values(appHeaders),
 ]);
+
+/** Returns the cookies that web applications have set, under their original names. */
+const appCookies = (header: string): string =>
+  header
+    .split(";")
+    .map((cookie) => cookie.trim())
+    .flatMap((cookie) => (cookie.startsWith(appCookiePrefix) ? [cookie.slice(appCookiePrefix.length)] : []))
+    .join("; ");
 
 /** Adds the routes that call functions and list the ready functions. */
 export function addFunctionRoutes(gateway: FastifyInstance, deps: FunctionRouteDeps): void {
@@ -103,6 +113,11 @@ export function addCallRoutes(
       if (value !== undefined && !withheld.has(key) && !policy?.isWithheld(key)) headers[key] = value;
     }
     const { namespace, name } = functionOf(request);
+    const { host, cookie } = request.headers;
+    headers[appHeaders.prefix] = `${root.replace(":namespace", namespace).replace(":name", name)}/http`;
+    if (host) headers[appHeaders.host] = host;
+    if (request.ip) headers[appHeaders.client] = request.ip;
+    if (cookie?.includes(appCookiePrefix)) headers[appHeaders.cookie] = appCookies(cookie);
     const body = request.body instanceof Buffer ? request.body : null;
     const responseHeaders: RoutedCall["responseHeaders"] = (given) => ({
       ...(policy?.responseHeaders(given) ?? given),

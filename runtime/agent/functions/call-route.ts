@@ -1,6 +1,7 @@
 /** Adapter that serves function calls over HTTP, on the agent's port. */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { appHeaders } from "#api/function-api.ts";
 import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import { failure } from "#kube/transport.ts";
@@ -64,11 +65,16 @@ async function answer(
     ...(httpTarget !== undefined && {
       request: { ...httpTarget, method: request.method ?? "GET", ...handlerHeaders(request) },
     }),
+    caller: {
+      headers: () => request.headersDistinct,
+      onDisconnect: (listener) => (response.destroyed ? listener() : response.once("close", listener)),
+    },
   };
   const statusOf = (error: unknown) => callStatus(error, (text) => callable.mask(text));
   try {
     const given = await callable.call(call);
-    if (given.chunks === undefined) sendWhole(response, given);
+    if (given.isHeadOnly) response.writeHead(given.status ?? 200, given.headers).end();
+    else if (given.chunks === undefined) sendWhole(response, given);
     else await sendStream(request, response, given, statusOf);
   } catch (error) {
     refuse(response, statusOf(error));
@@ -88,8 +94,10 @@ async function bodyOf(request: IncomingMessage): Promise<Buffer | undefined> {
 }
 
 /** The context has separate fields for the call ID and the content type. */
+const hiddenHeaders = new Set([callIdHeader, "content-type", ...Object.values(appHeaders)]);
+
 function handlerHeaders({ headers, headersDistinct }: IncomingMessage) {
-  const names = Object.keys(headers).filter((name) => name !== callIdHeader && name !== "content-type");
+  const names = Object.keys(headers).filter((name) => !hiddenHeaders.has(name));
   return {
     headers: Object.fromEntries(names.map((name) => [name, String(headers[name])])),
     multiValueHeaders: Object.fromEntries(names.map((name) => [name, headersDistinct[name] ?? []])),

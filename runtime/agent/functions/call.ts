@@ -17,6 +17,12 @@ export interface FunctionCall {
     /** Every value of each header, in the order in which they were sent. */
     readonly multiValueHeaders: Readonly<Record<string, readonly string[]>>;
   };
+  /** What only a web application needs. These are functions, so that other calls do not pay for them. */
+  readonly caller?: {
+    /** All headers as the router sent them. */
+    headers(): Readonly<Record<string, readonly string[] | undefined>>;
+    onDisconnect(listener: () => void): void;
+  };
 }
 
 /** A response, either complete in `body` or streamed in `chunks`. */
@@ -30,6 +36,8 @@ export interface FunctionAnswer {
   readonly chunks?: AsyncGenerator<Buffer>;
   /** The chunks are arbitrary pieces of one body. Otherwise each chunk of `application/json` is one item. */
   readonly isRaw?: true;
+  /** The response has no body, and `headers` has its Content-Type and Content-Length, if any. */
+  readonly isHeadOnly?: true;
 }
 
 /** The reasons why a call can fail. */

@@ -21,6 +21,8 @@ import type { WorkerPort } from "./worker-port.ts";
 /** The maximum size of a response, or of one chunk, in bytes. */
 export const maxAnswerBytes = 1024 * 1024;
 const defaultParallelism = 4;
+/** A request to a web application does not need a process, and a stream holds its slot for a long time. */
+const defaultAppParallelism = 32;
 const defaultQueueSize = 64;
 export const defaultInstallMs = 600_000;
 
@@ -74,6 +76,7 @@ function createFunction(
     ...(mode.installDependencies && isTree(source) && { install }),
     settings: {
       parallelism: mode.parallelism ?? defaultParallelism,
+      appParallelism: mode.parallelism ?? defaultAppParallelism,
       queueSize: mode.queueSize ?? defaultQueueSize,
       callMs: parseDuration(mode.callTimeout) ?? defaultCallMs,
       ...(mode.workerCalls !== undefined && { maxCalls: mode.workerCalls }),

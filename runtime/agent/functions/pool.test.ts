@@ -14,6 +14,7 @@ class ScriptedWorker implements Worker {
   isGone = false;
   ended = false;
   broken: Error | undefined;
+  app: Worker["app"];
 
   constructor(name: number) {
     this.name = name;
@@ -246,4 +247,54 @@ test("calls do not shorten the delay; they time out with the reason, or are serv
   await made.clock.elapse(50);
   made.workers[3]?.answer();
   expect(await late).toBe("answered");
+});
+
+/** A pool whose workers are web applications. `cancelled` resolves when the application has given up a call. */
+const appPool = (settings: Partial<PoolSettings>, cancelled = Promise.resolve()) =>
+  pool({ appParallelism: 3, ...settings }, (worker) => {
+    worker.app = { cancel: () => cancelled };
+  });
+
+const reply = (worker: ScriptedWorker | undefined, index: number) =>
+  worker?.asked[index]?.reply.resolve({ contentType: "text/plain" });
+
+test("a web application gets all concurrent calls in one worker, and then calls wait", async () => {
+  const { pool: one, workers } = await appPool({});
+  const calls = ["a", "b", "c", "d", "e"].map((id) => reasonOf(one.call(call(id))));
+  expect(await calls[4]).toBe("TooManyCalls");
+  await settle();
+  expect(workers.map(({ calls: count }) => count)).toEqual([3]);
+  reply(workers[0], 1);
+  await settle();
+  expect(workers.map(({ calls: count }) => count)).toEqual([4]);
+});
+
+test("a web application that has reached workerCalls finishes its calls while its successor takes new calls", async () => {
+  const { pool: one, workers } = await appPool({ maxCalls: 2 });
+  const calls = ["a", "b"].map((id) => reasonOf(one.call(call(id))));
+  await settle();
+  reply(workers[0], 0);
+  await settle();
+  void one.call(call("c"));
+  await settle();
+  expect(workers).toMatchObject([{ calls: 2, isGone: false }, { calls: 1 }]);
+  reply(workers[0], 1);
+  expect(await Promise.all(calls)).toEqual(["answered", "answered"]);
+  await settle();
+  expect(workers.map(({ ended }) => ended)).toEqual([true, false]);
+});
+
+test.each([
+  ["keeps its worker if it gives the call up", Promise.resolve(), [false]],
+  ["is replaced if it does not give the call up", new Promise<void>(() => {}), [true, false]],
+])("a web application whose call times out %s", async (_, cancelled, ended) => {
+  const { pool: one, workers, clock } = await appPool({}, cancelled);
+  const hanging = reasonOf(one.call(call("hangs")));
+  await settle();
+  clock.advance(1000);
+  expect(await hanging).toBe("CallTimeout");
+  await settle();
+  clock.advance(5000);
+  await settle();
+  expect(workers.map((worker) => worker.ended)).toEqual(ended);
 });

@@ -6,6 +6,8 @@ import type { Worker } from "./worker.ts";
 export interface PoolSettings {
   /** The maximum number of workers, and therefore of concurrent calls. */
   readonly parallelism: number;
+  /** The maximum number of concurrent calls to a web application, which has one worker. Defaults to `parallelism`. */
+  readonly appParallelism?: number;
   /** Calls that may wait for a worker. */
   readonly queueSize: number;
   /** The timeout in milliseconds, from the arrival of a call to its response or last chunk. */
@@ -44,19 +46,27 @@ interface Waiting {
 
 /** The number of consecutive failed starts after which the waiting calls fail. */
 const startsBeforeGivingUp = 3;
+/** How long a web application has to give up a call that timed out, before its worker is replaced. */
+const cancelMs = 5000;
 
 /**
  * The warm workers of one function. The pool starts with one worker, and adds more when calls would have to wait. It prefers
- * the most recently used worker, so that the others become idle. A worker handles one call at a time.
+ * the most recently used worker, so that the others become idle. A worker has one slot for a call, except that a web application
+ * has all slots in one worker.
  */
 export class WorkerPool {
   readonly #deps: PoolDeps;
-  readonly #idle: StartedWorker[] = [];
+  /** Has a worker once for each of its free slots. */
+  #idle: StartedWorker[] = [];
+  /** The workers that get no new calls, and are replaced when their remaining calls have finished. */
+  readonly #retiring = new Map<StartedWorker, { readonly reason: string; calls: number }>();
   readonly #all = new Set<StartedWorker>();
   readonly #waiting = new Set<Waiting>();
   /** Worker starts and stops that are in progress. */
   readonly #inFlight = new Set<Promise<unknown>>();
   readonly #backoff: RestartBackoff;
+  /** The number of slots of a worker, if the handler is a web application. */
+  #appSlots: number | undefined;
   #starting = 0;
   #failedStarts = 0;
   #busy = 0;
@@ -75,9 +85,9 @@ export class WorkerPool {
     return this.#busy;
   }
 
-  /** The number of running or starting workers. */
+  /** The number of running or starting workers, except those that are being replaced. */
   get size(): number {
-    return this.#all.size + this.#starting;
+    return this.#all.size - this.#retiring.size + this.#starting;
   }
 
   /**
@@ -85,7 +95,7 @@ export class WorkerPool {
    * @throws CallFailedError when the handler cannot be loaded
    */
   async open(): Promise<void> {
-    this.#idle.push(await this.#track(this.#start()));
+    this.#offer(await this.#track(this.#start()));
   }
 
   /**
@@ -94,7 +104,8 @@ export class WorkerPool {
    */
   async call(call: FunctionCall): Promise<FunctionAnswer> {
     if (this.#refusal !== undefined) throw new CallFailedError("Finalizing", this.#refusal);
-    const { callMs, queueSize, parallelism } = this.#deps.settings;
+    const { callMs, queueSize } = this.#deps.settings;
+    const parallelism = this.#appSlots ?? this.#deps.settings.parallelism;
     if (this.#busy >= parallelism + queueSize) {
       const message = `the function is busy (${parallelism} calls running, ${queueSize} queued); try again in a moment`;
       throw new CallFailedError("TooManyCalls", message);
@@ -107,8 +118,9 @@ export class WorkerPool {
       const why =
         taken === undefined && this.#backoff.isWaiting ? ", because the workers keep crashing; see the log" : "";
       const message = `the function did not respond within ${callMs} ms${why}`;
-      late.reject(new CallFailedError("CallTimeout", message));
-      if (taken !== undefined) this.#discard(taken, message, "CallTimeout");
+      const failure = new CallFailedError("CallTimeout", message);
+      late.reject(failure);
+      if (taken !== undefined) this.#cancel(taken, call, failure);
     });
     try {
       taken = await this.#worker(late.promise);
@@ -153,6 +165,16 @@ export class WorkerPool {
     return work;
   }
 
+  /** The worker of a web application has other calls, so it is not killed. */
+  #cancel(one: StartedWorker, call: FunctionCall, failure: CallFailedError): void {
+    const { app } = one.worker;
+    if (app === undefined) this.#discard(one, failure.message, "CallTimeout");
+    else {
+      const retire = () => this.#retire(one, "it did not stop a call that timed out", 0);
+      void app.cancel(call, failure).then(this.#deps.clock.after(cancelMs, retire));
+    }
+  }
+
   /** Also releases the worker at the call's timeout, because a stalled reader would never notice that its worker was stopped. */
   #release(taken: StartedWorker, free: Promise<void>, late: Promise<never>, cancelTimer: Cancel): void {
     let isReleased = false;
@@ -190,7 +212,7 @@ export class WorkerPool {
       this.#closed === undefined &&
       !this.#backoff.isWaiting &&
       this.#starting < this.#waiting.size &&
-      this.size < this.#deps.settings.parallelism
+      this.size < (this.#appSlots === undefined ? this.#deps.settings.parallelism : 1)
     ) {
       void this.#add();
     }
@@ -198,7 +220,7 @@ export class WorkerPool {
 
   async #add(): Promise<void> {
     try {
-      this.#giveBack(await this.#track(this.#start()));
+      this.#offer(await this.#track(this.#start()));
     } catch (error) {
       this.#deps.logger.info("a function worker failed to start", { error });
       if (++this.#failedStarts < startsBeforeGivingUp) return this.#grow();
@@ -223,6 +245,8 @@ export class WorkerPool {
       this.#starting--;
     }
     const one = started;
+    const { parallelism, appParallelism = parallelism } = this.#deps.settings;
+    this.#appSlots = one.worker.app && appParallelism;
     this.#all.add(one);
     this.#failedStarts = 0;
     void one.worker.gone.then((reason) => {
@@ -250,16 +274,19 @@ export class WorkerPool {
     this.#grow();
   }
 
-  /** Takes back a worker after a call, or replaces it. */
+  /** Hands out the slots of a new worker. */
+  #offer(one: StartedWorker): void {
+    for (let slot = 0; slot < (this.#appSlots ?? 1); slot++) this.#giveBack(one);
+  }
+
+  /** Takes back a slot after a call, or replaces its worker. */
   #giveBack(one: StartedWorker): void {
     if (!this.#all.has(one) || one.worker.isGone) return;
     const { maxCalls = Number.POSITIVE_INFINITY, maxMemoryBytes = Number.POSITIVE_INFINITY } = this.#deps.settings;
     const { calls, memoryBytes } = one.worker;
-    if (calls >= maxCalls || memoryBytes > maxMemoryBytes) {
-      this.#discard(
-        one,
-        calls >= maxCalls ? `it has handled ${calls} calls` : `it has used ${memoryBytes} bytes of memory`,
-      );
+    if (calls >= maxCalls || memoryBytes > maxMemoryBytes || this.#retiring.has(one)) {
+      const reason = calls >= maxCalls ? `it has handled ${calls} calls` : `it has used ${memoryBytes} bytes of memory`;
+      this.#retire(one, reason, 1);
       return;
     }
     const [next] = this.#waiting;
@@ -271,11 +298,28 @@ export class WorkerPool {
     next.give(one);
   }
 
+  /** @param finishedCalls how many of the worker's calls have just finished */
+  #retire(one: StartedWorker, reason: string, finishedCalls: 0 | 1): void {
+    if (!this.#all.has(one)) return;
+    const state = this.#retiring.get(one) ?? { reason, calls: (this.#appSlots ?? 1) - this.#takeSlots(one) };
+    this.#retiring.set(one, state);
+    state.calls -= finishedCalls;
+    if (state.calls > 0) this.#replace();
+    else this.#discard(one, state.reason);
+  }
+
+  /** Removes the free slots of a worker, and returns their number. */
+  #takeSlots(one: StartedWorker): number {
+    const before = this.#idle.length;
+    this.#idle = this.#idle.filter((other) => other !== one);
+    return before - this.#idle.length;
+  }
+
   /** Ends a worker and replaces it. */
   #discard(one: StartedWorker, reason: string, failure?: CallFailure): void {
     if (!this.#all.delete(one)) return;
-    const at = this.#idle.indexOf(one);
-    if (at >= 0) this.#idle.splice(at, 1);
+    this.#retiring.delete(one);
+    this.#takeSlots(one);
     one.worker.close(reason, failure);
     this.#track(one.end(failure === undefined)).then(
       () => {

@@ -1,6 +1,7 @@
 import { errorMessage } from "#api/error-message.ts";
 import { encodeFrame, type Frame, FrameReader } from "#runtime/link/frames.ts";
 import { answerHead } from "./answer-head.ts";
+import { AppLink } from "./app-link.ts";
 import { CallFailedError, type CallFailure, type FunctionAnswer, type FunctionCall } from "./call.ts";
 import { utf8Body } from "./request-body.ts";
 import type { Worker, WorkerConnection } from "./worker.ts";
@@ -12,6 +13,8 @@ const bytesType = "application/octet-stream";
  * worker that violates the protocol is disconnected.
  */
 export class WorkerLink implements Worker {
+  /** Takes over the calls if the handler is a web application. */
+  app: AppLink | undefined;
   readonly #connection: WorkerConnection;
   readonly #reader: FrameReader;
   readonly #maxAnswerBytes: number;
@@ -50,7 +53,10 @@ export class WorkerLink implements Worker {
   receive(chunk: Buffer): void {
     try {
       for (const frame of this.#reader.push(chunk)) {
-        if (this.#waiting !== undefined) {
+        if (this.app !== undefined) {
+          this.#note(frame);
+          this.app.receive(frame);
+        } else if (this.#waiting !== undefined) {
           const { resolve } = this.#waiting;
           this.#waiting = undefined;
           resolve(frame);
@@ -68,6 +74,7 @@ export class WorkerLink implements Worker {
     this.#connection.destroy();
     this.#gone.resolve(reason);
     this.#waiting?.reject(this.#loss);
+    this.app?.close(this.#loss);
   }
 
   /** Reads the worker's identity from its first message. */
@@ -79,11 +86,18 @@ export class WorkerLink implements Worker {
   async ready(): Promise<void> {
     const frame = await this.#next();
     if (frame.head.type !== "ready") throw this.#failureOf(frame);
+    if (frame.head.isApp !== true) return;
+    if (this.#loss !== undefined) throw this.#loss;
+    this.app = new AppLink(this.#connection, (failed) => this.#failureOf(failed));
   }
 
   async call(call: FunctionCall): Promise<{ readonly answer: FunctionAnswer; readonly free: Promise<void> }> {
+    if (this.app !== undefined) {
+      this.#calls++;
+      return this.app.call(call);
+    }
     const body = utf8Body(call);
-    const { body: _, ...head } = call;
+    const { body: _, caller: _caller, ...head } = call;
     this.#calls++;
     this.#connection.write(encodeFrame({ type: "call", ...head }, body));
     const first = await this.#next();

@@ -1,4 +1,4 @@
-import type { CallFailure, FunctionAnswer, FunctionCall } from "./call.ts";
+import type { CallFailedError, CallFailure, FunctionAnswer, FunctionCall } from "./call.ts";
 
 /** A process that has the handler loaded. */
 export interface Worker {
@@ -8,11 +8,18 @@ export interface Worker {
    */
   ready(): Promise<void>;
   /**
-   * Calls the handler, one call at a time.
+   * Calls the handler. Only a web application accepts concurrent calls.
    * @returns the response, and a promise that resolves after the last chunk, when the worker can accept the next call
    * @throws CallFailedError
    */
   call(call: FunctionCall): Promise<{ readonly answer: FunctionAnswer; readonly free: Promise<void> }>;
+  /** Set once the worker is ready, if its handler is a web application. */
+  readonly app?:
+    | {
+        /** Fails one call, and resolves when the application has given it up. */
+        cancel(call: FunctionCall, failure: CallFailedError): Promise<void>;
+      }
+    | undefined;
   /** The number of calls started. */
   readonly calls: number;
   /** The peak resident memory that the process reports, or 0 if it reports none. */

@@ -5,7 +5,7 @@ import type { Clock } from "#kube/ports.ts";
 import { StatusError, type Transport } from "#kube/transport.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
 import { answerOf, NotConnectedError } from "#sdk/gateway/gateway.ts";
-import type { CallRoute } from "./functions.ts";
+import { type CallRoute, routeOf } from "./functions.ts";
 
 /** The API server does not serve function calls, because the platform is older or its extension API is disabled. */
 export class CallsNotServedError extends Error {
@@ -30,8 +30,8 @@ const isUnauthorized = (error: unknown): boolean => error instanceof StatusError
 /** Calls through the aggregated API. A call throws {@link CallsNotServedError} if the cluster does not have that API. */
 export function throughApiServer(transport: Transport, clock: Clock): CallRoute {
   return {
-    send(request, { namespace, name }) {
-      const path = aggregatedCallPath(namespace, name);
+    send(request, target) {
+      const path = aggregatedCallPath(target.namespace, target.name, routeOf(target));
       async function attempt(renew: boolean) {
         if (transport.exchange === undefined) throw new CallsNotServedError("this connection cannot carry calls");
         const response = await transport.exchange({ ...request, path, renew });

@@ -8,7 +8,12 @@ import { answerBody } from "./answer-body.ts";
 export interface CallTarget {
   readonly namespace: string;
   readonly name: string;
+  /** Sends the call to the function's `http` route. The path starts with a slash, is percent-encoded, and can have a query. */
+  readonly http?: { readonly method: GatewayRequest["method"]; readonly path: string } | undefined;
 }
+
+/** Returns the part of a call's path that follows the function. */
+export const routeOf = ({ http }: CallTarget): string => (http === undefined ? "call" : `http${http.path}`);
 
 /** A way to reach functions. A `Gateway` is one, and `call-routes.ts` has the others. */
 export interface CallRoute {
@@ -42,15 +47,16 @@ export interface CallAnswer {
  */
 export async function callFunction(
   route: CallRoute,
-  { namespace, name }: CallTarget,
+  target: CallTarget,
   input: Uint8Array,
   { id, contentType = "application/json", accept, signal }: CallOptions = {},
 ): Promise<CallAnswer> {
+  const { namespace, name, http } = target;
   const request: GatewayRequest = {
-    method: "POST",
-    path: callPath(namespace, name),
+    method: http?.method ?? "POST",
+    path: callPath(namespace, name, routeOf(target)),
     headers: {
-      "content-type": contentType,
+      ...((http === undefined || input.byteLength > 0) && { "content-type": contentType }),
       [framingHeader]: framingVersion,
       ...(id !== undefined && { [callIdHeader]: id }),
       ...(accept !== undefined && { accept }),
@@ -58,7 +64,7 @@ export async function callFunction(
     body: input,
     signal,
   };
-  const answer = await route.send(request, { namespace, name });
+  const answer = await route.send(request, target);
   const body = answerBody(name, answer, signal);
   return { code: answer.code, contentType: String(answer.headers["content-type"] ?? ""), body };
 }

@@ -74,11 +74,11 @@ class EventLoop:
 
 
 class Handler:
-    def __init__(self, name, directory, loop):
+    def __init__(self, name, directory, loop, find=getattr):
         module, _, function = name.rpartition(".")
         if not module:
             raise ImportError(f"the handler {name!r} has no module; use the form module.function")
-        self.function = loop.during_import(lambda: getattr(import_source(module, directory), function, None))
+        self.function = loop.during_import(lambda: find(import_source(module, directory), function, None))
         if not callable(self.function):
             raise ImportError(f"{module} has no function {function!r}")
         self.loop = loop

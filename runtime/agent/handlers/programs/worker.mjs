@@ -9,6 +9,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { types } from "node:util";
 import { decodeJson, encodeJson, isStream, tagOf } from "./exact-json.mjs";
 import { describe, exitWhenFlushed, isReadable, load, traceOf } from "./handler.mjs";
+import { startApp } from "./web.mjs";
 
 /** An answer with its own HTTP status and headers. */
 class Response {
@@ -34,7 +35,13 @@ process.argv.length = 2;
 
 const socket = connect(path.replace(/^@/, "\0")); // "@" marks an abstract socket
 await once(socket, "connect");
-socket.on("close", exitWhenFlushed); // the agent has left
+/** Set if the handler is a web application. */
+let app;
+// The agent has left.
+socket.on("close", async () => {
+  await app?.stop().catch((error) => console.error(traceOf(error)));
+  await exitWhenFlushed();
+});
 socket.on("error", () => {});
 
 function send(head, body = Buffer.alloc(0)) {
@@ -96,11 +103,11 @@ function decode(contentType = jsonType, body) {
 }
 
 /** Reports a failure. The text is sent whole or not at all, because the agent cannot mask a Secret that is cut in two. */
-function fail(reason, message, trace = "") {
+function fail(reason, message, trace = "", fields = {}) {
   if (trace) console.error(trace);
   const fits = (text) => Buffer.byteLength(text) <= worker.maxAnswerBytes;
   const shown = fits(message) ? message : "the error is too large to send; see the log";
-  const head = { type: "error", reason, messageBytes: Buffer.byteLength(shown), memory: memory() };
+  const head = { type: "error", reason, messageBytes: Buffer.byteLength(shown), memory: memory(), ...fields };
   send(head, Buffer.from(fits(shown + trace) ? shown + trace : shown));
 }
 
@@ -205,10 +212,11 @@ async function sendItem(head, data) {
 
 send({ type: "hello", worker: worker.name, secret: worker.secret });
 try {
-  const { handler, warning } = await load(directory, file, name);
+  app = await startApp(directory, file, name, { send, fail, memory, maxAnswerBytes: worker.maxAnswerBytes });
+  const { handler, warning } = app ?? (await load(directory, file, name));
   if (warning) console.error(warning);
-  take = (head, body) => void call(handler, head, body);
-  send({ type: "ready" });
+  take = app?.take ?? ((head, body) => void call(handler, head, body));
+  send({ type: "ready", isApp: app !== undefined });
 } catch (error) {
   fail("HandlerFailed", `the handler ${name} of ${file} cannot be loaded: ${describe(error)}`, traceOf(error));
 }

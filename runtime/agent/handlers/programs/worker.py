@@ -22,6 +22,7 @@ from collections.abc import AsyncIterable, Iterator
 from kruntimes_exit import exit_when_flushed
 from kruntimes_handler import FAILURES, EventLoop, Handler, describe, trace_of
 from kruntimes_json import decode_json, encode_json
+from kruntimes_web import find_handler, interface_of, load_adapter
 
 lengths = struct.Struct(">II")
 JSON = "application/json"
@@ -138,9 +139,12 @@ class Worker:
 
     def serve(self, name, directory):
         try:
-            self.handler = Handler(name, directory, self.loop)
+            self.handler = Handler(name, directory, self.loop, find_handler)
         except (*FAILURES, SystemExit) as error:
             return self.fail("HandlerFailed", f"the handler {name} cannot be loaded: {describe(error)}", trace_of(error))
+        interface = interface_of(self.handler.function)
+        if interface:
+            return self.loop.run(load_adapter(interface).Adapter(self, self.handler.function).serve())
         self.handler.warn()
         self.connection.send({"type": "ready"})
         while True:
@@ -149,14 +153,14 @@ class Worker:
     def memory(self):
         return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024
 
-    def fail(self, reason, message, trace=""):
+    def fail(self, reason, message, trace="", **fields):
         """Reports a failure. The text is sent whole or not at all, because the agent cannot mask a Secret that is cut in two."""
         if trace:
             print(trace, file=sys.stderr, flush=True)
         shown, rest = (text.encode(errors="backslashreplace") for text in (message, trace))
         if len(shown) > self.limit:
             shown = b"the error is too large to send; see the log"
-        head = {"type": "error", "reason": reason, "messageBytes": len(shown), "memory": self.memory()}
+        head = {"type": "error", "reason": reason, "messageBytes": len(shown), "memory": self.memory(), **fields}
         self.connection.send(head, shown + rest if len(shown) + len(rest) <= self.limit else shown)
 
     def check(self, body):

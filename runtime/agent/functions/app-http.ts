@@ -1,0 +1,86 @@
+/** What a web application receives, and what it may respond with. All applications share the origin of the gateway. */
+import { appCookiePrefix, appHeaders } from "#api/function-api.ts";
+import { framingHeader } from "#api/function-stream.ts";
+import type { Frame } from "#runtime/link/frames.ts";
+import { answerHead } from "./answer-head.ts";
+import { CallFailedError, type FunctionAnswer, type FunctionCall } from "./call.ts";
+
+export interface AppRequest {
+  readonly method: string;
+  /** The path of the function's `http` route, or an empty string if the router is of an earlier version. */
+  readonly prefix: string;
+  /** The path after the prefix, still percent-encoded. */
+  readonly path: string;
+  readonly query: string;
+  readonly headers: readonly (readonly [name: string, value: string])[];
+  /** The IP address from which the router received the request. */
+  readonly client: string;
+}
+
+/** These headers describe the connection from the router. */
+const routerHeaders = new Set(["host", "connection", "content-length", framingHeader, ...Object.values(appHeaders)]);
+
+/**
+ * A call on the `call` route becomes `POST /`.
+ * @throws CallFailedError InvalidInput for a WebSocket handshake
+ */
+export function appRequest({ request, caller, body }: FunctionCall): AppRequest {
+  const given = caller?.headers() ?? {};
+  if (given["sec-websocket-key"] !== undefined)
+    throw new CallFailedError("InvalidInput", "functions do not support WebSockets; use server-sent events instead");
+  const { method = "POST", path = "/", query = "" } = request ?? {};
+  const first = (name: string) => given[name]?.[0];
+  const headers: [string, string][] = [["host", first(appHeaders.host) ?? "localhost"]];
+  for (const [name, values = []] of Object.entries(given)) {
+    if (!routerHeaders.has(name)) for (const value of values) headers.push([name, value]);
+  }
+  if (body.byteLength > 0 || !/^(?:GET|HEAD)$/.test(method)) headers.push(["content-length", `${body.byteLength}`]);
+  const cookie = first(appHeaders.cookie);
+  if (cookie) headers.push(["cookie", cookie]);
+  const [prefix = "", client = "127.0.0.1"] = [first(appHeaders.prefix), first(appHeaders.client)];
+  return { method, prefix, path, query, headers, client };
+}
+
+/** Browsers apply these headers to the whole origin. The gateway decides about CORS. */
+const originWide =
+  /^(?:access-control-.*|accept-ch|alt-svc|clear-site-data|nel|report-to|reporting-endpoints|service-worker-allowed|set-login|strict-transport-security)$/;
+
+/** Gives a page an opaque origin, so that its scripts cannot use the gateway or another application. */
+const sandbox = "sandbox allow-scripts allow-forms allow-downloads";
+
+/**
+ * @param body the whole body, or undefined for a stream
+ * @throws CallFailedError if the status or a header is not valid in HTTP
+ */
+export function appAnswer({ method, prefix }: AppRequest, head: Frame["head"], body?: Buffer): FunctionAnswer {
+  const first = (name: string) => [Object(head.headers)[name]].flat().find((value) => typeof value === "string");
+  const type = first("content-type");
+  const { status = 200, headers: own = {}, contentType } = answerHead(head, type ?? "application/octet-stream");
+  const all = (name: string) => [own[name] ?? []].flat();
+  const headers: Record<string, string | string[]> = {
+    ...Object.fromEntries(Object.entries(own).filter(([name]) => !originWide.test(name))),
+    "set-cookie": all("set-cookie").map((cookie) => confinedCookie(cookie, prefix)),
+    location: all("location").map((url) => (/^\/(?!\/)/.test(url) ? belowPrefix(url, prefix) : url)),
+    "content-security-policy": [sandbox, ...all("content-security-policy")],
+    "x-content-type-options": "nosniff",
+  };
+  if (body === undefined) return { status, headers, contentType, isRaw: true };
+  const hasNoContent = status === 204 || status === 304;
+  if (body.byteLength > 0 && method !== "HEAD" && !hasNoContent) return { status, headers, contentType, body };
+  const length = method === "HEAD" ? first("content-length") : "0";
+  if (!hasNoContent && /^\d{1,15}$/.test(length ?? "")) headers["content-length"] = String(length);
+  if (type !== undefined) headers["content-type"] = contentType;
+  return { status, headers, contentType, isHeadOnly: true };
+}
+
+/** Frameworks add the prefix to the URLs that they build, but not to a literal such as `/login`. */
+const belowPrefix = (path: string, prefix: string): string =>
+  path.startsWith(prefix) && /^(?:[/?#]|$)/.test(path.slice(prefix.length)) ? path : prefix + path;
+
+/** Keeps a cookie from replacing the cookies of the host, and from being sent to other applications or hosts. */
+function confinedCookie(cookie: string, prefix: string): string {
+  const [pair, ...attributes] = cookie.split(";").map((part) => part.trim());
+  const path = attributes.map((one) => /^path\s*=\s*(\/.+)/i.exec(one)?.[1]).findLast(Boolean);
+  const kept = attributes.filter((one) => !/^(?:(?:path|domain)\s*(?:=|$)|$)/i.test(one));
+  return [appCookiePrefix + pair, `Path=${belowPrefix(path ?? "", prefix) || "/"}`, ...kept].join("; ");
+}

@@ -1,0 +1,254 @@
+/** Serves real FastAPI, Flask and Express applications, and applications without a framework, through the gateway. */
+import { randomBytes } from "node:crypto";
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { type Dispatcher, Pool } from "undici";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { gatewayAddress } from "#api/gateway-api.ts";
+import type { Run } from "#api/kinds/run.ts";
+import { runs, runtimes } from "#api/resources.ts";
+import { isTerminal } from "#api/runs.ts";
+import { configMaps } from "#kube/builtin.ts";
+import { specOfCode } from "#sdk/functions/code.ts";
+import { readCode } from "#sdk/functions/code-files.ts";
+import { type Cluster, connect } from "#sdk/index.ts";
+import { cachedPython } from "../support/data-python.ts";
+import { folderOf } from "../support/folders.ts";
+import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
+import { krtHere } from "./support/krt-in-process.ts";
+
+const apps = join(import.meta.dirname, "web-apps");
+let server: TestCluster;
+let cluster: Cluster;
+let gateway: Pool;
+let [url, token] = ["", ""];
+
+beforeAll(async () => {
+  const pins = join(apps, "requirements.txt");
+  const env = { PATH: `${await cachedPython("web", pins, ["-r", pins])}:${process.env.PATH}` };
+  server = await TestCluster.start();
+  const { artifactStore: _, ...spec } = bashRuntime({ capacity: { resources: { runs: 16 } } }).spec;
+  await server.create(runtimes, { ...bashRuntime(), spec });
+  const { data } = await server.client.of(configMaps).get(gatewayAddress);
+  [url, token] = [data?.url ?? "", await server.token()];
+  gateway = new Pool(url, { connect: { ca: data?.["ca.crt"] ?? "" } });
+  cluster = await connect({ kubeconfig: server.cluster.kubeconfig });
+  const sources = { fastapi: "fastapi_app.py", flask: "flask_app.py", express: "express" };
+  for (const [name, from] of Object.entries(sources)) {
+    const status = await deploy(name, join(apps, from), { env });
+    expect(status?.phase, status?.message).toBe("Ready");
+  }
+}, 600_000);
+afterAll(async () => {
+  await gateway.destroy();
+  await cluster.close();
+  await server.stop();
+});
+
+/** Deploys without naming a handler, and returns the status when the function has loaded or failed. */
+async function deploy(name: string, from: string, settings: object = {}) {
+  const spec = await specOfCode(
+    { from, runtime: "bash", ...settings },
+    { read: readCode, store: async ({ archive }) => ({ archive: Buffer.from(archive).toString("base64") }) },
+  );
+  await server.create<Run>(runs, { metadata: { name, namespace }, spec });
+  return (await server.until(runs, name, ({ status }) => status?.phase === "Ready" || isTerminal(status?.phase)))
+    .status;
+}
+
+const deployFile = async (name: string, file: string, source: string, settings: object = {}) =>
+  deploy(name, join(await folderOf({ [file]: source }), file), settings);
+
+const prefixOf = (name: string) => `/v1/namespaces/${namespace}/functions/${name}/http`;
+
+type Options = Pick<Dispatcher.RequestOptions, "body"> & { method?: string; headers?: object };
+
+const open = (name: string, path: string, { method = "GET", headers, ...rest }: Options = {}) =>
+  gateway.request({
+    ...rest,
+    method,
+    path: prefixOf(name) + path,
+    headers: { authorization: `Bearer ${token}`, ...headers },
+  });
+
+async function ask(...args: Parameters<typeof open>) {
+  const { statusCode: code, headers, body } = await open(...args);
+  const bytes = Buffer.from(await body.bytes());
+  return { code, headers, bytes, text: bytes.toString(), json: () => JSON.parse(bytes.toString()) };
+}
+
+const krt = (...args: string[]) => krtHere(server.cluster.kubeconfig, ["function", ...args]);
+
+const drain = (name: string) =>
+  server.client.of(runs).patch({ name, namespace }, { spec: { termination: { mode: "Drain" } } });
+
+async function logAfterDrain(name: string): Promise<string[]> {
+  await drain(name);
+  expect((await server.finished(name)).status?.phase).toBe("Succeeded");
+  return (await server.logOf(name)).map(({ message }) => message);
+}
+
+describe.each(["fastapi", "flask", "express"])("%s", (name) => {
+  test("gets the path, query, headers and its own cookies, but no credentials", async () => {
+    const cookie = "sso=secret; kruntimes-app.a=1; kruntimes-app.b=2";
+    const headers = { "x-tag": ["a", "b"], cookie, "kruntimes-app-prefix": "/secret" };
+    const seen = (await ask(name, "/echo/caf%C3%A9%20%3F%2541?q=1%262&q=%C3%A9", { headers })).json();
+    const expected = { name: "café ?%41", query: ["1&2", "é"], tags: "a, b", cookie: "a=1; b=2", started: true };
+    expect(seen).toMatchObject(expected);
+    expect(seen.headers).not.toMatch(/secret|authorization/i);
+    expect(seen.headers).not.toContain(token);
+  });
+
+  test("builds URLs below its route, and cannot affect the gateway's origin", async () => {
+    const { code, headers } = await ask(name, "/login");
+    expect([code, headers.location]).toEqual([302, `${url}${prefixOf(name)}/echo/ada`]);
+    expect([headers["set-cookie"]].flat().map((cookie) => cookie?.replace("; SameSite=lax", ""))).toEqual([
+      `kruntimes-app.a=1; Path=${prefixOf(name)}`,
+      `kruntimes-app.b=2; Path=${prefixOf(name)}/echo`,
+    ]);
+    expect(headers["content-security-policy"]).toMatch(/^sandbox (?!.*same-origin)/);
+    expect([headers["clear-site-data"], headers["access-control-allow-origin"]]).toEqual([undefined, undefined]);
+  });
+
+  test("passes bodies unchanged, and responds to HEAD and with 204 without one", async () => {
+    const body = randomBytes(1024 * 1024);
+    const echoed = await ask(name, "", { method: "POST", body, headers: { "content-type": "text/plain" } });
+    expect([echoed.bytes.equals(body), echoed.headers["content-length"]]).toEqual([true, `${body.length}`]);
+    expect((await ask(name, "/large")).bytes.equals(Buffer.alloc(3_000_000, "x"))).toBe(true);
+    expect(await ask(name, "/", { method: "HEAD" })).toMatchObject({ code: 200, headers: { "content-length": "5" } });
+    const { code, headers } = await ask(name, "/release", { method: "DELETE" });
+    expect([code, headers["content-length"]]).toEqual([204, undefined]);
+  });
+
+  test("sends each event as it is produced, while the same process serves other requests", async () => {
+    const received: string[] = [];
+    for await (const chunk of (await open(name, "/events")).body) {
+      if (received.push(String(chunk)) === 1) await ask(name, "/release", { method: "DELETE" });
+    }
+    expect(received).toEqual(["data: 1\n\n", "data: 2\n\n"]);
+  });
+
+  test("waits for a client that does not read, and stops when the client leaves", async () => {
+    const { body } = await open(name, "/endless");
+    const counts: number[] = [];
+    const state = async () => (await ask(name, "/state")).json();
+    await expect.poll(async () => counts.unshift((await state()).chunks) > 2 && counts[0] === counts[2]).toBe(true);
+    expect(counts[0]).toBeLessThan(1000);
+    body.on("error", () => {}).destroy();
+    await expect.poll(state).toMatchObject({ closed: 1 });
+  });
+
+  test("leaves a stream that fails incomplete", async () => {
+    await expect(ask(name, "/broken")).rejects.toThrow("other side closed");
+    const failed = await krt("call", name, "--path", "/broken");
+    expect(failed).toMatchObject({ code: 1, out: "first", err: expect.stringContaining("HandlerFailed") });
+  });
+
+  test("receives a call as POST /", async () => {
+    expect(await cluster.callFunction(name, { a: 1 })).toEqual({ a: 1 });
+  });
+});
+
+test.each(["fastapi", "flask"])("%s receives an upload", async (name) => {
+  const form = new FormData();
+  form.set("file", new Blob([Uint8Array.of(0, 255, 13, 10)]), "a.bin");
+  const encoded = new Response(form);
+  const options = { method: "POST", headers: Object.fromEntries(encoded.headers), body: await encoded.bytes() };
+  expect((await ask(name, "/upload", options)).json()).toEqual(["a.bin", "00ff0d0a"]);
+});
+
+test("FastAPI's documentation refers to the function's route", async () => {
+  expect((await ask("fastapi", "/docs")).text).toContain(`${prefixOf("fastapi")}/openapi.json`);
+  expect((await ask("fastapi", "/openapi.json")).json().servers).toEqual([{ url: prefixOf("fastapi") }]);
+});
+
+test("Express sends a file, and a redirect to a literal path stays in the application", async () => {
+  expect((await ask("express", "/file")).text).toBe(await readFile(join(apps, "express/app.cjs"), "utf8"));
+  expect((await ask("express", "/literal")).headers.location).toBe(`${prefixOf("express")}/login`);
+});
+
+test("a WebSocket handshake is rejected with advice", async () => {
+  const { code, text } = await ask("fastapi", "/", { headers: { "sec-websocket-key": "a2V5" } });
+  expect([code, text]).toEqual([400, expect.stringContaining("do not support WebSockets")]);
+});
+
+test("krt sends requests for a path, and reports an error status", async () => {
+  const { out } = await krt("call", "fastapi", "--path", "/../echo/a b?q=é");
+  expect(JSON.parse(out)).toMatchObject({ name: "a b", query: ["é"] });
+  const wrong = await krt("call", "fastapi", "--path", "/state", "--method", "put");
+  expect(wrong).toMatchObject({ code: 1, err: expect.stringContaining("HTTP status 405") });
+  expect((await krt("call", "fastapi", "--path", "state")).err).toContain("must start with a slash");
+});
+
+test("a drain waits for background tasks, and then runs the shutdown hooks", async () => {
+  const until = join(await folderOf({}), "released");
+  expect((await ask("fastapi", `/later?until=${until}`, { method: "POST" })).code).toBe(200);
+  await drain("fastapi");
+  await server.until(runs, "fastapi", ({ status }) => status?.phase === "Finalizing");
+  await writeFile(until, "");
+  expect((await logAfterDrain("fastapi")).slice(-2)).toEqual(["background task done", "shut down"]);
+  for (const name of ["flask", "express"]) expect((await logAfterDrain(name)).at(-1)).toBe("shut down");
+});
+
+test.each([
+  [
+    "reported.py",
+    "async def app(scope, receive, send):\n  await receive()\n  await send({'type': 'lifespan.startup.failed', 'message': 'line 1\\nno database'})",
+  ],
+  ["raised.py", "async def app(scope, receive, send):\n  await receive()\n  raise OSError('no database')"],
+  ["thrown.mjs", "export default (req, res) => res.end();\nexport function startup() { throw Error('no database'); }"],
+])("a failed startup in %s fails the replica with its trace", async (file, source) => {
+  expect(await deployFile(file.replace(/\..*/, ""), file, source)).toMatchObject({
+    phase: "Failed",
+    reason: "StartFailed",
+    message: expect.stringMatching(/no database\n.*(line \d|thrown\.mjs)/s),
+  });
+});
+
+const asgi = `
+import asyncio, os
+left = []
+async def app(scope, receive, send):
+  assert scope["type"] == "http"
+  route = scope["path"].rpartition("/")[2]
+  if route == "throw": raise KeyError("oops")
+  if route == "hang": await asyncio.Event().wait()
+  headers = {"short": [(b"content-length", b"99")], "idle": [(b"content-type", b"text/event-stream")]}
+  await send({"type": "http.response.start", "status": 200, "headers": headers.get(route, [])})
+  if route == "idle": return left.append([await receive(), await receive()])
+  await send({"type": "http.response.body", "body": b"%d %d" % (os.getpid(), len(left))})
+`;
+const listener = `
+import { createServer } from "node:http";
+let left = 0;
+export default createServer(async (a, b) => {
+  if (a.url === "/throw") throw new Error("oops");
+  if (a.url === "/hang") return;
+  if (a.url === "/short") b.setHeader("content-length", 99);
+  if (a.url === "/idle") return b.on("close", () => left++).flushHeaders();
+  b.end(process.pid + " " + left);
+});
+`;
+
+test.each([
+  ["asgi", "asgi.py", asgi],
+  ["listener", "listener.mjs", listener],
+])("the process of a plain %s survives errors, timeouts and disconnects", async (name, file, source) => {
+  await deployFile(name, file, source, { callTimeout: "2s", parallelism: 1 });
+  const [pid] = (await ask(name, "/")).text.split(" ");
+  expect((await ask(name, "/throw")).json()).toMatchObject({ code: 500, message: expect.stringContaining("oops") });
+  expect((await ask(name, "/short")).json()).toMatchObject({ code: 500, reason: "HandlerFailed" });
+  expect((await ask(name, "/hang")).json()).toMatchObject({ code: 504 });
+  (await open(name, "/idle")).body.on("error", () => {}).destroy();
+  await expect.poll(async () => (await ask(name, "/")).text).toBe(`${pid} 1`);
+});
+
+test.each([
+  ["unused.mjs", "export const handle = (req, res) => req;"],
+  ["both.mjs", "export const handle = (req, context) => req;\nexport default (req, res) => res.end();"],
+  ["pair.py", "def handle(environ, context): return environ\ndef app(environ, start_response): pass"],
+])("the handler in %s is not mistaken for an application", async (file, source) => {
+  const name = file.replace(/\..*/, "");
+  await deployFile(name, file, source);
+  expect(await cluster.callFunction(name, 7)).toBe(7);
+});
