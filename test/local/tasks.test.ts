@@ -69,6 +69,11 @@ test.each(["agent-sandbox", "deploy-function"])("task page %s", async (name) => 
   await shell.follow(await readTaskPage(name));
 });
 
+test("task page deploy-web-app", async () => {
+  await using shell = await openShell();
+  await shell.follow(await readTaskPage("deploy-web-app"));
+}, 600_000);
+
 test("task page e2b-program", async () => {
   await using shell = await openShell();
   await shell.follow(
@@ -99,7 +104,14 @@ test("task page schedule-workflow", async () => {
 });
 
 test("every task page is tested here or in test/cluster", async () => {
-  const here = ["agent-sandbox", "deploy-function", "e2b-program", "github-workflow", "schedule-workflow"];
+  const here = [
+    "agent-sandbox",
+    "deploy-function",
+    "deploy-web-app",
+    "e2b-program",
+    "github-workflow",
+    "schedule-workflow",
+  ];
   const onKubernetes = ["install", "own-image", "s3-artifacts"];
   const pages = await readdir(join(root, "docs/tasks"));
   expect(pages.sort()).toEqual([...here, ...onKubernetes].map((name) => `${name}.md`).sort());
