@@ -5,6 +5,7 @@
 import { once } from "node:events";
 import { createServer, request as httpRequest } from "node:http";
 import { Duplex } from "node:stream";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, traceOf } from "./handler.mjs";
 
 /** Returns both ends of a connection. Closing one end does not close the other. */
@@ -35,16 +36,14 @@ function socketPair(remoteAddress) {
 
 /** Waits for a read. Only a client that has read everything learns that the server has hung up, because it then discards the rest. */
 async function reading(read, client, server) {
-  let timer;
-  const hangUp = () => {
-    timer ??= setImmediate(() => client.push(null));
-  };
+  let isWaiting = true;
+  const hangUp = () => void nextTurn().then(() => isWaiting && client.push(null));
   if (server.destroyed || server.writableFinished) hangUp();
   server.on("finish", hangUp).on("close", hangUp);
   try {
     return await read;
   } finally {
-    clearImmediate(timer);
+    isWaiting = false;
     server.off("finish", hangUp).off("close", hangUp);
   }
 }
@@ -82,7 +81,8 @@ export function serve(listeners, { send, fail, memory, maxAnswerBytes }) {
         if (isAnswered || isStopped || response.writableEnded) return console.error(traceOf(error));
         thrown = { error };
         // Node.js holds back the writes of the current tick.
-        setImmediate(() => socket.destroy());
+        await nextTurn();
+        socket.destroy();
       }
     });
 

@@ -10,8 +10,8 @@ function listenersOf(value) {
   const hasMethods = (...names) => names.every((name) => typeof value?.[name] === "function");
   if (typeof value !== "function")
     return hasMethods("listen", "listeners") ? value.listeners("request").map((one) => one.bind(value)) : undefined;
-  const isListener = hasMethods("listen", "use") || listenerSource.test(Function.prototype.toString.call(value));
-  return isListener ? [value] : undefined;
+  const isListener = value.length >= 2 && listenerSource.test(Function.prototype.toString.call(value));
+  return isListener || hasMethods("listen", "use") ? [value] : undefined;
 }
 
 /**
