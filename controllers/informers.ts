@@ -78,6 +78,8 @@ export function createInformers(deps: ControllerDeps) {
       indexes: {
         pod: (run) => (isTerminal(run.status?.phase) ? [] : inNamespace(run, run.status?.assignedPod)),
         workspace: (run) => (isTerminal(run.status?.phase) ? [] : inNamespace(run, run.spec.workspace?.name)),
+        filledWorkspace: (run) =>
+          run.status?.reason === "DiskPressure" ? inNamespace(run, run.spec.workspace?.name) : [],
         awaitsPod: (run) => (awaitsPod(run) ? inNamespace(run, run.spec.runtime) : []),
         owner: controllerOf,
         ownerOfUnfinished: (run) => (isTerminal(run.status?.phase) ? [] : controllerOf(run)),

@@ -219,8 +219,8 @@ export function createEffects(
   }
 
   /** A finished job's files must not keep a Pod that autoscaling would otherwise remove, or keep a Pod's disk full. */
-  function ttlSecondsOf({ metadata, spec }: PersistentWorkspace, fillers: readonly Run[]): number {
-    if (fillers.some((run) => run.spec.workspace?.name === metadata.name)) return 0;
+  function ttlSecondsOf({ metadata, spec }: PersistentWorkspace): number {
+    if (informers.runs.byIndex("filledWorkspace", keyOf({ metadata })).length > 0) return 0;
     const runtime = informers.runtimes.get(`${metadata.namespace}/${spec.runtime}`);
     const idleMs = (runtime && autoscalingOf(runtime.spec)?.idleTimeoutMs) ?? Number.POSITIVE_INFINITY;
     return Math.min(wiring.workspaceTtlSeconds, Math.floor(idleMs / 1000));
@@ -232,8 +232,6 @@ export function createEffects(
     // An action should not wait until hundreds of workspaces have their TTL. The pass that handles the action continues with
     // them.
     const isAsked = () => wiring.waitingActions(seen.run).some((uid) => !known.includes(uid));
-    const children = unneeded.length === 0 ? [] : informers.runs.byIndex("owner", seen.run.metadata.uid);
-    const fillers = children.filter((run) => run.status?.reason === "DiskPressure");
     const tasks = [
       ...abandoned.map((run) => ({ name: run.metadata.name, do: () => cancel(run, seen) })),
       ...unneeded.map((workspace) => ({
@@ -241,7 +239,7 @@ export function createEffects(
         do: async () => {
           if (isAsked()) return;
           if (isDedicated(workspace)) return deleteWorkspace(workspace);
-          const spec = { ttlSecondsAfterUnused: ttlSecondsOf(workspace, fillers) };
+          const spec = { ttlSecondsAfterUnused: ttlSecondsOf(workspace) };
           const patch = { metadata: { uid: workspace.metadata.uid }, spec };
           await patchChild(workspaceClient, informers.workspaces, workspace, patch);
         },

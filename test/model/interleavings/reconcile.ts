@@ -69,7 +69,7 @@ function recordingApi(initial: Objects) {
   };
   const cache = { noteWrite: ignore, noteDelete: ignore };
   const informers = {
-    runs: { byIndex: () => all(objects, runs), ...cache },
+    runs: { byIndex: (index: string) => (index === "filledWorkspace" ? [] : all(objects, runs)), ...cache },
     workspaces: cache,
     runtimes: { get: () => runtime },
     workflowRuns: { get: () => workflowOf(objects), ...cache },
