@@ -74,7 +74,7 @@ export const addOns: Readonly<Record<string, readonly string[]>> = {
     "local/results.ts",
     "machines/batch",
     "runtime/agent/batches/",
-    "sdk/typescript/batches/",
+    "sdk/typescript/batch",
     "webhook/batch",
     "workflows/jobs/batch.ts",
   ],

@@ -1,0 +1,61 @@
+import { expect, test } from "vitest";
+import type { ItemResult } from "#api/gateway/batches.ts";
+import { ErrorGrouper } from "./batch-errors.ts";
+
+type Failure = Omit<ItemResult, "index">;
+
+const thrown = (item: string, message: string): Failure => ({ error: { reason: "HandlerFailed", message, item } });
+const exited = (item: string, output: Failure): Failure => ({
+  ...output,
+  error: { reason: "ExitNonZero", message: "exit code 1", item },
+});
+
+function summaryOf(failures: readonly Failure[], failed?: number) {
+  const grouper = new ErrorGrouper();
+  for (const [index, failure] of failures.entries()) grouper.add({ index, ...failure });
+  return grouper.summary(failed);
+}
+
+test.each([
+  ["the item", thrown("alpha", "no host alpha"), thrown("e", "no host e")],
+  ["an item with spaces and symbols", thrown("a (b", "bad name 'a (b'"), thrown("c++", "bad name 'c++'")],
+  ["a field of the item", thrown('{"user":"ann"}', "no user ann"), thrown('{"user":"bo"}', "no user bo")],
+  ["the item's file name", thrown("in/a b.png", "a b.png is empty"), thrown("in/c.png", "c.png is empty")],
+  ["numbers", thrown("a", "took 1.5s at 0x7f3a"), thrown("b", "took 20s at 0xbeef")],
+  ["paths", thrown("a", "cannot open /tmp/x/y"), thrown("b", "cannot open ./z")],
+])("messages that differ only in %s form one group", (_, first, second) => {
+  expect(summaryOf([first, second]).groups.map(({ count }) => count)).toEqual([2]);
+});
+
+test("different causes form separate groups, largest first, with three examples", () => {
+  const frequent = ["1", "2", "3", "4"].map((item) => thrown(item, "KeyError: 'age'"));
+  const { groups, others } = summaryOf([thrown("0", "KeyError: 'name'"), { value: 1 }, ...frequent]);
+  expect(groups.map(({ message, count, examples }) => [message, count, examples.map(({ index }) => index)])).toEqual([
+    ["KeyError: 'age'", 4, [2, 3, 4]],
+    ["KeyError: 'name'", 1, [0]],
+  ]);
+  expect(others).toBe(0);
+});
+
+test("the cause of a failed command is its final message", () => {
+  const { groups } = summaryOf([
+    exited("a", { stderr: "connecting\nconnection refused\n" }),
+    exited("b", { stdout: "Error: disk full\nbye\n" }),
+    exited("c", { stdout: "some data\n" }),
+  ]);
+  expect(groups.map(({ message }) => message)).toEqual([
+    "connection refused (exit code 1)",
+    "Error: disk full (exit code 1)",
+    "exit code 1",
+  ]);
+});
+
+test("rare causes and unread items are counted, and do not hide a frequent cause", () => {
+  const word = (number: number) => String(number).replace(/\d/g, (digit) => "abcdefghij".charAt(Number(digit)));
+  const rare = Array.from({ length: 1000 }, (_, number) => thrown("0", word(number)));
+  const frequent = thrown("0", "out of stock");
+  const { groups, others } = summaryOf([...rare.slice(0, 100), frequent, ...rare.slice(100), frequent], 2000);
+  expect(groups).toHaveLength(20);
+  expect(groups[0]).toMatchObject({ message: "out of stock", count: 2 });
+  expect(others).toBe(2000 - 21);
+});
