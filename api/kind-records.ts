@@ -82,8 +82,6 @@ const count = (name: string, jsonPath: string, description: string): Column => (
 const wide = (column: Column): Column => ({ ...column, priority: 1 });
 const condition = (type: string) => `.status.conditions[?(@.type=="${type}")].status`;
 const phase = text("Phase", ".status.phase", "Current phase.");
-/** Matches only while the condition is false. Afterwards, the condition has another reason or is removed. */
-const lacking = '.status.conditions[?(@.reason=="WorkspaceCapacity")]';
 const reason = text("Reason", ".status.reason", "Machine-readable reason for the current state.");
 
 const run = defineKind({
@@ -308,11 +306,16 @@ const workflowRun = defineKind({
       '.status.jobs.*.steps[?(@.phase=="Suspended")].name',
       "Gate (approval step) that is waiting to be resumed.",
     ),
-    text("Lacks", `${lacking}.reason`, "Machine-readable reason why a job is waiting."),
-    text("Progress", ".status.progress", "Number of finished jobs and total number of jobs."),
+    text("Lacks", ".status.waiting.reason", "Machine-readable reason why a job is waiting."),
+    // A column shows the first value that its path finds.
+    text(
+      "Progress",
+      ".status['jobResults','progress']",
+      "Finished jobs out of all jobs. After a failure, successful jobs out of all jobs.",
+    ),
     age,
     wide(text("Message", ".status.message", "Human-readable details about the current state.")),
-    wide(text("Waits", `${lacking}.message`, "Which job is waiting, and why.")),
+    wide(text("Waits", ".status.waiting.message", "Which job is waiting, and why.")),
   ],
   selectable: [],
   conditions: {

@@ -98,7 +98,7 @@ const failures = {
 } as const;
 
 const waiting = {
-  RuntimeNotFound: ["The specified Runtime does not exist.", "Create the Runtime, or correct spec.runtime."],
+  RuntimeNotFound: ["The specified Runtime does not exist.", "Create the Runtime, or correct spec.runtime or runs-on."],
   NoReadyPods: ["The Runtime has no ready Pods.", "Check the Runtime's Pods and conditions."],
   InsufficientCapacity: [
     "All of the Runtime's Pods are full.",

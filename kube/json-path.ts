@@ -7,7 +7,7 @@ const plainError = (path: string, rest: string) =>
   new Error(`cannot parse JSONPath ${JSON.stringify(path)} at ${JSON.stringify(rest)}`);
 
 /**
- * Finds all values at a path: `.a.b`, `['a']`, `[0]`, `[-1]`, `[1:3]`, `[*]`, `[?(@.type=="Ready")]`.
+ * Finds all values at a path: `.a.b`, `['a']`, `['a','b']`, `[0]`, `[-1]`, `[1:3]`, `[*]`, `[?(@.type=="Ready")]`.
  *
  * @param unreadable creates the error for a path that cannot be parsed, starting at `rest`
  */
@@ -76,6 +76,12 @@ function compare(found: unknown, operator: string, wanted: unknown): boolean {
 const forms: readonly (readonly [RegExp, (match: RegExpExecArray) => Step])[] = [
   [/^\.((?:[A-Za-z0-9_$/-]|\\.)+)/, ([, name = ""]) => member(name.replace(/\\(.)/g, "$1"))],
   [/^\[(?:'([^']*)'|"([^"]*)")\]/, ([, single, double = ""]) => member(single ?? double)],
+  [
+    /^\['([^']*(?:','[^']*)+)'\]/,
+    ([, names = ""]) =>
+      (values) =>
+        names.split("','").flatMap((name) => member(name)(values)),
+  ],
   [/^\[(-?\d+)\]/, ([, at = "0"]) => index(Number(at))],
   [
     /^\[(-?\d+)?:(-?\d+)?\]/,

@@ -23,8 +23,8 @@ export type StepGateEvent =
   | { type: "DEADLINE_PASSED"; outputs?: Record<string, string>; message: string; now: number }
   /** A Resume WorkflowAction selected the gate. `outputs` are its final outputs. */
   | { type: "RESUME"; outputs?: Record<string, string>; now: number }
-  /** A Stop WorkflowAction selected the gate. */
-  | { type: "FAIL"; reason: "GateStopped"; message: string; now: number }
+  /** A Stop WorkflowAction selected the gate. `user` is its creator. */
+  | { type: "FAIL"; reason: "GateStopped"; message: string; user?: string; now: number }
   /** The gate's job must stop. */
   | { type: "CANCEL"; now: number };
 
@@ -44,6 +44,12 @@ function wait(fields: moves.StepFields, event: { deadline?: string; message?: st
     message: clip(message),
     ...(deadline !== undefined && { gate: { deadline } }),
   };
+}
+
+/** Fails the gate, and records who rejected it. */
+function reject(fields: moves.StepFields, event: Extract<StepGateEvent, { type: "FAIL" }>): moves.StepFields {
+  const failed = moves.fail(fields, event);
+  return event.user ? { ...failed, gate: { ...fields.gate, rejectedBy: clip(event.user, 256) } } : failed;
 }
 
 /** The lifecycle of a gate, which is a step that waits for a Resume or for its deadline. */
@@ -89,7 +95,7 @@ export const stepGateMachine = setup({
         },
         FAIL: {
           target: "Failed",
-          actions: write(moves.fail),
+          actions: write(reject),
           description: "A Stop WorkflowAction selected the gate.",
           meta: { writer: "controller", reason: "GateStopped" },
         },

@@ -64,7 +64,7 @@ export type WorkflowRunEvent =
   /** A live read has confirmed that these WorkflowActions have their status written or were deleted. */
   | { type: "FORGET_ACTIONS"; uids: readonly string[] }
   /** A running job is waiting for its workspace. */
-  | { type: "WORKSPACE_WAITS"; message: string; now: number }
+  | { type: "WORKSPACE_WAITS"; reason?: "RuntimeNotFound"; message: string; now: number }
   /** No running job is waiting for its workspace any longer. */
   | { type: "WORKSPACE_READY"; now: number };
 

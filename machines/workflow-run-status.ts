@@ -12,6 +12,7 @@ import type { Condition } from "#api/meta.ts";
 import type { Reason } from "#api/reasons.ts";
 import { parseTime, timestamp } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { jobResultsOf, waitOf } from "#api/workflow-summary.ts";
 import { isBad, progressOf } from "./derive.ts";
 import { jobMachine, jobStatus, newJob, restoreJob } from "./job.ts";
 import { type CancelReason, cancelReasons } from "./job-status.ts";
@@ -77,7 +78,17 @@ export function setJobs(
   { concurrency: _, ...fields }: WorkflowRunFields,
   { jobs, concurrency = [] }: Members,
 ): WorkflowRunFields {
-  return { ...fields, jobs, progress: progressOf(jobs), ...(concurrency.length > 0 && { concurrency }) };
+  return summarized({ ...fields, jobs, progress: progressOf(jobs), ...(concurrency.length > 0 && { concurrency }) });
+}
+
+/** Updates the fields that summarize the jobs and the conditions for lists. */
+function summarized({ jobResults: _results, waiting: _waiting, ...fields }: WorkflowRunFields): WorkflowRunFields {
+  const [jobResults, wait] = [jobResultsOf(fields.jobs ?? {}), waitOf(fields)];
+  return {
+    ...fields,
+    ...(jobResults && { jobResults }),
+    ...(wait && { waiting: { ...wait, message: clip(wait.message) } }),
+  };
 }
 
 export function succeed(fields: WorkflowRunFields, end: End): WorkflowRunFields {
@@ -174,7 +185,7 @@ export function retry(
   const gone = new Set(["Succeeded", "Finished", "Suspended"]);
   const kept = conditions?.filter(({ type }) => !gone.has(type)) ?? [];
   const { jobs, inputs, trigger, suspend, shutdown, now } = again;
-  return {
+  return summarized({
     ...rest,
     ...(inputs !== undefined && { inputs }),
     ...(trigger && { trigger }),
@@ -186,7 +197,7 @@ export function retry(
     // The values that are still in the spec applied to the previous attempt.
     ...(suspend !== undefined && { observedSpecSuspend: suspend }),
     ...(shutdown !== undefined && { observedSpecShutdown: shutdown }),
-  };
+  });
 }
 
 /** Records the results of WorkflowActions before their status is updated. */
@@ -215,9 +226,15 @@ export function stopped(fields: WorkflowRunFields, when: End): WorkflowRunFields
   return fail(fields, { reason, message: fields.message ?? "", ...when });
 }
 
+export interface WorkspaceWait {
+  /** Set if a workspace is waiting for a Runtime that does not exist, instead of for a Pod. */
+  readonly reason?: "RuntimeNotFound";
+  readonly message: string;
+}
+
 /** Returns the condition for a run in which a job is waiting for its workspace. */
-export function workspaceWaits(message: string): ConditionState {
-  return { type: "WorkspaceReady", status: "False", reason: "WorkspaceCapacity", message: clip(message) };
+export function workspaceWaits({ reason, message }: WorkspaceWait): ConditionState {
+  return { type: "WorkspaceReady", status: "False", reason: reason ?? "WorkspaceCapacity", message: clip(message) };
 }
 
 const workspaceReady = {
@@ -228,13 +245,13 @@ const workspaceReady = {
 } as const satisfies ConditionState;
 
 /** Records that a job is waiting for its workspace. */
-export function waitForWorkspace(fields: WorkflowRunFields, event: { message: string; now: number }) {
-  return set(fields, workspaceWaits(event.message), event.now);
+export function waitForWorkspace(fields: WorkflowRunFields, event: WorkspaceWait & { now: number }) {
+  return summarized(set(fields, workspaceWaits(event), event.now));
 }
 
 /** Records that no job is waiting for its workspace any longer. */
 export function endWaiting(fields: WorkflowRunFields, { now }: { now: number }): WorkflowRunFields {
-  return set(fields, workspaceReady, now);
+  return summarized(set(fields, workspaceReady, now));
 }
 
 /** Returns whether setting the condition would change it. */
@@ -253,7 +270,7 @@ function set(fields: WorkflowRunFields, condition: ConditionState, now: number):
 }
 
 function ended(
-  { concurrency: _, ...fields }: WorkflowRunFields,
+  { concurrency: _, waiting: _waiting, ...fields }: WorkflowRunFields,
   succeeded: Condition["status"],
   why: Why,
 ): WorkflowRunFields {

@@ -75,8 +75,8 @@ const charts = setup({
     hasRecordedAction: ({ context }, { uids }: { uids: readonly string[] }) =>
       moves.hasRecordedAction(context.status, uids),
     /** Jobs can still run, and the WorkspaceReady condition does not report this yet. */
-    waitMessageChanged: ({ context }, { message }: { message: string }) =>
-      usesWorkspaces(context.status) && moves.conditionChanged(context.status, moves.workspaceWaits(message)),
+    waitMessageChanged: ({ context }, wait: moves.WorkspaceWait) =>
+      usesWorkspaces(context.status) && moves.conditionChanged(context.status, moves.workspaceWaits(wait)),
     /** Jobs can still run, and the WorkspaceReady condition reports that a job is waiting. */
     isWaitingForWorkspace: ({ context }) =>
       usesWorkspaces(context.status) && moves.isWaitingForWorkspace(context.status),
@@ -386,7 +386,7 @@ const chart = charts.createStateConfig({
           guard: { type: "waitMessageChanged", params: ({ event }) => event },
           actions: write(moves.waitForWorkspace),
           description: "A running job is waiting for its workspace.",
-          meta: { writer: "controller", reason: "WorkspaceCapacity" },
+          meta: { writer: "controller", reason: ["WorkspaceCapacity", "RuntimeNotFound"] },
         },
         WORKSPACE_READY: {
           guard: "isWaitingForWorkspace",

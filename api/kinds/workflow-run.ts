@@ -145,7 +145,15 @@ export const StepStatus = Type.Object({
   ),
   gate: Type.Optional(
     Type.Object(
-      { deadline: Type.Optional(Time("Time at which the gate resumes automatically.")) },
+      {
+        deadline: Type.Optional(Time("Time at which the gate resumes automatically.")),
+        rejectedBy: Type.Optional(
+          Type.String({
+            description: "User who rejected the gate, as reported by that user's client.",
+            maxLength: 256,
+          }),
+        ),
+      },
       { description: "State of the gate, if the step is a gate." },
     ),
   ),
@@ -403,6 +411,22 @@ export const WorkflowRunStatus = Type.Object(
         description: "Number of finished jobs and total number of jobs, for example `3/5`.",
         maxLength: 16,
       }),
+    ),
+    jobResults: Type.Optional(
+      Type.String({
+        description:
+          "Number of successful jobs, total number of jobs, and the jobs that failed or were cancelled, for example `1/4, 3 failed`. Only set if a job failed or was cancelled.",
+        maxLength: 64,
+      }),
+    ),
+    waiting: Type.Optional(
+      Type.Object(
+        {
+          reason: Type.String({ description: "Machine-readable reason for the wait.", maxLength: 63 }),
+          message: Type.String({ description: "Which job is waiting, and why.", maxLength: 4096 }),
+        },
+        { description: "Set while the run or a job is waiting for a Runtime, a workspace or a concurrency group." },
+      ),
     ),
     outputs: Values("Outputs of the Workflow."),
     jobs: Type.Optional(MapOf(JobStatus, { description: "Status of each job, by ID.", maxProperties: maxListedJobs })),

@@ -24,6 +24,7 @@ const cases: Record<string, [template: string, want: string]> = {
   "an object": ["{.metadata.labels}", '{"app.kubernetes.io/name":"x"}'],
   "a key with dots, escaped": ["{.metadata.labels.app\\.kubernetes\\.io/name}", "x"],
   "a key with dots, in brackets": ["{.metadata.labels['app.kubernetes.io/name']}", "x"],
+  "several keys": ["{.metadata['absent','name']}", "a"],
   "all items": ["{.items[*].n}", "one two three"],
   "one item": ["{.items[1].n}", "two"],
   "the last item": ["{.items[-1].n}", "three"],

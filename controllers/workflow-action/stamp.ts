@@ -1,3 +1,4 @@
+import { creatorOf } from "#api/action-creator.ts";
 import { jsonEqual } from "#api/json.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import { annotations, labels } from "#api/labels.ts";
@@ -10,7 +11,7 @@ import { labelValue } from "#api/names.ts";
  * informational, because the creator of an action can set any actor. Use the cluster's audit log for a trusted record.
  */
 export function stamp(target: { readonly metadata: ObjectMeta }, action: WorkflowAction): object | undefined {
-  const full = action.metadata.annotations?.[annotations.creator] ?? action.metadata.labels?.[labels.creator];
+  const full = creatorOf(action);
   const wanted = {
     labels: { [labels.action]: action.spec.action, [labels.actor]: full === undefined ? null : labelValue(full) },
     annotations: { [annotations.actor]: full ?? null },

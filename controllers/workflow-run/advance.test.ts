@@ -774,7 +774,13 @@ test("a job that is waiting for its workspace appears as a condition without bin
   expect(world.run.status?.conditions).toMatchObject([
     { type: "WorkspaceReady", status: "False", reason: "WorkspaceCapacity" },
   ]);
+  world.workspaceBecomes("a", { phase: "Pending", reason: "RuntimeNotFound", message: "there is no Runtime bash" });
+  expect(world.run.status).toMatchObject({
+    conditions: [{ type: "WorkspaceReady", status: "False", reason: "RuntimeNotFound" }],
+    waiting: { reason: "RuntimeNotFound", message: "job a is waiting for a workspace: there is no Runtime bash" },
+  });
   world.workspaceBecomes("a", bound);
+  expect(world.run.status?.waiting).toBeUndefined();
   expect(world.run.status?.conditions).toMatchObject([{ type: "WorkspaceReady", status: "True" }]);
   expect(JSON.stringify(world.run.status)).not.toMatch(/boundPod|workspace\/persistent/);
 });

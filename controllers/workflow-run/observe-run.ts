@@ -103,7 +103,10 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunSeen>
     sumOf(status) === "Open" ? undefined : { ...outputsSoFar(seen, status), now: seen.now },
   WORKSPACE_WAITS(seen, status) {
     const waits = workspaceWaits(seen, status);
-    return waits.length === 0 ? undefined : { message: waits.sort().join("; "), now: seen.now };
+    if (waits.length === 0) return undefined;
+    const messages = waits.map(({ message }) => message).sort();
+    const isMissing = waits.some(({ reason }) => reason === "RuntimeNotFound");
+    return { ...(isMissing && { reason: "RuntimeNotFound" as const }), message: messages.join("; "), now: seen.now };
   },
   WORKSPACE_READY: (seen, status) => (workspaceWaits(seen, status).length === 0 ? { now: seen.now } : undefined),
 };
@@ -162,15 +165,15 @@ function specShutdown(shutdown: Shutdown, { run, honoursDeprecated, now }: RunSe
 }
 
 /** Describes the jobs that are waiting for their workspaces. The status never names the Pod. */
-function workspaceWaits(seen: RunSeen, status: WorkflowRunFields): string[] {
-  const waits: string[] = [];
+function workspaceWaits(seen: RunSeen, status: WorkflowRunFields): { reason: string; message: string }[] {
+  const waits: { reason: string; message: string }[] = [];
   for (const found of seen.workspaces.values()) {
     if (found.kind !== "owned") continue;
     const { phase = "Pending", reason, message } = found.object.status ?? {};
     const job = found.object.metadata.labels?.["workflows.kruntimes.io/job"];
     const jobPhase = status.jobs?.[job ?? ""]?.phase;
     if (phase === "Pending" && reason !== undefined && (jobPhase === "Running" || jobPhase === "Queued")) {
-      waits.push(`job ${job} is waiting for a workspace: ${message ?? reason}`);
+      waits.push({ reason, message: `job ${job} is waiting for a workspace: ${message ?? reason}` });
     }
   }
   return waits;

@@ -1,3 +1,5 @@
+import { stepMessage } from "#api/workflow-summary.ts";
+
 export { clip } from "#api/text.ts";
 
 /** Returns the first line, with an ellipsis if more follows, for quoting one message in another. */
@@ -10,7 +12,11 @@ export function firstLine(text: string): string {
  * Builds the message for a parent that failed because of one of its parts, quoting that part's message.
  * @param part for example, `job build`
  */
-export function notSucceeded(part: string, why: { reason?: string | undefined; message?: string | undefined }): string {
-  const cause = [why.reason, why.message && firstLine(why.message)].filter(Boolean).join(": ");
+export function notSucceeded(
+  part: string,
+  why: { reason?: string | undefined } & Parameters<typeof stepMessage>[0],
+): string {
+  const message = stepMessage(why);
+  const cause = [why.reason, message && firstLine(message)].filter(Boolean).join(": ");
   return `${part} did not succeed${cause === "" ? "" : ` (${cause})`}`;
 }

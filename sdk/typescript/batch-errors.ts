@@ -31,12 +31,12 @@ export interface ErrorGroup {
   /** The message of the first example. */
   readonly message: string;
   readonly count: number;
-  readonly examples: readonly ErrorExample[];
+  readonly examples: ErrorExample[];
 }
 
 export interface BatchErrors {
   /** The most frequent causes, largest first. */
-  readonly groups: readonly ErrorGroup[];
+  readonly groups: ErrorGroup[];
   /** The number of failed items that are in no group, because their cause is rare or their result was not read. */
   readonly others: number;
 }
@@ -72,7 +72,7 @@ function patternOf(message: string, item: string): string {
 
 /** Its memory use does not depend on the number of items. */
 export class ErrorGrouper {
-  readonly #groups = new Map<string, ErrorGroup & { count: number; readonly examples: ErrorExample[] }>();
+  readonly #groups = new Map<string, ErrorGroup & { count: number }>();
   #count = 0;
 
   /** Ignores a result that has no error. */

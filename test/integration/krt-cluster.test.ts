@@ -526,10 +526,10 @@ test("the WorkflowRun list shows which gate each run waits at, and what it lacks
   expect(out).toMatch(/^NAME +WORKFLOW +PHASE +REASON +GATE +LACKS +PROGRESS +AGE +MESSAGE +WAITS$/m);
   expect(out).toMatch(/^at-gate +Running +ask +0\/1 +\S+ *$/m);
   expect(out).toMatch(
-    /^lacking +Running +WorkspaceCapacity +0\/1 .*job a is waiting for a workspace: there is no Runtime nowhere$/m,
+    /^lacking +Running +RuntimeNotFound +0\/1 .*job a is waiting for a workspace: there is no Runtime nowhere$/m,
   );
   for (const name of ["at-gate", "lacking"]) await krt("workflow", "stop", name);
-  expect((await krt("workflow", "list")).out).toMatch(/^lacking +Failed +Stopped +1\/1 /m);
+  expect((await krt("workflow", "list")).out).toMatch(/^lacking +Failed +Stopped +0\/1, 1 cancelled /m);
 });
 
 test("a failed workflow fails the command and shows its steps' output", async () => {

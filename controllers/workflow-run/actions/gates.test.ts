@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
+import { annotations } from "#api/labels.ts";
 import { runs } from "#api/resources.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 
@@ -101,6 +102,20 @@ test("a Resume before the gate is waiting fails, and the gate still waits later"
   await world.finish("ci", "a", "one");
   expect(await stepOf("deploy")).toMatchObject({ phase: "Suspended" });
   expect(await world.ask("ci", "Resume")).toMatchObject({ phase: "Succeeded" });
+});
+
+test("a rejected gate and a stopped run name the user, and the failed job counts as failed", async () => {
+  await world.run("ci", { deploy: deploy(okByDefault), a: job(["one"]) });
+  const by = (user: string) => ({ annotations: { [annotations.creator]: user } });
+  await world.ask("ci", "Stop", { stop: { nodeFieldSelector: "step=approve", message: "not today" } }, by("ann"));
+  expect(await stepOf("deploy")).toMatchObject({ message: "not today", gate: { rejectedBy: "ann" } });
+  expect(await world.status("ci")).toMatchObject({
+    progress: "1/2",
+    jobResults: "0/2, 1 failed",
+    jobs: { deploy: { message: expect.stringContaining("rejected by ann: not today") } },
+  });
+  await world.ask("ci", "Stop", {}, by("bo"));
+  expect((await world.status("ci")).message).toBe("stopped by bo");
 });
 
 test("a Stop with a selector fails the gate with its message, and the usual failure rules apply", async () => {

@@ -1,3 +1,4 @@
+import { creatorOf } from "#api/action-creator.ts";
 import { step } from "#machines/lib/settle.ts";
 import { workflowRunMachine } from "#machines/workflow-run.ts";
 import { sendToGates } from "./gates.ts";
@@ -12,7 +13,8 @@ export function stop(request: ActionRequest): Applied {
   const message = action.spec.stop?.message;
   const verb = action.spec.action === "Terminate" ? "Terminate" : "Stop";
   const type = verb === "Terminate" ? "TERMINATE" : "STOP";
-  const why = `${words[verb]} by WorkflowAction ${action.metadata.name}${message ? `: ${message}` : ""}`;
+  const who = creatorOf(action) || `WorkflowAction ${action.metadata.name}`;
+  const why = `${words[verb]} by ${who}${message ? `: ${message}` : ""}`;
   const outputs = type === "TERMINATE" && request.outputsSoFar(before.context.status);
   const { snapshot, changed, taken } = step(workflowRunMachine, before, { type, message: why, ...outputs, now });
   const { name } = request.run.metadata;
@@ -23,9 +25,11 @@ export function stop(request: ActionRequest): Applied {
 
 /** Fails the gates that a selector matches. The run continues under the usual failure rules. */
 function stopGates({ action, matching, snapshot, now }: ActionRequest): Applied {
-  const why = action.spec.stop?.message ?? `stopped by WorkflowAction ${action.metadata.name}`;
+  const user = creatorOf(action);
+  const why =
+    action.spec.stop?.message ?? (user ? "no reason was given" : `stopped by WorkflowAction ${action.metadata.name}`);
   const events = matching.map((gate) => {
-    return { gate, event: { type: "FAIL", reason: "GateStopped", message: why, now } as const };
+    return { gate, event: { type: "FAIL", reason: "GateStopped", message: why, ...(user && { user }), now } as const };
   });
   const names = matching.map(({ node }) => node.name).join(", ");
   return { snapshot: sendToGates(snapshot, events), taken: [], message: `stopped ${names}` };

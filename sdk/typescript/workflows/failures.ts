@@ -1,6 +1,7 @@
 /** Finds out why a WorkflowRun failed. The console and `krt` both lead with the result. */
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
+import { stepMessage } from "#api/workflow-summary.ts";
 import { errorsIn, type LogReport } from "./log-report.ts";
 import { type UsedRuns, usedBy } from "./used-runs.ts";
 
@@ -65,12 +66,13 @@ function innermostSteps(
 function failure(
   jobs: readonly string[],
   { matrix }: JobStatus,
-  { reason, message = "", completionTime }: Pick<StepStatus, "reason" | "message" | "completionTime">,
+  cause: Pick<StepStatus, "reason" | "message" | "gate" | "completionTime">,
   steps: readonly string[],
   { runName, attempt = 1 }: Partial<StepStatus> = {},
 ): Failure {
   const log = runName === undefined ? undefined : { runName, attempt };
-  return { jobs, steps, matrix, reason, message, log, completionTime };
+  const { reason, completionTime } = cause;
+  return { jobs, steps, matrix, reason, message: stepMessage(cause) ?? "", log, completionTime };
 }
 
 /** A message that explains a failure. It has a line number if it comes from the log. */

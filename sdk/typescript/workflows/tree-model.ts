@@ -11,6 +11,7 @@ import type {
 import type { Condition } from "#api/meta.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { jobCountsOf, stepMessage, waitOf } from "#api/workflow-summary.ts";
 import { cut, printable } from "../text.ts";
 import { noneUsed, type UsedRuns, usedBy } from "./used-runs.ts";
 
@@ -40,6 +41,7 @@ export interface TreeNode {
  */
 export function treeOf(run: WorkflowRun, now: number, order?: readonly string[], used: UsedRuns = noneUsed): TreeNode {
   const { status } = run;
+  const counts = jobCountsOf(status);
   // The progress counts these jobs as finished, which looks as if they had run.
   const leftOut = Object.values(status?.jobs ?? {}).filter(({ reason }) => reason === "LeftOut").length;
   return {
@@ -48,7 +50,7 @@ export function treeOf(run: WorkflowRun, now: number, order?: readonly string[],
     durationMs: durationOf(status ?? {}, now),
     remarks: [
       ...attemptOf(status ?? {}),
-      ...(status?.progress === undefined ? [] : [`${status.progress} jobs`]),
+      ...(counts === undefined ? [] : [counts]),
       ...(leftOut === 0 ? [] : [`${leftOut} left out`]),
       ...(status?.displayName === undefined ? [] : [printable(status.displayName)]),
     ],
@@ -147,20 +149,16 @@ function stepNode(step: StepStatus, now: number): TreeNode {
     phase: step.phase,
     durationMs: durationOf(step, now),
     remarks: [...attemptOf(step), ...(exitCode === undefined || exitCode === 0 ? [] : [`exit code ${exitCode}`])],
-    message: whyOf(step, step.phase),
+    message: whyOf({ reason: step.reason, message: stepMessage(step) }, step.phase),
     outputs: sorted(step.outputs),
     artifacts: [],
     children: (step.steps ?? []).map((inner) => stepNode(inner, now)),
   };
 }
 
-/** Returns what an unfinished run is waiting for: its concurrency group, or a job's workspace. The phases do not show this. */
+/** Returns what an unfinished run is waiting for. Runs of earlier releases have no `status.waiting`. */
 export function lackOf({ status }: WorkflowRun): Pick<Condition, "reason" | "message"> | undefined {
-  if (status === undefined || hasEnded(status.phase)) return undefined;
-  const { job, message } = status.concurrency?.find(({ phase }) => phase === "Pending") ?? {};
-  if (message !== undefined)
-    return { reason: "WaitsForGroup", message: job === undefined ? message : `job ${job}: ${message}` };
-  return status.conditions?.find((one) => one.type === "WorkspaceReady" && one.status === "False");
+  return status === undefined || hasEnded(status.phase) ? undefined : (status.waiting ?? waitOf(status));
 }
 
 interface Times {
@@ -179,7 +177,7 @@ function attemptOf({ attempt = 1 }: { readonly attempt?: number }): string[] {
 
 /** Returns the reason and message. Success needs no explanation. */
 function whyOf(
-  { reason, message }: { readonly reason?: string; readonly message?: string },
+  { reason, message }: { readonly reason?: string | undefined; readonly message?: string | undefined },
   phase: string,
 ): string | undefined {
   if (phase === "Succeeded" || (reason === undefined && message === undefined)) return undefined;

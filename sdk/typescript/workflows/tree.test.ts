@@ -105,7 +105,7 @@ test("running nodes show elapsed time, waiting nodes show none, and failed nodes
     },
   };
   expect(render(status)).toEqual([
-    "● demo  Running  1m0s  attempt 2  1/4 jobs",
+    "● demo  Running  1m0s  attempt 2  0/4 jobs, 1 failed",
     "├─ ● work  Running  59.5s",
     "│  └─ ● x  Running  59s",
     "├─ ✖ bad  Failed  1s  attempt 3",

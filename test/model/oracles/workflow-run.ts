@@ -59,6 +59,7 @@ const workspaceChanges: Readonly<Record<string, HandlesEvent>> = {
   WORKSPACE_WAITS: (before, event) =>
     (isGoing(before) || cleansUp(before)) &&
     (workspaceReady(before)?.status !== "False" ||
+      workspaceReady(before)?.reason !== (field(event, "reason") ?? "WorkspaceCapacity") ||
       !isSameMessage(workspaceReady(before)?.message, field(event, "message"))),
   WORKSPACE_READY: (before) => (isGoing(before) || cleansUp(before)) && workspaceReady(before)?.status === "False",
 };
@@ -181,7 +182,7 @@ export const workflowRunOracle: Oracle = {
       "records come and go by their own events":
         records(before).length === records(after).length || event.type.endsWith("_ACTIONS"),
       "nobody waits for a place after the end":
-        !isEnd || !JSON.stringify(after.conditions).includes("WorkspaceCapacity"),
+        !isEnd || (workspaceReady(after)?.status !== "False" && !has(after, "waiting")),
     });
   },
 };

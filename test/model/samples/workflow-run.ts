@@ -105,7 +105,7 @@ export const workflowRunSamples: Samples<WorkflowRunEvent> = {
   FORGET_ACTIONS: [{ type: "FORGET_ACTIONS", uids: ["one", "two"] }],
   WORKSPACE_WAITS: [
     { type: "WORKSPACE_WAITS", message, now: at(5) },
-    { type: "WORKSPACE_WAITS", message: "another text", now: at(6) },
+    { type: "WORKSPACE_WAITS", reason: "RuntimeNotFound", message: "another text", now: at(6) },
   ],
   WORKSPACE_READY: [{ type: "WORKSPACE_READY", now: at(7) }],
 };

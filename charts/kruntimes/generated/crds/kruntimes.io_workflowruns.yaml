@@ -43,12 +43,12 @@ spec:
           description: Gate (approval step) that is waiting to be resumed.
         - name: Lacks
           type: string
-          jsonPath: .status.conditions[?(@.reason=="WorkspaceCapacity")].reason
+          jsonPath: .status.waiting.reason
           description: Machine-readable reason why a job is waiting.
         - name: Progress
           type: string
-          jsonPath: .status.progress
-          description: Number of finished jobs and total number of jobs.
+          jsonPath: .status['jobResults','progress']
+          description: Finished jobs out of all jobs. After a failure, successful jobs out of all jobs.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -60,7 +60,7 @@ spec:
           priority: 1
         - name: Waits
           type: string
-          jsonPath: .status.conditions[?(@.reason=="WorkspaceCapacity")].message
+          jsonPath: .status.waiting.message
           description: Which job is waiting, and why.
           priority: 1
       subresources:
@@ -883,6 +883,25 @@ spec:
                   description: Number of finished jobs and total number of jobs, for example `3/5`.
                   type: string
                   maxLength: 16
+                jobResults:
+                  description: Number of successful jobs, total number of jobs, and the jobs that failed or were cancelled, for example `1/4, 3 failed`. Only set if a job failed or was cancelled.
+                  type: string
+                  maxLength: 64
+                waiting:
+                  description: Set while the run or a job is waiting for a Runtime, a workspace or a concurrency group.
+                  type: object
+                  required:
+                    - reason
+                    - message
+                  properties:
+                    reason:
+                      description: Machine-readable reason for the wait.
+                      type: string
+                      maxLength: 63
+                    message:
+                      description: Which job is waiting, and why.
+                      type: string
+                      maxLength: 4096
                 outputs:
                   description: Outputs of the Workflow.
                   type: object
@@ -1278,6 +1297,10 @@ spec:
                                   description: Time at which the gate resumes automatically.
                                   type: string
                                   format: date-time
+                                rejectedBy:
+                                  description: User who rejected the gate, as reported by that user's client.
+                                  type: string
+                                  maxLength: 256
                             steps:
                               description: If this step uses an Action, the status of each step in that Action.
                               type: array
