@@ -8,7 +8,9 @@ import type { OverflowCookies } from "./schemas.ts";
 import type { Changes, RelayedFrame } from "./socket-schemas.ts";
 
 export type {
+  BatchPermissions,
   FunctionPermissions,
+  ItemErrors,
   Logins,
   OverflowCookie,
   OverflowCookies,

@@ -105,6 +105,32 @@ export const FunctionPermissions = Model("FunctionPermissions", "What the user m
 });
 export type FunctionPermissions = Infer<typeof FunctionPermissions>;
 
+export const BatchPermissions = Model("BatchPermissions", "What the user may do with one Batch.", {
+  change: Flag("Whether the user may cancel and retry the Batch."),
+});
+export type BatchPermissions = Infer<typeof BatchPermissions>;
+
+const ErrorExample = Type.Object({
+  index: Count("The position of the item, starting at 0."),
+  item: Text("The start of the item."),
+  message: Text("The item's error."),
+  stderr: Text("The end of the item's standard error."),
+});
+
+export const ItemErrors = Model("ItemErrors", "The errors of a Batch's failed items, grouped by cause.", {
+  groups: Type.Array(
+    Type.Object({
+      reason: Text("A machine-readable reason."),
+      message: Text("The error of the first example."),
+      count: Count("The number of items."),
+      examples: Type.Array(ErrorExample),
+    }),
+    { description: "The most frequent causes, largest first." },
+  ),
+  others: Count("The number of failed items that are in no group."),
+});
+export type ItemErrors = Infer<typeof ItemErrors>;
+
 export const StartRequest = Type.Object({
   inputs: Type.Optional(MapOf(Type.Unknown(), { description: "The inputs as the user typed them." })),
 });

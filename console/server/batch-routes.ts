@@ -5,18 +5,98 @@ import { formatIndexes, lowest } from "#api/index-set.ts";
 import { unpackIndexes } from "#api/packed-indexes.ts";
 import { batches } from "#api/resources.ts";
 import { resultsPath } from "#api/results-api.ts";
-import type { Clock } from "#kube/ports.ts";
+import type { Clock, Random } from "#kube/ports.ts";
 import { addRoute } from "#process/routes.ts";
+import { readBatchErrors } from "#sdk/batch-errors.ts";
+import { changeBatch, retryBatch } from "#sdk/batches/batches.ts";
 import { requestFromStore } from "#sdk/source/upload.ts";
+import { BatchPermissions, ItemErrors } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";
+import { mayCaller } from "./permissions.ts";
 
 const maxFailures = 100;
 const maxOutputLength = 4096;
 /** With a slow store, the response has the failures that were found in this time. */
 const maxReadMs = 20_000;
 
-/** Adds the route for the failed items of a Batch. */
-export function addBatchRoutes(app: FastifyInstance, callerOf: CallerOf, clock: Clock): void {
+const query = Type.Object({
+  version: Type.Optional(Type.String({ description: "Distinguishes requests.", maxLength: 64 })),
+});
+
+/** Adds the routes that cancel and retry a Batch, and read the errors of its items. */
+export function addBatchRoutes(
+  app: FastifyInstance,
+  callerOf: CallerOf,
+  { clock, random }: { readonly clock: Clock; readonly random: Random },
+): void {
+  addRoute(
+    app,
+    {
+      method: "GET",
+      url: "/api/rights/:namespace/batches/:name",
+      operationId: "getBatchPermissions",
+      summary: "Returns what the user may do with a Batch",
+      responses: { 200: { description: "The permissions.", schema: BatchPermissions } },
+    },
+    async (request) => {
+      const { client } = await callerOf(request);
+      const batch = { ...request.params, group: batches.group, resource: batches.plural };
+      return { change: await mayCaller(client, { ...batch, verb: "patch" }) };
+    },
+  );
+
+  addRoute(
+    app,
+    {
+      method: "POST",
+      url: "/api/batches/:namespace/:name/cancel",
+      operationId: "cancelBatch",
+      summary: "Cancels a Batch",
+      responses: { 204: { description: "The cancellation was requested." } },
+    },
+    async (request, reply) => {
+      const { client } = await callerOf(request);
+      await changeBatch(request.params.name, { cancel: true }, { client, namespace: request.params.namespace });
+      return reply.code(204).send();
+    },
+  );
+
+  addRoute(
+    app,
+    {
+      method: "POST",
+      url: "/api/batches/:namespace/:name/retry",
+      operationId: "retryBatch",
+      summary: "Runs the failed and unfinished items of a Batch again",
+      responses: { 204: { description: "Another attempt was requested." } },
+    },
+    async (request, reply) => {
+      const { client } = await callerOf(request);
+      await retryBatch(request.params.name, { client, namespace: request.params.namespace });
+      return reply.code(204).send();
+    },
+  );
+
+  addRoute(
+    app,
+    {
+      method: "GET",
+      url: "/api/item-errors/:namespace/:name",
+      operationId: "getItemErrors",
+      summary: "Returns the errors of a Batch's failed items, grouped by cause",
+      query,
+      responses: { 200: { description: "The groups.", schema: ItemErrors } },
+    },
+    async (request) => {
+      const { client } = await callerOf(request);
+      const { namespace, name } = request.params;
+      const batch = await client.of(batches).get({ namespace, name });
+      const deadline = new AbortController();
+      const cancel = clock.after(maxReadMs, () => deadline.abort());
+      return readBatchErrors(batch, { client, namespace, clock, random }, deadline.signal).finally(cancel);
+    },
+  );
+
   addRoute(
     app,
     {
@@ -24,9 +104,7 @@ export function addBatchRoutes(app: FastifyInstance, callerOf: CallerOf, clock: 
       url: "/api/failed-items/:namespace/:name",
       operationId: "getFailedItems",
       summary: `Returns up to ${maxFailures} failed items of a Batch, each with the end of its standard error`,
-      query: Type.Object({
-        version: Type.Optional(Type.String({ description: "Distinguishes requests.", maxLength: 64 })),
-      }),
+      query,
       responses: { 200: { description: "The results, by index.", schema: Type.Array(ItemResult) } },
     },
     async (request) => {
@@ -38,8 +116,8 @@ export function addBatchRoutes(app: FastifyInstance, callerOf: CallerOf, clock: 
       const failures: ItemResult[] = [];
       const deadline = clock.monotonic() + maxReadMs;
       for (let page: ResultsPage | undefined; page?.more !== false && clock.monotonic() < deadline; ) {
-        const query = { indexes, failed: "true", cursor: page?.cursor };
-        const read = { method: "GET", path: resultsPath(namespace, name), query } as const;
+        const selection = { indexes, failed: "true", cursor: page?.cursor };
+        const read = { method: "GET", path: resultsPath(namespace, name), query: selection } as const;
         page = await requestFromStore<ResultsPage>({ client, clock, namespace }, spec.runtime, read);
         for (const line of page.results.split("\n").filter(Boolean)) {
           const { stdout: _stdout, outputs: _outputs, stderr = "", ...result } = JSON.parse(line) as ItemResult;

@@ -3,6 +3,7 @@ import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { jobResultsOf } from "#api/workflow-summary.ts";
 import type { Selection, Watchable } from "../protocol.ts";
 import { resourceOf } from "../watchable.ts";
 import type { ResourceAttributes } from "./permissions.ts";
@@ -25,7 +26,14 @@ export function trimForList(resource: Watchable, object: KubeObject): KubeObject
     const { jobs: _jobs, github: _github, ...restOfSpec } = spec;
     const { jobs, outputs: _outputs, ...restOfStatus } = status ?? { phase: "Pending" as const };
     const gates = jobs && openGates(jobs);
-    return { ...object, metadata, spec: restOfSpec, status: { ...restOfStatus, ...gates } } as KubeObject;
+    // Runs of earlier releases have no `jobResults`.
+    const jobResults = jobs && !status?.jobDetails && jobResultsOf(jobs);
+    return {
+      ...object,
+      metadata,
+      spec: restOfSpec,
+      status: { ...restOfStatus, ...gates, ...(jobResults && { jobResults }) },
+    } as KubeObject;
   }
   if (resource === "runs") {
     const { spec, status } = object as Run;

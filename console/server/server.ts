@@ -112,7 +112,7 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
   addArchiveRoutes(app, callerOf);
   addWorkflowRoutes(app, callerOf, clock);
   addFunctionRoutes(app, callerOf);
-  addBatchRoutes(app, callerOf, clock);
+  addBatchRoutes(app, callerOf, options);
   addRunRoutes(app, callerOf, options);
   addArtifactRoutes(app, callerOf, { ...options, limits });
   addReportRoutes(app, callerOf, { ...options, limits });

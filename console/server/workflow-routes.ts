@@ -27,8 +27,9 @@ export function addWorkflowRoutes(app: FastifyInstance, callerOf: CallerOf, cloc
       const { order, needs } = buildGraph(plainJobs({ jobs: spec.jobs }), "spec.jobs").graph;
       // Jobs in a dependency cycle have no order, but they are still part of the Workflow.
       const jobs = [...new Set([...order, ...Object.keys(spec.jobs)])].map((id) => {
-        const { uses, strategy, steps = [] } = spec.jobs[id] ?? {};
-        const work = uses === undefined ? `${steps.length} ${steps.length === 1 ? "step" : "steps"}` : `calls ${uses}`;
+        const { uses, batch, strategy, steps = [] } = spec.jobs[id] ?? {};
+        const stepCount = `${steps.length} ${steps.length === 1 ? "step" : "steps"}`;
+        const work = batch ? "runs a Batch" : uses === undefined ? stepCount : `calls ${uses}`;
         return { id, needs: needs.get(id) ?? [], detail: strategy?.matrix === undefined ? work : `matrix, ${work}` };
       });
       const upcoming = upcomingTimes(spec, clock.now(), upcomingCount).map((time) => new Date(time).toISOString());

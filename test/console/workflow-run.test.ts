@@ -93,7 +93,7 @@ describe("a run with 35 jobs, a matrix, a called Workflow and two failures", () 
     "on a %s, each error is visible at once and one click from its log line",
     async (_, viewport) => {
       const page = await open("ci-1", viewport);
-      await page.getByText("35/35 jobs").waitFor();
+      await page.getByText("33/35 jobs, 2 failed").waitFor();
       const failures = region(page, "Failures");
       for (const error of [testError, migrationError]) await expectOnScreen(failures.getByText(error, { exact: true }));
       expect(await failures.getByRole("listitem").count()).toBe(2);

@@ -57,7 +57,7 @@ test("a job with 256 instances is large enough for all of them", () => {
 });
 
 test("a tall graph starts with its first job at the top, followed by the failed jobs and then the planned order", () => {
-  const builds = Array.from({ length: 14 }, (_, index) => `build-${index}`);
+  const builds = Array.from({ length: 12 }, (_, index) => `build-${index}`);
   const plan = [
     { id: "setup", needs: [], steps: [] },
     ...builds.map((id) => ({ id, needs: ["setup"], steps: [] })),
@@ -68,4 +68,18 @@ test("a tall graph starts with its first job at the top, followed by the failed 
   const column = others.filter(({ id }) => id !== "publish").toSorted((a, b) => a.y - b.y);
   expect(column.map(({ id }) => id)).toEqual(["unit", ...builds]);
   expect(setup?.y).toBe(column[0]?.y);
+});
+
+test("many jobs with the same dependencies share a grid and its edges", () => {
+  const shards = Array.from({ length: 100 }, (_, index) => `shard-${index}`);
+  const plan = [
+    { id: "setup", needs: [], steps: [] },
+    ...shards.map((id) => ({ id, needs: ["setup"], steps: [] })),
+    { id: "report", needs: shards, steps: [] },
+  ];
+  const { jobs, groups, edges, width, height } = layOutJobs(jobsOf(plan, {}), plan);
+  expect(groups.map(({ ids }) => ids)).toEqual([shards]);
+  expect(edges.map(({ from, to }) => `${from} ${to}`)).toEqual(["setup shard-0", "shard-0 report"]);
+  expect(new Set(jobs.map(({ x, y }) => `${x} ${y}`)).size).toBe(102);
+  expect(height).toBeLessThan(width);
 });

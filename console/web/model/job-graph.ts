@@ -18,6 +18,8 @@ export interface PlacedGraph {
   readonly width: number;
   readonly height: number;
   readonly jobs: readonly PlacedJob[];
+  /** The frames around many jobs that have the same dependencies. The first job stands for its group in the edges. */
+  readonly groups: readonly (Box & { readonly ids: readonly string[] })[];
   /** SVG paths, each with the job that is waited for. */
   readonly edges: readonly { readonly from: string; readonly to: string; readonly path: string }[];
 }
@@ -27,6 +29,7 @@ const height = 56;
 /** The number of matrix instance squares per row, and the height of a row. */
 export const instancesInRow = 15;
 const rowHeight = 13;
+const gap = 8;
 
 /**
  * Returns the jobs with their known status: first the planned jobs in order, then any other jobs that appear in the
@@ -69,25 +72,67 @@ export function layOutJobs(jobs: readonly GraphJob[], planned: readonly PlannedJ
   const graph = new Graph().setGraph({ rankdir: "LR", align: "UL", nodesep: 16, ranksep: 40, marginx: 8, marginy: 8 });
   graph.setDefaultEdgeLabel(() => ({}));
   const ordered = failuresFirst(jobs, ({ status }) => status);
-  for (const { id, instances } of ordered) {
-    const rows = Math.ceil(instances.length / instancesInRow);
-    graph.setNode(id, { width, height: height + rows * rowHeight + (rows > 0 ? 6 : 0) });
-  }
   const needsOf = new Map(planned.map(({ id, needs }) => [id, needs]));
+  const neighbors = ({ id, instances }: GraphJob) =>
+    instances.length > 0
+      ? id
+      : JSON.stringify([
+          needsOf.get(id)?.toSorted(),
+          planned.filter(({ needs }) => needs.includes(id)).map((job) => job.id),
+        ]);
+  // A column of 100 jobs would fit only at an unreadable size, so jobs that have the same edges share a grid.
+  const grids = new Map(
+    [...Map.groupBy(ordered, neighbors).values()].flatMap((same) => {
+      const grid = same.length > maxJobsInView ? gridOf(same) : undefined;
+      return same.map((job) => [job.id, grid ?? gridOf([job])] as const);
+    }),
+  );
+  const nodeOf = (id: string) => grids.get(id)?.ids[0] ?? id;
+  for (const { id } of ordered) if (nodeOf(id) === id) graph.setNode(id, { ...grids.get(id) });
   for (const { id } of ordered)
-    for (const need of needsOf.get(id) ?? []) if (graph.hasNode(need)) graph.setEdge(need, id);
+    for (const need of needsOf.get(id) ?? []) if (grids.has(need)) graph.setEdge(nodeOf(need), nodeOf(id));
   // The heuristic that reduces crossings would shuffle the jobs.
   layout(graph, { disableOptimalOrderHeuristic: true });
+  const frameOf = (id: string) => {
+    const node = graph.node(nodeOf(id)) as Box & Grid;
+    return { ...node, x: node.x - node.width / 2, y: node.y - node.height / 2 };
+  };
   const boxes = jobs.map((job) => {
-    const box = graph.node(job.id) as Box;
-    return { ...job, ...box, x: box.x - box.width / 2, y: box.y - box.height / 2 };
+    const { ids, columns, ...frame } = frameOf(job.id);
+    if (ids.length === 1) return { ...job, ...frame };
+    const index = ids.indexOf(job.id);
+    const x = frame.x + gap + (index % columns) * (width + gap);
+    return { ...job, x, y: frame.y + gap + Math.floor(index / columns) * (height + gap), width, height };
   });
   const size = graph.graph() as { width?: number; height?: number };
   return {
     width: size.width ?? 0,
     height: size.height ?? 0,
     jobs: boxes,
+    groups: graph
+      .nodes()
+      .map(frameOf)
+      .filter(({ ids }) => ids.length > 1),
     edges: graph.edges().map(({ v, w }) => ({ from: v, to: w, path: curve((graph.edge(v, w) as Edge).points) })),
+  };
+}
+
+interface Grid extends Pick<Box, "width" | "height"> {
+  readonly ids: readonly string[];
+  readonly columns: number;
+}
+
+/** Returns the size of one job, or of a roughly square grid of jobs. */
+function gridOf(jobs: readonly GraphJob[]): Grid {
+  const ids = jobs.map(({ id }) => id);
+  const rows = Math.ceil((jobs[0]?.instances.length ?? 0) / instancesInRow);
+  if (ids.length === 1) return { ids, columns: 1, width, height: height + rows * rowHeight + (rows > 0 ? 6 : 0) };
+  const columns = Math.ceil(Math.sqrt((ids.length * height) / width));
+  return {
+    ids,
+    columns,
+    width: gap + columns * (width + gap),
+    height: gap + Math.ceil(ids.length / columns) * (height + gap),
   };
 }
 

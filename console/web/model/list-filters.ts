@@ -2,6 +2,7 @@
 import { archiveSelector } from "#api/archive-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { lackOf } from "#sdk/workflows/tree-model.ts";
 import { valueText } from "./titles.ts";
 
 /** Sorts the newest objects first. Creation times have whole seconds, so the name keeps the order of a burst stable. */
@@ -67,24 +68,39 @@ export interface WaitingGate {
   readonly message: string | undefined;
 }
 
-/** Returns the waiting gates by the UID of a run, including the gates in the Workflows that the run calls. */
-export function waitingGates(runs: readonly WorkflowRun[]): ReadonlyMap<string | undefined, readonly WaitingGate[]> {
+/** Collects something from each run. The result has it under the UID of that run, and of each run that called it. */
+function withCallers<T>(
+  runs: readonly WorkflowRun[],
+  collect: (run: WorkflowRun) => readonly T[],
+): ReadonlyMap<string | undefined, readonly T[]> {
   const parents = new Map(runs.map((run) => [run.metadata.uid, parentUid(run)]));
-  const found = new Map<string | undefined, WaitingGate[]>();
+  const found = new Map<string | undefined, T[]>();
   for (const run of runs) {
-    const gates = Object.entries(run.status?.jobs ?? {}).flatMap(([job, { steps = [] }]) =>
-      steps.flatMap(({ name, phase, message }) => (phase === "Suspended" ? [{ run, job, step: name, message }] : [])),
-    );
-    if (gates.length === 0) continue;
+    const own = collect(run);
+    if (own.length === 0) continue;
     // Users can write owner references, so they may form a cycle. A Set visits each run only once.
     const family = new Set([run.metadata.uid]);
     for (const uid of family) {
-      found.set(uid, [...(found.get(uid) ?? []), ...gates]);
+      found.set(uid, [...(found.get(uid) ?? []), ...own]);
       family.add(parents.get(uid) ?? uid);
     }
   }
   return found;
 }
+
+/** Returns the waiting gates by the UID of a run, including the gates in the Workflows that the run calls. */
+export const waitingGates = (runs: readonly WorkflowRun[]): ReadonlyMap<string | undefined, readonly WaitingGate[]> =>
+  withCallers(runs, (run) =>
+    Object.entries(run.status?.jobs ?? {}).flatMap(([job, { steps = [] }]) =>
+      steps.flatMap(({ name, phase, message }) => (phase === "Suspended" ? [{ run, job, step: name, message }] : [])),
+    ),
+  );
+
+export type Wait = NonNullable<ReturnType<typeof lackOf>>;
+
+/** Returns what else the runs are waiting for, such as a Runtime, in the same way. */
+export const otherWaits = (runs: readonly WorkflowRun[]): ReadonlyMap<string | undefined, readonly Wait[]> =>
+  withCallers(runs, (run) => [lackOf(run) ?? []].flat());
 
 /** Returns the UID of the run that called this run. */
 export const parentUid = ({ metadata }: WorkflowRun): string | undefined =>

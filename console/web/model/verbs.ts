@@ -1,5 +1,6 @@
 import type { WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { KubeObject } from "#api/meta.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { rerunParameters } from "#sdk/workflows/rerun.ts";
 import type { JobNode } from "./job-tree.ts";
@@ -46,8 +47,8 @@ const rerunAll: Verb = {
   meaning: "All jobs run again with the same inputs, including the jobs that succeeded.",
 };
 
-/** Returns the name of the WorkflowRun that called this run. */
-export const parentOf = ({ metadata }: WorkflowRun): string | undefined =>
+/** Returns the name of the WorkflowRun that called this run, or created this Batch. */
+export const parentOf = ({ metadata }: KubeObject): string | undefined =>
   metadata.ownerReferences?.find(({ kind, controller }) => controller === true && kind === "WorkflowRun")?.name;
 
 /** The controller rejects a Retry of a called run, and of a run that never started. */
@@ -65,7 +66,7 @@ export function verbsFor(run: WorkflowRun): readonly Verb[] {
 }
 
 /** Returns the action that runs one job again. A job of a called Workflow can only run again with the job that called it. */
-export function rerunVerb(run: WorkflowRun, { path, id }: JobNode): Verb | undefined {
+export function rerunVerb(run: WorkflowRun, { path, id }: Pick<JobNode, "path" | "id">): Verb | undefined {
   if (!canRetry(run)) return undefined;
   const [top = id] = path.split("/");
   const subject = top === path ? `The job ${id}` : `This job is part of the job ${top}. That whole job`;

@@ -1,19 +1,27 @@
 import { useRef } from "preact/hooks";
-import type { ItemResult } from "#api/gateway/batches.ts";
+import { useLocation } from "preact-iso";
+import { isFromArchive } from "#api/archive-api.ts";
+import { isBatchDone } from "#api/batches.ts";
 import { timelineOf } from "#api/history/timeline.ts";
 import type { Batch } from "#api/kinds/batch.ts";
-import { pathTo } from "../browser/api.ts";
-import { useFetched } from "../live/fetched.ts";
-import { objectPath } from "../model/paths.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
+import type { BatchPermissions, ItemErrors } from "#console/protocol.ts";
+import { ask, pathTo } from "../browser/api.ts";
+import { type Fetched, useFetched } from "../live/fetched.ts";
+import { useObject } from "../live/objects.ts";
+import { usePermissions } from "../live/permissions.ts";
+import { objectPath, runPath } from "../model/paths.ts";
+import { parentOf, rerunVerb } from "../model/verbs.ts";
+import { Actions } from "../parts/actions.tsx";
+import { type ConfirmedAction, ConfirmedActions } from "../parts/confirmed-actions.tsx";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
+import { FailedItems } from "../parts/item-errors.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { Phase } from "../parts/phase.tsx";
 import { Ago } from "../parts/time.tsx";
 import { Why } from "../parts/why.tsx";
 import { BatchProgress, count, phaseOf } from "./batches.tsx";
-
-/** The server returns at most this many failed items. */
-const maxShown = 100;
 
 /** The live page of one Batch. */
 export function BatchPage({ namespace, name }: { readonly namespace: string; readonly name: string }) {
@@ -21,9 +29,19 @@ export function BatchPage({ namespace, name }: { readonly namespace: string; rea
     <ObjectPage<Batch> resource="batches" namespace={namespace} name={name}>
       {(batch) => {
         const { metadata, spec, status } = batch;
+        const owner = parentOf(batch);
+        const job = metadata.labels?.[labels.job] ?? "";
+        const isFailed = isBatchDone(batch) && phaseOf(batch) !== "Succeeded";
         return (
           <>
-            <h1>{name}</h1>
+            <header class="head">
+              <h1>{name}</h1>
+              {owner !== undefined && isFailed ? (
+                <RetryJob namespace={namespace} batch={name} owner={owner} job={job} />
+              ) : (
+                !isFromArchive(batch) && <BatchActions of={batch} />
+              )}
+            </header>
             <p class="facts">
               <Phase phase={phaseOf(batch)} />
               <BatchProgress of={batch} />
@@ -33,19 +51,24 @@ export function BatchPage({ namespace, name }: { readonly namespace: string; rea
               <span>
                 Runtime <a href={objectPath("runtimes", namespace, spec.runtime)}>{spec.runtime}</a>
               </span>
+              {owner !== undefined && (
+                <span>
+                  job <a href={runPath(namespace, owner, job)}>{`${owner} › ${job}`}</a>
+                </span>
+              )}
               <span>
                 created <Ago time={metadata.creationTimestamp} />
               </span>
             </p>
-            <Why of={status} />
-            {Boolean(status?.failed) && <FailedItems key={`${metadata.uid} ${status?.attempt}`} of={batch} />}
+            <Why of={status} omitAdvice={/FailedIndexes/.test(status?.reason ?? "")} />
+            {Boolean(status?.failed) && <BatchErrors key={`${metadata.uid} ${status?.attempt}`} of={batch} />}
             <DetailTabs
               resource="batches"
               namespace={namespace}
               name={name}
               version={metadata.resourceVersion}
               charts={[["Batch", { chart: "batch", state: phaseOf(batch), timeline: timelineOf("Batch", batch) }]]}
-              commands={["results", "suspend", "cancel", "retry"].map(
+              commands={["results", "suspend", "cancel", ...(owner === undefined ? ["retry"] : [])].map(
                 (verb) => `krt batch ${verb} ${name} -n ${namespace}`,
               )}
             />
@@ -56,35 +79,64 @@ export function BatchPage({ namespace, name }: { readonly namespace: string; rea
   );
 }
 
-function FailedItems({ of: { metadata, status } }: { readonly of: Batch }) {
-  const { namespace = "", name } = metadata;
-  const { failed = 0, failedIndexes } = status ?? {};
-  const path = `${pathTo("failed-items", namespace, name)}?version=${Math.min(failed, maxShown)}`;
-  const { value, error } = useFetched<readonly ItemResult[]>([path]).get(path) ?? {};
-  // The previous list stays while a longer one loads, so that an item that you have opened does not close.
-  const shown = useRef<readonly ItemResult[]>([]);
-  shown.current = value ?? shown.current;
+function BatchActions({ of: batch }: { readonly of: Batch }) {
+  const { namespace = "", name } = batch.metadata;
+  const permissionsPath = pathTo("rights", namespace, "batches", name);
+  if (!useFetched<BatchPermissions>([permissionsPath]).get(permissionsPath)?.value?.change) return null;
+  const owner = parentOf(batch);
+  const consequence = owner === undefined ? "" : ` This Batch is a job of ${owner}, so this attempt of the job fails.`;
+  const cancel: ConfirmedAction = {
+    label: "Cancel Batch",
+    meaning: `Running items are killed, and no more items start. The recorded results are kept.${consequence}`,
+    ends: true,
+    perform: () => ask("POST", pathTo("batches", namespace, name, "cancel")),
+  };
+  const retry: ConfirmedAction = {
+    label: "Retry",
+    meaning: "The items that failed or did not finish run again. The results of the other items are kept.",
+    perform: () => ask("POST", pathTo("batches", namespace, name, "retry")),
+  };
+  const isDone = isBatchDone(batch);
+  const applies = isDone ? phaseOf(batch) !== "Succeeded" : !batch.spec.cancel;
+  return <ConfirmedActions actions={applies ? [isDone ? retry : cancel] : []} subject={name} />;
+}
+
+/** A workflow would not notice another attempt of its Batch, so the Retry goes to the WorkflowRun. */
+function RetryJob({ namespace, batch, owner, job }: Readonly<Record<"namespace" | "batch" | "owner" | "job", string>>) {
+  const { route } = useLocation();
+  const { act } = usePermissions(namespace);
+  const { object: run, gone } = useObject<WorkflowRun>({ resource: "workflowruns", namespace, name: owner });
+  if (!act || (run === undefined && !gone)) return null;
+  const isReplaced = run !== undefined && run.status?.jobs?.[job]?.batchName !== batch;
+  const rerun = run && !isReplaced ? rerunVerb(run, { id: job, path: job }) : undefined;
+  const verbs = rerun
+    ? [{ ...rerun, label: "Retry", meaning: `All items run again in a new Batch. ${rerun.meaning}` }]
+    : [];
+  const showJob = () => route(runPath(namespace, owner, job));
+  const advice = isReplaced
+    ? "A later attempt of the job has replaced this Batch."
+    : "To retry this Batch, retry its workflow run after the run has ended.";
+  // The dialog stays mounted, because the run can change before the result of the action arrives.
   return (
-    <section class="tool" aria-label="Failed items">
-      <h2>Failed items</h2>
-      {error !== undefined && (
-        <p class="notice bad" role="alert">
-          {error}. The failed indexes are {failedIndexes?.replaceAll(",", ", ")}.
-        </p>
-      )}
-      {shown.current.map(({ index, error: why, stderr }) => (
-        <details key={index} class="card">
-          <summary>
-            Item {index} <code>{why?.item}</code>: {why?.message}
-          </summary>
-          {stderr ? <pre>{stderr}</pre> : <p class="dim">The item wrote nothing to standard error.</p>}
-        </details>
-      ))}
-      {failed > (value?.length ?? maxShown) && (
-        <p class="dim">
-          To see all {count(failed)} failed items, run <code>krt batch results {name} --failed</code>.
-        </p>
-      )}
-    </section>
+    <div class="actions">
+      {rerun === undefined && <span class="dim">{advice}</span>}
+      {run && <Actions run={run} verbs={verbs} subject={`${owner} › ${job}`} onDone={showJob} />}
+    </div>
   );
+}
+
+function BatchErrors({ of: batch }: { readonly of: Batch }) {
+  const { namespace = "", name } = batch.metadata;
+  const { failed = 0, failedIndexes = "" } = batch.status ?? {};
+  // While the Batch is running, the errors are read again only when their number has doubled.
+  const version = isBatchDone(batch) ? "done" : Math.floor(Math.log2(failed));
+  const path = `${pathTo("item-errors", namespace, name)}?version=${version}`;
+  // The previous groups stay while the next ones load, so that a group that you have opened does not close.
+  const shown = useRef<Fetched<ItemErrors>>({});
+  shown.current = useFetched<ItemErrors>([path]).get(path) ?? shown.current;
+  const { error } = shown.current;
+  const errors = error
+    ? { error: `${error}. The failed indexes are ${failedIndexes.replaceAll(",", ", ")}.` }
+    : shown.current;
+  return <FailedItems namespace={namespace} batch={name} errors={errors} failed={failed} />;
 }

@@ -10,9 +10,20 @@ export const count = (number = 0): string => number.toLocaleString("en-US");
 
 export function BatchProgress({ of: { status } }: { readonly of: Batch }) {
   const { succeeded = 0, failed = 0, completions = 0 } = status ?? {};
+  const share = (items: number) => ({ width: `${(100 * items) / Math.max(1, completions)}%` });
   return (
     <span>
-      <progress aria-label="Finished items" value={succeeded + failed} max={Math.max(1, completions)} />{" "}
+      <span
+        class="progress"
+        role="progressbar"
+        aria-label="Finished items"
+        aria-valuenow={succeeded + failed}
+        aria-valuemax={completions}
+        aria-valuetext={`${count(succeeded)} succeeded and ${count(failed)} failed of ${count(completions)}`}
+      >
+        <span class="good" style={share(succeeded)} />
+        {failed > 0 && <span class="bad" style={share(failed)} />}
+      </span>{" "}
       {count(succeeded + failed)} of {count(completions)}
     </span>
   );

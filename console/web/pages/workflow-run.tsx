@@ -18,6 +18,7 @@ import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { ArchiveError, ErrorMessage } from "../parts/error-message.tsx";
 import { Failures } from "../parts/failures.tsx";
 import { Gates } from "../parts/gate.tsx";
+import { useItemErrors } from "../parts/item-errors.tsx";
 import { JobGraph } from "../parts/job-graph.tsx";
 import { JobList } from "../parts/job-list.tsx";
 import { JobPane } from "../parts/job-pane.tsx";
@@ -80,6 +81,10 @@ function RunDetails({
   );
   const logs = [failures, finished].flatMap((list) => list.slice(0, limit).flatMap(({ log }) => log ?? []));
   const reports = useReports(namespace, logs);
+  const itemErrors = useItemErrors(
+    namespace,
+    (job ? [job, ...jobs] : jobs).map(({ status }) => status),
+  );
 
   const hasGates = jobs.some(({ steps }) => steps.some(({ phase }) => phase === "Suspended"));
   const { reason, suspended, restoredFrom } = run.status ?? {};
@@ -104,6 +109,7 @@ function RunDetails({
     <div class="run-page" onClickCapture={(event) => interceptLink(event, runPath(namespace, name), navigate)}>
       <RunHead
         run={run}
+        called={[...family.called.values()]}
         inputs={family.inputs}
         mayAct={mayAct}
         isExplained={isFailureListed || (hasGates && suspended !== true)}
@@ -123,7 +129,7 @@ function RunDetails({
         </p>
       )}
       <Gates jobs={jobs} mayAct={mayAct} />
-      <Failures failures={failures} jobs={jobs} reports={reports} links={links} />
+      <Failures failures={failures} jobs={jobs} reports={reports} itemErrors={itemErrors} links={links} />
       <div class="run-body">
         <JobList jobs={shown} selected={job} step={step} links={links} />
         {job !== undefined ? (
@@ -133,6 +139,7 @@ function RunDetails({
             job={job}
             step={step}
             summary={reports(finished[0]?.log)?.value?.summary}
+            itemErrors={itemErrors}
             isLoading={!family.isLoaded || family.stepRuns === undefined}
             links={links}
             mayAct={mayAct}

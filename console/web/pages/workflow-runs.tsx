@@ -9,9 +9,18 @@ import { pathTo } from "../browser/api.ts";
 import { useWorkflowRuns } from "../live/archive.ts";
 import { useFetched } from "../live/fetched.ts";
 import { useObjects } from "../live/objects.ts";
-import { archiveSelectors, hasInput, parentUid, type WaitingGate, waitingGates } from "../model/list-filters.ts";
+import {
+  archiveSelectors,
+  hasInput,
+  otherWaits,
+  parentUid,
+  type Wait,
+  type WaitingGate,
+  waitingGates,
+} from "../model/list-filters.ts";
 import { listPath, objectPath, runPath } from "../model/paths.ts";
 import { runOutcome } from "../model/phases.ts";
+import { parentOf } from "../model/verbs.ts";
 import { ArchiveError } from "../parts/error-message.tsx";
 import { FilteredList, LinkedFilter, useSetFilter } from "../parts/object-list.tsx";
 import { Phase } from "../parts/phase.tsx";
@@ -19,9 +28,18 @@ import type { Column } from "../parts/table.tsx";
 import { Ago, Duration } from "../parts/time.tsx";
 import { TriggerFacts } from "../parts/trigger.tsx";
 
-export const workflowRunColumns = (gates: ReturnType<typeof waitingGates>): readonly Column<WorkflowRun>[] => [
+export const workflowRunColumns = (
+  gates: ReturnType<typeof waitingGates>,
+  waits: ReturnType<typeof otherWaits>,
+): readonly Column<WorkflowRun>[] => [
   { title: "Phase", cell: ({ status }) => <Phase phase={runOutcome(status)} /> },
-  { title: "Name", main: true, cell: (run) => <Name run={run} gates={gates.get(run.metadata.uid) ?? []} /> },
+  {
+    title: "Name",
+    main: true,
+    cell: (run) => (
+      <Name run={run} gates={gates.get(run.metadata.uid) ?? []} waits={waits.get(run.metadata.uid) ?? []} />
+    ),
+  },
   {
     title: "Workflow",
     wide: true,
@@ -32,23 +50,36 @@ export const workflowRunColumns = (gates: ReturnType<typeof waitingGates>): read
         <a href={objectPath("workflows", metadata.namespace, workflowRef.name)}>{workflowRef.name}</a>
       ),
   },
-  { title: "Jobs", wide: true, cell: ({ status }) => status?.progress },
+  { title: "Jobs", wide: true, cell: ({ status }) => status?.jobResults ?? status?.progress },
   { title: "Duration", wide: true, cell: ({ status }) => <Duration of={status} /> },
   { title: "Started", cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
 ];
 
-/** A waiting gate appears below the name, where it is also visible on a phone. */
-function Name({ run, gates }: { readonly run: WorkflowRun; readonly gates: readonly WaitingGate[] }) {
+interface NameProps {
+  readonly run: WorkflowRun;
+  readonly gates: readonly WaitingGate[];
+  readonly waits: readonly Wait[];
+}
+
+/** Gates and other waits appear below the name, where they are also visible on a phone. */
+function Name({ run, gates, waits }: NameProps) {
   const { namespace = "", name } = run.metadata;
   const title = run.status?.displayName;
   const [gate] = gates;
+  const parent = parentOf(run);
+  // This wait does not end until someone acts.
+  const stuck = waits.find(({ reason }) => reason === "RuntimeNotFound");
+  const wait = stuck ?? waits[0];
   // The page of a run also shows the gates of the Workflows that it calls.
   const gatePath = gate?.run === run ? runPath(namespace, name, gate.job, gate.step) : runPath(namespace, name);
   return (
     <>
-      <a href={runPath(namespace, lookupName(run))}>{title ?? name}</a>
+      <a class={parent && "called"} href={runPath(namespace, lookupName(run))}>
+        {title ?? name}
+      </a>
       {title !== undefined && <small> {name}</small>}
       {isFromArchive(run) && <small> archived</small>}
+      {parent !== undefined && <small> called by {parent}</small>}
       {run.status?.trigger !== undefined && (
         <div>
           <small>
@@ -59,6 +90,11 @@ function Name({ run, gates }: { readonly run: WorkflowRun; readonly gates: reado
       {gate !== undefined && (
         <a class="waits" href={gatePath}>
           {gates.length > 1 ? `${gates.length} gates` : "Gate"}: {gate.message ?? `${gate.job}/${gate.step}`}
+        </a>
+      )}
+      {wait !== undefined && (
+        <a class={stuck ? "waits stuck" : "waits"} href={runPath(namespace, name)} title={wait.message}>
+          {stuck ? "Stuck" : "Waiting"}: {wait.message}
         </a>
       )}
     </>
@@ -78,6 +114,7 @@ export function WorkflowRuns({ namespace }: { readonly namespace?: string }) {
   const [limit, setLimit] = useState(archiveStep);
   const list = useWorkflowRuns(namespace, archiveSelectors(query), limit);
   const gates = useMemo(() => waitingGates([...list.objects.values()]), [list.objects]);
+  const waits = useMemo(() => otherWaits([...list.objects.values()]), [list.objects]);
   // A run with a `run-name` does not record the `name` of its Workflow, so a search also needs the Workflows.
   const workflows = useObjects<Workflow>(
     q === "" ? undefined : { resource: "workflows", ...(namespace && { namespace }) },
@@ -100,7 +137,7 @@ export function WorkflowRuns({ namespace }: { readonly namespace?: string }) {
       resource="workflowruns"
       namespace={namespace}
       list={list}
-      columns={workflowRunColumns(gates)}
+      columns={workflowRunColumns(gates, waits)}
       phases={outcomes}
       phaseOf={({ status }) => runOutcome(status)}
       wordsOf={({ metadata, spec, status }) => [

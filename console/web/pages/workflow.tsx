@@ -6,7 +6,7 @@ import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { pathTo } from "../browser/api.ts";
 import { useWorkflowRuns } from "../live/archive.ts";
 import { useFetched } from "../live/fetched.ts";
-import { newestFirst, waitingGates } from "../model/list-filters.ts";
+import { newestFirst, otherWaits, waitingGates } from "../model/list-filters.ts";
 import { listPath, withQuery } from "../model/paths.ts";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { ArchiveError, ErrorMessage } from "../parts/error-message.tsx";
@@ -92,6 +92,7 @@ function RecentRuns({ namespace, name }: WorkflowPageProps) {
   );
   const all = useMemo(() => [...objects.values()], [objects]);
   const gates = useMemo(() => waitingGates(all), [all]);
+  const waits = useMemo(() => otherWaits(all), [all]);
   const runs = all.filter(({ spec }) => spec.workflowRef?.name === name).sort(newestFirst);
   return (
     <section aria-label="Recent runs">
@@ -103,7 +104,7 @@ function RecentRuns({ namespace, name }: WorkflowPageProps) {
       {synced && <RunPlot runs={runs} />}
       {error === undefined ? (
         <Table
-          columns={workflowRunColumns(gates).filter(({ title }) => title !== "Workflow")}
+          columns={workflowRunColumns(gates, waits).filter(({ title }) => title !== "Workflow")}
           rows={synced ? runs.slice(0, recentCount) : []}
           isComplete={synced}
           empty={synced ? "This Workflow has no runs." : "Loading…"}

@@ -3,12 +3,14 @@ import { useRovingFocus } from "../browser/roving-focus.ts";
 import type { Reports } from "../live/reports.ts";
 import type { JobNode } from "../model/job-tree.ts";
 import type { RunLinks } from "../model/run-links.ts";
+import { type ItemErrorsOf, itemCount } from "./item-errors.tsx";
 import { PhaseSign } from "./phase.tsx";
 
 interface Props {
   readonly failures: readonly Failure[];
   readonly jobs: readonly JobNode[];
   readonly reports: Reports;
+  readonly itemErrors: ItemErrorsOf;
   readonly links: RunLinks;
 }
 
@@ -16,7 +18,7 @@ interface Props {
 const maxCauses = 3;
 
 /** Lists each failure with its error messages. Each message links to its line in the log. */
-export function Failures({ failures, jobs, reports, links }: Props) {
+export function Failures({ failures, jobs, reports, itemErrors, links }: Props) {
   const roving = useRovingFocus();
   if (failures.length === 0) return null;
   return (
@@ -27,8 +29,13 @@ export function Failures({ failures, jobs, reports, links }: Props) {
           if (job === undefined) return null;
           const step = job.steps.find(({ path }) => path === failure.steps.join("/"));
           const causes = causesOf(failure, reports(failure.log)?.value);
-          const shown = causes.filter(({ label }, index) => index < maxCauses || label !== undefined);
-          const hidden = causes.length - shown.length;
+          const kept = causes.filter(({ label }, index) => index < maxCauses || label !== undefined);
+          const hidden = causes.length - kept.length;
+          const groups = itemErrors(job.status)?.value?.groups.slice(0, maxCauses) ?? [];
+          const shown = [
+            ...groups.map(({ message, count }) => ({ text: message, line: undefined, label: itemCount(count) })),
+            ...kept,
+          ];
           return (
             <li key={`${job.path} ${step?.path}`}>
               {shown.map(({ text, line, label }, index) => (

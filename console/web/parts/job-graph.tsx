@@ -1,4 +1,3 @@
-import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { hasFailed, matrixValues } from "#sdk/workflows/failures.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
@@ -7,6 +6,7 @@ import { lookOf } from "../model/phases.ts";
 import { fillTitle } from "../model/titles.ts";
 import { PhaseSign } from "./phase.tsx";
 import { Duration } from "./time.tsx";
+import { ZoomPane } from "./zoom-pane.tsx";
 
 interface Props {
   readonly graph: PlacedGraph;
@@ -17,24 +17,32 @@ interface Props {
 
 /** Shows the jobs of a WorkflowRun with their dependencies and progress. */
 export function JobGraph({ graph, selected, href }: Props) {
-  const phases = new Map(graph.jobs.map(({ id, status }) => [id, status?.phase ?? "Waiting"]));
   return (
-    <nav class="graph" aria-label="Job graph" {...useRovingFocus()}>
-      <div class="canvas" style={{ width: `${graph.width}px`, height: `${graph.height}px` }}>
-        <svg width={graph.width} height={graph.height} aria-hidden="true">
-          {graph.edges.map(({ from, to, path }) => (
-            <path
-              key={`${from} ${to}`}
-              class={hasEnded(phases.get(from) as JobStatus["phase"]) ? "edge done" : "edge"}
-              d={path}
-            />
-          ))}
-        </svg>
+    <ZoomPane width={graph.width} height={graph.height}>
+      <Edges graph={graph} />
+      <nav aria-label="Job graph" {...useRovingFocus()}>
         {graph.jobs.map((job) => (
           <JobBox key={job.id} job={job} selected={selected} href={href} />
         ))}
-      </div>
-    </nav>
+      </nav>
+    </ZoomPane>
+  );
+}
+
+/** The dependencies, and the frames around the jobs that share them. */
+export function Edges({ graph }: Pick<Props, "graph">) {
+  const ended = new Set(graph.jobs.filter(({ status }) => hasEnded(status?.phase)).map(({ id }) => id));
+  const isDone = (from: string) =>
+    (graph.groups.find(({ ids }) => ids[0] === from)?.ids ?? [from]).every((id) => ended.has(id));
+  return (
+    <svg width={graph.width} height={graph.height} aria-hidden="true">
+      {graph.groups.map(({ ids, x, y, width, height }) => (
+        <rect key={ids[0]} class="edge" x={x} y={y} width={width} height={height} rx={12} />
+      ))}
+      {graph.edges.map(({ from, to, path }) => (
+        <path key={`${from} ${to}`} class={isDone(from) ? "edge done" : "edge"} d={path} />
+      ))}
+    </svg>
   );
 }
 

@@ -1,6 +1,7 @@
 import { useLocation } from "preact-iso";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { isUnconfirmed } from "#api/workflow-phases.ts";
+import { stepMessage } from "#api/workflow-summary.ts";
 import { matrixValues } from "#sdk/workflows/failures.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
 import type { JobNode } from "../model/job-tree.ts";
@@ -9,6 +10,7 @@ import { numberIn, type RunLinks } from "../model/run-links.ts";
 import type { ShownStep } from "../model/steps.ts";
 import { rerunVerb } from "../model/verbs.ts";
 import { Actions } from "./actions.tsx";
+import { FailedItems, type ItemErrorsOf } from "./item-errors.tsx";
 import { LogView } from "./log-view.tsx";
 import { Markdown } from "./markdown.tsx";
 import { Phase, PhaseSign } from "./phase.tsx";
@@ -21,6 +23,7 @@ interface Props {
   readonly job: JobNode;
   readonly step: ShownStep | undefined;
   readonly summary: string | undefined;
+  readonly itemErrors: ItemErrorsOf;
   /** Whether the steps or the called run may still be on their way. */
   readonly isLoading: boolean;
   readonly links: RunLinks;
@@ -29,10 +32,11 @@ interface Props {
 }
 
 /** One job: the log of one of its steps, the instances of its matrix, or the jobs of the Workflow that it calls. */
-export function JobPane({ run, job, step, summary, isLoading, links, mayAct, onAction }: Props) {
+export function JobPane({ run, job, step, summary, itemErrors, isLoading, links, mayAct, onAction }: Props) {
   const { namespace = "" } = run.metadata;
   const { workflowRunName, batchName, outputs } = job.status;
   const rerun = rerunVerb(run, job);
+  const errors = itemErrors(job.status);
   return (
     <section class="job-pane" aria-label={`Job ${job.path}`}>
       <header>
@@ -52,7 +56,10 @@ export function JobPane({ run, job, step, summary, isLoading, links, mayAct, onA
       </header>
       {job.children.length > 0 && <InnerJobs job={job} links={links} />}
       {step !== undefined && <StepLog job={job} step={step} links={links} />}
-      {job.children.length === 0 && step === undefined && (
+      {errors && batchName && (
+        <FailedItems namespace={namespace} batch={batchName} errors={errors} failed={Number(outputs?.failed)} />
+      )}
+      {job.children.length === 0 && step === undefined && !errors && (
         <p class="dim empty card">{isLoading ? "Loading…" : whyEmpty(job)}</p>
       )}
       {summary !== undefined && (
@@ -140,7 +147,9 @@ function StepLog({ job, step, links }: Pick<Props, "job" | "links"> & { readonly
   );
 }
 
-function whyNoLog({ phase, message, chart }: ShownStep, job: JobNode): string {
+function whyNoLog(step: ShownStep, job: JobNode): string {
+  const { phase, chart } = step;
+  const message = stepMessage(step);
   if (phase === "Suspended") return "This gate is waiting. Its form is at the top of the page.";
   if (message !== undefined) return message;
   if (phase === "Waiting") return job.status.message ?? "This step has not started.";

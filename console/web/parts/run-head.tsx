@@ -1,6 +1,7 @@
 import { isFromArchive } from "#api/archive-api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
+import { jobCountsOf } from "#api/workflow-summary.ts";
 import { lackOf } from "#sdk/workflows/tree-model.ts";
 import { listPath, objectPath, runPath, withQuery } from "../model/paths.ts";
 import { runOutcome } from "../model/phases.ts";
@@ -14,6 +15,8 @@ import { Why } from "./why.tsx";
 
 interface Props {
   readonly run: WorkflowRun;
+  /** The runs of the Workflows that the run calls. */
+  readonly called: readonly WorkflowRun[];
   readonly inputs: Readonly<Record<string, unknown>>;
   readonly mayAct: boolean;
   /** Whether the page explains the run's state with a list of failures or gates. */
@@ -22,10 +25,10 @@ interface Props {
 }
 
 /** The name, state and inputs of a WorkflowRun, and the actions that apply to the whole run. */
-export function RunHead({ run, inputs, mayAct, isExplained, onAction }: Props) {
+export function RunHead({ run, called, inputs, mayAct, isExplained, onAction }: Props) {
   const { metadata, spec, status } = run;
   const { namespace = "", name } = metadata;
-  const lack = lackOf(run);
+  const lack = [run, ...called].map(lackOf).find(Boolean);
   const actor = metadata.annotations?.[annotations.actor];
   const submitter = metadata.annotations?.[annotations.submitter];
   const trigger = status?.trigger;
@@ -41,7 +44,7 @@ export function RunHead({ run, inputs, mayAct, isExplained, onAction }: Props) {
         <p class="facts">
           <Phase phase={phase} />
           <Duration of={status} />
-          {status?.progress !== undefined && <span>{status.progress} jobs</span>}
+          {status?.progress !== undefined && <span>{jobCountsOf(status)}</span>}
           {(status?.attempt ?? 1) > 1 && <span>attempt {status?.attempt}</span>}
           {spec.workflowRef !== undefined && (
             <span>
@@ -79,7 +82,7 @@ export function RunHead({ run, inputs, mayAct, isExplained, onAction }: Props) {
       {parent !== undefined && status?.phase === "Failed" && (
         <p class="notice">This run is a job of another run. To run it again, retry {parent}.</p>
       )}
-      {lack !== undefined && <p class="notice">Waiting: {lack.message}</p>}
+      {lack !== undefined && <Why of={lack} />}
     </header>
   );
 }

@@ -16,12 +16,25 @@ export function Top({ session }: { readonly session: SessionInfo }) {
       <a class="brand" href="/">
         kruntimes
       </a>
-      <nav aria-label="Views" {...useRovingFocus()}>
-        {Object.entries(views).map(([each, title]) => (
-          <a key={each} href={listPath(namespace, each)} {...(each === view && { "aria-current": "page" as const })}>
-            {title}
-          </a>
-        ))}
+      <nav aria-label="Views">
+        <select
+          aria-label="View"
+          value={view}
+          onChange={({ currentTarget }) => route(listPath(namespace, currentTarget.value))}
+        >
+          {Object.entries(views).map(([each, title]) => (
+            <option key={each} value={each}>
+              {title}
+            </option>
+          ))}
+        </select>
+        <div class="links" {...useRovingFocus<HTMLDivElement>()}>
+          {Object.entries(views).map(([each, title]) => (
+            <a key={each} href={listPath(namespace, each)} {...(each === view && { "aria-current": "page" as const })}>
+              {title}
+            </a>
+          ))}
+        </div>
       </nav>
       <form
         onSubmit={(event) => {
@@ -31,7 +44,15 @@ export function Top({ session }: { readonly session: SessionInfo }) {
         }}
       >
         <label>
-          Namespace <input name="namespace" value={namespace ?? ""} placeholder="all" size={14} autocomplete="on" />
+          <span class="wide">Namespace </span>
+          <input
+            name="namespace"
+            aria-label="Namespace"
+            value={namespace ?? ""}
+            placeholder="all"
+            size={14}
+            autocomplete="on"
+          />
         </label>
       </form>
       <span class="who" title={session.server}>

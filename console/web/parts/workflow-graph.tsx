@@ -1,8 +1,10 @@
 import { useMemo } from "preact/hooks";
 import type { WorkflowOutline } from "#console/protocol.ts";
 import { layOutJobs } from "../model/job-graph.ts";
+import { Edges } from "./job-graph.tsx";
+import { ZoomPane } from "./zoom-pane.tsx";
 
-/** The jobs of a Workflow and their dependencies. The drawing shrinks to fit, and becomes a list on narrow screens. */
+/** The jobs of a Workflow and their dependencies. Narrow screens also show a list, because the drawing is small there. */
 export function WorkflowGraph({ jobs }: Pick<WorkflowOutline, "jobs">) {
   const graph = useMemo(
     () =>
@@ -14,19 +16,21 @@ export function WorkflowGraph({ jobs }: Pick<WorkflowOutline, "jobs">) {
   );
   return (
     <section class="outline" aria-label="Jobs">
-      <svg class="card" viewBox={`0 0 ${graph.width} ${graph.height}`} height={graph.height + 16} aria-hidden="true">
-        {graph.edges.map(({ from, to, path }) => (
-          <path key={`${from} ${to}`} class="edge" d={path} />
-        ))}
+      <ZoomPane width={graph.width} height={graph.height}>
+        <Edges graph={graph} />
         {graph.jobs.map(({ id, x, y, width, height }, index) => (
-          <foreignObject key={id} x={x} y={y} width={width} height={height}>
-            <div title={id}>
-              <strong>{id}</strong>
-              <small>{jobs[index]?.detail}</small>
-            </div>
-          </foreignObject>
+          <div
+            key={id}
+            class="planned-job"
+            title={id}
+            aria-hidden="true"
+            style={{ left: `${x}px`, top: `${y}px`, width: `${width}px`, height: `${height}px` }}
+          >
+            <strong>{id}</strong>
+            <small>{jobs[index]?.detail}</small>
+          </div>
         ))}
-      </svg>
+      </ZoomPane>
       <ul>
         {jobs.map(({ id, detail, needs }) => (
           <li key={id}>

@@ -1,0 +1,112 @@
+import type { ComponentChildren } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { errorMessage } from "#api/error-message.ts";
+
+/** Something that the user can do after a confirmation. */
+export interface ConfirmedAction {
+  /** The text of the button. */
+  readonly label: string;
+  /** A description of the action's effect. */
+  readonly meaning: string;
+  /** Whether the action stops running work. */
+  readonly ends?: true;
+  readonly asksForReason?: boolean;
+  /** Sends the request. It may return a message about the result. */
+  readonly perform: (reason: string) => Promise<unknown>;
+}
+
+interface Props {
+  readonly actions: readonly ConfirmedAction[];
+  /** What the dialog names as the object of the action. */
+  readonly subject: string;
+  readonly onDone?: (() => void) | undefined;
+  readonly children?: ComponentChildren;
+}
+
+/** Buttons that describe their effect in a dialog before they act. */
+export function ConfirmedActions({ actions, subject, onDone, children }: Props) {
+  const [chosen, setChosen] = useState<ConfirmedAction>();
+  const [result, setResult] = useState<string>();
+  const box = useRef<HTMLDivElement>(null);
+  const close = (message?: string) => {
+    setChosen(undefined);
+    setResult(message);
+    if (message === undefined) return;
+    // The action replaces the button that had the focus.
+    box.current?.focus();
+    onDone?.();
+  };
+  return (
+    <div class="actions" ref={box} tabIndex={-1}>
+      {/* The page shows the new state, so only screen readers need the message. */}
+      <span role="status" class="unseen">
+        {result}
+      </span>
+      {children}
+      {actions.map((action) => (
+        <button key={action.label} type="button" class={action.ends ? "danger" : ""} onClick={() => setChosen(action)}>
+          {action.label}
+        </button>
+      ))}
+      {chosen !== undefined && <Confirm action={chosen} subject={subject} onClose={close} />}
+    </div>
+  );
+}
+
+interface ConfirmProps {
+  readonly action: ConfirmedAction;
+  readonly subject: string;
+  /** Called with the result, or with nothing if the user cancelled. */
+  readonly onClose: (message?: string) => void;
+}
+
+function Confirm({ action, subject, onClose }: ConfirmProps) {
+  const { label, meaning, ends, asksForReason, perform } = action;
+  const dialog = useRef<HTMLDialogElement>(null);
+  const result = useRef<string>(undefined);
+  const [message, setMessage] = useState("");
+  const [state, setState] = useState<{ readonly busy: boolean; readonly error?: string }>({ busy: false });
+  useEffect(() => dialog.current?.showModal(), []);
+  // Closing the dialog, instead of removing it, returns the focus to the button that opened it.
+  const close = () => dialog.current?.close();
+  const submit = async (event: Event) => {
+    event.preventDefault();
+    setState({ busy: true });
+    try {
+      const outcome = await perform(message);
+      result.current = (typeof outcome === "string" && outcome) || `${label} succeeded`;
+      close();
+    } catch (error) {
+      setState({ busy: false, error: errorMessage(error) });
+    }
+  };
+  return (
+    <dialog ref={dialog} onClose={() => onClose(result.current)} aria-label={`${label} ${subject}`}>
+      <form class="fields" onSubmit={submit}>
+        <h2>
+          {label} <small>{subject}</small>
+        </h2>
+        <p>{meaning}</p>
+        {asksForReason && (
+          <label>
+            Reason (visible to other users)
+            <input value={message} maxLength={1024} onInput={({ currentTarget }) => setMessage(currentTarget.value)} />
+          </label>
+        )}
+        {state.error !== undefined && (
+          <p class="notice bad" role="alert">
+            {state.error}
+          </p>
+        )}
+        <div class="buttons">
+          <button type="button" onClick={close}>
+            {label.startsWith("Cancel") ? "Keep running" : "Cancel"}
+          </button>
+          <button type="submit" class={ends ? "primary danger" : "primary"} disabled={state.busy}>
+            {state.busy ? "Waiting for the result…" : label}
+          </button>
+        </div>
+      </form>
+    </dialog>
+  );
+}
