@@ -16,6 +16,8 @@ test.each([
 
 test.each<[Partial<RunSpec>, number]>([
   [{ source: { inline: "true" }, mode: { task: { shared: {} } } }, 1],
+  [{ mode: { task: { shared: {}, cache: { scopes: ["a"] } } } }, 1],
+  [{ mode: { task: { cache: { scopes: ["a"] } } } }, 6],
   [{ mode: { task: { workingDir: "app" } } }, 2],
   [{ mode: { session: { pauseOnDrain: false } } }, 2],
   [{ mode: { function: { handler: "a.b", installDependencies: true } } }, 3],

@@ -22,6 +22,8 @@ export const agentVersions = {
   jobDetails: 5,
   /** Serves ASGI, WSGI and Node.js applications. */
   webApps: 6,
+  /** Keeps caches in the artifact store. */
+  caches: 6,
   current: 6,
 } as const;
 
@@ -53,7 +55,8 @@ export function agentVersionOf(pod: AgentPod): number {
 
 /**
  * Returns the oldest version that executes the Run as specified. `mode.task.shared` does not count, because every step has it, and
- * a job that is in progress during an upgrade must finish on its Pod.
+ * a job that is in progress during an upgrade must finish on its Pod. For the same reason, the `cache` of a step does not count.
+ * On an older Pod, the step warns that caching is off.
  */
 export function requiredAgentVersion({
   spec: { source, mode, paused, isolation, resources },
@@ -63,6 +66,7 @@ export function requiredAgentVersion({
   const isAnySet = (...fields: readonly unknown[]) => fields.some((field) => field !== undefined && field !== false);
   // Only the worker can recognize an application, so this relies on the usual names. An older agent would fail every call.
   if (/\.(?:app|application|default)$/.test(handler?.handler ?? "")) return agentVersions.webApps;
+  if (task?.cache !== undefined && task.shared === undefined) return agentVersions.caches;
   if (isAnySet(resources?.limits)) return agentVersions.limits;
   if (isAnySet(status?.snapshot, session?.snapshot, isolation === "Pod" && session?.home))
     return agentVersions.relocation;

@@ -473,6 +473,11 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 64
+                    cacheBudgetBytes:
+                      description: Maximum number of bytes that the compressed caches of this namespace can use in the store. The least recently used entries are deleted when the limit is exceeded. If 0, this Runtime keeps no caches in the store. Defaults to 2 GiB.
+                      type: integer
+                      format: int64
+                      minimum: 0
                     logBudgetBytes:
                       description: Maximum number of bytes that the compressed logs of this namespace can use in the store. The oldest logs are deleted when the limit is exceeded. If 0, this Runtime stores no logs. Defaults to 256 MiB.
                       type: integer

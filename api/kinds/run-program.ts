@@ -90,6 +90,22 @@ export const Mode = Type.Object(
               },
             ),
           ),
+          cache: Type.Optional(
+            Type.Object(
+              {
+                scopes: AtomicList(Type.String({ minLength: 1, maxLength: 1024 }), {
+                  description:
+                    "Scopes in which the program looks for an entry, in order. The program saves entries only in the first scope.",
+                  minItems: 1,
+                  maxItems: 8,
+                }),
+              },
+              {
+                description:
+                  "Lets the program use the namespace's caches in the Runtime's artifact store. The controller sets this field for the steps of workflows. If the Runtime keeps caches, the program gets the variable `KRUNTIME_CACHE_DIR`.",
+              },
+            ),
+          ),
           workingDir: Type.Optional(
             Type.String({
               description: "Directory in which the program starts, relative to the Run's directory.",

@@ -119,6 +119,14 @@ const ArtifactStore = Type.Object(
         { description: "Stores artifacts in an S3 bucket." },
       ),
     ),
+    cacheBudgetBytes: Type.Optional(
+      Type.Integer({
+        description:
+          "Maximum number of bytes that the compressed caches of this namespace can use in the store. The least recently used entries are deleted when the limit is exceeded. If 0, this Runtime keeps no caches in the store. Defaults to 2 GiB.",
+        minimum: 0,
+        format: "int64",
+      }),
+    ),
     logBudgetBytes: Type.Optional(
       Type.Integer({
         description:

@@ -18,7 +18,7 @@ import { functionRules, inTemplate, templateAsRun } from "./function.ts";
 import { checkImmutable } from "./immutable.ts";
 import { checkName } from "./name.ts";
 import type { Rule } from "./rule.ts";
-import { runDurations, runEnvironment, runIsolation, runPaths, runResources, runSharing } from "./run.ts";
+import { runCache, runDurations, runEnvironment, runIsolation, runPaths, runResources, runSharing } from "./run.ts";
 import { runAffinity } from "./run-affinity.ts";
 import { runFunction } from "./run-function.ts";
 import { runSource } from "./run-source.ts";
@@ -42,6 +42,7 @@ const runRules: readonly Rule<Run>[] = [
   runFunction,
   runIsolation,
   runSharing,
+  runCache,
   runChunk,
 ];
 const runtimeRules: readonly Rule<Runtime>[] = [

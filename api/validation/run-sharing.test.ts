@@ -8,3 +8,9 @@ test("a Run shares nothing without a workspace", () => {
   };
   expect(validateCreate("Run", run)).toMatchObject([{ path: "spec.workspace" }]);
 });
+
+test("a chunk of a Batch cannot use caches", () => {
+  const task = { args: ["true"], cache: { scopes: ["a"] }, chunk: {} };
+  const run = { metadata: { name: "a", uid: "u" }, spec: { runtime: "bash", mode: { task } } };
+  expect(validateCreate("Run", run)).toContainEqual(expect.objectContaining({ path: "spec.mode.task.cache" }));
+});

@@ -82,3 +82,9 @@ export const runSharing: Rule<Run> = ({ spec }) =>
           "Set spec.workspace, or remove mode.task.shared.",
         ),
       ];
+
+/** The agent serves caches only to a plain task. */
+export const runCache: Rule<Run> = ({ spec: { mode } }) =>
+  mode?.task?.cache === undefined || mode.task.chunk === undefined
+    ? []
+    : [forbidden("spec.mode.task.cache", "a chunk of a Batch cannot use caches", "Remove mode.task.cache.")];

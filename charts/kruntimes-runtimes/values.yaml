@@ -50,6 +50,9 @@ artifacts:
   # Maximum number of bytes that the compressed logs of Runs can use in the store. Set this to 0 to store no logs. Defaults to 256
   # MiB.
   logBudgetBytes: null
+  # Maximum number of bytes that the compressed caches of workflows can use in the store. Set this to 0 to store no caches.
+  # Defaults to 2 GiB.
+  cacheBudgetBytes: null
   # Name of the PersistentVolumeClaim for the volume.
   claimName: artifacts
   # Creates the PersistentVolumeClaim. The claim is kept when you uninstall the release. Set this to `false` to use an existing

@@ -121,6 +121,7 @@ const mount = (name: string, mountPath: string, readOnly?: true): VolumeMount =>
 function agent(runtime: Runtime, settings: PoolSettings): Container {
   const { cluster } = settings;
   const store = storeAccess(runtime.spec.artifactStore);
+  const cacheBudget = runtime.spec.artifactStore?.cacheBudgetBytes;
   const installation = cluster?.installation;
   const listed = references(runtime.spec);
   return {
@@ -143,6 +144,7 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
             ...previousClustersArgs(settings.previousClusters),
             ...(settings.hasArchive ? ["--archive=true"] : []),
             `--artifact-port=${podPorts.artifacts}`,
+            ...(cacheBudget === undefined ? [] : [`--cache-budget=${cacheBudget}`]),
             ...(settings.sweepIntervalMs === undefined ? [] : [`--sweep-interval=${settings.sweepIntervalMs}ms`]),
           ]),
       ...(keepsLogs(runtime) ? [`--log-spool=${logSpool}`, `--log-budget=${logBudgetOf(runtime.spec)}`] : []),

@@ -121,6 +121,26 @@ describe("steps", () => {
   });
 });
 
+test.each([
+  [{ ref: "refs/heads/main" }, ["refs/heads/main"]],
+  [{ ref: "refs/tags/main" }, ["refs/tags/main", "refs/heads/main"]],
+  [
+    { ref: "refs/pull/1/merge", head_ref: "topic", base_ref: "next" },
+    ["refs/pull/1/merge from topic", "refs/heads/next", "refs/heads/main"],
+  ],
+])("in a run for %j, only the steps that can use a cache get the scopes %j", async (refs, expected) => {
+  const event = { repository: { default_branch: "main" } };
+  const { started } = await run(
+    only("{id: s, run: x}, {id: c, uses: actions/cache@v4}, {id: own, uses: ./own}, {uses: actions/checkout@v4}"),
+    { settings: { context: { server_url: "https://example.com", repository: "a/b", sha: "abc", event, ...refs } } },
+  );
+  const scopes = [...started].map(([key, { spec }]) => [key, spec.mode?.task?.cache?.scopes]);
+  const all = expected.map((ref) => `https://example.com/a/b ${ref}`);
+  expect(scopes.filter(([, one]) => one !== undefined)).toEqual(
+    ["a/c", "a/own", "a/post-c", "a/complete-job"].map((key) => [key, all]),
+  );
+});
+
 test("the titles of steps are evaluated with the values that the controller has", async () => {
   const titles = {
     "Test ${{ matrix.n > 1 && 'many' || 'one' }} on ${{ github.ref }}": "Test many on refs/heads/main",

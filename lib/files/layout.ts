@@ -48,6 +48,8 @@ export interface RunLayout {
   readonly artifacts: string;
   /** Inputs while they are being received; they are renamed to their destination when complete. */
   readonly inputs: string;
+  /** KRUNTIME_CACHE_DIR. */
+  readonly cache: string;
   /** TMPDIR. */
   readonly tmp: string;
   /** HOME. */
@@ -102,6 +104,7 @@ export function runLayout(root: string, run: RunIdentity): RunLayout {
     summary: `${attemptDirectory}/summary.md`,
     artifacts: `${attemptDirectory}/artifacts`,
     inputs: `${attemptDirectory}/inputs`,
+    cache: `${attemptDirectory}/cache`,
     tmp: `${attemptDirectory}/tmp`,
     home: workspace?.home ?? `${runDirectory}/home`,
     staged: workspace?.staged ?? `${runDirectory}/staged`,

@@ -20,6 +20,11 @@ export function countedStore(store: Store, errors: StoreErrors): Store {
     list: () => store.list(),
     delete: (runUid) => counted("delete", store.delete(runUid)),
     abandonUploads: async (before) => store.abandonUploads?.(before),
+    caches: {
+      ...store.caches,
+      put: (...args) => counted("put", store.caches.put(...args)),
+      open: (name) => counted("open", store.caches.open(name)),
+    },
     logs: { ...store.logs, put: (...args) => counted("log", store.logs.put(...args)) },
   };
 }

@@ -1,6 +1,8 @@
+import { sha256 } from "#api/hash.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { checkArtifactName } from "#api/paths.ts";
-import { ArtifactInvalidError, type ArtifactTarget, type LogTarget } from "#stores/port.ts";
+import { encodeOwner } from "#stores/owner.ts";
+import { ArtifactInvalidError, type ArtifactTarget, type LogTarget, type StoreOwner } from "#stores/port.ts";
 
 /** The path of artifacts below the root (or prefix) of any store: `runs/<run-uid>/artifacts/<name>`. */
 
@@ -18,6 +20,18 @@ export const logsPath = (runUid: string): string => `${runPath(runUid)}/logs`;
 
 /** The path of an attempt's log below the root of the store: the lines that its agent has printed, compressed with gzip. */
 export const logPath = ({ runUid, attempt }: LogTarget): string => `${logsPath(runUid)}/${attempt}.jsonl.gz`;
+
+/**
+ * The directory of an owner's caches. It is in `runs/`, because bucket policies allow only that prefix. Its name is not a valid UID,
+ * so the sweep of every release skips it.
+ */
+export const cachesPath = (owner: StoreOwner): string => `runs/_caches-${sha256(encodeOwner(owner)).slice(0, 32)}`;
+
+export function cachePath(owner: StoreOwner, name: string): string {
+  const violation = checkArtifactName(name);
+  if (violation !== undefined) throw new ArtifactInvalidError(violation.message);
+  return `${cachesPath(owner)}/${name}`;
+}
 
 /** The directory of everything that is stored for a Run. */
 export function runPath(runUid: string): string {

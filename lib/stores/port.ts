@@ -40,9 +40,29 @@ export interface LogStore {
   delete(runUid: string): Promise<void>;
 }
 
+/** Stores the objects that make up the caches of this cluster and namespace. They belong to no Run. */
+export interface CacheStore {
+  /** As {@link ArtifactStore.put}. */
+  put(name: string, bytes: AsyncIterable<Uint8Array>, options: PutOptions): Promise<Pick<StoredArtifact, "digest">>;
+  /** @throws ArtifactMissingError */
+  open(name: string): Promise<OpenedArtifact>;
+  /** The result can include the temporary objects of puts that have not finished. */
+  list(): Promise<readonly CacheObject[]>;
+  /** A missing object is not an error. */
+  delete(names: readonly string[]): Promise<void>;
+}
+
+export interface CacheObject {
+  readonly name: string;
+  readonly sizeBytes: number;
+  /** Milliseconds since the epoch. */
+  readonly modifiedAt: number;
+}
+
 /** The store that a driver opens. */
 export interface Store extends ArtifactStore {
   readonly logs: LogStore;
+  readonly caches: CacheStore;
 }
 
 export interface LogTarget {

@@ -369,7 +369,8 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   async function sweep(store: ArtifactStore): Promise<void> {
     const { pod, namespace, runtime, runtimeUid } = self;
     const of = { namespace, pod, runtime: { name: runtime, uid: runtimeUid }, intervalMs: deps.sweepIntervalMs };
-    await runSweeper({ client, clock, random, logger, store, keeper, hasArchive: deps.hasArchive, ...of }, life.signal);
+    const { caches, hasArchive } = deps;
+    await runSweeper({ client, clock, random, logger, store, keeper, caches, hasArchive, ...of }, life.signal);
   }
 
   function setReady(next: boolean): void {

@@ -10,6 +10,7 @@ import type { LogSink } from "#runtime/logs/sink.ts";
 import type { References } from "#runtime/references/port.ts";
 import type { GitFetcher } from "#runtime/source/port.ts";
 import type { ArtifactStore } from "#stores/port.ts";
+import type { CacheKeeper } from "./caches/cache-keeper.ts";
 import type { LogKeeper } from "./logs/log-keeper.ts";
 import type { Semaphore } from "./semaphore.ts";
 
@@ -51,6 +52,8 @@ export interface AgentDeps extends KubeDeps {
   readonly store: ArtifactStore | undefined;
   /** Absent when the Runtime keeps no logs. */
   readonly keeper?: LogKeeper | undefined;
+  /** Absent when the Runtime has no artifactStore. */
+  readonly caches?: CacheKeeper | undefined;
   /** Absent in a Pod that Runs share. */
   readonly oneRun?: OneRun;
   readonly git: GitFetcher;

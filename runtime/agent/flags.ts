@@ -14,6 +14,9 @@ import { type AgentAddress, agentAddress } from "./services/agent-address.ts";
 /** An hour. */
 export const defaultSweepIntervalMs = 3_600_000;
 
+/** Leaves most of a small claim for artifacts. */
+const defaultCacheBudgetBytes = 2 * 1024 ** 3;
+
 type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface AgentFlags {
@@ -46,6 +49,7 @@ export interface AgentFlags {
   readonly sessionLinks?: string;
   /** Absent when no logs are kept. */
   readonly keptLogs: { readonly spool: string; readonly budgetBytes: number } | undefined;
+  readonly cacheBudgetBytes: number;
   /** The Pod has no executor, and its agent only reads the store. */
   readonly isReader?: true;
   /** The port for probes and the drain hook. Absent in a local cluster, where readiness is reported by a message. */
@@ -73,6 +77,7 @@ const flagNames = [
   "installation",
   "log-spool",
   "log-budget",
+  "cache-budget",
   "role",
   "one-run",
 ] as const;
@@ -103,6 +108,7 @@ export function parseFlags(args: readonly string[], env: Environment): AgentFlag
     podIp: env.POD_IP,
     ...(env.KRUNTIMES_RESERVED_PORTS && { reservedPorts: env.KRUNTIMES_RESERVED_PORTS.split(",").map(Number) }),
     ...(env.KRUNTIMES_SESSION_LINKS && { sessionLinks: env.KRUNTIMES_SESSION_LINKS }),
+    cacheBudgetBytes: bytes("cache-budget", values["cache-budget"] ?? String(defaultCacheBudgetBytes)),
     keptLogs:
       values["log-spool"] === undefined
         ? undefined

@@ -26,6 +26,7 @@ import { createArtifactServer } from "./artifacts/artifact-server.ts";
 import { listenForArtifacts } from "./artifacts/artifact-server-http.ts";
 import { collectionMarks } from "./artifacts/collection-marks.ts";
 import { oneRun } from "./attempts/one-run.ts";
+import { CacheKeeper } from "./caches/cache-keeper.ts";
 import { createDrain } from "./drain.ts";
 import { parseFlags } from "./flags.ts";
 import { maxAnswerBytes } from "./functions/create.ts";
@@ -108,6 +109,7 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
         return root ? volume(new SystemFiles(root, files.realRoot, disk)) : undefined;
       },
       store,
+      caches: store && new CacheKeeper({ ...ports, store: store.caches, budgetBytes: flags.cacheBudgetBytes }),
       references: flags.references === undefined ? noReferences : systemReferences(flags.references),
       sink: createStreamSink(process.stdout, keeper?.copy),
       self: flags.self,

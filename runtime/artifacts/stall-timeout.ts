@@ -16,45 +16,14 @@ export interface StallOptions {
  * aborted, and with a {@link StoreUnavailableError} when it makes no progress. A transfer that is merely slow continues. System
  * calls cannot be cancelled, so work that has started also continues in the background.
  */
-export function withStallTimeout(store: ArtifactStore, { clock, signal, stallMs, hold }: StallOptions): ArtifactStore {
-  /**
-   * @param begin receives a function for reporting progress
-   * @param late receives a result that arrives after the caller has given up
-   */
-  async function untilStalled<T>(
-    begin: (progress: () => void) => Promise<T>,
-    late: (result: T) => unknown = () => {},
-  ): Promise<T> {
-    signal.throwIfAborted();
-    const givenUp = Promise.withResolvers<never>();
-    const abort = () => givenUp.reject(signal.reason);
-    signal.addEventListener("abort", abort, { once: true });
-    const stall = () => givenUp.reject(new StoreUnavailableError("the artifact store is not responding"));
-    let cancel = clock.after(stallMs(), stall);
-    const progress = () => {
-      cancel();
-      cancel = clock.after(stallMs(), stall);
-    };
-    let isLate = false;
-    const work = begin(progress);
-    hold(work.then((result) => (isLate ? late(result) : undefined)).catch(() => {}));
-    try {
-      return await Promise.race([work, givenUp.promise]);
-    } catch (error) {
-      isLate = true;
-      throw error;
-    } finally {
-      cancel();
-      signal.removeEventListener("abort", abort);
-    }
-  }
-
+export function withStallTimeout(store: ArtifactStore, stall: StallOptions): ArtifactStore {
+  const { signal, hold } = stall;
   const stallGuarded = (opened: OpenedArtifact): OpenedArtifact => ({
     sizeBytes: opened.sizeBytes,
     async *read(start, end) {
       const chunks = opened.read(start, end)[Symbol.asyncIterator]();
       for (;;) {
-        const next = await untilStalled(() => chunks.next());
+        const next = await untilStalled(stall, () => chunks.next());
         if (next.done) return;
         yield next.value;
       }
@@ -62,7 +31,7 @@ export function withStallTimeout(store: ArtifactStore, { clock, signal, stallMs,
     async close() {
       const closing = opened.close();
       if (signal.aborted) hold(closing.catch(() => {}));
-      else await untilStalled(() => closing);
+      else await untilStalled(stall, () => closing);
     },
   });
 
@@ -71,18 +40,53 @@ export function withStallTimeout(store: ArtifactStore, { clock, signal, stallMs,
     owner: store.owner,
     locate: (target) => store.locate(target),
     put: (target, bytes, options) =>
-      untilStalled((progress) => store.put(target, watched(bytes, progress), { ...options, signal })),
+      untilStalled(stall, (progress) => store.put(target, watched(bytes, progress), { ...options, signal })),
     open: async (ref) =>
       stallGuarded(
         await untilStalled(
+          stall,
           () => store.open(ref),
           (opened) => opened.close(),
         ),
       ),
-    stat: (ref) => untilStalled(() => store.stat(ref)),
+    stat: (ref) => untilStalled(stall, () => store.stat(ref)),
     list: () => store.list(),
-    delete: (runUid) => untilStalled(() => store.delete(runUid)),
+    delete: (runUid) => untilStalled(stall, () => store.delete(runUid)),
   };
+}
+
+/**
+ * Runs one operation, and gives up on it if it makes no progress.
+ * @param begin receives a function for reporting progress
+ * @param late receives a result that arrives after the caller has given up
+ */
+export async function untilStalled<T>(
+  { clock, signal, stallMs, hold }: StallOptions,
+  begin: (progress: () => void) => Promise<T>,
+  late: (result: T) => unknown = () => {},
+): Promise<T> {
+  signal.throwIfAborted();
+  const givenUp = Promise.withResolvers<never>();
+  const abort = () => givenUp.reject(signal.reason);
+  signal.addEventListener("abort", abort, { once: true });
+  const stall = () => givenUp.reject(new StoreUnavailableError("the artifact store is not responding"));
+  let cancel = clock.after(stallMs(), stall);
+  const progress = () => {
+    cancel();
+    cancel = clock.after(stallMs(), stall);
+  };
+  let isLate = false;
+  const work = begin(progress);
+  hold(work.then((result) => (isLate ? late(result) : undefined)).catch(() => {}));
+  try {
+    return await Promise.race([work, givenUp.promise]);
+  } catch (error) {
+    isLate = true;
+    throw error;
+  } finally {
+    cancel();
+    signal.removeEventListener("abort", abort);
+  }
 }
 
 /** Passes the bytes through, and reports progress for each chunk that is requested. */

@@ -1,7 +1,7 @@
 /** A workflow of GitHub Actions on real Pods. Its repository is served by this machine: Pods of another cluster need not reach that. */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { cp, mkdtemp, rm } from "node:fs/promises";
+import { cp, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -68,3 +68,47 @@ test.runIf(ownCluster)(
     expect(stdout).toContain("the key is ***");
   },
 );
+
+const cacheWorkflow = `on: push
+jobs:
+  build:
+    runs-on: first
+    steps:
+      - {id: cache, uses: actions/cache@v4, with: {path: ~/deps, key: deps-1}}
+      - run: |
+          echo "build hit=[\${{ steps.cache.outputs.cache-hit }}] sha=$GITHUB_SHA"
+          mkdir -p ~/deps && cd ~/deps && head -c 20000000 /dev/urandom | split -b 20000 && sha256sum x* > sums
+  check:
+    needs: build
+    runs-on: second
+    steps:
+      - uses: actions/cache/restore@v4
+        with: {path: ~/deps, key: other, restore-keys: deps-, fail-on-cache-miss: true}
+      - run: cd ~/deps && echo "verified $(sha256sum -c sums | grep -c OK) files"
+`;
+
+test.runIf(ownCluster)("a cache reaches another Pod and a later run through the artifact store", async () => {
+  await installPlatform();
+  await using own = await testNamespace("github-cache");
+  await using volume = await volumeFor(own.name, "artifacts");
+  await apply([claimOf(own.name, "artifacts", volume)]);
+  const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "artifacts" } } as const;
+  for (const name of ["first", "second"])
+    await readyRuntime(adminClient(), bashRuntime(own.name, { confinement: "BestEffort", artifactStore }, name));
+  const rules = [{ apiGroups: ["kruntimes.io", "logs.kruntimes.io"], resources: ["*"], verbs: ["*"] }];
+  await using krt = await KrtUser.make(async () => ({ token: await tokenWith(own.name, "author", rules) }));
+  const cwd = await servedRepository();
+  const sha = execFileSync("git", ["rev-parse", "HEAD"], { cwd, encoding: "utf8" }).trim();
+  await writeFile(join(cwd, "cache.yml"), cacheWorkflow);
+
+  // The second run has no commit, so its first job looks up the latest one.
+  for (const [hit, ...workflow] of [
+    ["", "-f", join(cwd, "cache.yml")],
+    ["true", "cache"],
+  ]) {
+    const { code, stdout, stderr } = await krt.run(["workflow", "run", "-n", own.name, ...workflow, "--follow"]);
+    expect(code, stdout + stderr).toBe(0);
+    expect(stdout).toContain(`build hit=[${hit}] sha=${sha}`);
+    expect(stdout).toContain("verified 1000 files");
+  }
+});

@@ -39,6 +39,9 @@ spec:
     {{- if not (kindIs "invalid" $.Values.artifacts.logBudgetBytes) }}
     logBudgetBytes: {{ int64 $.Values.artifacts.logBudgetBytes }}
     {{- end }}
+    {{- if not (kindIs "invalid" $.Values.artifacts.cacheBudgetBytes) }}
+    cacheBudgetBytes: {{ int64 $.Values.artifacts.cacheBudgetBytes }}
+    {{- end }}
     {{- if eq $store "included" }}
     driver: S3
     s3:

@@ -2,13 +2,23 @@ import { dirname } from "node:path";
 import { type Files, isFilesError } from "#files/port.ts";
 import type { Random } from "#kube/ports.ts";
 import { blameStore, missingError, otherStoreError } from "#stores/errors.ts";
-import { artifactPath, isRunUid, logPath, logsPath, parseArtifactPath, runPath } from "#stores/location.ts";
+import {
+  artifactPath,
+  cachePath,
+  cachesPath,
+  isRunUid,
+  logPath,
+  logsPath,
+  parseArtifactPath,
+  runPath,
+} from "#stores/location.ts";
 import { measure } from "#stores/measure.ts";
 import { canRead, encodeOwner, foreignError, isOwner, maxOwnerMarkerBytes, ownerMarkerName } from "#stores/owner.ts";
 import {
   type ArtifactLocator,
   ArtifactMissingError,
   type ArtifactTarget,
+  type CacheStore,
   type LogStore,
   type OpenedArtifact,
   type PutOptions,
@@ -60,6 +70,29 @@ class FilesystemStore implements Store {
         if (marker === undefined) return;
         if (!isOwner(marker, this.#options.owner)) throw foreignError(runUid);
         await this.#files.remove(this.#path(logsPath(runUid)));
+      }),
+  };
+
+  readonly caches: CacheStore = {
+    put: async (name, source, options) => {
+      const [directory, path] = [this.#path(cachesPath(this.owner)), cachePath(this.owner, name)];
+      await blameStore(() => this.#files.makeDirectory(directory));
+      const { bytes, result } = measure(path, source, options);
+      await this.#replace(directory, this.#path(path), bytes, 0o640);
+      return result();
+    },
+    open: async (name) => this.#open(cachePath(this.owner, name)),
+    list: () =>
+      blameStore(async () => {
+        const directory = this.#path(cachesPath(this.owner));
+        if ((await this.#files.stat(directory)) === undefined) return [];
+        // Unlike `list`, these calls tolerate that other Pods remove files at the same time.
+        const entries = await this.#files.entries(directory, await this.#files.rawNames(directory, maxEntries));
+        return entries.flatMap((entry) => (entry?.kind === "File" ? [entry] : []));
+      }),
+    delete: (names) =>
+      blameStore(async () => {
+        for (const name of names) await this.#files.remove(this.#path(cachePath(this.owner, name)));
       }),
   };
 

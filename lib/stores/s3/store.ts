@@ -1,7 +1,16 @@
 import { Readable } from "node:stream";
 import { readAll } from "#files/bytes.ts";
 import { missingError, otherStoreError } from "#stores/errors.ts";
-import { artifactPath, isRunUid, logPath, logsPath, parseArtifactPath, runPath } from "#stores/location.ts";
+import {
+  artifactPath,
+  cachePath,
+  cachesPath,
+  isRunUid,
+  logPath,
+  logsPath,
+  parseArtifactPath,
+  runPath,
+} from "#stores/location.ts";
 import { measure } from "#stores/measure.ts";
 import { canRead, encodeOwner, foreignError, isOwner, maxOwnerMarkerBytes, ownerMarkerName } from "#stores/owner.ts";
 import {
@@ -29,6 +38,7 @@ function runOf(path: string): string | undefined {
 /** A {@link Store} in a bucket, with the paths of the filesystem store as keys. */
 export function createS3Store({ owner, ...options }: ClientOptions & { readonly owner: StoreOwner }): Store {
   const bucket = new Bucket(options);
+  const caches = cachesPath(owner);
   const locationOf = (path: string) => ({ s3: { bucket: bucket.name, key: bucket.prefix + path } });
 
   /** Returns undefined if the Run has no owner marker. */
@@ -67,7 +77,12 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
   }
 
   async function open(runUid: string, path: string): Promise<OpenedArtifact> {
-    const found = (await has(runUid, canRead)) ? await bucket.head(path) : undefined;
+    if (!(await has(runUid, canRead))) throw missingError(bucket.prefix + path);
+    return openObject(path);
+  }
+
+  async function openObject(path: string): Promise<OpenedArtifact> {
+    const found = await bucket.head(path);
     if (found === undefined) throw missingError(bucket.prefix + path);
     const { sizeBytes, etag } = found;
     const closed = new AbortController();
@@ -150,8 +165,19 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
     async abandonUploads(before) {
       for await (const { path, begunAt, abort } of bucket.openUploads("runs")) {
         const runUid = runOf(path);
-        if (begunAt < before && runUid !== undefined && (await belongsToStore(runUid))) await abort();
+        if (begunAt >= before) continue;
+        if (runUid === undefined ? path.startsWith(`${caches}/`) : await belongsToStore(runUid)) await abort();
       }
+    },
+    caches: {
+      async put(name, bytes, limits) {
+        const source = measure(name, bytes, limits);
+        await bucket.put(cachePath(owner, name), source, limits.signal);
+        return source.result();
+      },
+      open: async (name) => openObject(cachePath(owner, name)),
+      list: () => Array.fromAsync(bucket.list(caches), (one) => ({ ...one, name: one.path.slice(caches.length + 1) })),
+      delete: async (names) => bucket.delete(names.map((name) => cachePath(owner, name))),
     },
     logs: {
       put: (target, bytes, limits) => put(target.runUid, logPath(target), bytes, limits),

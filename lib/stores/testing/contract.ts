@@ -225,6 +225,34 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       await expect(store.logs.open(first)).rejects.toThrow(ArtifactMissingError);
     });
 
+    test("the objects of caches are listed and deleted by name, only by their owner, and are not Runs", async () => {
+      const subject = await make();
+      const store = subject.open(owner);
+      const { caches } = store;
+      const name = "n".repeat(250);
+      expect(await caches.list()).toEqual([]);
+      await caches.put(name, stream("old"), { maxBytes });
+      expect(await caches.put(name, stream("second"), { maxBytes })).toMatchObject({ digest: digestOf("second") });
+      await expect(caches.put("large", stream("12345"), { maxBytes: 4 })).rejects.toThrow(ArtifactInvalidError);
+      await expect(caches.put("../a", stream("x"), { maxBytes })).rejects.toThrow(ArtifactInvalidError);
+      for (const other of [{ namespace: "other" }, { clusterUid: "c2" }]) {
+        const theirs = subject.open({ ...owner, ...other }).caches;
+        expect(await theirs.list()).toEqual([]);
+        await expect(theirs.open(name)).rejects.toThrow(ArtifactMissingError);
+        await theirs.delete([name]);
+      }
+      // The sweep deletes every listed Run that nothing refers to.
+      expect(await listed(store)).toEqual([]);
+      const objects = await caches.list();
+      expect(objects).toMatchObject([{ name, sizeBytes: 6 }]);
+      expect(objects[0]?.modifiedAt).toBeGreaterThan(0);
+      const object = await caches.open(name);
+      expect((await readAll(object.read(0, 100))).toString()).toBe("second");
+      await object.close();
+      await caches.delete([name, "never-there"]);
+      await expect(caches.open(name)).rejects.toThrow(ArtifactMissingError);
+    });
+
     test("lists Runs that have data, with a time, and delete removes them idempotently", async () => {
       const store = await opened();
       const locator = locatorOf(store, await store.put(target, stream("x"), { maxBytes }));

@@ -7,11 +7,13 @@ import { orNothing } from "#kube/or-nothing.ts";
 import { type Random, sleep } from "#kube/ports.ts";
 import { isAlreadyExists, isConflict, isNotFound } from "#kube/transport.ts";
 import { type SweepDeps, sweepArtifacts } from "../artifacts/artifact-sweep.ts";
+import type { CacheKeeper } from "../caches/cache-keeper.ts";
 import type { LogKeeper } from "../logs/log-keeper.ts";
 
 export interface SweeperDeps extends SweepDeps {
   readonly random: Random;
   readonly keeper?: Pick<LogKeeper, "sweep"> | undefined;
+  readonly caches?: Pick<CacheKeeper, "sweep"> | undefined;
   /** The name of this Pod, which is recorded as the last sweeper. */
   readonly pod: string;
   readonly runtime: { readonly name: string; readonly uid: string };
@@ -46,6 +48,7 @@ export async function runSweeper(deps: SweeperDeps, signal: AbortSignal): Promis
         const removed = await sweepArtifacts(deps, intervalMs, signal);
         if (removed > 0) logger.info("removed unreferenced artifacts", { runs: removed });
         await deps.keeper?.sweep(signal);
+        await deps.caches?.sweep();
         await deps.store.abandonUploads?.(clock.now() - abandonedMs);
       } else {
         waitMs = turn.dueInMs;

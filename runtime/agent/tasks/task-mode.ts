@@ -2,14 +2,34 @@ import { asError } from "#kube/outcome.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { executeRequest, exitEvent, follow, lossEvent, nextExecutor, start } from "../attempts/execute.ts";
 import type { AttemptControl, CreateRunMode } from "../attempts/run-mode.ts";
+import { type CacheServerDeps, serveCaches } from "../caches/cache-server.ts";
 
 /** Runs one program to its end. */
 export const taskMode: CreateRunMode = (context, attempt) => ({
   isResumable: true,
   isService: false,
-  start: (prepared, signal) => start(context.deps, executeRequest(context.deps, attempt, prepared), signal),
-  follow: (control) => control.track(() => followTask(context, attempt, control)),
+  async start(prepared, signal) {
+    const request = executeRequest(context.deps, attempt, prepared);
+    const directory = cacheServerOf(context, attempt)?.directory;
+    if (directory === undefined) return start(context.deps, request, signal);
+    await context.deps.files.makeDirectory(directory);
+    const platformEnv = { ...request.platformEnv, KRUNTIME_CACHE_DIR: directory };
+    return start(context.deps, { ...request, platformEnv }, signal);
+  },
+  follow(control) {
+    const server = cacheServerOf(context, attempt);
+    const exited = server && new AbortController();
+    if (exited) void serveCaches(server, AbortSignal.any([context.life, exited.signal]));
+    control.track(() => followTask(context, attempt, control).finally(() => exited?.abort()));
+  },
 });
+
+/** Returns undefined unless the Run asks for caches, and the Runtime keeps them. */
+function cacheServerOf({ deps, pools }: AttemptContext, { run, layout }: Attempt): CacheServerDeps | undefined {
+  const [{ caches }, scopes] = [deps, run.spec.mode?.task?.cache?.scopes];
+  if (scopes === undefined || !caches?.budgetBytes) return undefined;
+  return { ...deps, caches, scopes, transfers: pools.transfer, directory: layout.cache };
+}
 
 /** Logs a task's output and reports its exit. This continues while the program is being killed, so its last output is logged. */
 async function followTask(context: AttemptContext, attempt: Attempt, control: AttemptControl): Promise<void> {

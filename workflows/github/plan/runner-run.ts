@@ -3,6 +3,7 @@ import { workflowSecrets } from "#api/labels.ts";
 import type { StepRunSpec } from "../../child-run.ts";
 import type { AvailableArtifact } from "../../runner-protocol.ts";
 import { launch } from "../runner/launch.ts";
+import { cacheScopes } from "./cache-scopes.ts";
 import type { RunnerCall } from "./request.ts";
 
 export interface RunnerInputs {
@@ -24,9 +25,11 @@ export function runnerSpec(
   { request, timeout }: RunnerCall,
   { env, ownEnv = [], artifacts }: RunnerInputs,
 ): StepRunSpec {
+  const scopes = cacheScopes(request);
+  const shared = { maskedSecret: workflowSecrets, ...(ownEnv.length > 0 && { ownEnv }) };
   return {
     ...launch({ ...request, ...(artifacts && { artifacts: artifacts.available }) }),
-    mode: { task: { shared: { maskedSecret: workflowSecrets, ...(ownEnv.length > 0 && { ownEnv }) } } },
+    mode: { task: { shared, ...(scopes && { cache: { scopes } }) } },
     ...(env.length > 0 && { env }),
     ...(timeout !== undefined && { timeout }),
     ...(artifacts !== undefined && artifacts.inputs.length > 0 && { artifactInputs: artifacts.inputs }),

@@ -320,6 +320,22 @@ spec:
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                       minLength: 1
                                       maxLength: 253
+                                cache:
+                                  description: Lets the program use the namespace's caches in the Runtime's artifact store. The controller sets this field for the steps of workflows. If the Runtime keeps caches, the program gets the variable `KRUNTIME_CACHE_DIR`.
+                                  type: object
+                                  required:
+                                    - scopes
+                                  properties:
+                                    scopes:
+                                      description: Scopes in which the program looks for an entry, in order. The program saves entries only in the first scope.
+                                      type: array
+                                      minItems: 1
+                                      maxItems: 8
+                                      x-kubernetes-list-type: atomic
+                                      items:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 1024
                                 workingDir:
                                   description: Directory in which the program starts, relative to the Run's directory.
                                   type: string

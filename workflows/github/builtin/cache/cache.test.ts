@@ -20,6 +20,7 @@ test("files saved at the end of one job are restored to the workspace and home d
   const long = "n".repeat(120);
   first.write({ "out/run": "#!/bin/sh\necho ran", "out/skipped": "", [`out/deep/${long}`]: "long" });
   first.run("mkdir ~/.tool; echo home > ~/.tool/a; ln ~/.tool/a ~/.tool/hard; ln -s ../run out/deep/link");
+  first.run(`mkdir out/deep/empty; mkfifo out/deep/pipe; ln -s ${long} out/deep/ü; touch -d @1000000000 out/run`);
   await step.post();
 
   const second = job();
@@ -28,6 +29,9 @@ test("files saved at the end of one job are restored to the workspace and home d
   first.run("rm -r out ~/.tool");
   expect(second.run(`echo out/* $(out/deep/link; cat ~/.tool/{a,hard} out/deep/${long})`)).toBe(
     "out/deep out/run ran home home long",
+  );
+  expect(second.run("echo $(cat out/deep/ü) $(ls -d out/deep/e*; stat -c %Y out/run)")).toBe(
+    "long out/deep/empty 1000000000",
   );
 });
 
@@ -80,23 +84,38 @@ test("the least recently used entries are deleted when the cache exceeds its lim
   await writer.uses(restore, { key: "used", path: "file" });
   await writer.uses(save, { key: "new", path: "file" });
   expect(shell(directory, "grep -h . *.key | sort")).toBe("new\nused");
-  expect(readdirSync(directory)).toHaveLength(4);
+  expect(readdirSync(directory)).toHaveLength(6);
 });
 
-test("a damaged entry is a miss with a warning", async () => {
+test.each([
+  ["is cut off", "truncate -s 2000 *.tar"],
+  ["has a changed byte", "printf y | dd of=$(echo *.tar) bs=1 seek=1000 conv=notrunc"],
+  ["has no digest, and is cut off between two files", "rm *.sum; truncate -s 5632 *.tar"],
+])("an entry that %s is a miss with a warning, restores nothing, and can be saved again", async (_, damage) => {
   const { job, directory } = jobs();
-  const inputs = { key: "k", path: "file" };
-  await job()
-    .write({ file: "x".repeat(5000) })
-    .uses(save, inputs);
-  shell(directory, "truncate -s 2000 *.tar");
-  const { outputs, warnings } = await job().uses(cache, inputs);
+  const inputs = { key: "k", path: "a\nb" };
+  const writer = job().write({ a: "x".repeat(5000), b: "x".repeat(5000) });
+  await writer.uses(save, inputs);
+  shell(directory, damage);
+  const reader = job();
+  const { outputs, warnings } = await reader.uses(cache, inputs);
   expect([outputs, warnings]).toEqual([{}, [expect.stringContaining('could not restore the cache "k"')]]);
+  expect(reader.run("ls")).toBe("");
+  await writer.uses(save, inputs);
+  expect((await reader.uses(cache, inputs)).outputs).toEqual({ "cache-hit": "true" });
 });
 
-test("a Runtime without a cache directory gets a warning", async () => {
+test("a file that cannot be packed causes a warning, and no entry", async () => {
+  const { job, directory } = jobs();
+  const writer = job().write({ "out/a": "x".repeat(2_000_000) });
+  writer.run(String.raw`touch out/$'\xff'`);
+  const { warnings } = await writer.uses(save, { key: "k", path: "out" });
+  expect([warnings, readdirSync(directory)]).toEqual([[expect.stringContaining("could not save")], []]);
+});
+
+test("a Runtime without an artifact store or a cache directory gets a warning", async () => {
   const { warnings } = await new TestJob().uses(cache, { key: "k", path: "file" });
-  expect(warnings).toEqual([expect.stringContaining("set RUNNER_CACHE")]);
+  expect(warnings).toEqual([expect.stringContaining("caching is off")]);
 });
 
 test.each([

@@ -2,48 +2,53 @@
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
 import { isInputTrue, listInput, requiredInput } from "../inputs.ts";
-import { CacheStore } from "./store.ts";
+import { agentStore } from "./agent-store.ts";
+import { directoryStore } from "./directory-store.ts";
+import type { CacheStore } from "./store.ts";
 
 /** GitHub's limits. */
 const maxKeyLength = 512;
 const maxKeys = 10;
 
+/** A directory that the user has configured wins over the artifact store. */
+function storeOf(context: BuiltInContext, patterns: string): CacheStore | undefined {
+  const { RUNNER_CACHE: directory, KRUNTIME_CACHE_DIR: exchange } = context.env();
+  if (directory) return directoryStore(context, directory, patterns);
+  return exchange ? agentStore(context, exchange, patterns) : undefined;
+}
+
 /** Returns the key of the entry that matched. */
-export function restoreCache(
+export async function restoreCache(
   context: BuiltInContext,
   patterns: string,
   keys: readonly string[],
   { lookupOnly = false } = {},
-): string | undefined {
-  const { RUNNER_CACHE: directory } = context.env();
-  if (!directory) return undefined;
-  const store = new CacheStore(context, directory, patterns);
-  const entry = store.find(keys);
-  if (entry === undefined) {
-    context.log(`Cache not found for the keys: ${keys.join(", ")}`);
-    return undefined;
-  }
+): Promise<string | undefined> {
+  const store = storeOf(context, patterns);
+  if (store === undefined) return undefined;
   try {
-    if (!lookupOnly) store.restore(entry);
+    const key = await store.restore(keys, lookupOnly);
+    if (key === undefined) context.log(`Cache not found for the keys: ${keys.join(", ")}`);
+    else context.log(`Cache ${lookupOnly ? "found for" : "restored from"} the key: ${key}`);
+    return key;
   } catch (error) {
-    context.warning(`could not restore the cache "${entry.key}": ${(error as Error).message}`);
+    context.signal.throwIfAborted();
+    context.warning(`could not restore the cache "${keys[0]}": ${(error as Error).message}`);
     return undefined;
   }
-  context.log(`Cache ${lookupOnly ? "found for" : "restored from"} the key: ${entry.key}`);
-  return entry.key;
 }
 
-export function saveCache(context: BuiltInContext, patterns: string, key: string): void {
-  const { RUNNER_CACHE: directory } = context.env();
-  if (!directory) return;
+async function saveCache(context: BuiltInContext, patterns: string, key: string): Promise<void> {
   try {
+    const result = await storeOf(context, patterns)?.save(key);
     const messages = {
       saved: `Cache saved with the key: ${key}`,
       exists: `Cache not saved, because an entry already has the key: ${key}`,
       empty: `Cache not saved, because no files match the path: ${patterns}`,
     };
-    context.log(messages[new CacheStore(context, directory, patterns).save(key)]);
+    if (result !== undefined) context.log(messages[result]);
   } catch (error) {
+    context.signal.throwIfAborted();
     context.warning(`could not save the cache "${key}": ${(error as Error).message}`);
   }
 }
@@ -58,7 +63,7 @@ export const savePending = {
   postIf: "success()",
   async post(context: BuiltInContext): Promise<void> {
     const { "cache-path": patterns, "cache-key": key } = context.state;
-    if (patterns && key) saveCache(context, patterns, key);
+    if (patterns && key) await saveCache(context, patterns, key);
   },
 };
 
@@ -69,15 +74,20 @@ function readInputs(context: BuiltInContext): { patterns: string; key: string; k
   if (keys.some(({ length }) => length > maxKeyLength)) {
     throw new StepError(`a cache key can have at most ${maxKeyLength} characters. Use hashFiles() to shorten it.`);
   }
-  if (!context.env().RUNNER_CACHE) {
-    context.warning("caching is off. To turn it on, set RUNNER_CACHE in the Runtime to a directory on a volume.");
+  const patterns = requiredInput(context, "path");
+  if (storeOf(context, patterns) === undefined) {
+    context.warning(
+      "caching is off. To turn it on, give the Runtime a spec.artifactStore whose cacheBudgetBytes is not 0.",
+    );
   }
-  return { patterns: requiredInput(context, "path"), key, keys };
+  return { patterns, key, keys };
 }
 
-function restore(context: BuiltInContext): { patterns: string; key: string; matched: string | undefined } {
+async function restore(
+  context: BuiltInContext,
+): Promise<{ patterns: string; key: string; matched: string | undefined }> {
   const { patterns, key, keys } = readInputs(context);
-  const matched = restoreCache(context, patterns, keys, { lookupOnly: isInputTrue(context, "lookup-only") });
+  const matched = await restoreCache(context, patterns, keys, { lookupOnly: isInputTrue(context, "lookup-only") });
   // As on GitHub, `cache-hit` is empty instead of false if nothing matches.
   if (matched !== undefined) context.setOutput("cache-hit", String(matched === key));
   else if (isInputTrue(context, "fail-on-cache-miss")) {
@@ -88,15 +98,16 @@ function restore(context: BuiltInContext): { patterns: string; key: string; matc
 
 export const cache: BuiltInAction = {
   async main(context) {
-    const { patterns, key } = restore(context);
-    saveLater(context, patterns, key);
+    const { patterns, key, matched } = await restore(context);
+    // After a hit in another branch, a save would store a second copy.
+    if (matched !== key) saveLater(context, patterns, key);
   },
   ...savePending,
 };
 
 export const cacheRestore: BuiltInAction = {
   async main(context) {
-    const { key, matched } = restore(context);
+    const { key, matched } = await restore(context);
     context.setOutput("cache-primary-key", key);
     if (matched !== undefined) context.setOutput("cache-matched-key", matched);
   },
@@ -105,6 +116,6 @@ export const cacheRestore: BuiltInAction = {
 export const cacheSave: BuiltInAction = {
   async main(context) {
     const { patterns, key } = readInputs(context);
-    saveCache(context, patterns, key);
+    await saveCache(context, patterns, key);
   },
 };

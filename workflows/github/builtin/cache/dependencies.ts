@@ -18,7 +18,7 @@ export interface DependencyCache {
 }
 
 /** The action must also include `savePending`. Returns the key. */
-export function cacheDependencies(context: BuiltInContext, cache: DependencyCache): string {
+export async function cacheDependencies(context: BuiltInContext, cache: DependencyCache): Promise<string> {
   const { name, requiresFiles = false, restore = true, save = true } = cache;
   const { home, workspace, temp } = context.directories;
   const files = context.input("cache-dependency-path") || cache.files.join("\n");
@@ -33,8 +33,8 @@ export function cacheDependencies(context: BuiltInContext, cache: DependencyCach
   // Other directories outlive the job anyway, and other jobs might be using them.
   const own = cache.directories.filter((path) => [home, workspace, temp].some((root) => isInside(path, root)));
   const patterns = own.join("\n");
-  const matched = restore && own.length > 0 ? restoreCache(context, patterns, [key, prefix]) : undefined;
+  const matched = restore && own.length > 0 ? await restoreCache(context, patterns, [key, prefix]) : undefined;
   context.setOutput("cache-hit", String(matched === key));
-  if (save) saveLater(context, patterns, key);
+  if (save && matched !== key) saveLater(context, patterns, key);
   return key;
 }

@@ -38,7 +38,7 @@ export const setupGo: BuiltInAction = {
     addPrograms(context, { go: go.path, ...siblings(go.path, ["gofmt"]) });
     context.setOutput("go-version", go.version);
     if (booleanInput(context, "cache", (majorVersion(context) ?? 4) >= 4)) {
-      cacheDependencies(context, { name: `go-${go.version}`, directories, files: ["go.mod", "go.sum"] });
+      await cacheDependencies(context, { name: `go-${go.version}`, directories, files: ["go.mod", "go.sum"] });
     }
   },
   ...savePending,

@@ -93,7 +93,7 @@ export const setupJava: BuiltInAction = {
     if (manager === "") return;
     const { directories, files } = dependencyCaches[manager];
     const absolute = directories.map((path) => join(context.directories.home, path));
-    cacheDependencies(context, { name: manager, directories: absolute, files, requiresFiles: true });
+    await cacheDependencies(context, { name: manager, directories: absolute, files, requiresFiles: true });
   },
   ...savePending,
   hasTrustedOutputs: true,

@@ -135,7 +135,7 @@ async function cachePackages(context: BuiltInContext, manager: "npm" | "yarn" | 
     pnpm: ["pnpm-lock.yaml"],
   };
   const directories = [await cacheDirectory(context, manager)];
-  const key = cacheDependencies(context, {
+  const key = await cacheDependencies(context, {
     name: manager,
     directories,
     files: files[manager],

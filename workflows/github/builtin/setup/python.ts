@@ -50,7 +50,7 @@ export const setupPython: BuiltInAction = {
     if (manager === "") return;
     const { directory, files } = dependencyCaches[manager];
     const directories = [join(context.directories.home, directory)];
-    cacheDependencies(context, { name: `${manager}-${version}`, directories, files, requiresFiles: true });
+    await cacheDependencies(context, { name: `${manager}-${version}`, directories, files, requiresFiles: true });
   },
   ...savePending,
   hasTrustedOutputs: true,

@@ -40,7 +40,7 @@ export const setupRuby: BuiltInAction = {
     const gemfile = resolvePath(context, context.env().BUNDLE_GEMFILE ?? "Gemfile", directory);
     if (!isInputTrue(context, "bundler-cache") || !isFile(gemfile)) return;
     const vendor = join(directory, "vendor/bundle");
-    cacheDependencies(context, {
+    await cacheDependencies(context, {
       name: `bundler-${ruby.version}`,
       directories: [vendor],
       files: [gemfile, `${gemfile}.lock`],

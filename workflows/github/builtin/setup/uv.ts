@@ -48,7 +48,7 @@ export const setupUv: BuiltInAction = {
     context.setOutput("uv-path", join(bin, "uv"));
     context.setOutput("uvx-path", join(bin, "uvx"));
     await selectPython(context);
-    restoreUvCache(context, directory);
+    await restoreUvCache(context, directory);
     // Version 5 of the action created an environment whenever a Python version was set.
     const activates = majorVersion(context) === 5 && context.input("python-version") !== "";
     if (booleanInput(context, "activate-environment", activates)) await activateEnvironment(context, directory);
@@ -104,7 +104,7 @@ async function selectPython(context: BuiltInContext): Promise<void> {
   if (python !== undefined) addPrograms(context, { [versionedName(python)]: python.path });
 }
 
-function restoreUvCache(context: BuiltInContext, directory: string): void {
+async function restoreUvCache(context: BuiltInContext, directory: string): Promise<void> {
   const isEnabled = ["", "auto", "true"].includes(context.input("enable-cache").toLowerCase());
   const local = context.input("cache-local-path");
   if (!isEnabled && local === "") return;
@@ -117,7 +117,7 @@ function restoreUvCache(context: BuiltInContext, directory: string): void {
   if (!isEnabled) return;
   const patterns =
     "cache-dependency-glob" in context.inputs ? listInput(context, "cache-dependency-glob") : dependencyFiles;
-  const key = cacheDependencies(context, {
+  const key = await cacheDependencies(context, {
     name: ["uv", context.input("python-version"), context.input("cache-suffix")].filter(Boolean).join("-"),
     directories: [path],
     files: patterns.map((pattern) =>

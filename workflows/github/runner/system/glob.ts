@@ -57,7 +57,7 @@ export function hashFiles(args: readonly string[], base: GlobBase): string {
 /** Loading the module takes several milliseconds, and most steps do not need it. */
 const sha256 = () => process.getBuiltinModule("node:crypto").createHash("sha256");
 
-function hashOf(path: string): Buffer {
+export function hashOf(path: string): Buffer {
   const hash = sha256();
   const buffer = Buffer.allocUnsafe(64 * 1024);
   const file = openSync(path, "r");
