@@ -46,7 +46,10 @@ export type StepOutcome = "success" | "failure" | "cancelled" | "skipped";
 
 /** What the runner has to do. `key` is the name of the main step in the job's status, and is unique within the job. */
 export type StepTask =
-  /** Prepares the job's directories and starts its services. This is always the first Run of a job. */
+  /**
+   * Prepares the job's directories and starts its services. This is always the first Run of a job. If `github.sha` is empty, the
+   * outputs `ref` and `commit` report the latest commit of `github.ref`.
+   */
   | {
       readonly phase: "setup";
       readonly services?: Json;

@@ -19,6 +19,7 @@ import { advanceJobs, type EffectOfJob, type Pass } from "./advance-jobs.ts";
 import { Budget, shortMessage } from "./budget.ts";
 import { GroupMemberships, hasTurn, whySuperseded } from "./concurrency/memberships.ts";
 import { valuesOf } from "./job-context.ts";
+import { withLatestCommit } from "./latest-commit.ts";
 import type { Ending } from "./observe-needs.ts";
 import { outputsSoFar, specObservers, workflowRunObservers } from "./observe-run.ts";
 import type { Seen } from "./seen.ts";
@@ -48,7 +49,8 @@ export function advance(seen: Seen, now: number): Advanced {
  * Runs the same pass, but yields after each job. Otherwise hundreds of instances that start at once would block the controller
  * for too long.
  */
-export function* advancing(seen: Seen, now: number): Work<Advanced> {
+export function* advancing(gathered: Seen, now: number): Work<Advanced> {
+  const seen = withLatestCommit(gathered);
   const before = restoreWorkflowRun(seen.run.status);
   const effects = new Map<string, Effect>();
   const add = (effect: Effect) => effects.set(JSON.stringify(effect), effect);

@@ -141,6 +141,26 @@ test.each([
   );
 });
 
+test("in a run of the latest commit, the first lookup applies to all jobs and called workflows", async () => {
+  const [ref, first, second] = ["refs/heads/main", "a".repeat(40), "b".repeat(40)];
+  const { request, secretsOf, status } = await run(
+    `jobs: {a: ${job("{id: s, if: github.sha, run: x}")}, b: ${job()}, c: {uses: ./called.yml}, d: ${job(undefined, "needs: a")}}`,
+    {
+      files: { "./called.yml": `on: workflow_call\njobs: {inner: ${job()}}` },
+      settings: { context: { ref, sha: "" } },
+      ends: {
+        "a/set-up-job": { outputs: { ref, commit: first } },
+        "b/set-up-job": { outputs: { ref, commit: second } },
+        "inner/set-up-job": { outputs: { ref, commit: "not a commit" } },
+      },
+    },
+  );
+  const commit = status?.trigger?.commit;
+  expect([first, second]).toContain(commit);
+  expect(["a/s", "b/s", "d/set-up-job", "inner/s"].map((key) => request(key).contexts.github.sha)).toEqual(Array(4).fill(commit));
+  expect([secretsOf("a/set-up-job"), secretsOf("d/set-up-job")]).toEqual([["GITHUB_TOKEN"], []]);
+});
+
 test("the titles of steps are evaluated with the values that the controller has", async () => {
   const titles = {
     "Test ${{ matrix.n > 1 && 'many' || 'one' }} on ${{ github.ref }}": "Test many on refs/heads/main",

@@ -100,6 +100,22 @@ test("the inputs of a schedule select the latest commit instead of the Workflow'
   expect(await github()).toMatchObject({ event_name: "schedule", sha: "", ref: "refs/heads/main", run_number: "1" });
 });
 
+test.each([
+  [{}, "a".repeat(40)],
+  [{ github_ref: "refs/heads/other" }, ""],
+])("after a Retry with the inputs %j, a run that has looked up its commit has the commit %j", async (inputs, sha) => {
+  const { stage, plane, github } = await start({ inputs: { github_sha: "" } });
+  await stage.exists();
+  await github();
+  const outputs = { ref: "refs/heads/main", commit: "a".repeat(40) };
+  const status = { phase: "Failed", reason: "ExitNonZero", attempt: 1, outputs } as const;
+  await plane.client.of(runs).update({ ...(await stage.child("a", "set-up-job")), status }, "status");
+  await stage.until(async () => (await stage.subject()).status?.phase === "Failed");
+  await stage.ask("Retry", { retry: { inputs } });
+  await stage.until(async () => (await stage.subject()).status?.attempt === 2);
+  expect(await github()).toMatchObject({ sha, run_attempt: "2" });
+});
+
 test("a run that an earlier release started keeps its ID", async () => {
   const { stage, plane, github } = await start();
   stage.loses = ({ verb, resource }) => verb === "update" && resource.startsWith("workflows");

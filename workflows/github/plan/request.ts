@@ -57,7 +57,8 @@ export function githubCall(input: GithubStepInput): RunnerCall {
   const defaults = { ...(image !== "" && { shell: "sh" }), ...plan.workflow.defaults?.run, ...form.defaults?.run };
   const shared = { github: contexts.github, vars: contexts.vars };
   const named = secretsIn([task, interrupted, env, defaults], scope);
-  const implied = mayReadToken(step, job) || interrupted !== undefined ? [githubToken] : [];
+  const looksUpCommit = step.phase === "setup" && contexts.github.sha === "";
+  const implied = looksUpCommit || mayReadToken(step, job) || interrupted !== undefined ? [githubToken] : [];
   const { sources: secrets, keys } = traceSecrets([...named, ...implied], run.secrets, shared);
   const request: StepRequest = {
     version: 1,

@@ -32,7 +32,8 @@ type Inputs = GithubValues["inputs"];
 export function githubValues(run: WorkflowRun, values: Inputs, workflow: WorkflowPlan, plan: GithubPlan): GithubValues {
   const { caller } = run.spec;
   const settings = caller?.settings ?? ownSettings(run, values, plan);
-  const { context = {}, vars = {} } = settings;
+  const { vars = {} } = settings;
+  const context = withCommit(settings.context ?? {}, run);
   const { inputs, literalInputs } = inputsOf(run, values, workflow, plan, { github: context, vars });
   const hasEventInputs = caller === undefined && Object.keys(inputs).length > 0;
   const eventInputs = Object.fromEntries(Object.entries(inputs).map(([name, value]) => [name, String(value)]));
@@ -41,6 +42,13 @@ export function githubValues(run: WorkflowRun, values: Inputs, workflow: Workflo
   const secrets = caller?.secrets ?? [];
   const githubRun = { plan, settings: { ...settings, context: github }, secrets, literalInputs, idOf };
   return { github, vars, inputs, githubRun };
+}
+
+/** In a run of the latest commit, the status has the commit as soon as a job has looked it up. */
+function withCommit(context: Readonly<Record<string, unknown>>, { status }: WorkflowRun): Record<string, unknown> {
+  const { ref, commit } = status?.trigger ?? {};
+  if (context.sha || commit === undefined || ref !== context.ref) return context;
+  return { ...context, sha: commit, workflow_sha: commit };
 }
 
 /** Applies the inputs that override members of `github` and `vars`. */

@@ -41,7 +41,7 @@ export async function runTask(
   try {
     prepareArtifacts(job);
     await cleanUpInterrupted(job, signal);
-    end = await perform(job, request.task, signal);
+    end = { outputs: await commitOutputs(job, signal), ...(await perform(job, request.task, signal)) };
   } catch (error) {
     reportFailure(job, error);
     end = { code: 1 };
@@ -61,6 +61,12 @@ export async function runTask(
   if (env.KRUNTIME_OUTPUTS !== undefined)
     writeFileSync(env.KRUNTIME_OUTPUTS, outputsFile(outputs, result, job.sensitive));
   return code;
+}
+
+async function commitOutputs(job: Job, signal: AbortSignal): Promise<SelectedOutputs["accepted"]> {
+  const [{ task, contexts }, source] = [job.request, job.inherited.RUNNER_SOURCE];
+  if (task.phase !== "setup" || contexts.github.sha !== "" || !contexts.github.ref || !source) return [];
+  return (await import("./latest-commit.ts")).latestCommit(job, source, signal);
 }
 
 const contextOf = (job: Job, signal: AbortSignal): StepContext => ({
