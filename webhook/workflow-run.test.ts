@@ -14,6 +14,8 @@ jobs: {a: {runs-on: b, steps: [{name: s, run: x}]}}`);
 const workflows: Readonly<Record<string, Workflow["spec"]>> = {
   release,
   imported: parse("{github: {}, jobs: {a: {github: {runs-on: b}, steps: [{id: s, github: {step: {run: x}}}]}}}"),
+  outer: parse("{jobs: {a: {uses: inner}}}"),
+  inner: parse("{jobs: {a: {uses: imported}}}"),
   broken: parse("{jobs: {a: {runs-on: b, needs: [b], steps: [{name: s, run: x}]}}}"),
   unready: parse("{jobs: {a: {runs-on: b, steps: [{name: s, uses: later}]}}}"),
   circle: parse("{jobs: {a: {uses: circle}}}"),
@@ -62,6 +64,7 @@ test.each([
   ["imported", { sha: "c0ffee" }, /"admitted"/],
   ["imported", { Token: "made-up" }, /must not contain a token.*workflow-secrets/],
   ["imported", { event: "x".repeat(140_000) }, /the limit is 131072/],
+  ["outer", { sha: "c0ffee" }, /"admitted"/],
   ["release", {}, /only a run of a GitHub workflow/],
 ])("the GitHub context of a run of %s is checked (%#)", async (name, context, expected) => {
   const inputs = name === "release" ? { version: "1" } : {};

@@ -2,10 +2,11 @@ import { jsonBytes } from "#api/json.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, workflowSecrets } from "#api/labels.ts";
 import { forbidden, invalid, tooLong } from "#api/validation/rule.ts";
+import { type TemplateFinder, usedBy } from "#workflows/collect-templates.ts";
 import { findingErrors } from "#workflows/compile-workflow.ts";
 import { type FieldError, formatErrors } from "#workflows/field-error.ts";
 import { inputValues } from "#workflows/inputs.ts";
-import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
+import { type Compiled, callOf, type WorkflowPlan } from "#workflows/plan.ts";
 import { artifactWarnings } from "./artifact-warnings.ts";
 import { changedByYaml } from "./changed-by-yaml.ts";
 import type { Check } from "./check.ts";
@@ -29,7 +30,7 @@ export const checkWorkflowRun: Check<WorkflowRun> = async (
   if (errors.length > 0) return verdictOf(errors);
   const compiled = await compileWorkflowRun(object, namespace, lookups);
   if (compiled?.ok === false) return verdictOf(compiled.errors);
-  const contextErrors = githubContextErrors(object, compiled?.plan);
+  const contextErrors = await githubContextErrors(object, compiled?.plan, (name) => lookups.workflow(namespace, name));
   if (contextErrors.length > 0) return verdictOf(contextErrors);
   const warnings = compiled === undefined ? [] : await artifactWarnings(compiled.plan, namespace, lookups);
   return verdictOf([], [...changedByYaml(object.spec), ...warnings]);
@@ -38,10 +39,24 @@ export const checkWorkflowRun: Check<WorkflowRun> = async (
 /** Every step receives the context, so it must leave space for the step in a Run. */
 const maxContextBytes = 128 * 1024;
 
-function githubContextErrors({ spec: { github } }: WorkflowRun, plan: WorkflowPlan | undefined): FieldError[] {
+type FindWorkflow = TemplateFinder["workflow"];
+
+async function callsGithub(plan: WorkflowPlan, find: FindWorkflow): Promise<boolean> {
+  const names = new Set([...plan.jobs.values()].flatMap((job) => callOf(job)?.workflow ?? []));
+  for (const name of names) {
+    const { github, jobs = {} } = (await find(name))?.spec ?? {};
+    if (github !== undefined) return true;
+    for (const called of usedBy(jobs).workflows) names.add(called);
+  }
+  return false;
+}
+
+async function githubContextErrors({ spec: { github } }: WorkflowRun, plan: WorkflowPlan | undefined, find: FindWorkflow): Promise<FieldError[]> {
   if (github === undefined) return [];
-  if (plan?.github === undefined)
-    return [forbidden("spec.github", "only a run of a GitHub workflow can have this field", "Remove it.")];
+  if (plan === undefined || (plan.github === undefined && !(await callsGithub(plan, find)))) {
+    const message = "only a run of a GitHub workflow, or of a Workflow that calls one, can have this field";
+    return [forbidden("spec.github", message, "Remove it.")];
+  }
   const path = "spec.github.context";
   if (Object.keys(github.context).some((name) => name.toLowerCase() === "token")) {
     const advice = `Add the key GITHUB_TOKEN to Secret ${workflowSecrets} instead.`;

@@ -15,4 +15,5 @@ export const compileDialect = (
 /** Whether the runs of a workflow have numbers, which cost a write to the Workflow's status. */
 export const hasRunNumbers = (spec: WorkflowSpec): boolean => spec.github !== undefined;
 
+export { withRootContext } from "./github/plan/root-context.ts";
 export { withRunNumbers } from "./github/plan/run-numbers.ts";

@@ -49,7 +49,9 @@ test("a WorkflowRun in the files gets the commit, and --set overrides it", async
   expect(run).toMatchObject({ github: { context: { sha: "c0ffee" } }, inputs: { github_sha: "other" } });
 });
 
-test("a GitHub workflow that a kruntimes workflow calls runs the submitted commit", async () => {
-  const { stored } = await submit("c0ffee", "topic", {}, ["/src/native.yaml", "/src/called.yml"]);
-  expect(stored.called?.github?.settings?.context?.sha).toBe("c0ffee");
+test("a GitHub workflow that a kruntimes workflow calls gets its commit from the run", async () => {
+  const { stored, run } = await submit("c0ffee", "topic", {}, ["/src/native.yaml", "/src/called.yml"]);
+  expect(stored.called?.github?.settings?.context?.sha).toBe("");
+  expect(run.github?.context).toMatchObject({ sha: "c0ffee", ref: "refs/heads/topic" });
+  expect(run.github?.context).not.toHaveProperty("workflow");
 });

@@ -1,36 +1,50 @@
 /** Moves the event and the commit from the Workflows to their runs, because a cluster keeps a Workflow for later runs. */
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
+import { workflows } from "#api/resources.ts";
 import { overrideValue } from "#workflows/github/plan/run-values.ts";
 import type { Manifest } from "../manifests/manifest.ts";
 import { entries, member } from "../manifests/members.ts";
 import type { Execution, Plan } from "../manifests/plan.ts";
 
 export function withEventsInRuns({ definitions, executions }: Plan): Plan {
-  // A kruntimes job passes no event, so the GitHub workflow that it calls must keep the submitted commit.
-  const calledByNative = [...definitions, ...executions]
-    .filter(({ object }) => member(object.spec, "github") === undefined)
-    .flatMap(({ object }) => entries(member(object.spec, "jobs")).map(([, job]) => member(job, "uses")));
-  const moved = definitions.filter(
-    ({ defaultContext, object }) => defaultContext !== undefined && !calledByNative.includes(object.metadata.name),
-  );
+  const kept = new Set<Manifest>();
+  const runs = executions.map((execution): Execution => {
+    // A manifest that specifies an event keeps it.
+    if (execution.kind === "Run" || execution.object.spec.github !== undefined) return execution;
+    const { metadata, spec } = execution.object;
+    const inNamespace = definitions.filter(({ object }) => object.metadata.namespace === metadata.namespace);
+    const [first, ...others] = githubWorkflowsOf(spec, inNamespace);
+    if (first === undefined) return execution;
+    if (first.object.metadata.name === spec.workflowRef?.name)
+      return { ...execution, object: { ...execution.object, spec: runSpec(spec, first) } };
+    const { workflow: _, workflow_ref: __, ...context } = contextOf(first);
+    // A run has only one commit, so the workflows of other repositories must store theirs.
+    for (const other of others) if (contextOf(other).repository !== context.repository) kept.add(other);
+    return { ...execution, object: { ...execution.object, spec: { ...spec, github: { context } } } };
+  });
+  const isMoved = (manifest: Manifest) => manifest.defaultContext !== undefined && !kept.has(manifest);
   return {
     definitions: definitions.map((manifest) =>
-      moved.includes(manifest) ? { ...manifest, object: { ...manifest.object, spec: storedSpec(manifest) } } : manifest,
+      isMoved(manifest) ? { ...manifest, object: { ...manifest.object, spec: storedSpec(manifest) } } : manifest,
     ),
-    executions: executions.map((execution): Execution => {
-      if (execution.kind === "Run") return execution;
-      const { metadata, spec } = execution.object;
-      const workflow = moved.find(
-        ({ object }) =>
-          object.metadata.name === member(spec, "workflowRef", "name") &&
-          object.metadata.namespace === metadata.namespace,
-      );
-      // A manifest that specifies an event keeps it.
-      if (workflow === undefined || spec.github !== undefined) return execution;
-      return { ...execution, object: { ...execution.object, spec: runSpec(spec, workflow) } };
-    }),
+    executions: runs,
   };
+}
+
+const contextOf = ({ object }: Manifest) => (object.spec as WorkflowSpec).github?.settings?.context ?? {};
+
+/** Returns the submitted GitHub workflows that a run executes, directly or through the jobs of kruntimes Workflows. */
+function githubWorkflowsOf(spec: WorkflowRunSpec, definitions: readonly Manifest[]): Manifest[] {
+  const calledBy = (caller: unknown) => entries(member(caller, "jobs")).map(([, job]) => member(job, "uses"));
+  const names = new Set<unknown>([spec.workflowRef?.name, ...calledBy(spec)]);
+  const found: Manifest[] = [];
+  for (const name of names) {
+    const workflow = definitions.find(({ resource, object }) => resource.kind === workflows.kind && object.metadata.name === name);
+    if (workflow?.defaultContext !== undefined) found.push(workflow);
+    else for (const called of calledBy(workflow?.object.spec)) names.add(called);
+  }
+  return found;
 }
 
 function storedSpec({ object, defaultContext }: Manifest): WorkflowSpec {
@@ -49,14 +63,14 @@ function storedSpec({ object, defaultContext }: Manifest): WorkflowSpec {
 
 /** The run also gets the inputs that differ from the stored defaults, so that searches and a Retry see its real values. */
 function runSpec(spec: WorkflowRunSpec, workflow: Manifest): WorkflowRunSpec {
-  const { github, inputs = {} } = workflow.object.spec as WorkflowSpec;
+  const { inputs = {} } = workflow.object.spec as WorkflowSpec;
   const stored = storedSpec(workflow).inputs;
   const own = Object.entries(inputs).flatMap(([name, { default: value }]) =>
     value === stored?.[name]?.default ? [] : [[name, value]],
   );
   return {
     ...spec,
-    github: { context: github?.settings?.context ?? {} },
+    github: { context: contextOf(workflow) },
     inputs: { ...Object.fromEntries(own), ...spec.inputs },
   };
 }

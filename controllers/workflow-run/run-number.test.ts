@@ -125,10 +125,14 @@ test("a run that an earlier release started keeps its ID", async () => {
   expect(await github()).toMatchObject({ run_id: run.metadata.uid, run_number: "1", sha: "abc" });
 });
 
-test("a GitHub workflow that a kruntimes workflow calls has a numeric ID", async () => {
-  const { stage, plane } = await start({ workflowRef: { name: "native" } });
+test.each([
+  [undefined, "abc"],
+  [{ sha: "own" }, "own"],
+  [{ sha: "own", repository: "another/one" }, "abc"],
+])("a GitHub workflow that a kruntimes run with the context %j calls has the commit %s, and a numeric ID", async (context, sha) => {
+  const { stage, plane } = await start({ workflowRef: { name: "native" }, ...(context && { github: { context } }) });
   await stage.exists();
   const first = async () => (await plane.client.of(runs).list({ namespace })).items[0]?.spec.source?.inline;
   await plane.until(async () => (await first()) !== undefined);
-  expect(requestIn((await first()) ?? "").contexts.github.run_id).toMatch(/^\d+$/);
+  expect(requestIn((await first()) ?? "").contexts.github).toMatchObject({ sha, run_id: expect.stringMatching(/^\d+$/) });
 });

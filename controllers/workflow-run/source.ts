@@ -21,7 +21,7 @@ import {
   usedBy,
 } from "#workflows/collect-templates.ts";
 import { compilingWorkflow } from "#workflows/compile-workflow.ts";
-import { hasRunNumbers, withRunNumbers } from "#workflows/dialects.ts";
+import { hasRunNumbers, withRootContext, withRunNumbers } from "#workflows/dialects.ts";
 import type { Templates, WorkflowPlan } from "#workflows/plan.ts";
 import { inputsOfRun } from "#workflows/run-inputs.ts";
 import { withStepLimit } from "#workflows/run-size.ts";
@@ -204,5 +204,6 @@ function specOf(run: WorkflowRun, root: WorkflowRun, snapshot: Snapshot): Spec |
   const { jobs, workflowRef } = run.spec;
   if (jobs !== undefined) return { jobs };
   if (run === root) return snapshot.workflow?.spec;
-  return snapshot.workflows.find(({ name }) => name === workflowRef?.name)?.spec;
+  const called = snapshot.workflows.find(({ name }) => name === workflowRef?.name)?.spec;
+  return called && withRootContext(called, root);
 }
