@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { allowSubstitution, shell, TestJob, temporaryDirectory, writeFiles } from "../testing/job.ts";
 import { printing } from "../testing/registry.ts";
+import { rustMinorAt } from "../tools/versions.ts";
 
 /** Returns a job whose user has these files in the home directory, with `bin` as the only directory on `PATH`. */
 function jobWith(files: Record<string, string>, env: Record<string, string> = allowSubstitution): TestJob {
@@ -56,7 +57,9 @@ test("setup-php warns about another version and about extensions", async () => {
   ]);
 });
 
-/** A rustup that can install only `beta`, and a `rustc` that runs the default toolchain. */
+const nightly = `1.${rustMinorAt(Date.now()) + 2}.0-nightly`;
+
+/** A rustup that can install only `beta`, and a `rustc` that runs the default toolchain. The installed `stable` is outdated. */
 function rustJob(env?: Record<string, string>): TestJob {
   const toolchain = (name: string, version: string) => ({
     [`.rustup/toolchains/${name}-host/bin/rustc`]: printing(`rustc ${version}`),
@@ -66,7 +69,7 @@ function rustJob(env?: Record<string, string>): TestJob {
     {
       ...toolchain("stable", "1.80.1"),
       ...toolchain("nightly-2020-01-01", "1.42.0-nightly"),
-      ...toolchain("nightly", "1.82.0-nightly"),
+      ...toolchain("nightly", nightly),
       ".rustup/settings.toml": "stable-host",
       "bin/rustc":
         '#!/bin/bash\nexec "$RUSTUP_HOME/toolchains/$(/usr/bin/tail -1 "$RUSTUP_HOME/settings.toml")/bin/rustc"',
@@ -81,18 +84,18 @@ function rustJob(env?: Record<string, string>): TestJob {
 }
 
 test.each([
-  ["nightly", { components: "clippy" }, "1.82.0-nightly", undefined],
+  ["nightly", { components: "clippy" }, nightly, undefined],
   ["master", { toolchain: "nightly-2020-01-01" }, "1.42.0-nightly", undefined],
   ["1.80", {}, "1.80.1", undefined],
   ["beta", {}, "1.81.0-beta", undefined],
-  ["stable", {}, "1.80.1", "the installed stable Rust is 1.80.1"],
+  ["stable", {}, "1.80.1", "stable Rust is outdated: rustup could not install it (no network). The job uses Rust 1.80.1"],
   [
     "1.70.0",
     {},
     "1.80.1",
     "Rust 1.70.0 is not available: rustup could not install it (no network). The job uses Rust 1.80.1",
   ],
-  ["nightly", { components: "miri", targets: "wasm32-wasip1" }, "1.82.0-nightly", "lacks miri, wasm32-wasip1"],
+  ["nightly", { components: "miri", targets: "wasm32-wasip1" }, nightly, "lacks miri, wasm32-wasip1"],
 ])(
   "rust-toolchain@%s with %j selects %s without changing the user's toolchains",
   async (ref, inputs, version, warning) => {
@@ -108,12 +111,27 @@ test.each([
   },
 );
 
+test("an outdated channel is updated", async () => {
+  const job = rustJob({});
+  writeFiles(`${job.env.RUNNER_USER_HOME}/.rustup/toolchains`, {
+    "beta-host/bin/rustc": printing("rustc 1.2.0-beta"),
+    "beta-host/lib/rustlib/components": "",
+  });
+  expect((await job.uses("dtolnay/rust-toolchain@beta")).warnings).toEqual([]);
+  expect(job.run("rustc")).toBe("rustc 1.81.0-beta");
+});
+
+test("without rustup, an outdated stable Rust fails the step", async () => {
+  const job = jobWith({ "bin/rustc": printing("rustc 1.63.0") }, {});
+  await expect(job.uses("dtolnay/rust-toolchain@stable")).rejects.toThrow("stable Rust is outdated");
+});
+
 test("actions-rs/toolchain changes the default only on request", async () => {
   const job = rustJob();
   await job.uses("actions-rs/toolchain@v1", { toolchain: "nightly" });
   expect(job.run("rustc")).toBe("rustc 1.80.1");
   await job.uses("actions-rs/toolchain@v1", { toolchain: "nightly", default: "true" });
-  expect(job.run("rustc")).toBe("rustc 1.82.0-nightly");
+  expect(job.run("rustc")).toBe(`rustc ${nightly}`);
 });
 
 test("without rustup, nightly Rust becomes the machine's Rust with a warning", async () => {
@@ -147,6 +165,7 @@ test.each([
 test.each([
   ["1.70.0", {}, "Rust 1.70.0 is not available: rustup could not install it (no network)"],
   ["nightly", { components: "miri" }, "Rust nightly lacks miri"],
+  ["stable", {}, "the installed stable Rust is outdated"],
 ])("rust-toolchain@%s with %j fails if rustup cannot install it", async (ref, inputs, error) => {
   await expect(rustJob({}).uses(`dtolnay/rust-toolchain@${ref}`, inputs)).rejects.toThrow(error);
 });

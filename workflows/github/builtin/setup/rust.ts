@@ -93,8 +93,8 @@ async function provide(context: BuiltInContext, request: RustRequest): Promise<s
   }
   const home = useJobRustupHome(context);
   const installed = await findToolchain(context, home, toolchain);
-  if (installed !== undefined && missingParts(installed.directory, request).length === 0) {
-    warnIfOutdated(context, toolchain, installed.version);
+  const missing = installed === undefined ? [] : missingParts(installed.directory, request);
+  if (installed !== undefined && missing.length === 0 && !isOutdated(toolchain, installed.version)) {
     context.log(`Using Rust ${installed.version}`);
     return basename(installed.directory);
   }
@@ -104,8 +104,11 @@ async function provide(context: BuiltInContext, request: RustRequest): Promise<s
   const reason = `rustup could not install it (${/^error: (.*?)(: | to '|$)/m.exec(stderr)?.[1]?.slice(0, 200) ?? `exit code ${code}`})`;
   const advice = "Check RUSTUP_DIST_SERVER, or install the toolchain on the machine.";
   if (installed !== undefined) {
-    const problem = `Rust ${toolchain} lacks ${missingParts(installed.directory, request).join(", ")}: ${reason}.`;
-    substituteOrFail(context, problem, "the incomplete toolchain", advice);
+    const [problem, substitute] =
+      missing.length > 0
+        ? [`Rust ${toolchain} lacks ${missing.join(", ")}`, "the incomplete toolchain"]
+        : [`the installed ${toolchain} Rust is outdated`, `Rust ${installed.version}`];
+    substituteOrFail(context, `${problem}: ${reason}.`, substitute, advice);
     return basename(installed.directory);
   }
   const [substitute] = await findInstalled(context, "rustc");
@@ -156,13 +159,10 @@ function missingParts(directory: string, { components, targets }: RustRequest): 
   ];
 }
 
-/** GitHub updates `stable` in every job. One release of slack covers the days around a release date. */
-function warnIfOutdated(context: BuiltInContext, toolchain: string, version: string): void {
-  const current = rustMinorAt(Date.now());
-  if (toolchain !== "stable" || satisfies(version, `>=1.${current - 1}`)) return;
-  context.warning(
-    `the installed stable Rust is ${version}, but the current release is 1.${current}. Update it with "rustup update".`,
-  );
+/** GitHub updates a channel in every job. A week of slack covers the days around a release date. */
+function isOutdated(toolchain: string, version: string): boolean {
+  const ahead = ["stable", "beta", "nightly"].indexOf(toolchain);
+  return ahead >= 0 && Number(version.split(".")[1]) < rustMinorAt(Date.now() - 7 * 86_400_000) + ahead;
 }
 
 /** Without rustup, the machine has one toolchain at most. */
@@ -175,7 +175,9 @@ async function useOnlyToolchain(context: BuiltInContext, request: RustRequest): 
     accepts: ({ version }) => version.includes(`-${toolchain}`) || satisfies(version, toolchain.replace("stable", "*")),
     advice: "Install rustup, or use a Runtime whose image has it.",
   });
-  warnIfOutdated(context, toolchain, version);
+  // selectTool has already reported a toolchain of another channel.
+  if (version.includes("-") === (toolchain !== "stable") && isOutdated(toolchain, version))
+    substituteOrFail(context, `the installed ${toolchain} Rust is outdated.`, `Rust ${version}`, "Install rustup.");
   const missing = missingParts((await outputOf(context, "rustc", ["--print", "sysroot"])) ?? "/", request);
   if (missing.length > 0)
     context.warning(`Rust ${version} might lack ${missing.join(", ")}, and the machine has no rustup.`);
