@@ -51,7 +51,11 @@ async function callsGithub(plan: WorkflowPlan, find: FindWorkflow): Promise<bool
   return false;
 }
 
-async function githubContextErrors({ spec: { github } }: WorkflowRun, plan: WorkflowPlan | undefined, find: FindWorkflow): Promise<FieldError[]> {
+async function githubContextErrors(
+  { spec: { github } }: WorkflowRun,
+  plan: WorkflowPlan | undefined,
+  find: FindWorkflow,
+): Promise<FieldError[]> {
   if (github === undefined) return [];
   if (plan === undefined || (plan.github === undefined && !(await callsGithub(plan, find)))) {
     const message = "only a run of a GitHub workflow, or of a Workflow that calls one, can have this field";

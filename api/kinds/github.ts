@@ -90,5 +90,8 @@ export const WorkflowRunGithub = Type.Object(
         "Members of the `github` context, such as `sha`, `ref`, `event_name` and `event`. They replace the members in the Workflow. At most 128 KiB.",
     }),
   },
-  { description: "The event and the commit of this run, if its Workflow was imported from GitHub Actions or calls such a Workflow." },
+  {
+    description:
+      "The event and the commit of this run, if its Workflow was imported from GitHub Actions or calls such a Workflow.",
+  },
 );

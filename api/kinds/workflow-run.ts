@@ -324,7 +324,9 @@ export const Trigger = Type.Object(
     runNumber: triggerFact("Value of `github.run_number`."),
     event: triggerFact("Name of the event, such as `push`."),
     ref: triggerFact("Full name of the branch or tag."),
-    commit: triggerFact("ID of the commit. If the run uses the latest commit of `ref`, it is set when the first job has started."),
+    commit: triggerFact(
+      "ID of the commit. If the run uses the latest commit of `ref`, it is set when the first job has started.",
+    ),
     actor: triggerFact("Value of `github.actor`."),
   },
   { description: "The event and the commit of the current attempt. Only set for a GitHub workflow." },

@@ -40,7 +40,9 @@ function githubWorkflowsOf(spec: WorkflowRunSpec, definitions: readonly Manifest
   const names = new Set<unknown>([spec.workflowRef?.name, ...calledBy(spec)]);
   const found: Manifest[] = [];
   for (const name of names) {
-    const workflow = definitions.find(({ resource, object }) => resource.kind === workflows.kind && object.metadata.name === name);
+    const workflow = definitions.find(
+      ({ resource, object }) => resource.kind === workflows.kind && object.metadata.name === name,
+    );
     if (workflow?.defaultContext !== undefined) found.push(workflow);
     else for (const called of calledBy(workflow?.object.spec)) names.add(called);
   }

@@ -137,7 +137,7 @@ test.each([
   const scopes = [...started].map(([key, { spec }]) => [key, spec.mode?.task?.cache?.scopes]);
   const all = expected.map((ref) => `https://example.com/a/b ${ref}`);
   expect(scopes.filter(([, one]) => one !== undefined)).toEqual(
-    ["a/c", "a/own", "a/post-c", "a/complete-job"].map((key) => [key, all]),
+    ["a/c", "a/own", "a/post-own", "a/post-c", "a/complete-job"].map((key) => [key, all]),
   );
 });
 
@@ -157,7 +157,9 @@ test("in a run of the latest commit, the first lookup applies to all jobs and ca
   );
   const commit = status?.trigger?.commit;
   expect([first, second]).toContain(commit);
-  expect(["a/s", "b/s", "d/set-up-job", "inner/s"].map((key) => request(key).contexts.github.sha)).toEqual(Array(4).fill(commit));
+  expect(["a/s", "b/s", "d/set-up-job", "inner/s"].map((key) => request(key).contexts.github.sha)).toEqual(
+    Array(4).fill(commit),
+  );
   expect([secretsOf("a/set-up-job"), secretsOf("d/set-up-job")]).toEqual([["GITHUB_TOKEN"], []]);
 });
 

@@ -14,7 +14,9 @@ export function withLatestCommit(seen: Seen): Seen {
   if (run.status === undefined || trigger?.ref === undefined || trigger.commit !== undefined) return seen;
   const answers = [...triggersOfRelatives(seen), ...outputsOfSetup(seen)];
   // A Retry can change the ref, and user code can write the outputs.
-  const commit = answers.find(({ ref, commit = "" }) => ref === trigger.ref && /^[0-9a-f]{40,64}$/.test(commit))?.commit;
+  const commit = answers.find(
+    ({ ref, commit = "" }) => ref === trigger.ref && /^[0-9a-f]{40,64}$/.test(commit),
+  )?.commit;
   if (commit === undefined) return seen;
   return { ...seen, run: { ...run, status: { ...run.status, trigger: { ...trigger, commit } } } };
 }
@@ -27,7 +29,7 @@ function triggersOfRelatives({ run, relatives }: Seen): Trigger[] {
 }
 
 const outputsOfSetup = ({ runs }: Seen): Trigger[] =>
-  [...runs.values()].flatMap((found) =>
+  [...runs.values()].flatMap((found): Trigger | [] =>
     found.kind === "owned" && found.object.metadata.labels?.[labels.step] === setupStep
       ? (found.object.status?.outputs ?? [])
       : [],

@@ -129,10 +129,16 @@ test.each([
   [undefined, "abc"],
   [{ sha: "own" }, "own"],
   [{ sha: "own", repository: "another/one" }, "abc"],
-])("a GitHub workflow that a kruntimes run with the context %j calls has the commit %s, and a numeric ID", async (context, sha) => {
-  const { stage, plane } = await start({ workflowRef: { name: "native" }, ...(context && { github: { context } }) });
-  await stage.exists();
-  const first = async () => (await plane.client.of(runs).list({ namespace })).items[0]?.spec.source?.inline;
-  await plane.until(async () => (await first()) !== undefined);
-  expect(requestIn((await first()) ?? "").contexts.github).toMatchObject({ sha, run_id: expect.stringMatching(/^\d+$/) });
-});
+])(
+  "a GitHub workflow that a kruntimes run with the context %j calls has the commit %s, and a numeric ID",
+  async (context, sha) => {
+    const { stage, plane } = await start({ workflowRef: { name: "native" }, ...(context && { github: { context } }) });
+    await stage.exists();
+    const first = async () => (await plane.client.of(runs).list({ namespace })).items[0]?.spec.source?.inline;
+    await plane.until(async () => (await first()) !== undefined);
+    expect(requestIn((await first()) ?? "").contexts.github).toMatchObject({
+      sha,
+      run_id: expect.stringMatching(/^\d+$/),
+    });
+  },
+);

@@ -503,7 +503,7 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                 github:
-                  description: The event and the commit of this run, if its Workflow was imported from GitHub Actions.
+                  description: The event and the commit of this run, if its Workflow was imported from GitHub Actions or calls such a Workflow.
                   type: object
                   required:
                     - context
@@ -699,7 +699,7 @@ spec:
                       type: string
                       maxLength: 256
                     commit:
-                      description: ID of the commit. Not set if the run uses the latest commit of `ref`.
+                      description: ID of the commit. If the run uses the latest commit of `ref`, it is set when the first job has started.
                       type: string
                       maxLength: 256
                     actor:

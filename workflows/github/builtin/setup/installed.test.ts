@@ -88,7 +88,12 @@ test.each([
   ["master", { toolchain: "nightly-2020-01-01" }, "1.42.0-nightly", undefined],
   ["1.80", {}, "1.80.1", undefined],
   ["beta", {}, "1.81.0-beta", undefined],
-  ["stable", {}, "1.80.1", "stable Rust is outdated: rustup could not install it (no network). The job uses Rust 1.80.1"],
+  [
+    "stable",
+    {},
+    "1.80.1",
+    "stable Rust is outdated: rustup could not install it (no network). The job uses Rust 1.80.1",
+  ],
   [
     "1.70.0",
     {},

@@ -10,11 +10,16 @@ test("the first step of a run without a commit looks up its branch or tag, and w
   const commits = "git commit -q --allow-empty -m one; git tag -am v1 v1; git commit -q --allow-empty -m two";
   const [tagged, latest] = shell(directory, `git init -qb main; ${commits}; git rev-parse HEAD~ HEAD`).split("\n");
   const setup = (ref: string, sha = "") =>
-    testJob({ env: { RUNNER_SOURCE: `file://${directory}` }, contexts: { github: { ref, sha } } }).task({ phase: "setup" });
+    testJob({ env: { RUNNER_SOURCE: `file://${directory}` }, contexts: { github: { ref, sha } } }).task({
+      phase: "setup",
+    });
   expect((await setup("refs/heads/main")).outputs).toEqual({ ref: "refs/heads/main", commit: latest });
   expect((await setup("refs/tags/v1")).outputs.commit).toBe(tagged);
   expect((await setup("refs/heads/main", "abc")).outputs).toEqual({});
-  expect(await setup("refs/heads/x")).toMatchObject({ code: 0, result: { warnings: [expect.stringContaining("github.sha")] } });
+  expect(await setup("refs/heads/x")).toMatchObject({
+    code: 0,
+    result: { warnings: [expect.stringContaining("github.sha")] },
+  });
 }, 60_000);
 
 test("the lookup sends the token only to the repository's server", async () => {

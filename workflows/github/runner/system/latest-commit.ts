@@ -30,6 +30,8 @@ export async function latestCommit(job: Job, source: string, signal: AbortSignal
   const [commit] = lines.findLast(([, found]) => found === name || found === `${name}^{}`) ?? [];
   if (commit !== undefined) return Object.entries({ ref: String(ref), commit });
   if (!isLocal)
-    job.warn(`github.sha can be empty, because Git could not find ${ref}. For a private repository, provide GITHUB_TOKEN.`);
+    job.warn(
+      `github.sha can be empty, because Git could not find ${ref}. For a private repository, provide GITHUB_TOKEN.`,
+    );
   return [];
 }
