@@ -40,7 +40,10 @@ export interface LogStore {
   delete(runUid: string): Promise<void>;
 }
 
-/** Stores the objects that make up the caches of this cluster and namespace. They belong to no Run. */
+/**
+ * Stores the objects that make up the caches of this cluster and namespace. They belong to no Run. A name can have 200 bytes,
+ * because versitygw cannot replace an object whose name is close to the file system's limit.
+ */
 export interface CacheStore {
   /** As {@link ArtifactStore.put}. */
   put(name: string, bytes: AsyncIterable<Uint8Array>, options: PutOptions): Promise<Pick<StoredArtifact, "digest">>;

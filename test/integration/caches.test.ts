@@ -128,6 +128,11 @@ test("the sweep removes expired entries and the remains of failed saves, and app
   expect(await store.list()).toMatchObject([{ name: "running.data" }]);
 });
 
+test("the names of an entry with the longest key fit into every store", () => {
+  for (const name of objectsOf(entryId(groupOf("s", "v"), "k".repeat(512), clock.now(), random.uuid())))
+    expect(name.length).toBeLessThanOrEqual(200);
+});
+
 test("the number of entries is limited", () => {
   const ids = Array.from({ length: maxEntries + 1 }, (_, index) => entryId(groupOf("s", "v"), `${index}`, index, "u"));
   const objects = ids.flatMap((id, modifiedAt) => objectsOf(id).map((name) => ({ name, sizeBytes: 0, modifiedAt })));

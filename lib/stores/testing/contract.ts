@@ -229,7 +229,7 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       const subject = await make();
       const store = subject.open(owner);
       const { caches } = store;
-      const name = "n".repeat(250);
+      const name = "n".repeat(200);
       expect(await caches.list()).toEqual([]);
       await caches.put(name, stream("old"), { maxBytes });
       expect(await caches.put(name, stream("second"), { maxBytes })).toMatchObject({ digest: digestOf("second") });

@@ -29,7 +29,7 @@ export const groupOf = (scope: string, version: string): string =>
 export const hashOfKey = (key: string): string => sha256(key).slice(0, 24);
 
 /** A whole key is too long for a file name, but its start spares a search by prefix from reading most records. */
-export const startOfKey = (key: string): string => Buffer.from(key).toString("hex", 0, 80);
+export const startOfKey = (key: string): string => Buffer.from(key).toString("hex", 0, 56);
 
 export const entryId = (group: string, key: string, savedAt: number, uuid: string): string =>
   [group, hashOfKey(key), Math.floor(savedAt), sha256(uuid).slice(0, 12), startOfKey(key)].join("-");
