@@ -251,6 +251,7 @@ const workflow = {
     "See the status message for the API server's response.",
   ],
   RunCompleted: ["All jobs completed successfully.", "No action is needed."],
+  Failed: ["The object failed without a more specific reason.", "See the status message for the cause."],
   InProgress: ["The object has not finished or become ready yet.", "No action is needed."],
   WorkspaceCapacity: ["A job is waiting for its workspace to become available.", "Check the Runtime's Pods."],
   WorkspaceAvailable: ["The workspaces of all running jobs are available.", "No action is needed."],
@@ -405,7 +406,69 @@ const template = {
   Invalid: ["The Workflow or Action is invalid.", "Correct the field that is mentioned in the status message."],
 } as const;
 
-const groups = { failures, waiting, runProgress, rollout, batch, workspace, workflow, action, pool, template } as const;
+/** The reasons that appear only in Events. */
+const event = {
+  PodLost: ["The Run's Pod was lost before the Run started, so the Run is rescheduled.", "No action is needed."],
+  FailedCreate: [
+    "The controller could not store a revision of the Function.",
+    "See the Event's message for the cause.",
+  ],
+  JobDetailsLost: [
+    "A ControllerRevision that stores the jobs of a large WorkflowRun was deleted or replaced, so the run cannot continue.",
+    "Delete the run with krt delete workflowrun/NAME, and start a new run.",
+  ],
+  NotArchived: [
+    "The WorkflowRun was deleted before the archive could store it.",
+    "Check the archive's database with krt doctor, so that later runs are archived.",
+  ],
+  PartlyArchived: [
+    "Parts of the WorkflowRun were deleted before it was archived.",
+    "See the Event's message for the missing parts, and do not delete the Runs of a WorkflowRun separately.",
+  ],
+  DeprecatedField: [
+    "Someone set spec.suspend or spec.shutdown after the WorkflowRun had started, which is deprecated.",
+    "Create a WorkflowAction instead, for example with krt workflow suspend NAME.",
+  ],
+  WorkflowActionApplied: ["A WorkflowAction was applied to the WorkflowRun.", "No action is needed."],
+  WorkflowActionSucceeded: ["The WorkflowAction succeeded.", "No action is needed."],
+  WorkflowActionFailed: ["The WorkflowAction was rejected.", "Look up the reason at the start of the Event's message."],
+  CertificateExpiring: [
+    "The certificate of a kruntimes component has expired or expires soon.",
+    "Replace the certificate's Secret, as the Event's message describes.",
+  ],
+} as const;
+
+/** The reasons that only the Pods of a local cluster have. */
+const localPod = {
+  ClaimNotFound: ["The Pod mounts a PersistentVolumeClaim that does not exist.", "Create the PersistentVolumeClaim."],
+  UnsupportedVolume: [
+    "The local cluster cannot provide one of the Pod's volumes.",
+    "See the Pod's status message for an alternative, or use a Kubernetes cluster.",
+  ],
+  UnsupportedContainer: [
+    "The Pod has an additional container, and the local cluster cannot run images.",
+    "Remove the container, or use a Kubernetes cluster.",
+  ],
+  UnsupportedVariable: [
+    "An environment variable of the Pod has a source that the local cluster does not support.",
+    "Use value or fieldRef, or use a Kubernetes cluster.",
+  ],
+} as const;
+
+const groups = [
+  failures,
+  waiting,
+  runProgress,
+  rollout,
+  batch,
+  workspace,
+  workflow,
+  action,
+  pool,
+  template,
+  event,
+  localPod,
+];
 
 export type RunFailureReason = keyof typeof failures;
 export type WaitingReason = keyof typeof waiting | "WorkspaceLost";
@@ -419,7 +482,9 @@ export type Reason =
   | keyof typeof workflow
   | keyof typeof action
   | keyof typeof pool
-  | keyof typeof template;
+  | keyof typeof template
+  | keyof typeof event
+  | keyof typeof localPod;
 
 /** All failure reasons of an attempt. */
 export const runFailureReasons = Object.keys(failures) as RunFailureReason[];
@@ -452,6 +517,8 @@ export const reasonGroups: readonly { readonly title: string; readonly reasons: 
   { title: "WorkflowAction", reasons: names(action) },
   { title: "Runtime", reasons: names(pool) },
   { title: "Workflow and Action", reasons: names(template) },
+  { title: "Events", reasons: names(event) },
+  { title: "Pods of a local cluster", reasons: names(localPod) },
 ];
 
 function names<T extends object>(group: T): (keyof T)[] {
@@ -460,7 +527,5 @@ function names<T extends object>(group: T): (keyof T)[] {
 
 /** The registry. */
 export const reasons: Readonly<Record<Reason, ReasonInfo>> = Object.fromEntries(
-  Object.values(groups).flatMap((group) =>
-    Object.entries(group).map(([name, [meaning, advice]]) => [name, { meaning, advice }]),
-  ),
+  groups.flatMap((group) => Object.entries(group).map(([name, [meaning, advice]]) => [name, { meaning, advice }])),
 ) as Record<Reason, ReasonInfo>;

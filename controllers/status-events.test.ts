@@ -53,7 +53,7 @@ test("a problem becomes a Warning about the object, and no problem emits nothing
   const recorder = { event: (...words: unknown[]) => void received.push(words) };
   const run = { metadata: { name: "r", namespace: "n", uid: "u" }, spec: { runtime: "b", source: { inline: "x" } } };
   recordWarning(recorder, runs, run, undefined);
-  recordWarning(undefined, runs, run, { reason: "X", message: "y" });
+  recordWarning(undefined, runs, run, { reason: "PodLost", message: "y" });
   recordWarning(recorder, runs, run, { reason: "NodeLost", message: "gone" });
   const about = { apiVersion: "kruntimes.io/v1alpha1", kind: "Run", name: "r", namespace: "n", uid: "u" };
   expect(received).toEqual([[about, "Warning", "NodeLost", "gone"]]);

@@ -11,7 +11,7 @@ import type { ResourceType } from "#kube/resource.ts";
 
 /** A status change that should be reported as a Warning Event. */
 export interface StatusWarning {
-  readonly reason: string;
+  readonly reason: Reason;
   readonly message: string;
 }
 
@@ -24,14 +24,14 @@ export interface StatusEvent extends StatusWarning {
 export function runWarning(old: RunStatus | undefined, status: RunStatus): StatusWarning | undefined {
   if (status.phase === old?.phase || old?.phase === undefined || old.phase === "Paused") return undefined;
   if (status.reason !== undefined && status.phase !== "Pending") {
-    return { reason: status.reason, message: status.message ?? `the Run is ${status.phase}` };
+    return { reason: status.reason as Reason, message: status.message ?? `the Run is ${status.phase}` };
   }
   if (status.phase !== "Pending") return undefined;
   const pod = old.assignedPod ?? "its Pod";
   const lost = (status.attempts?.length ?? 0) > (old.attempts?.length ?? 0) ? status.attempts?.at(-1) : undefined;
   if (lost === undefined) return { reason: "PodLost", message: `Pod ${pod} was lost before the Run started` };
   return {
-    reason: lost.reason ?? "AttemptLost",
+    reason: (lost.reason ?? "AttemptLost") as Reason,
     message: `attempt ${lost.number} on Pod ${pod} was lost; the Run will be retried`,
   };
 }
@@ -59,7 +59,7 @@ export function workflowEnd(old: WorkflowRunStatus | undefined, status: Workflow
   if (status.phase === "Succeeded")
     return { type: "Normal", reason: "RunCompleted", message: "the workflow succeeded" };
   const type = asked.has(status.reason) ? "Normal" : "Warning";
-  return { type, reason: status.reason ?? "Failed", message: status.message ?? "the workflow failed" };
+  return { type, reason: (status.reason ?? "Failed") as Reason, message: status.message ?? "the workflow failed" };
 }
 
 /** Returns one Event for all gates that have started waiting, because the workflow's phase does not show them. */

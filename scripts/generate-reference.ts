@@ -63,6 +63,6 @@ function reasonsPage(): string {
     "",
   ]);
   const intro =
-    "This page explains every `reason` that can appear in a status or a condition, and what you can do about it.";
+    "This page explains every `reason` that can appear in a status, a condition or an Event, and what you can do about it.";
   return ["# Reasons", "", intro, "", ...groups].join("\n");
 }

@@ -6,6 +6,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { keyOf } from "#api/meta.ts";
 import { chunkName } from "#api/names.ts";
+import type { Reason } from "#api/reasons.ts";
 import { batches, runs, runtimes } from "#api/resources.ts";
 import { parseTime } from "#api/time.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
@@ -106,7 +107,7 @@ export function createBatchController(deps: ControllerDeps, informers: Informers
     const { phase, reason, message } = status;
     if (!hasBatchEnded(phase) || phase === batch.status?.phase || reason === undefined) return;
     const type = phase === "Failed" ? "Warning" : "Normal";
-    recordEvent(deps.recorder, batches, batch, { type, reason, message: message ?? "" });
+    recordEvent(deps.recorder, batches, batch, { type, reason: reason as Reason, message: message ?? "" });
   }
 
   async function run(effect: Effect, { batch }: Seen): Promise<void> {

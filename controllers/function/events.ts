@@ -1,4 +1,5 @@
 import type { FunctionStatus } from "#api/kinds/function.ts";
+import type { Reason } from "#api/reasons.ts";
 import type { StatusEvent } from "#controllers/status-events.ts";
 
 /** Returns the Events for a status change: a rollout that begins or completes, and each failure of a replica. */
@@ -10,7 +11,7 @@ export function functionEvents(old: FunctionStatus | undefined, status: Function
   for (const { number, failure } of status.revisions ?? []) {
     if (failure === undefined || old?.revisions?.some((was) => was.failure?.run === failure.run)) continue;
     const message = `replica ${failure.run} of revision ${number} failed: ${failure.message}`;
-    events.push({ type: "Warning", reason: failure.reason, message });
+    events.push({ type: "Warning", reason: failure.reason as Reason, message });
   }
   if (status.phase === "Deployed" && status.deployedRevision !== old?.deployedRevision) {
     events.push({ type: "Normal", reason: "Deployed", message: `revision ${status.revision} is deployed` });

@@ -2,11 +2,12 @@ import { findCondition } from "#api/conditions.ts";
 import { formatDuration } from "#api/duration.ts";
 import type { Runtime, RuntimeStatus } from "#api/kinds/runtime.ts";
 import type { Condition } from "#api/meta.ts";
+import type { Reason } from "#api/reasons.ts";
 import { autoscalingOf } from "#api/runtimes.ts";
 
 export interface PoolEvent {
   readonly type: "Normal" | "Warning";
-  readonly reason: string;
+  readonly reason: Reason;
   readonly message: string;
 }
 
@@ -19,9 +20,9 @@ export function eventsOf(old: RuntimeStatus | undefined, status: RuntimeStatus):
   const problem = now("Degraded");
   const previousProblem = before("Degraded");
   if (problem?.status === "True" && problem.message !== previousProblem?.message) {
-    found.push({ type: "Warning", reason: problem.reason, message: problem.message });
+    found.push({ type: "Warning", reason: problem.reason as Reason, message: problem.message });
   } else if (problem?.status === "False" && previousProblem?.status === "True") {
-    found.push({ type: "Normal", reason: problem.reason, message: problem.message });
+    found.push({ type: "Normal", reason: problem.reason as Reason, message: problem.message });
   }
 
   const rollout = now("Progressing");

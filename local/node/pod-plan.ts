@@ -1,4 +1,5 @@
 import { isReservedVolume } from "#api/pod-layout.ts";
+import type { Reason } from "#api/reasons.ts";
 import type { Container, EnvVar, Pod, Volume } from "#kube/builtin.ts";
 import type { NodeLayout } from "./layout.ts";
 import type { MountedReference } from "./pod-references.ts";
@@ -22,7 +23,7 @@ export interface PodPlan {
 
 /** A Pod that cannot run here; the reason is shown as the waiting reason of its containers. */
 export interface PlanFailure {
-  readonly reason: "UnsupportedVolume" | "ClaimNotFound" | "UnsupportedContainer" | "UnsupportedVariable";
+  readonly reason: Reason;
   readonly message: string;
 }
 
