@@ -1,5 +1,6 @@
-import { type Command, InvalidArgumentError } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import { maxDurationMs, parseDuration } from "#api/duration.ts";
+import { labelForm, qualifiedName } from "#api/names.ts";
 import { suggestion } from "../closest.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
@@ -79,3 +80,22 @@ export function pairs(text: string, before: Readonly<Record<string, string>> = {
   if (Object.hasOwn(before, key)) throw new InvalidArgumentError(`${key} is set more than once.`);
   return { ...before, [key]: text.slice(at + 1) };
 }
+
+/** Reads a label as `KEY=VALUE`. The labels are checked here, because a command may upload files before it creates its object. */
+export function labelPair(text: string, before?: Readonly<Record<string, string>>): Record<string, string> {
+  const labels = pairs(text, before);
+  if (Object.entries(labels).every(([key, value]) => qualifiedName.test(key) && labelForm.test(value))) return labels;
+  throw new InvalidArgumentError(
+    'Use at most 63 letters, digits, "-", "_" and "." for the key and the value, starting and ending with a letter or digit.',
+  );
+}
+
+export interface LabelFlags {
+  readonly label?: Readonly<Record<string, string>>;
+}
+
+/** @param what the object that the command creates */
+export const labelOption = (what: string): Option =>
+  new Option("--label <key=value>", `set a label on the ${what} (repeatable)`).argParser<
+    Record<string, string> | undefined
+  >(labelPair);

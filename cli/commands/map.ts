@@ -18,10 +18,18 @@ import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { codeReader } from "../functions/deploy.ts";
-import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
+import {
+  type AddCommand,
+  duration,
+  type LabelFlags,
+  labelOption,
+  pairs,
+  wholeNumber,
+  withExamples,
+} from "./command.ts";
 import { type LimitFlags, limitOption } from "./limit-option.ts";
 
-interface Flags extends ClusterFlags, ItemFlags, LimitFlags, PlaceholderFlags {
+interface Flags extends ClusterFlags, ItemFlags, LabelFlags, LimitFlags, PlaceholderFlags {
   readonly runtime?: string;
   readonly handler?: string;
   readonly count?: number;
@@ -85,6 +93,7 @@ export const addMap: AddCommand = (parent, env, end) => {
     .option("-k, --keep-order", "print the results in the order of the items, instead of as they finish")
     .addOption(outputOption())
     .option("--name <name>", "name of the Batch (default: a generated name)")
+    .addOption(labelOption("Batch"))
     .option("-d, --detach", "print the Batch's name and exit without waiting; the Batch is kept until you delete it")
     .passThroughOptions()
     .action(async (args: string[], flags: Flags) => {
@@ -141,7 +150,11 @@ async function map(args: readonly string[], flags: Flags, cluster: ClusterContex
   }
   const items = await itemFields(list, uploadThroughApi(cluster, program.runtime), env.interrupted);
   const created = await client.of(batches).create({
-    metadata: { namespace, ...(flags.name === undefined ? { generateName: "map-" } : { name: flags.name }) },
+    metadata: {
+      namespace,
+      ...(flags.name === undefined ? { generateName: "map-" } : { name: flags.name }),
+      ...(flags.label && { labels: flags.label }),
+    },
     spec: { ...program, ...items },
   });
   if (!flags.detach) {

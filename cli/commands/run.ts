@@ -8,10 +8,18 @@ import { followRun } from "../cluster/follow-run.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
+import {
+  type AddCommand,
+  duration,
+  type LabelFlags,
+  labelOption,
+  pairs,
+  wholeNumber,
+  withExamples,
+} from "./command.ts";
 import { type LimitFlags, limitOption } from "./limit-option.ts";
 
-interface Flags extends ClusterFlags, LimitFlags {
+interface Flags extends ClusterFlags, LabelFlags, LimitFlags {
   readonly runtime: string;
   readonly env?: Readonly<Record<string, string>>;
   readonly isolated?: true;
@@ -40,6 +48,7 @@ export const addRun: AddCommand = (parent, env, end) => {
     .option("--timeout <duration>", "time limit for each attempt, e.g. 90s", duration)
     .option("--retries <number>", "number of times to retry a failed Run (default: 0)", wholeNumber(0))
     .option("--name <name>", "name of the Run (default: a generated name)")
+    .addOption(labelOption("Run"))
     .option("-d, --detach", "print the Run's name and exit without waiting")
     .passThroughOptions()
     .action(async (args: string[], flags: Flags) => {
@@ -83,7 +92,7 @@ export function runOf(args: readonly string[], script: string | undefined, flags
   const { env, timeout, retries = 0, runtime, name } = flags;
   const metadata = name === undefined ? { generateName: "run-" } : { name };
   return {
-    metadata,
+    metadata: { ...metadata, ...(flags.label && { labels: flags.label }) },
     spec: {
       runtime,
       ...(script === undefined ? {} : { source: { inline: script } }),

@@ -10,10 +10,11 @@ import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { firstGithubFlag, type GithubFlags, parallelismOption, withGithubOptions } from "../github/flags.ts";
 import { type Manifest, nameOf } from "../manifests/manifest.ts";
 import { entries, member } from "../manifests/members.ts";
+import type { Plan } from "../manifests/plan.ts";
 import { ManifestError } from "../manifests/problem.ts";
-import { type AddCommand, collected, pairs, withExamples } from "./command.ts";
+import { type AddCommand, collected, type LabelFlags, labelOption, pairs, withExamples } from "./command.ts";
 
-interface Flags extends ClusterFlags, GithubFlags {
+interface Flags extends ClusterFlags, GithubFlags, LabelFlags {
   readonly parallelism?: number;
   readonly filename?: readonly string[];
   readonly set?: Readonly<Record<string, string>>;
@@ -35,6 +36,7 @@ export const addWorkflowRun: AddCommand = (parent, env, end) => {
     .option("--set <name=value>", "set an input of the Workflow (repeatable)", pairs)
     .option("--workflow <name>", "only run this Workflow from the files (repeatable)", collected)
     .option("--name <name>", "name of the WorkflowRun (default: a generated name)")
+    .addOption(labelOption("WorkflowRun"))
     .addOption(parallelismOption())
     .option("--follow", "show progress and step output, and exit with the result of the run")
     .action(async (name: string | undefined, flags: Flags) => {
@@ -75,7 +77,11 @@ async function run(name: string | undefined, flags: Flags, cluster: ClusterConte
   return follow(await startFiles(paths ?? [], flags, cluster), flags, cluster);
 }
 
-async function start(workflow: string, { set, name, parallelism }: Flags, cluster: ClusterContext): Promise<string> {
+async function start(
+  workflow: string,
+  { set, name, parallelism, label }: Flags,
+  cluster: ClusterContext,
+): Promise<string> {
   const { client, namespace } = cluster;
   // Check first, because a WorkflowRun for a missing Workflow would only fail.
   const found = await client.of(workflows).get({ name: workflow, namespace });
@@ -83,7 +89,11 @@ async function start(workflow: string, { set, name, parallelism }: Flags, cluste
   await requireRuntimes(needs, new Set(), cluster);
   const { typedInputs } = await import("../inputs/set-inputs.ts");
   const inputs = typedInputs(found, set ?? {});
-  const metadata = { namespace, ...(name === undefined ? { generateName: `${workflow}-` } : { name }) };
+  const metadata = {
+    namespace,
+    ...(name === undefined ? { generateName: `${workflow}-` } : { name }),
+    ...(label && { labels: label }),
+  };
   const created = await client.of(workflowRuns).create(
     {
       metadata: metadata as WorkflowRun["metadata"],
@@ -141,8 +151,20 @@ async function startFiles(paths: readonly string[], flags: Flags, cluster: Clust
   const { rethrowWithInputAdvice } = await import("../inputs/set-inputs.ts");
   const hasEvents = manifests.some(({ defaultContext }) => defaultContext !== undefined);
   const submitted = hasEvents ? (await import("../github/submission.ts")).withEventsInRuns(plan) : plan;
-  const created = await submit(submitted, client, (text) => env.err.write(`${text}\n`)).catch(rethrowWithInputAdvice);
+  const created = await submit(withLabels(submitted, flags), client, (text) => env.err.write(`${text}\n`)).catch(
+    rethrowWithInputAdvice,
+  );
   return created.workflowRuns.map(({ metadata }) => metadata.name);
+}
+
+function withLabels(plan: Plan, { label }: Flags): Plan {
+  const executions = plan.executions.map((execution) => {
+    if (label === undefined || execution.kind === "Run") return execution;
+    const { metadata } = execution.object;
+    const labels = { ...metadata.labels, ...label };
+    return { ...execution, object: { ...execution.object, metadata: { ...metadata, labels } } };
+  });
+  return { ...plan, executions };
 }
 
 /** Rejects a WorkflowRun whose jobs require Runtimes that are in neither the files nor the cluster. */

@@ -8,13 +8,21 @@ import { sourceOf } from "#sdk/source/source.ts";
 import { uploadThroughApi } from "#sdk/source/upload.ts";
 import { size } from "#sdk/text.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
-import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "../commands/command.ts";
+import {
+  type AddCommand,
+  duration,
+  type LabelFlags,
+  labelOption,
+  pairs,
+  wholeNumber,
+  withExamples,
+} from "../commands/command.ts";
 import { type LimitFlags, limitOption } from "../commands/limit-option.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { followRollout, type RolloutFlags, replicaCount, withRolloutOptions, withScalingOptions } from "./rollout.ts";
 
-interface Flags extends RolloutFlags, LimitFlags, Scaling {
+interface Flags extends RolloutFlags, LabelFlags, LimitFlags, Scaling {
   readonly handler: string;
   readonly name?: string;
   readonly runtime?: string;
@@ -44,6 +52,7 @@ export const addDeploy: AddCommand = (parent, env, end) => {
       "handle",
     )
     .option("--name <name>", "name of the deployed function (default: the name of the file, folder or repository)")
+    .addOption(labelOption("function"))
     .option("-r, --runtime <name>", "Runtime to use (default: python, node or bash, depending on the file extension)")
     .option("--ref <ref>", "branch, tag or commit of the Git repository (default: its default branch)")
     .option("--git-secret <name>", "Secret with the credentials for the Git repository")
@@ -94,6 +103,7 @@ async function deploy(from: string, flags: Flags, cluster: ClusterContext): Prom
       spec,
       { ...flags, ...options, onWarning: (text) => env.err.write(`Warning: ${text}\n`) },
       cluster,
+      flags.label,
     ),
   );
   if ("function" in deployed) {

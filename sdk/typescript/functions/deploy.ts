@@ -12,6 +12,7 @@ import {
   awaitRollout,
   findFunction,
   findRun,
+  type Labeled,
   type RolloutOptions,
   removeFunctionRun,
 } from "./manage.ts";
@@ -43,13 +44,14 @@ export async function deployFunction(
   spec: RunSpec,
   options: DeployOptions,
   context: ClientContext,
+  labels?: Labeled["labels"],
 ): Promise<Deployed> {
   const { signal, onWarning = emitWarning } = options;
   async function asSingleRun(singleRunBecause: string): Promise<Deployed> {
     await withTimeout(
       options,
       context.clock,
-      (limited) => deploySingleRun(name, spec, context, onWarning, limited),
+      (limited) => deploySingleRun({ name, labels }, spec, context, onWarning, limited),
       () => Promise.reject(rolloutTimedOut(name, options.timeoutSeconds)),
     );
     return { singleRunBecause };
@@ -60,7 +62,7 @@ export async function deployFunction(
   if (obstacle !== undefined) return asSingleRun(obstacle);
   let applied: AppliedFunction;
   try {
-    applied = await applyFunction(name, spec, options, context, signal);
+    applied = await applyFunction(name, spec, { ...options, labels }, context, signal);
   } catch (error) {
     const why = mayBeRun ? whyUnavailable(error) : undefined;
     if (why === undefined || (await findFunction(name, context)) !== undefined) throw error;

@@ -29,6 +29,11 @@ export interface RolloutOptions {
   readonly onChange?: ((current: FunctionResource) => void) | undefined;
 }
 
+/** Labels to add to a function. */
+export interface Labeled {
+  readonly labels?: Readonly<Record<string, string>> | undefined;
+}
+
 type Scope = Pick<ClientContext, "client" | "namespace">;
 
 /** Returns undefined if the object or its kind does not exist, or if the user has no permission to read it. */
@@ -61,7 +66,7 @@ export type AppliedFunction = FunctionResource & { readonly warnings?: readonly 
 export async function applyFunction(
   name: string,
   spec: RunSpec,
-  scaling: Scaling,
+  { labels, ...scaling }: Scaling & Labeled,
   context: ClientContext,
   signal?: AbortSignal,
 ): Promise<AppliedFunction> {
@@ -74,6 +79,7 @@ export async function applyFunction(
     signal?.throwIfAborted();
     if (before !== undefined && before.metadata.deletionTimestamp === undefined) {
       previous ??= await deployedSpec(before, context);
+      if (labels !== undefined) await client.of(functions).patch(before.metadata, { metadata: { labels } });
       return patchSpec(
         before,
         [{ op: "add", path: "/spec/template/spec", value: spec }, ...scalingPatch(before.spec, scaling)],
@@ -81,7 +87,10 @@ export async function applyFunction(
       );
     }
     if (before !== undefined) await functionDeleted(before, context, signal);
-    const created = { metadata: { name, namespace }, spec: scaled({ template: { spec } }, scaling) };
+    const created = {
+      metadata: { name, namespace, ...(labels && { labels }) },
+      spec: scaled({ template: { spec } }, scaling),
+    };
     return client.of(functions).create(created, { fieldValidation: "Strict" });
   }
   const applied = await write().catch((error: unknown) => (isAlreadyExists(error) ? write() : Promise.reject(error)));

@@ -9,14 +9,14 @@ import { isForbidden, isOverQuota } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { createRun } from "#sdk/runs/runs.ts";
 import { deployFunctionRun, endFunctionRun, functionReady, requireFunctionRun } from "./function-runs.ts";
-import { deployedSpec, findFunction, findRun, removeFunction } from "./manage.ts";
+import { deployedSpec, findFunction, findRun, type Labeled, removeFunction } from "./manage.ts";
 import { functionPredecessor, loadBeside, type Predecessor, restoreAfter, runPredecessor } from "./predecessor.ts";
 import { deletionWarning, removalWarnings } from "./removals.ts";
 import { FunctionNotReadyError } from "./rollout.ts";
 
 /** @throws FunctionNotReadyError if the code cannot be loaded, in which case the previous code serves the calls */
 export async function deploySingleRun(
-  name: string,
+  { name, labels }: { readonly name: string } & Labeled,
   spec: RunSpec,
   context: ClientContext,
   warn: (text: string) => void,
@@ -47,7 +47,11 @@ export async function deploySingleRun(
       await removeFunction(found, context);
       warn(deletionWarning(found));
     }
-    const { status } = await deployFunctionRun({ metadata: { name }, spec }, context, signal);
+    const { status } = await deployFunctionRun(
+      { metadata: { name, ...(labels && { labels }) }, spec },
+      context,
+      signal,
+    );
     // Restoring a predecessor deletes the failed Run and its log.
     if (status?.phase !== "Ready")
       throw new FunctionNotReadyError(name, status?.message, predecessor ? {} : { run: name });
