@@ -1,34 +1,52 @@
 import { clusterOptions } from "./cluster/options.ts";
 import type { AddCommand } from "./commands/command.ts";
+import type { VerbName } from "./kinds/commands.ts";
+import { kinds } from "./kinds/kinds.ts";
+
+const verb = (name: VerbName) => async () => (await import("./kinds/commands.ts")).addVerb(name);
 
 /** Listed in the order in which they appear in the help. */
-const commands: Readonly<Record<string, () => Promise<AddCommand>>> = {
+const written: Readonly<Record<string, () => Promise<AddCommand>>> = {
   run: async () => (await import("./commands/run.ts")).addRun,
   map: async () => (await import("./commands/map.ts")).addMap,
-  list: async () => (await import("./commands/list.ts")).addList,
-  get: async () => (await import("./commands/get.ts")).addGet,
-  describe: async () => (await import("./commands/describe.ts")).addDescribe,
-  logs: async () => (await import("./commands/logs.ts")).addLogs,
-  wait: async () => (await import("./commands/wait.ts")).addWait,
+  list: verb("list"),
+  get: verb("get"),
+  describe: verb("describe"),
+  logs: verb("logs"),
+  wait: verb("wait"),
   cancel: async () => (await import("./commands/cancel.ts")).addCancel,
-  delete: async () => (await import("./commands/delete.ts")).addDelete,
+  delete: verb("delete"),
   session: async () => (await import("./commands/session.ts")).addSession,
   mcp: async () => (await import("./commands/mcp.ts")).addMcp,
   e2b: async () => (await import("./commands/e2b.ts")).addE2b,
   workflow: async () => (await import("./commands/workflow.ts")).addWorkflow,
   function: async () => (await import("./commands/function.ts")).addFunction,
   batch: async () => (await import("./commands/batch.ts")).addBatch,
-  runtime: async () => (await import("./commands/runtime.ts")).addRuntime,
   artifact: async () => (await import("./commands/artifact.ts")).addArtifact,
   console: async () => (await import("./commands/console.ts")).addConsole,
-  explain: async () => (await import("./commands/explain.ts")).addExplain,
+  explain: verb("explain"),
   doctor: async () => (await import("./commands/doctor.ts")).addDoctor,
   completion: async () => (await import("./commands/completion.ts")).addCompletion,
   version: async () => (await import("./commands/version.ts")).addVersion,
   local: async () => (await import("./commands/local.ts")).addLocal,
 };
 
-const aliases: Readonly<Record<string, string>> = { ls: "list", wf: "workflow", fn: "function" };
+/** A kind that has no command above gets a command with only the verbs. */
+const commands = {
+  ...written,
+  ...Object.fromEntries(
+    Object.values(kinds)
+      .filter(({ command }) => !(command in written))
+      .map((kind) => [kind.command, async () => (await import("./kinds/commands.ts")).addKind(kind)]),
+  ),
+};
+
+function commandCalled(word: string): string | undefined {
+  if (Object.hasOwn(commands, word)) return word;
+  // `krt workflows` would differ from `krt workflow` by one letter, and delete another kind.
+  if (word === "workflows") return undefined;
+  return word === "ls" ? "list" : Object.values(kinds).find(({ spellings }) => spellings.includes(word))?.command;
+}
 
 /** Loads only the command that the arguments name. Help, completion and an unknown command need all commands. */
 export function loadCommands([word = "", ...rest]: readonly string[]): Promise<AddCommand[]> {
@@ -37,6 +55,6 @@ export function loadCommands([word = "", ...rest]: readonly string[]): Promise<A
     return loadCommands(value === undefined ? rest.slice(1) : rest);
   }
   const all = Object.entries(commands);
-  const named = all.filter(([name]) => name === word || name === aliases[word]);
+  const named = all.filter(([name]) => name === commandCalled(word));
   return Promise.all((named.length > 0 || word === "--version" ? named : all).map(([, load]) => load()));
 }

@@ -21,7 +21,9 @@ const elsewhere: Readonly<Record<string, string>> = {
   shell: "Use `krt session shell`.",
   cp: "Use `krt session cp`.",
   ps: "Use `krt list`.",
-  watch: "Use `krt workflow watch NAME`, `krt logs -f NAME` or `krt wait NAME`.",
+  watch: "Use `krt list --watch`, `krt workflow watch NAME`, `krt logs -f NAME` or `krt wait NAME`.",
+  workflows:
+    "Use `krt workflow` for WorkflowRuns. For Workflows, add --templates, as in `krt workflow list --templates`.",
   call: "Use `krt function call NAME`.",
   invoke: "Use `krt function call NAME`.",
   deploy: "Use `krt function deploy FILE|DIR`.",

@@ -1,8 +1,9 @@
 import { causeIn } from "#api/causes.ts";
 import { errorMessage } from "#api/error-message.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { functions, ownResources, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { ownResources, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { namespaces } from "#kube/builtin.ts";
+import { createSummaryClient } from "#kube/client.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isNotFound, StatusError, TransportError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
@@ -123,15 +124,6 @@ function alreadyExists(error: StatusError, { namespace }: ErrorContext): CliErro
   return cliError(`${what} "${name}" already exists in namespace ${namespace}`, error, exitCodes.refused, advice);
 }
 
-/** The command that lists each kind. */
-const lists: Readonly<Record<string, string>> = {
-  Run: "list",
-  Function: "function list",
-  Runtime: "runtime list",
-  Workflow: "workflow list --templates",
-  WorkflowRun: "workflow list",
-};
-
 /** Suggests a similar name, or lists the names that exist. */
 export async function nameAdvice(
   resource: ResourceType<KubeObject>,
@@ -142,10 +134,9 @@ export async function nameAdvice(
   // As in `kubectl get runs`.
   const asked = kindCalled(name);
   if (asked !== undefined)
-    return `To list ${asked}s, run \`krt ${lists[asked] ?? `get ${name}`}\`. To select a single object, specify its name without the kind.`;
+    return `To list ${asked.titles}, run \`krt list ${name}\`. To select one of them, specify ${asked.word}/NAME.`;
   try {
-    // A user who cannot read other kinds still gets the advice for this kind.
-    const other = await namesake(resource, name, { client, namespace }).catch(() => undefined);
+    const other = await namesake(resource, name, { client, namespace });
     if (other !== undefined) return other;
     const { items } = await client.of(resource).list({ namespace, limit: 500 });
     const names = items.map(({ metadata }) => metadata.name);
@@ -154,7 +145,7 @@ export async function nameAdvice(
     if (names.length === 0) {
       const local =
         resource === runtimes ? " On a local cluster, create a Runtime with `krt local up --runtimes bash`." : "";
-      return `The namespace has no ${kind}s. Use -n to select another namespace.${local}`;
+      return `The namespace has no ${kindCalled(kind)?.titles ?? plural}. Use -n to select another namespace.${local}`;
     }
     const shown = names.slice(0, 5).join(", ");
     return `The namespace has ${shown}${names.length > 5 ? " and others" : ""}. Use -n to select another namespace.`;
@@ -163,34 +154,27 @@ export async function nameAdvice(
   }
 }
 
-/** For each kind, the kinds that users confuse it with, and the commands for those kinds. */
-const namesakes: Readonly<Record<string, readonly (readonly [ResourceType<KubeObject>, (name: string) => string])[]>> =
-  {
-    Run: [
-      [
-        workflowRuns,
-        (name) => `Use \`krt workflow get ${name}\` for its status, or \`krt logs workflowrun/${name}\` for its logs.`,
-      ],
-      [functions, (name) => `Use \`krt describe function/${name}\` for its status and its replicas.`],
-    ],
-    WorkflowRun: [
-      [workflows, (name) => `Use \`krt workflow list --workflow ${name}\` to list its runs.`],
-      [runs, (name) => `Use \`krt describe ${name}\` for its status, or \`krt logs ${name}\` for its logs.`],
-    ],
-  };
+/** A name without a kind means a Run, and users confuse Workflows with their runs. */
+const guessedKinds = [runs.kind, workflowRuns.kind, workflows.kind];
 
-/** Returns advice if the name belongs to an object of another kind. */
+/** Returns advice if the name belongs to objects of other kinds. Skips the kinds that the user cannot read. */
 async function namesake(
   { kind }: ResourceType<KubeObject>,
   text: string,
   { client, namespace }: Pick<ErrorContext, "client" | "namespace">,
 ): Promise<string | undefined> {
+  if (!guessedKinds.includes(kind)) return undefined;
   const name = text.slice(text.indexOf("/") + 1);
-  for (const [resource, advice] of namesakes[kind] ?? []) {
-    const { items } = await client.of(resource).list({ namespace, fieldSelector: `metadata.name=${name}` });
-    if (items.length > 0) return `${name} is a ${resource.kind}. ${advice(name)}`;
-  }
-  return undefined;
+  const others = ownResources.filter((resource) => resource.kind !== kind);
+  const summaries = createSummaryClient(client.transport);
+  const results = await Promise.allSettled(others.map((resource) => summaries.of(resource).get({ name, namespace })));
+  const found = others.filter((_, index) => results[index]?.status === "fulfilled").map((resource) => resource.kind);
+  if (found.length === 0) return undefined;
+  const titles = found.map((title) => `${/^[AEIOU]/.test(title) ? "an" : "a"} ${title}`).join(" and ");
+  if (kind === workflowRuns.kind && found.includes(workflows.kind))
+    return `${name} is ${titles}. Use \`krt workflow list --workflow ${name}\` to list its runs.`;
+  const references = found.map((title) => `${title.toLowerCase()}/${name}`);
+  return `${name} is ${titles}. Specify ${references.join(" or ")}, as in \`krt describe ${references[0]}\`.`;
 }
 
 /** Returns an error if the namespace does not exist. Returns undefined if it exists or cannot be checked. */

@@ -15,30 +15,33 @@ import { bareName } from "./object-name.ts";
  * @param work handles one name, and may return an exit code
  * @returns the first exit code that is not 0
  */
-export async function forEachName(
+export const forEachName = (
   resource: ResourceType<KubeObject>,
   names: readonly string[],
   cluster: ClusterContext,
   work: (name: string) => Promise<ExitCode | undefined>,
+): Promise<ExitCode> => forEachItem(new Set(names.map((text) => bareName(resource, text))), cluster, work);
+
+/** Like {@link forEachName}, for any items. */
+export async function forEachItem<T>(
+  items: Iterable<T>,
+  cluster: ClusterContext,
+  work: (item: T) => Promise<ExitCode | undefined>,
 ): Promise<ExitCode> {
   const { interrupted } = cluster.env;
   let code: ExitCode = exitCodes.succeeded;
-  for (const name of new Set(names.map((text) => bareName(resource, text)))) {
+  for (const item of items) {
     // Losing the reader of the output, as in `krt delete A B | head -1`, does not stop the work.
     if (wasAbortedBy(interrupted, "SIGINT", "SIGTERM", "SIGHUP")) throw interrupted.reason;
-    const ended = await attempt(name, cluster, work);
+    const ended = await attempt(() => work(item), cluster);
     if (code === exitCodes.succeeded) code = ended;
   }
   return code;
 }
 
-async function attempt(
-  name: string,
-  cluster: ClusterContext,
-  work: (name: string) => Promise<ExitCode | undefined>,
-): Promise<ExitCode> {
+async function attempt(work: () => Promise<ExitCode | undefined>, cluster: ClusterContext): Promise<ExitCode> {
   try {
-    return (await work(name)) ?? exitCodes.succeeded;
+    return (await work()) ?? exitCodes.succeeded;
   } catch (thrown) {
     const error = thrown instanceof CliError ? thrown : await clusterError(thrown, cluster);
     // An error that affects the whole cluster is reported only once.

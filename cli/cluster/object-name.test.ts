@@ -15,9 +15,9 @@ test("a reference to another kind, or without a name, is unchanged", () => {
 });
 
 test("kinds are recognized by their kubectl names", () => {
-  expect(kindCalled("runs")).toBe("Run");
-  expect(kindCalled("wfr")).toBe("WorkflowRun");
-  expect(kindCalled("Workflows")).toBe("Workflow");
+  expect(kindCalled("runs")?.title).toBe("Run");
+  expect(kindCalled("wfr")?.title).toBe("WorkflowRun");
+  expect(kindCalled("Workflows")?.title).toBe("Workflow");
   expect(kindCalled("toString")).toBeUndefined();
   expect(kindCalled("pods")).toBeUndefined();
 });

@@ -2,6 +2,7 @@ import type { Run } from "#api/kinds/run.ts";
 import { type Reason, reasons } from "#api/reasons.ts";
 import { hasEnded } from "#sdk/runs/runs.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import type { Explained } from "../explain/state.ts";
 
 /** The exit code for `krt run`: the program's exit code if it has one, and otherwise a code for the outcome. */
 export function exitCodeOf({ status }: Run): ExitCode {
@@ -18,7 +19,7 @@ export function exitCodeOf({ status }: Run): ExitCode {
 }
 
 /** Describes the result, e.g. `ended as Failed: ExitNonZero: exit code 7`. Omits the reason for a success. */
-export function endOf({ status }: Run): string {
+export function endOf({ status }: Explained): string {
   const why = [status?.reason, status?.message?.split("\n")[0]].filter(Boolean).join(": ");
   return `ended as ${status?.phase}${status?.phase === "Succeeded" || why === "" ? "" : `: ${why}`}`;
 }

@@ -10,15 +10,15 @@ import { Progress } from "../batches/progress.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { forEachName } from "../cluster/for-each-name.ts";
 import { bareName } from "../cluster/object-name.ts";
-import { withClusterOptions } from "../cluster/options.ts";
+import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
-import { formatHelp, parseFormat } from "../output/format.ts";
+import { addVerbs } from "../kinds/commands.ts";
+import { kinds } from "../kinds/kinds.ts";
 import { type AddCommand, rejectUnknownCommands, withExamples } from "./command.ts";
-import { getNamed } from "./get.ts";
 import { outputOption } from "./map.ts";
-import { type ListFlags, showList } from "./show-list.ts";
 
-interface Flags extends ListFlags {
+interface Flags extends ClusterFlags {
+  readonly output?: string;
   readonly indexes?: string;
   readonly failed?: true;
   readonly follow?: true;
@@ -50,14 +50,6 @@ const changes: Readonly<Record<string, Change>> = {
     description: "Runs the failed and unfinished items of Batches again.",
     apply: (name, cluster) => retryBatch(name, cluster).then(() => "is being retried"),
   },
-  delete: {
-    description: "Deletes Batches with their results.",
-    apply: (name, { client, namespace }) =>
-      client
-        .of(batches)
-        .delete({ name, namespace })
-        .then(() => "deleted"),
-  },
 };
 
 function indexes(text: string): string {
@@ -74,31 +66,7 @@ export const addBatch: AddCommand = (parent, env, end) => {
       [what, `batch ${command.name()} ${args}`],
     ]);
 
-  const list = batch
-    .command("list")
-    .alias("ls")
-    .description("Lists Batches.")
-    .option("-A, --all-namespaces", "list Batches in all namespaces")
-    .option("-l, --selector <labels>", "only show Batches that match this label selector")
-    .option("-o, --output <format>", formatHelp)
-    .action(async (flags: Flags) => {
-      const { selector: labelSelector, allNamespaces = false } = flags;
-      const options = { format: parseFormat(flags.output), labelSelector, allNamespaces };
-      await inCluster(flags, env, (cluster) => showList(batches, options, cluster));
-      end(exitCodes.succeeded);
-    });
-  finish(list, "List Batches in all namespaces", "-A");
-
-  const get = batch
-    .command("get")
-    .description("Shows Batches by name, as a table or in another output format.")
-    .argument("<NAME...>", "names of Batches")
-    .option("-o, --output <format>", formatHelp)
-    .action(async (names: string[], flags: Flags) => {
-      const format = parseFormat(flags.output);
-      end(await inCluster(flags, env, (cluster) => getNamed(batches, names, format, cluster)));
-    });
-  finish(get, "Show the indexes of the failed items", "resize -o jsonpath={.status.failedIndexes}");
+  addVerbs(kinds.batches, batch, env, end);
 
   const results = batch
     .command("results")

@@ -97,9 +97,9 @@ const mistakes: Record<string, { argv: string[]; want: string }> = {
     argv: ["run", "--env", "A=1", "--env", "A=2", "--", "x"],
     want: "krt: option '--env <name=value>' argument 'A=2' is invalid. A is set more than once.\n     See krt run --help.\n",
   },
-  "a command of workflows that stands elsewhere": {
-    argv: ["workflow", "logs", "ci-x7k2p"],
-    want: 'krt: unknown command "workflow logs"\n     Use `krt logs workflowrun/NAME`.\n',
+  "a command of workflows that has another name": {
+    argv: ["workflow", "cancel", "ci-x7k2p"],
+    want: 'krt: unknown command "workflow cancel"\n     Use `krt workflow stop NAME`, or `krt workflow terminate NAME` to skip cleanup jobs.\n',
   },
   "a command of workflows by the name that GitHub's has": {
     argv: ["workflow", "rerun", "ci-x7k2p"],
@@ -121,9 +121,13 @@ const mistakes: Record<string, { argv: string[]; want: string }> = {
     argv: ["descrbe"],
     want: 'krt: unknown command "descrbe"\n     Did you mean describe?\n',
   },
-  "a list that is to be watched": {
-    argv: ["list", "-w"],
-    want: "krt: krt list does not support --watch\n     Use `kubectl get runs --watch`, or follow one Run with `krt logs -f NAME`.\n",
+  "a kind that is misspelt": {
+    argv: ["list", "bacth"],
+    want: 'krt: unknown kind "bacth"\n     Did you mean batch?\n',
+  },
+  "a label that Kubernetes would reject": {
+    argv: ["run", "--label", "a=b c", "--", "x"],
+    want: `krt: option '--label <key=value>' argument 'a=b c' is invalid. Use at most 63 letters, digits, "-", "_" and "." for the key and the value, starting and ending with a letter or digit.\n     See krt run --help.\n`,
   },
   "a command of kubectl": {
     argv: ["apply", "-f", "x.yaml"],
@@ -146,6 +150,10 @@ test("reasons are looked up case-insensitively, and can be listed", async () => 
     err: "",
   });
   expect((await krt(["explain"])).out).toMatch(/^Waiting Runs:\n {2}RuntimeNotFound\n/);
+});
+
+test("the reason of an Event can be explained", async () => {
+  expect((await krt(["explain", "JobDetailsLost"])).out).toMatch(/^JobDetailsLost \(Events\)\n/);
 });
 
 test.each(["bash", "zsh", "fish"])("the completion script for %s calls krt", async (shell) => {

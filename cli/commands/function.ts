@@ -1,18 +1,23 @@
 import { functions, runs } from "#api/resources.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { isFunction } from "#sdk/functions/function-runs.ts";
-import { awaitRollout, deleteFunction, findFunction, rollbackFunction, scaleFunction } from "#sdk/functions/manage.ts";
+import {
+  awaitRollout,
+  deleteFunction,
+  findFunction,
+  removeFunctionRun,
+  rollbackFunction,
+  scaleFunction,
+} from "#sdk/functions/manage.ts";
 import { latestRevision } from "#sdk/functions/rollout.ts";
 import { hasScaling, type Scaling } from "#sdk/functions/scaling.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
-import { forEachName } from "../cluster/for-each-name.ts";
 import { bareName } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { addCall } from "../functions/call.ts";
 import { addDeploy } from "../functions/deploy.ts";
-import { addList } from "../functions/list.ts";
 import {
   followRollout,
   type RolloutFlags,
@@ -20,6 +25,8 @@ import {
   withRolloutOptions,
   withScalingOptions,
 } from "../functions/rollout.ts";
+import { addVerbs } from "../kinds/commands.ts";
+import { functionRuns, kinds } from "../kinds/kinds.ts";
 import { revisionLines } from "../output/describe-function.ts";
 import { type AddCommand, wholeNumber, withExamples } from "./command.ts";
 
@@ -27,7 +34,8 @@ import { type AddCommand, wholeNumber, withExamples } from "./command.ts";
 export const addFunction: AddCommand = (parent, env, end) => {
   const group = parent.command("function").alias("fn").description("deploy functions on warm Pods and call them");
   group.showHelpAfterError(`     See ${env.invokedAs} function --help.`);
-  for (const add of [addDeploy, addCall, addList, addScale, addHistory, addRollback, addDelete]) add(group, env, end);
+  for (const add of [addDeploy, addCall, addScale, addHistory, addRollback]) add(group, env, end);
+  addVerbs({ ...kinds.functions, remove, fallback: { ...functionRuns, remove: removeRun } }, group, env, end);
 };
 
 const functionName = (text: string): string => bareName(functions, text);
@@ -106,29 +114,19 @@ const addRollback: AddCommand = (parent, env, end) => {
   ]);
 };
 
-const addDelete: AddCommand = (parent, env, end) => {
-  const command = parent
-    .command("delete")
-    .description("Deletes functions. Calls that are in progress finish first.")
-    .argument("<NAME...>", "names of functions")
-    .action(async (names: string[], flags: ClusterFlags) => {
-      const deleteOne = (cluster: ClusterContext) => async (name: string) => {
-        if ((await findFunction(name, cluster)) === undefined) {
-          const run = await orNothing(cluster.client.of(runs).get({ name, namespace: cluster.namespace }));
-          if (run !== undefined && !isFunction(run)) {
-            const advice = `To delete it, run \`${env.invokedAs} delete ${name}\`.`;
-            throw new CliError(`Run "${name}" is not a function`, { advice, exitCode: exitCodes.refused });
-          }
-        }
-        await deleteFunction(name, cluster, env.interrupted);
-        env.out.write(`Function ${name} deleted\n`);
-        return undefined;
-      };
-      end(
-        await inCluster(flags, env, (cluster) =>
-          forEachName(runs, names.map(functionName), cluster, deleteOne(cluster)),
-        ),
-      );
-    });
-  withExamples(withClusterOptions(command), env, "function delete", [["Delete one function", "function delete greet"]]);
-};
+async function removeRun(name: string, cluster: ClusterContext): Promise<void> {
+  if (!(await removeFunctionRun(name, cluster, cluster.env.interrupted))) await remove(name, cluster);
+}
+
+/** Deletes the Function and the function Run of this name, and waits until their calls have finished. */
+async function remove(name: string, cluster: ClusterContext): Promise<void> {
+  const { client, namespace, env } = cluster;
+  if ((await findFunction(name, cluster)) === undefined) {
+    const run = await orNothing(client.of(runs).get({ name, namespace }));
+    if (run !== undefined && !isFunction(run)) {
+      const advice = `To delete it, run \`${env.invokedAs} delete ${name}\`.`;
+      throw new CliError(`Run "${name}" is not a function`, { advice, exitCode: exitCodes.refused });
+    }
+  }
+  await deleteFunction(name, cluster, env.interrupted);
+}

@@ -12,15 +12,17 @@ import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { addVerbs, verbs } from "../kinds/commands.ts";
+import { kinds } from "../kinds/kinds.ts";
+import type { VerbFlags } from "../kinds/types.ts";
 import { tableLines } from "../output/table.ts";
 import { copy, parseCopy } from "../sessions/copy.ts";
 import { checkExecFlags, commandIn } from "../sessions/exec-words.ts";
 import { attachTerminal, detach, follow, requireTerminal, terminalSize } from "../sessions/interactive.ts";
-import { type ListFlags, listSessions } from "../sessions/list.ts";
 import { defaultOpenTimeoutMs, type OpenTimeoutFlags, reportWaiting, withOpenTimeout } from "../sessions/opening.ts";
 import { addPortCommands } from "../sessions/port-commands.ts";
 import { addSnapshotCommands } from "../sessions/snapshots.ts";
-import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
+import { type AddCommand, duration, labelOption, pairs, wholeNumber, withExamples } from "./command.ts";
 import { type LimitFlags, limitOption } from "./limit-option.ts";
 import { addSessionCode } from "./session-code.ts";
 import { addSessionInspection } from "./session-inspect.ts";
@@ -63,7 +65,7 @@ export const addSession: AddCommand = (parent, env, end) => {
   const start = subcommand("start", "Opens a session, and prints its name when it is ready for commands.")
     .option("-r, --runtime <name>", "Runtime to use", "bash")
     .option("--name <name>", "name of the session (default: a generated name)")
-    .option("--label <key=value>", "set a label on the session (repeatable)", pairs)
+    .addOption(labelOption("session"))
     .option("--env <name=value>", "set an environment variable for all commands in the session (repeatable)", pairs)
     .addOption(limitOption())
     .option("--isolated", "use a fresh Pod, and delete it when the session ends")
@@ -208,27 +210,25 @@ export const addSession: AddCommand = (parent, env, end) => {
     ["Attach to the only running command", "session attach lab"],
   ]);
 
-  const list = subcommand("list", "Lists open sessions. If you give a name, lists the commands in that session.")
-    .alias("ls")
+  const { list } = addVerbs(kinds.sessions, group, env, end);
+  list
+    .description("Lists open sessions. If you give a name, lists the commands in that session.")
     .argument("[NAME]", "name of a session")
-    .option("-l, --selector <labels>", "only show sessions that match this label selector")
     .option("--show-labels", "show the labels of each session")
-    .action(async (name: string | undefined, flags: ClusterFlags & ListFlags) => {
-      if (name !== undefined && (flags.selector !== undefined || flags.showLabels)) {
-        const advice = "Omit the name to list sessions.";
-        throw new CliError("--selector and --show-labels do not apply to the commands in a session", { advice });
+    .action(async (name: string | undefined, flags: VerbFlags) => {
+      if (name === undefined) {
+        return end(await (await verbs.list.load())({ words: [], flags, parent: kinds.sessions }, env));
       }
-      const lines =
-        name === undefined
-          ? await inCluster(flags, env, (cluster) => listSessions(cluster, flags))
-          : await inSession(name, flags, listOperations);
-      env.out.write(lines.map((line) => `${line}\n`).join(""));
+      const { namespace: _, context: __, kubeconfig: ___, ...others } = flags;
+      if (Object.keys(others).length > 0) {
+        const advice = "Omit the name to list sessions.";
+        throw new CliError("flags such as --selector and --output do not apply to the commands in a session", {
+          advice,
+        });
+      }
+      env.out.write((await inSession(name, flags, listOperations)).map((line) => `${line}\n`).join(""));
       end(exitCodes.succeeded);
     });
-  withExamples(withClusterOptions(list), env, "session list", [
-    ["List the sessions that have a label", "session list -l user=u17"],
-    ["List the commands in the session lab", "session list lab"],
-  ]);
 
   addSessionCode(group, env, end, inSession);
 

@@ -10,16 +10,16 @@ import { forEachName } from "../cluster/for-each-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import { parsePhases } from "../kinds/filters.ts";
 import { formatHelp, parseFormat, show } from "../output/format.ts";
 import { writeAs } from "../output/human-readable.ts";
 import { type AddCommand, pairs, wholeNumber, withExamples } from "./command.ts";
-import { parsePhases } from "./list-options.ts";
-import type { ListFlags } from "./show-list.ts";
 
 interface ArchiveListFlags
-  extends ListFlags,
-    Partial<Record<"name" | "workflow" | "phase" | "since" | "until", string>> {
+  extends ClusterFlags,
+    Partial<Record<"selector" | "output" | "name" | "workflow" | "phase" | "since" | "until", string>> {
   readonly input?: Record<string, string>;
+  readonly allNamespaces?: true;
   readonly limit: number;
 }
 

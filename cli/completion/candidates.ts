@@ -1,13 +1,12 @@
 import type { KubeList, KubeObject } from "#api/meta.ts";
 import { reasons } from "#api/reasons.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
-import { runPhases } from "#api/run-phases.ts";
-import { workflowRunPhases } from "#api/workflow-phases.ts";
 import { namespaces, pods } from "#kube/builtin.ts";
 import { pathOf, type ResourceType } from "#kube/resource.ts";
 import { inCluster } from "../cluster/context.ts";
-import { resourceCalled } from "../cluster/object-name.ts";
 import type { Environment } from "../environment.ts";
+import { phasesOf } from "../kinds/filters.ts";
+import { kinds } from "../kinds/kinds.ts";
 import { kubeconfigOf, stateDirectory } from "../local/state-directory.ts";
 import type { Next, WordKind } from "./next.ts";
 import { shells } from "./scripts.ts";
@@ -22,22 +21,17 @@ const maxNames = 500;
 const accept = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
 
 /** The resources to list for the words that are not the name of a kruntimes kind. */
-const objects: Partial<Record<WordKind, readonly ResourceType<KubeObject>[]>> = {
-  session: [runs],
+const objects: Partial<Record<WordKind & string, readonly ResourceType<KubeObject>[]>> = {
   runOrWorkflowRun: [runs, workflowRuns],
   pod: [pods],
   namespace: [namespaces],
 };
 
-/** Only sessions (and functions) are ever Ready. */
-const selectors: Partial<Record<WordKind, string>> = { session: "status.phase=Ready" };
-
-const fixed: Partial<Record<WordKind, readonly string[]>> = {
+const fixed: Partial<Record<WordKind & string, readonly string[]>> = {
   reason: Object.keys(reasons),
   shell: shells,
   format: ["json", "yaml", "wide", "name", "jsonpath="],
-  runPhase: runPhases,
-  workflowRunPhase: workflowRunPhases,
+  kind: Object.keys(kinds),
 };
 
 /** Returns all completions for the next word. Errors from the cluster are ignored. */
@@ -48,9 +42,11 @@ export async function candidates({ words, kind, taken, cluster }: Next, env: Env
 
 async function namesOf(kind: WordKind, cluster: Next["cluster"], env: Environment): Promise<readonly string[]> {
   if (kind === "context") return env.contexts(cluster.kubeconfig);
-  const own = resourceCalled(kind);
-  const resources = own === undefined ? objects[kind] : [own];
-  if (resources === undefined) return fixed[kind] ?? [];
+  if (typeof kind === "object" && "phasesOf" in kind) return phasesOf(kind.phasesOf);
+  if (typeof kind === "string" && objects[kind] === undefined) return fixed[kind] ?? [];
+  const resources = typeof kind === "object" ? [kind.resource] : (objects[kind] ?? []);
+  // Only sessions (and functions) are ever Ready.
+  const fieldSelector = kind === kinds.sessions ? "status.phase=Ready" : undefined;
   const flags =
     kind === "pod" ? { kubeconfig: kubeconfigOf(stateDirectory(cluster.stateDir, env.variables)) } : cluster;
   const late = new AbortController();
@@ -62,7 +58,7 @@ async function namesOf(kind: WordKind, cluster: Next["cluster"], env: Environmen
           client.transport.request<KubeList<KubeObject>>({
             method: "GET",
             path: pathOf(resource, { namespace }),
-            query: { limit: String(maxNames), fieldSelector: selectors[kind] },
+            query: { limit: String(maxNames), fieldSelector },
             accept,
             signal: late.signal,
           }),

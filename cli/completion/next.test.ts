@@ -16,15 +16,23 @@ test("completes commands, then subcommands, then flags", () => {
   expect(next("get hello").words).toContain("--output");
 });
 
-const kinds: Record<string, string | undefined> = {
+const cases: Record<string, string | undefined> = {
   get: "run",
   "get one -o json": "run",
   "ls -r": "runtime",
-  "ls --phase": "runPhase",
-  "wf ls --phase": "workflowRunPhase",
+  "ls --phase": "phase of a run",
+  "wf ls --phase": "phase of a workflowrun",
+  "ls batches --phase": "phase of a batch",
+  list: "kind",
+  "wait batch": "batch",
+  "logs wfr": "workflowrun",
+  "pw describe": "persistentworkspace",
+  "wf delete": "workflowrun",
+  "wf delete --templates": "workflow",
+  "session snapshot delete": "sessionsnapshot",
   "workflow run": "workflow",
   "workflow run ci": undefined,
-  "wf watch -n team": "workflowRun",
+  "wf watch -n team": "workflowrun",
   "artifact download": "runOrWorkflowRun",
   "artifact download build": "free",
   "get -n": "namespace",
@@ -35,7 +43,7 @@ const kinds: Record<string, string | undefined> = {
   "run --": "file",
   "-n": "namespace",
   "--context=": "context",
-  "-n team workflow --context prod watch": "workflowRun",
+  "-n team workflow --context prod watch": "workflowrun",
   "run grep -n": "file",
   "session exec lab -n": "namespace",
   "session exec lab grep -n": "file",
@@ -44,8 +52,10 @@ const kinds: Record<string, string | undefined> = {
   "local pod kill": "pod",
 };
 
-test.each(Object.entries(kinds))("krt %s: a %s", (line, kind) => {
-  expect(next(line).kind).toBe(kind);
+test.each(Object.entries(cases))("krt %s: a %s", (line, kind) => {
+  const found = next(line).kind;
+  const word = typeof found !== "object" ? found : "word" in found ? found.word : `phase of a ${found.phasesOf.word}`;
+  expect(word).toBe(kind);
 });
 
 test("completion knows the selected cluster and the names that are already given", () => {
@@ -59,7 +69,7 @@ test.each(["-n team", "-nteam", "-n=team", "--namespace=team"])(
   "%s before the command selects the namespace",
   (flag) => {
     expect(next(`${flag} --context=a=b get`)).toMatchObject({
-      kind: "run",
+      kind: { word: "run" },
       cluster: { namespace: "team", context: "a=b" },
     });
     expect(next(flag).words).toContain("workflow");

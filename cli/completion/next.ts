@@ -1,11 +1,13 @@
 import type { Command } from "commander";
-import type { Kind } from "#api/crd/kinds.ts";
 import type { ClusterFlags } from "../cluster/options.ts";
+import { verbs } from "../kinds/commands.ts";
+import { findKind, kinds } from "../kinds/kinds.ts";
+import type { CliKind } from "../kinds/types.ts";
 
 /** The kinds of word that can be completed. The shell completes `file`, and `free` has no completions. */
 export type WordKind =
-  | Uncapitalize<Kind>
-  | "session"
+  | CliKind
+  | { readonly phasesOf: CliKind }
   | "runOrWorkflowRun"
   | "pod"
   | "namespace"
@@ -13,70 +15,74 @@ export type WordKind =
   | "reason"
   | "shell"
   | "format"
-  | "runPhase"
-  | "workflowRunPhase"
+  | "kind"
   | "file"
   | "free";
 
+const { runs: run, sessions: session, functions, batches, workflowruns: workflowRun } = kinds;
+
+const verbArguments = (command: string, kind: CliKind) =>
+  Object.keys(verbs).map((verb) => [`${command} ${verb}`, verb === "list" ? [] : [kind]]);
+
 /** The kinds of each command's arguments. For a variadic argument, the last kind repeats. */
 export const argumentKinds: Readonly<Record<string, readonly WordKind[]>> = {
+  ...Object.fromEntries(Object.values(kinds).flatMap((kind) => verbArguments(kind.command, kind))),
+  ...Object.fromEntries(verbArguments("workflow", workflowRun)),
+  ...Object.fromEntries(verbArguments("session snapshot", kinds.sessionsnapshots)),
+  list: ["kind"],
   run: ["free"],
   map: ["free"],
-  get: ["run"],
-  describe: ["run"],
-  logs: ["run"],
-  wait: ["run"],
-  cancel: ["run"],
-  delete: ["run"],
-  "session exec": ["session", "free"],
-  "session shell": ["session"],
+  get: [run],
+  describe: [run],
+  logs: [run, "free"],
+  wait: [run],
+  cancel: [run],
+  delete: [run],
+  "session exec": [session, "free"],
+  "session shell": [session],
   "session cp": ["file", "file"],
-  "session attach": ["session", "free"],
-  "session ps": ["session"],
-  "session signal": ["session", "free", "free"],
-  "session stat": ["session", "free"],
-  "session watch": ["session", "free"],
-  "session extend": ["session", "free"],
-  "session set-timeout": ["session", "free"],
-  "session port-forward": ["session", "free"],
-  "session url": ["session", "free"],
-  "session list": ["session"],
-  "session close": ["session"],
-  "session pause": ["session"],
+  "session attach": [session, "free"],
+  "session ps": [session],
+  "session signal": [session, "free", "free"],
+  "session stat": [session, "free"],
+  "session watch": [session, "free"],
+  "session extend": [session, "free"],
+  "session set-timeout": [session, "free"],
+  "session port-forward": [session, "free"],
+  "session url": [session, "free"],
+  "session list": [session],
+  "session close": [session],
+  "session pause": [session],
   "session resume": ["free"],
-  "session snapshot create": ["session"],
-  "session snapshot delete": ["free"],
-  "session run-code": ["session", "free"],
-  "session interrupt": ["session", "free"],
-  "session list-contexts": ["session"],
-  "session create-context": ["session", "free"],
-  "session restart-context": ["session", "free"],
-  "session remove-context": ["session", "free"],
+  "session snapshot create": [session],
+  "session run-code": [session, "free"],
+  "session interrupt": [session, "free"],
+  "session list-contexts": [session],
+  "session create-context": [session, "free"],
+  "session restart-context": [session, "free"],
+  "session remove-context": [session, "free"],
   "function deploy": ["file"],
-  "function call": ["function", "free"],
-  "function scale": ["function"],
-  "function history": ["function"],
-  "function rollback": ["function"],
-  "function delete": ["function"],
+  "function call": [functions, "free"],
+  "function scale": [functions],
+  "function history": [functions],
+  "function rollback": [functions],
   ...Object.fromEntries(
-    ["get", "results", "suspend", "resume", "cancel", "retry", "delete"].map((verb) => [`batch ${verb}`, ["batch"]]),
+    ["results", "suspend", "resume", "cancel", "retry"].map((verb) => [`batch ${verb}`, [batches]]),
   ),
-  "workflow run": ["workflow"],
-  "workflow get": ["workflowRun"],
-  "workflow watch": ["workflowRun"],
-  "workflow suspend": ["workflowRun"],
-  "workflow resume": ["workflowRun"],
-  "workflow stop": ["workflowRun"],
-  "workflow terminate": ["workflowRun"],
-  "workflow retry": ["workflowRun"],
-  "runtime get": ["runtime"],
+  "workflow run": [kinds.workflows],
+  "workflow watch": [workflowRun],
+  "workflow suspend": [workflowRun],
+  "workflow resume": [workflowRun],
+  "workflow stop": [workflowRun],
+  "workflow terminate": [workflowRun],
+  "workflow retry": [workflowRun],
   "artifact list": ["runOrWorkflowRun"],
   "artifact download": ["runOrWorkflowRun", "free"],
   explain: ["reason", "runOrWorkflowRun"],
   completion: ["shell"],
   "local run": ["file"],
-  "workflow usage": ["workflowRun"],
-  "workflow delete-archived": ["workflowRun"],
+  "workflow usage": [workflowRun],
+  "workflow delete-archived": [workflowRun],
   "workflow lint": ["file"],
   "workflow import": ["file"],
   "local pod kill": ["pod"],
@@ -90,8 +96,8 @@ const flagKinds: Readonly<Record<string, WordKind>> = {
   "--namespace": "namespace",
   "--context": "context",
   "--kubeconfig": "file",
-  "--runtime": "runtime",
-  "--workflow": "workflow",
+  "--runtime": kinds.runtimes,
+  "--workflow": kinds.workflows,
   "--output": "format",
   "--file": "file",
   "--filename": "file",
@@ -132,7 +138,7 @@ export function nextOf(program: Command, before: readonly string[]): Next {
       if (option === undefined || !(option.required || option.optional)) continue;
       // Bash completes what follows `--flag=` as a separate word.
       const value = inline === "" && at === before.length - 1 ? undefined : (inline ?? before[++at]);
-      if (value === undefined) return afterFlag(long, path, clusterOf(flags));
+      if (value === undefined) return afterFlag(long, subjectOf(path, args, seen) ?? run, clusterOf(flags));
       flags.set(long, value);
       continue;
     }
@@ -145,15 +151,27 @@ export function nextOf(program: Command, before: readonly string[]): Next {
     command = next;
     path.push(next.name());
   }
-  const kinds = argumentKinds[path.join(" ")] ?? [];
+  const expected = argumentKinds[path.join(" ")] ?? [];
   const isList = command.registeredArguments.at(-1)?.variadic === true;
-  const kind = kinds[args.length] ?? (isList ? kinds.at(-1) : undefined);
+  const kind = expected[args.length] ?? (isList ? expected.at(-1) : undefined);
+  const isName = kind !== undefined && Object.hasOwn(verbs, command.name());
   const names =
-    args.length > 0 ? [] : command.commands.map((one) => one.name()).filter((name) => !name.startsWith("_"));
+    args.length > 0
+      ? []
+      : command
+          .createHelp()
+          .visibleCommands(command)
+          .filter((one) => one.parent === command)
+          .map((one) => one.name());
   const more = command.options.flatMap(({ long, variadic, hidden }) =>
     long == null || hidden || (seen.has(long) && !variadic) ? [] : [long],
   );
-  return { words: [...names, ...more], kind, taken: args, cluster: clusterOf(flags) };
+  return {
+    words: [...names, ...more],
+    kind: (isName && subjectOf(path, args, seen)) || kind,
+    taken: args,
+    cluster: clusterOf(flags),
+  };
 }
 
 /** Splits `--flag=value`, `-n=value` and `-nvalue`. */
@@ -165,9 +183,17 @@ function splitFlag(word: string): readonly [name: string, value?: string] {
 const subcommand = (command: Command, word: string) =>
   command.commands.find((one) => one.name() === word || one.aliases().includes(word));
 
-function afterFlag(flag: string, path: readonly string[], cluster: Next["cluster"]): Next {
-  const phase = path[0] === "workflow" ? "workflowRunPhase" : "runPhase";
-  return { words: [], kind: flag === "--phase" ? phase : (flagKinds[flag] ?? "free"), taken: [], cluster };
+/** Returns the kind that the command line is about, as in `krt get batch` and `krt batch get`. */
+function subjectOf(path: readonly string[], args: readonly string[], seen: ReadonlySet<string>): CliKind | undefined {
+  if (seen.has("--templates")) return kinds.workflows;
+  if (path.length === 1) return findKind(args[0] ?? "");
+  const [kind] = argumentKinds[`${path.slice(0, -1).join(" ")} get`] ?? [];
+  return typeof kind === "object" && "resource" in kind ? kind : undefined;
+}
+
+function afterFlag(flag: string, subject: CliKind, cluster: Next["cluster"]): Next {
+  const kind = flag === "--phase" ? { phasesOf: subject } : (flagKinds[flag] ?? "free");
+  return { words: [], kind, taken: [], cluster };
 }
 
 function clusterOf(flags: ReadonlyMap<string, string>): Next["cluster"] {

@@ -2,56 +2,27 @@ import { replicaSelector } from "#api/functions.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
-import {
-  batches,
-  functions,
-  persistentWorkspaces,
-  runs,
-  runtimes,
-  workflowActions,
-  workflowRuns,
-} from "#api/resources.ts";
+import { batches, functions, persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { renderTree } from "#sdk/workflows/tree.ts";
 import { readUsedRuns } from "#sdk/workflows/used-runs-watch.ts";
 import type { ClusterContext } from "../cluster/context.ts";
-import { kindCalled } from "../cluster/object-name.ts";
 import { readFailureLines } from "../cluster/workflow-failures.ts";
 import { readGateLines } from "../cluster/workflow-gates.ts";
-import { CliError } from "../errors.ts";
 import { type Explained, statechartLines, statusLines } from "./state.ts";
-
-const kinds = [
-  runs,
-  workflowRuns,
-  functions,
-  batches,
-  runtimes,
-  persistentWorkspaces,
-  workflowActions,
-] as readonly ResourceType<Explained>[];
 
 /** The maximum number of pending Runs to explain for a workflow, a Function or a Batch. More would repeat the same information. */
 const maxRuns = 3;
 
-/** @throws CliError if the word is not a kind that can be explained */
-export function explainedKind(word: string): ResourceType<Explained> {
-  const found = kinds.find(({ kind }) => kind === kindCalled(word));
-  if (found !== undefined) return found;
-  throw new CliError(`cannot explain objects of kind "${word}"`, {
-    advice: `Supported kinds: ${kinds.map(({ kind }) => kind.toLowerCase()).join(", ")}.`,
-  });
-}
-
 /** Describes an object, then the objects that it is waiting for down to the Runtime, and then its statechart. */
 export async function objectLines(
-  resource: ResourceType<Explained>,
-  name: string,
+  resource: Pick<ResourceType<Explained>, "kind">,
+  object: Explained,
   context: ClusterContext,
 ): Promise<string[]> {
-  const { client, namespace, clock, env } = context;
+  const { clock, env } = context;
   // Output for a file or a pipe is not wrapped, so that it can be searched. Commands are not wrapped, so that they can be copied.
   const width = env.out.isTerminal ? env.out.columns() : Number.POSITIVE_INFINITY;
   const wrapped = (text: string) =>
@@ -59,7 +30,6 @@ export async function objectLines(
       .split("\n")
       .flatMap((line) => (line.startsWith(`    ${env.invokedAs} `) ? [line] : wrapLine(line, width)))
       .join("\n");
-  const object = await client.of(resource).get({ namespace, name });
   const [tree = [], ...details] =
     resource.kind === workflowRuns.kind ? await workflowParagraphs(object as WorkflowRun, context) : [];
   // Several Runs may be waiting for the same Runtime.

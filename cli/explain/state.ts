@@ -1,3 +1,4 @@
+import { findCondition } from "#api/conditions.ts";
 import { formatDuration } from "#api/duration.ts";
 import { rollbackTarget } from "#api/functions.ts";
 import { timelineOf } from "#api/history/timeline.ts";
@@ -13,6 +14,7 @@ import { historyLines, pathLine } from "./history.ts";
 /** The status fields that the kruntimes kinds have in common. */
 export interface Explained extends KubeObject {
   readonly status?: {
+    readonly observedGeneration?: number;
     readonly phase?: string;
     readonly reason?: string;
     readonly message?: string;
@@ -40,6 +42,13 @@ const poolChanges = new Map([
 function runtimeState(all: readonly Condition[], [first, ...others]: readonly Condition[]): string {
   if (first === undefined) return all.length > 0 ? "available" : "not healthy";
   return (others.length === 0 ? poolChanges.get(first.reason) : undefined) ?? "not healthy";
+}
+
+/** Describes an object that has no phase yet, or whose kind has no phases. */
+function phaselessState(kind: string, conditions: readonly Condition[]): string {
+  const valid = findCondition(conditions, "Valid");
+  if (valid !== undefined) return valid.status === "True" ? "valid" : "not valid";
+  return kind === "SessionSnapshot" ? "ready" : "Pending";
 }
 
 /** Returns the command that the user most likely needs for a WorkflowRun that has ended, if there is one. */
@@ -115,7 +124,9 @@ export function statusLines(kind: string, object: Explained, now: number, krt = 
       (one, at, all) => at === all.findIndex((other) => other.reason === one.reason && other.message === one.message),
     );
   const state =
-    rollout?.state ?? status.phase ?? (kind === "Runtime" ? runtimeState(conditions, abnormalConditions) : "Pending");
+    rollout?.state ??
+    status.phase ??
+    (kind === "Runtime" ? runtimeState(conditions, abnormalConditions) : phaselessState(kind, conditions));
   const since = conditions.find((one) => one.reason === reason)?.lastTransitionTime;
   const advice = (kind === "WorkflowRun" ? commandFor(object, krt) : rollout?.advice) ?? adviceOn(reason);
   return [

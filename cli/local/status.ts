@@ -7,7 +7,7 @@ import { listAll } from "#kube/client.ts";
 import { inCluster } from "../cluster/context.ts";
 import { type AddCommand, withExamples } from "../commands/command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { fields } from "../output/describe-run.ts";
+import { fields } from "../output/describe.ts";
 import { logOf, requireRunning, stateDirectory } from "./state-directory.ts";
 import { type StateFlags, withStateOption } from "./state-option.ts";
 

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { Event } from "#kube/builtin.ts";
 import { aRun, at, start } from "../testing/objects.ts";
+import { eventLines, section } from "./describe.ts";
 import { describeRun } from "./describe-run.ts";
 
 const failed = aRun(
@@ -33,7 +34,7 @@ const event: Event = {
 test("a failed Run shows its reason, advice, earlier attempts and results", () => {
   const run = { ...failed, metadata: { ...failed.metadata, labels: { a: "b" }, creationTimestamp: at(0) } };
   expect(
-    describeRun(run, [event], start + 10_000)
+    [...describeRun(run, start + 10_000), ...section("Events", eventLines([event], start + 10_000))]
       .join("\n")
       .split("\n"),
   ).toEqual([
@@ -68,6 +69,6 @@ test("a failed Run shows its reason, advice, earlier attempts and results", () =
 });
 
 test("empty fields are omitted", () => {
-  const lines = describeRun(aRun("a", undefined), [], start);
+  const lines = describeRun(aRun("a", undefined), start);
   expect(lines).toEqual(["Name:      a", "Namespace: default", "Runtime:   bash"]);
 });

@@ -46,14 +46,26 @@ export interface ShowOptions {
   readonly list: boolean;
   /** The maximum length of a table's lines. */
   readonly width?: number | undefined;
+  /** The columns after the name. Default: the columns of `kubectl get`. */
+  readonly columns?: readonly TableColumn[] | undefined;
 }
+
+export interface TableColumn {
+  readonly header: string;
+  read(object: KubeObject, now: number): string | number | undefined;
+}
+
+export const labelPairs = ({ metadata }: KubeObject): string[] =>
+  Object.entries(metadata.labels ?? {}).map((pair) => pair.join("="));
 
 /** Formats the objects, with a trailing newline. */
 export async function show(objects: readonly KubeObject[], options: ShowOptions): Promise<string> {
   const { format, resource } = options;
   switch (format.as) {
-    case "table":
-      return lines(table(objects, options, format.wide));
+    case "table": {
+      const { headers, rows } = tableCells(objects, options, format.wide);
+      return lines(fittedTableLines(headers, rows, options.width));
+    }
     case "name":
       return lines(objects.map(({ metadata }) => `${resource.kind.toLowerCase()}.${resource.group}/${metadata.name}`));
     case "json":
@@ -73,25 +85,24 @@ function data(objects: readonly KubeObject[], { resource, list }: ShowOptions): 
   return list || typed.length !== 1 ? { apiVersion: "v1", kind: "List", metadata: {}, items: typed } : typed[0];
 }
 
-/** Formats a table with the columns of `kubectl get`. */
-function table(
+export function tableCells(
   objects: readonly KubeObject[],
-  { resource, now, allNamespaces = false, width }: ShowOptions,
+  { resource, now, allNamespaces = false, columns: given }: ShowOptions,
   wide: boolean,
-): string[] {
+): { readonly headers: string[]; readonly rows: string[][] } {
   const kind = Object.values(kindRecords).find((entry) => entry.resource.plural === resource.plural);
   const all = resource.group === archiveGroup ? archiveColumns : (kind?.columns ?? []);
-  const columns = all.filter(({ priority }) => wide || priority === undefined).map(readerOf);
+  const columns = given ?? all.filter(({ priority }) => wide || priority === undefined).map(readerOf);
   const headers = [...(allNamespaces ? ["NAMESPACE"] : []), "NAME", ...columns.map(({ header }) => header)];
   const rows = objects.map((object) => [
     ...(allNamespaces ? [object.metadata.namespace ?? ""] : []),
     object.metadata.name,
-    ...columns.map(({ read }) => read(object, now)),
+    ...columns.map(({ read }) => String(read(object, now) ?? "")),
   ]);
-  return fittedTableLines(headers, rows, width);
+  return { headers, rows };
 }
 
-function readerOf({ name, type, jsonPath }: Omit<Column, "description">) {
+export function readerOf({ name, type, jsonPath }: Omit<Column, "description">): TableColumn {
   const find = compilePath(jsonPath);
   const read = (object: KubeObject, now: number): string => {
     const [value] = find(object);

@@ -109,6 +109,7 @@ export const assembly: readonly string[] = [
   "runtime/agent/services/service-port.ts",
   // Tables of implementations.
   "cli/doctor/examine.ts",
+  "cli/kinds/kinds.ts",
   "controllers/index.ts",
   "controllers/workflow-run/child-kinds.ts",
   "controllers/workflow-run/steps/runners.ts",
@@ -126,14 +127,10 @@ export const assembly: readonly string[] = [
   "sdk/typescript/index.ts",
   // Commands and pages that offer several features.
   "cli/commands/cancel.ts",
-  "cli/commands/delete.ts",
-  "cli/commands/describe.ts",
-  "cli/commands/get.ts",
-  "cli/commands/logs.ts",
-  "cli/commands/wait.ts",
   "cli/commands/workflow-lint.ts",
   "cli/commands/workflow-run.ts",
   "cli/commands/workflow.ts",
+  "cli/kinds/run.ts",
   "cli/local/prepare.ts",
   "cli/local/preview.ts",
   "cli/local/run.ts",

@@ -214,11 +214,11 @@ test("a name of another kind is reported with the commands for that kind", async
   const spec = { jobs: { a: { "runs-on": "bash", steps: [{ name: "s", run: "true" }] } } };
   await cluster.create(workflows, { metadata: { name: "taken", namespace }, spec });
   await cluster.create(workflowRuns, { metadata: { name: "taken-1", namespace }, spec });
-  const here = "     taken-1 is a WorkflowRun. Use `krt workflow get taken-1` for its status, ";
+  const here = "     taken-1 is a WorkflowRun. Specify workflowrun/taken-1, as in ";
   for (const args of [
     ["get", "taken-1"],
     ["logs", "taken-1"],
-    ["describe", "wfr/taken-1"],
+    ["describe", "taken-1"],
   ]) {
     expect(await krt(...args)).toMatchObject({ code: 5, err: expect.stringContaining(here) });
   }
@@ -237,7 +237,7 @@ test("a name may be prefixed with its kind, and a bare kind is reported as a kin
   expect((await krt("logs", "run.kruntimes.io/called")).out).toBe("said\n");
   expect(await krt("describe", "runs")).toMatchObject({
     code: 5,
-    err: 'krt: Run "runs" not found in namespace default\n     To list Runs, run `krt list`. To select a single object, specify its name without the kind.\n',
+    err: 'krt: Run "runs" not found in namespace default\n     To list Runs, run `krt list runs`. To select one of them, specify run/NAME.\n',
   });
   expect((await krt("delete", "run/called")).out).toBe("Run called deleted\n");
 });
@@ -297,7 +297,7 @@ test("logs --since and --since-time omit older lines", async () => {
   expect((await krt("logs", "talks", "--since", "1h", "--since-time", "2099-01-01T00:00:00Z")).code).toBe(2);
   expect(await krt("logs", "pod/talks")).toMatchObject({
     code: 2,
-    err: 'krt: "pod/talks" does not refer to a Run, a Function or a WorkflowRun\n     Use NAME, function/NAME or workflowrun/NAME.\n',
+    err: expect.stringMatching(/^krt: unknown kind "pod"\n/),
   });
 });
 

@@ -81,11 +81,12 @@ const lines = (text: string) => text.split("\n").filter(Boolean);
 
 /** Each partial line, and the completion of its last word. */
 const cases: Record<string, string> = {
-  "krt work": "workflow",
+  "krt func": "function",
   "krt get hel": "hello-world",
   "krt logs -n default hel": "hello-world",
   "krt --namespace=default workflow --context krt-local run rel": "release-notes",
   "krt workflow run rel": "release-notes",
+  "krt describe workflow rel": "release-notes",
   "krt list --runtime b": "bash",
   "krt explain ExitN": "ExitNonZero",
   "krt list --context krt-l": "krt-local",

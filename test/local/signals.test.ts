@@ -8,6 +8,7 @@ import { spawn as spawnOnTerminal } from "@lydell/node-pty";
 import type { Command } from "commander";
 import { afterAll, beforeAll, describe, expect, type TestContext, test } from "vitest";
 import { runs, runtimes } from "#api/resources.ts";
+import { verbs } from "#cli/kinds/commands.ts";
 import { createProgram } from "#cli/program.ts";
 import { fakeEnvironment } from "#cli/testing/fake-environment.ts";
 import { bashRuntime, namespace, TestCluster } from "../integration/support/cluster.ts";
@@ -60,9 +61,9 @@ async function apiServer({ onTestFinished }: TestContext, answer?: RequestListen
 }
 
 const usingTheCluster = [
-  ...["run -- true", "list", "get a", "describe a", "logs a", "wait a", "cancel a", "delete a"],
-  ...["map --count 1 -- true", "batch list"],
-  ...["get", "results", "suspend", "resume", "cancel", "retry", "delete"].map((verb) => `batch ${verb} a`),
+  ...["run -- true", "list", "list --watch", "get a", "describe a", "logs a", "wait a", "cancel a", "delete a"],
+  ...["map --count 1 -- true", "function logs a", "workflow logs a", "function delete a"],
+  ...["results", "suspend", "resume", "cancel", "retry"].map((verb) => `batch ${verb} a`),
   ...[
     "session start",
     "session exec a true",
@@ -76,31 +77,20 @@ const usingTheCluster = [
     "session interrupt a",
     "session list-contexts a",
     ...["create", "restart", "remove"].map((verb) => `session ${verb}-context a b`),
-    "session list",
     "session extend a 1m",
     "session set-timeout a 1m",
     "session pause a",
     "session resume a",
     "session snapshot create a",
-    "session snapshot list",
-    "session snapshot delete a",
     "session close a",
     "session port-forward a 8000",
     "session url a 8000",
   ],
   ...["run", "get", "watch", "suspend", "resume", "stop", "terminate", "retry"].map((verb) => `workflow ${verb} a`),
   ...["workflow usage a", "workflow list-archived", "workflow delete-archived a"],
-  ...["workflow list", "function deploy greet.py", "function call a", "function list", "function delete a"],
+  ...["function deploy greet.py", "function call a"],
   ...["function scale a --replicas 2", "function history a", "function rollback a"],
-  ...[
-    "runtime list",
-    "runtime get a",
-    "artifact list a",
-    "artifact download a b",
-    "explain run a",
-    "doctor",
-    "version",
-  ],
+  ...["artifact list a", "artifact download a b", "explain run a", "doctor", "version"],
 ];
 
 /** `PIPE` stands for a FIFO. */
@@ -124,7 +114,13 @@ test("every command is covered", () => {
     command.commands.length === 0 ? [path] : command.commands.flatMap((one) => leaves(one, `${path}${one.name()} `));
   const tested = [...usingTheCluster, ...readingAFifo, "session shell", "local up"];
   const program = createProgram(fakeEnvironment().env, () => {});
-  const others = leaves(program, "").filter((path) => !tested.some((line) => `${line} `.startsWith(path)));
+  // `krt KIND VERB` runs the same code as `krt VERB`.
+  const paths = leaves(program, "").map((path) =>
+    path.replace(new RegExp(`^.* (?=(${Object.keys(verbs).join("|")}) $)`), (kind) =>
+      kind === "artifact " ? kind : "",
+    ),
+  );
+  const others = paths.filter((path) => !tested.some((line) => `${line} `.startsWith(path)));
   // These commands wait for nothing that a test can hold up, and have the default grace period.
   expect(others.filter((path) => !/^(completion|__complete|local (down|status|pod|reset)) /.test(path))).toEqual([]);
 });

@@ -1,0 +1,44 @@
+/** The verbs that differ for WorkflowRuns. */
+
+import { isFromArchive } from "#api/archive-api.ts";
+import { kindRecords } from "#api/kind-records.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { RunLogOptions } from "#sdk/logs/logs.ts";
+import { renderTree } from "#sdk/workflows/tree.ts";
+import { readUsedRuns } from "#sdk/workflows/used-runs-watch.ts";
+import type { ClusterContext } from "../cluster/context.ts";
+import { orderOf } from "../cluster/follow-workflow.ts";
+import { readFailureLines } from "../cluster/workflow-failures.ts";
+import { readGateLines } from "../cluster/workflow-gates.ts";
+import { showWorkflowLogs } from "../cluster/workflow-logs.ts";
+import type { ExitCode } from "../exit-codes.ts";
+import { describeObject, section } from "../output/describe.ts";
+import type { VerbFlags } from "./types.ts";
+
+export const logs = (
+  name: string,
+  options: RunLogOptions,
+  { timestamps, job, failed }: VerbFlags,
+  cluster: ClusterContext,
+): Promise<ExitCode> => showWorkflowLogs(name, options, { timestamps: timestamps === true, job, failed }, cluster);
+
+export const describe = async (run: WorkflowRun, cluster: ClusterContext): Promise<string[]> => [
+  ...describeObject(kindRecords.workflowruns, run, cluster.clock.now()),
+  ...section("Jobs", await treeLines(run, {}, cluster)),
+];
+
+/** Returns the tree of a run's jobs, followed by its waiting gates and its failures. */
+export async function treeLines(run: WorkflowRun, { expand }: VerbFlags, cluster: ClusterContext): Promise<string[]> {
+  const { env } = cluster;
+  const { name, uid } = run.metadata;
+  if (isFromArchive(run)) env.err.write(`krt: showing the archived run ${name} with UID ${uid}\n`);
+  const order = await orderOf(run, cluster);
+  const used = await readUsedRuns(run, cluster);
+  const options = { now: env.clock.now(), color: env.out.color, used, ...(order && { order }) };
+  const lines = renderTree(run, { ...options, foldMatrices: expand !== true });
+  for (const read of [readGateLines, readFailureLines]) {
+    const paragraph = await read({ run, used }, cluster);
+    if (paragraph.length > 0) lines.push("", ...paragraph);
+  }
+  return lines;
+}
