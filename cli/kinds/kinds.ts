@@ -1,7 +1,6 @@
 /**
  * The kinds as `krt` presents them. The verbs derive their behavior from each kind's record, so this table lists only the
- * exceptions. Every command loads it, so it must import type { CliKind } from "./types.ts";
-import the code of a kind lazily.
+ * exceptions. Every command loads it, so it must import the code of a kind lazily.
  */
 import { isBatchDone } from "#api/batches.ts";
 import { type KindRecord, kindRecords } from "#api/kind-records.ts";
@@ -12,6 +11,7 @@ import { isTerminal } from "#api/runs.ts";
 import { suggestion } from "../closest.ts";
 import { kindCalled, nameOfKind, sessionName } from "../cluster/object-name.ts";
 import { CliError } from "../errors.ts";
+import type { CliKind } from "./types.ts";
 
 function kindOf(record: KindRecord, exceptions: Partial<CliKind> = {}): CliKind {
   const { conditions } = record;

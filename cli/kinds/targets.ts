@@ -85,8 +85,9 @@ export async function targetsOf(request: VerbRequest, cluster: ClusterContext): 
   const given = await splitKind(request, cluster);
   if (given.names.length > 0) return parseTargets(given);
   const { kind = kinds.runs } = given;
-  if (!isFiltered(flags)) throw nothingSpecified(kind);
-  if (flags.selector?.trim() === "") throw new CliError("--selector is empty", { advice: "Specify a label." });
+  // An empty selector, as from an unset shell variable, would select every object.
+  const { selector, ...others } = flags;
+  if (!selector?.trim() && !isFiltered(others)) throw nothingSpecified(kind);
   const summaries = { client: createSummaryClient(client.transport) };
   const found = await readSelections(await selectionsOf(kind, flags), namespace, summaries);
   if (found.length > 0)

@@ -238,6 +238,18 @@ test("a function that is a single Run has the verbs of a Function", async () => 
   expect(await exists(resources.runs, "single")).toBe(false);
 });
 
+test("--label applies to the runs in a file, and adds to the labels of a deployed Function", async () => {
+  const file = join(cluster.directory, "run.json");
+  const typeMeta = { apiVersion: "kruntimes.io/v1alpha1", kind: "WorkflowRun" };
+  await writeFile(
+    file,
+    JSON.stringify({ ...typeMeta, metadata: { name: "both", labels: { a: "1" } }, spec: { jobs } }),
+  );
+  await output(`workflow run -f ${file} --label b=2`);
+  for (const label of ["a=1", "b=2"]) await output(`function deploy ${handler} --name both --label ${label}`);
+  for (const kind of ["wfr", "fn"]) expect(await output(`list ${kind} -l a=1,b=2 -o name`)).toMatch(/\/both\n$/);
+});
+
 test("wait exits with 1 for a failure, and with 3 at its timeout", async () => {
   await output("map -d --count 1 --name bad -- false");
   await create(resources.workflowRuns, "bad", {
@@ -280,6 +292,6 @@ test("every reason in the objects and Events of these tests can be explained", a
   const all = [...resources.ownResources, events] as readonly ResourceType<KubeObject>[];
   const lists = await Promise.all(all.map((resource) => cluster.client.of(resource).list({ namespace })));
   const found = [...JSON.stringify(lists).matchAll(/"reason":"(\w+)"/g)].map(([, reason = ""]) => reason);
-  expect(found).toContain("FailedIndexes");
+  expect(found).toContain("MinimumReplicasAvailable");
   expect([...new Set(found)].filter((reason) => !Object.hasOwn(reasons, reason))).toEqual([]);
 });
