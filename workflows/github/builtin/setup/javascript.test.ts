@@ -33,6 +33,20 @@ test("Node.js is installed with the npm and Corepack that support it", async () 
   }
 });
 
+test("node-gyp finds the headers of the downloaded Node.js, unless the job has chosen its cache directory", async () => {
+  const registry = await TestRegistry.start();
+  const files = { "bin/node": printing("v26.1.0"), "include/node/node.h": "the header" };
+  registry.publish(`node-linux-${process.arch}`, "26.1.0", files);
+  const job = registry.job(machine);
+  for (const version of ["26", "26.1"]) await job.uses(setupNode, { "node-version": version });
+  const read = 'cd "$npm_package_config_node_gyp_devdir/26.1.0"; echo $(<installVersion) $(<include/node/node.h)';
+  expect(job.run(read)).toBe("11 the header");
+
+  const other = registry.job(machine, { npm_config_devdir: "/headers" });
+  await other.uses(setupNode, { "node-version": "26" });
+  expect(other.env).not.toHaveProperty("npm_package_config_node_gyp_devdir");
+});
+
 test("a version from nvm is used without asking the registry", async () => {
   const registry = await TestRegistry.start();
   const bin = ".nvm/versions/node/v22.3.0/bin";

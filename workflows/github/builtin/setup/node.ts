@@ -1,5 +1,5 @@
 /** `actions/setup-node`. It also provides npm, Corepack and Yarn, which GitHub's runners have. */
-import { writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
@@ -25,6 +25,8 @@ const locations = [
   "~/.asdf/installs/nodejs/*/bin/node",
 ];
 
+const nodeGypCache = "npm_package_config_node_gyp_devdir";
+
 export const setupNode: BuiltInAction = {
   async main(context) {
     const manager = choiceInput(context, "cache", ["", "npm", "yarn", "pnpm"]);
@@ -33,6 +35,7 @@ export const setupNode: BuiltInAction = {
     const isComplete = node.path === which(context, "node") && which(context, "npm") !== undefined;
     const companions = isComplete ? {} : await companionsOf(context, node);
     addPrograms(context, { node: node.path, ...companions, ...(await yarnFor(context, node, manager === "yarn")) });
+    provideHeaders(context, node);
     context.setOutput("node-version", `v${node.version}`);
     if (context.input("registry-url") !== "") configureRegistry(context);
     if (manager !== "") await cachePackages(context, manager);
@@ -68,6 +71,24 @@ async function companionsOf(context: BuiltInContext, node: Installation): Promis
       : ({} as Record<string, string>),
   ]);
   return { ...npm, ...(corepack && { corepack }) };
+}
+
+/**
+ * Puts the headers of Node.js into the cache of node-gyp, which compiles native modules. node-gyp would download them from nodejs.org,
+ * which a cluster with only a registry mirror cannot reach. It still downloads the headers for another version, such as Electron's.
+ */
+function provideHeaders(context: BuiltInContext, { path, version }: Installation): void {
+  const headers = join(realpathSync(path), "../../include");
+  const { npm_config_devdir: chosen, [nodeGypCache]: current } = context.env();
+  const cache = join(context.directories.job, "node-gyp");
+  if (!isFile(join(headers, "node/node.h")) || chosen || (current && current !== cache)) return;
+  context.exportVariable(nodeGypCache, cache);
+  const entry = join(cache, version);
+  if (existsSync(entry)) return;
+  mkdirSync(entry, { recursive: true });
+  symlinkSync(headers, join(entry, "include"));
+  // The version of the cache's format.
+  writeFileSync(join(entry, "installVersion"), "11\n");
 }
 
 /** Installs Yarn if the project uses it, in the version that `package.json` names. */
