@@ -9,6 +9,8 @@ Usage: $0 REGISTRY [OPTION...]
 Installs the kruntimes platform, Runtimes for Bash, Python and Node.js, and an artifact store with Helm, and checks them with a
 workflow. If the releases exist, this command upgrades them and keeps their values.
 
+To add the Runtime ubuntu-latest for GitHub workflows, pass --runtimes-values charts/kruntimes-runtimes/values-ci.yaml.
+
 Options:
   -n, --namespace NAME       namespace of the Runtimes and the store (default: the context's namespace)
   --context NAME             kubeconfig context to use (default: the current context)

@@ -12,15 +12,16 @@ Options:
   --tag TAG               tag of the images (default: $tag)
   --arch ARCH             only build for amd64 or for arm64
   --builder NAME          docker or buildah (default: docker if it has Buildx, otherwise buildah)
-  --image NAME            only build this image: platform, bash, python, node, store or python-data
-                          (repeatable; default: all except python-data)
+  --image NAME            only build this image: platform, bash, python, node, store, python-data or ci
+                          (repeatable; default: all except python-data and ci)
   --build-arg NAME=VALUE  set a build argument, such as DEBIAN for a mirror of the base image (repeatable)
-  --ca-file FILE          CA certificates for npm and pip, behind a proxy that inspects TLS
+  --ca-file FILE          CA certificates for downloads, behind a proxy that inspects TLS
 EOF
 }
 
 builder=
 images=
+values=
 flags=()
 set_option() {
   case $1 in
@@ -69,5 +70,6 @@ for name in ${images:-store bash python node platform}; do
     "- \"unauthorized\" or \"denied\": run \"$builder login ${registry%%/*}\"."
 done
 
+[[ "$images " != *" ci "* ]] || values=" --runtimes-values $root/charts/kruntimes-runtimes/values-ci.yaml"
 step "The images are pushed. To install them, run this command with the namespace for your Runtimes:"
-echo "$(dirname "$0")/install.sh $registry --tag $tag${arch:+ --arch $arch} --namespace NAMESPACE"
+echo "$(dirname "$0")/install.sh $registry --tag $tag${arch:+ --arch $arch}$values --namespace NAMESPACE"

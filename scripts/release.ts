@@ -87,9 +87,10 @@ const filesIn = async (directory: string) =>
 
 /** Returns the base images of the Dockerfiles. */
 export async function baseImages(): Promise<readonly string[]> {
-  const files = ["Dockerfile", ...["bash", "node", "python", "python-data"].map((name) => `images/${name}.Dockerfile`)];
+  const names = ["bash", "node", "python", "python-data", "ci"];
+  const files = ["Dockerfile", ...names.map((name) => `images/${name}.Dockerfile`)];
   const texts = await Promise.all(files.map((file) => readFile(join(root, file), "utf8")));
-  return [...new Set(texts.flatMap((text) => /^ARG DEBIAN=(.+)$/m.exec(text)?.[1] ?? []))];
+  return [...new Set(texts.flatMap((text) => /^ARG DEBIAN(?:_\d+)?=(.+)$/m.exec(text)?.[1] ?? []))];
 }
 
 if (import.meta.main) {

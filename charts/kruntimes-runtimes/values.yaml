@@ -84,7 +84,8 @@ test:
 # Keeps Runs that share a Pod from reading or deleting each other's files: `Disabled`, `BestEffort` or `Required`. Empty means `Disabled`.
 confinement: ""
 
-# The Runtimes to create, by name. You can add your own. Every Runtime accepts the values that are listed for `bash`.
+# The Runtimes to create, by name. You can add your own. Every Runtime accepts the values that are listed for `bash`. The
+# chart's file `values-ci.yaml` adds the Runtime `ubuntu-latest` for GitHub workflows (see docs/ci-image.md).
 runtimes:
   # A Runtime for Bash scripts.
   bash:

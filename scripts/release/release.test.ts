@@ -89,7 +89,7 @@ test("rejects an image whose contents cannot be determined", async () => {
 
 test("base images are pinned by digest and listed in the provenance", async () => {
   const bases = await baseImages();
-  expect(bases).toHaveLength(1);
+  expect(bases).toHaveLength(2);
   const subject = [{ name: "a.tgz", digest: { sha256: "1" } }];
   const build = { subject, builder: "https://example.com", commit: "c", isModified: false, packages: [], version: "1" };
   expect(provenance({ ...build, baseImages: bases })).toMatchObject({
@@ -101,6 +101,7 @@ test("base images are pinned by digest and listed in the provenance", async () =
         resolvedDependencies: [
           { name: "source", digest: { gitCommit: "c" } },
           { uri: "docker://debian:bookworm-slim", digest: { sha256: expect.stringMatching(/^[0-9a-f]{64}$/) } },
+          { uri: "docker://debian:trixie-slim", digest: { sha256: expect.stringMatching(/^[0-9a-f]{64}$/) } },
         ],
       },
     },

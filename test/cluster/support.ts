@@ -25,7 +25,7 @@ export function adminClient(): Client {
  * Returns an image that `npm run cluster:images` builds. With `imagePullPolicy: IfNotPresent`, this machine's cluster never
  * pulls it.
  */
-export function image(name: "kruntimes" | "kruntimes-bash" | "kruntimes-python"): string {
+export function image(name: "kruntimes" | "kruntimes-bash" | "kruntimes-python" | "kruntimes-ci"): string {
   return `${inject("imagePrefix")}/${name}:test`;
 }
 

@@ -1,0 +1,14 @@
+# Adds the Runtime for GitHub workflows with `runs-on: ubuntu-latest`. See docs/ci-image.md. It is not in values.yaml, because Helm would
+# merge these values into a Runtime of the same name that an existing release defines.
+runtimes:
+  ubuntu-latest:
+    image: { repository: kruntimes/ci }
+    interpreter: bash
+    replicas: 1
+    runs: 2
+    resources:
+      requests: { cpu: 500m, memory: 2Gi, ephemeral-storage: 20Gi }
+      limits: { memory: 8Gi }
+    workspace:
+      emptyDir: { sizeLimit: 20Gi }
+    drainTimeout: 30m
