@@ -24,6 +24,8 @@ export const agentVersions = {
   webApps: 6,
   /** Keeps caches in the artifact store. */
   caches: 6,
+  /** Adds the input files, kept files and artifacts of Batches. */
+  batchFiles: 6,
   current: 6,
 } as const;
 
@@ -67,6 +69,7 @@ export function requiredAgentVersion({
   // Only the worker can recognize an application, so this relies on the usual names. An older agent would fail every call.
   if (/\.(?:app|application|default)$/.test(handler?.handler ?? "")) return agentVersions.webApps;
   if (task?.cache !== undefined && task.shared === undefined) return agentVersions.caches;
+  if (isAnySet(task?.chunk?.usesFiles)) return agentVersions.batchFiles;
   if (isAnySet(resources?.limits)) return agentVersions.limits;
   if (isAnySet(status?.snapshot, session?.snapshot, isolation === "Pod" && session?.home))
     return agentVersions.relocation;

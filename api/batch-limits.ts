@@ -9,3 +9,16 @@ export const maxParallelism = 500;
 export const maxChunkItems = 32_768;
 /** The limit for each of an item's standard output, standard error and return value. */
 export const maxItemOutputBytes = 256 * 1024;
+
+/** The contents of input files are concatenated, and uploaded in pieces of this size. */
+export const inputPieceBytes = 16 * 1024 * 1024;
+/** Allows 10 GiB of input files, as in a directory artifact. */
+export const maxInputPieces = 640;
+/** Each item with files has a directory, which exists until its chunk ends. */
+export const maxChunkDirectories = 1024;
+/** The limit for the files and directories in the working directory of one item. */
+export const maxItemEntries = 10_000;
+/** An agent holds a list from an artifact in memory. */
+export const maxArtifactListBytes = 16 * 1024 * 1024;
+/** The most bytes of the items' files that one response of the Results API contains. */
+export const filesPageBytes = 2 * 1024 * 1024;

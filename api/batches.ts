@@ -10,9 +10,16 @@ export const itemPlaceholder = "{}";
 /** Returns the items of an inline list. The last line does not need a newline. */
 export const linesOf = (text: string): string[] => (text === "" ? [] : text.replace(/\n$/, "").split("\n"));
 
-/** Returns the number of items. */
+/** Returns the number of items, or 0 if they are in an artifact. See {@link listedSpec}. */
 export const completionsOf = ({ completions, items }: BatchSpec): number =>
   completions ?? linesOf(items?.inline ?? "").length;
+
+/** Returns the spec of a Batch. If its items are in an artifact and have been listed, the list replaces the artifact. */
+export const listedSpec = ({ spec, status }: Batch): BatchSpec => ({ ...spec, ...status?.ledger?.listed });
+
+/** Whether each item runs in a separate working directory. */
+export const hasItemDirectories = ({ items, keepFiles }: BatchSpec): boolean =>
+  keepFiles === true || items?.format === "Files";
 
 export const hasBatchEnded = (phase: BatchPhase | undefined): boolean =>
   phase === "Succeeded" || phase === "Failed" || phase === "Cancelled";

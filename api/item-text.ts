@@ -37,3 +37,13 @@ export function elementLines(array: string): string {
     });
   return lines === "" ? "" : `${lines}\n`;
 }
+
+/** Reads the items of a `batch` job, which are lines or one JSON array. Each returned line ends with a newline. */
+export function listOfText(text: string): { lines: string; format: "Lines" | "JSON" } | { problem: string } {
+  if (isBrokenJsonArray(text)) {
+    return { problem: "starts like a JSON array, but is not valid JSON; correct it, or write one item on each line" };
+  }
+  return isJsonArray(text)
+    ? { lines: elementLines(text), format: "JSON" }
+    : { lines: itemLines(text), format: "Lines" };
+}

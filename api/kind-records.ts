@@ -4,6 +4,7 @@
  */
 import { batchEntry } from "./batches.ts";
 import type { ArtifactRef } from "./kinds/artifact-ref.ts";
+import type { Items } from "./kinds/chunk.ts";
 import type { RunSpec } from "./kinds/run.ts";
 import type { KubeObject } from "./meta.ts";
 import * as resources from "./resources.ts";
@@ -200,10 +201,12 @@ const batch = defineKind({
   gatewayVerbs: ["get", "list", "create", "patch", "delete"],
   inConsole: true,
   // A Batch that has ended can be retried, so it still needs its inputs.
-  storedReferences: ({ metadata, spec }) => ({
+  storedReferences: ({ metadata, spec, status }) => ({
     entry: batchEntry(metadata.uid),
-    artifacts: inputsOf(spec),
-    uploads: [spec.source?.upload?.digest, spec.items?.upload?.digest],
+    artifacts: [...inputsOf(spec), spec.items?.artifact],
+    uploads: [spec.source, spec.items, status?.ledger?.listed?.items]
+      .flatMap((holder: Pick<Items, "upload" | "contents"> = {}) => [holder.upload, ...(holder.contents ?? [])])
+      .map((upload) => upload?.digest),
   }),
 });
 

@@ -30,6 +30,8 @@ interface AgentRequest {
   readonly path: string;
   /** The location of the store that the agent must have. If undefined, any store is accepted. */
   readonly store: string | undefined;
+  /** The oldest agent that understands the request. Default: the first version with uploads and results. */
+  readonly agentVersion?: number | undefined;
   /** If this is a promise, the connection is opened while it is pending. */
   readonly body: unknown;
   /** Completes the sentence "no Pod could ...". */
@@ -69,9 +71,9 @@ export async function askStoreAgent<T>(
   throw new StatusError(failure(503, "ServiceUnavailable", message), retryMs);
 }
 
-function canServe(pod: Pod, { store }: AgentRequest): boolean {
+function canServe(pod: Pod, { store, agentVersion = agentVersions.batches }: AgentRequest): boolean {
   const own = describeStore(storeOfPod(pod));
-  return own !== undefined && own === (store ?? own) && agentVersionOf(pod) >= agentVersions.batches;
+  return own !== undefined && own === (store ?? own) && agentVersionOf(pod) >= agentVersion;
 }
 
 async function ask<T>(

@@ -23,6 +23,8 @@ interface Items {
   readonly pending: number;
   readonly failed: number;
   readonly activeChunks: number;
+  /** Set while the items in an artifact have to be listed, or the results have to be combined into artifacts. */
+  readonly storeWork?: "List" | "Combine" | undefined;
 }
 
 /** What the spec of the Batch, or its WorkflowRun, requests. */
@@ -32,7 +34,8 @@ interface Requested {
   readonly attempts: number;
 }
 
-const areDone = ({ pending, activeChunks }: Items): boolean => pending === 0 && activeChunks === 0;
+const areDone = ({ pending, activeChunks, storeWork }: Items): boolean =>
+  pending === 0 && activeChunks === 0 && storeWork === undefined;
 
 export interface BatchContext {
   /** The status without the phase, which is the state. */
@@ -47,9 +50,9 @@ const base = setup({
     transitionMeta: {} as TransitionMeta,
   },
   guards: {
-    /** Every item has succeeded, and no chunk is active. */
+    /** Every item has succeeded, no chunk is active, and nothing is left to list or combine. */
     allSucceeded: (_, items: Items) => areDone(items) && items.failed === 0,
-    /** Every item has a result, and no chunk is active. */
+    /** Every item has a result, no chunk is active, and nothing is left to list or combine. */
     allFinished: (_, items: Items) => areDone(items),
     /** Every other chunk would fail in the same way, or more than spec.backoffLimit chunks failed in a row. */
     isNotRetryable: (_, failures: moves.ChunkFailures) => moves.fatalFailure(failures) !== undefined,
@@ -63,7 +66,7 @@ const base = setup({
     hasActiveChunks: (_, { activeChunks }: Items) => activeChunks > 0,
     /** The Batch began to stop because it was cancelled. */
     wasCancelled: ({ context }) => context.status.reason === "Cancelled",
-    /** spec.attempts allows another attempt, and the Batch is neither cancelled nor suspended. */
+    /** spec.attempts or a Retry of the WorkflowRun allows another attempt, and the Batch is neither cancelled nor suspended. */
     retryAllowed: ({ context }, { attempts, cancel, suspend }: Requested) =>
       (context.status.attempt ?? 0) < attempts && !cancel && !suspend,
   },
@@ -107,7 +110,8 @@ const retry = base.createStateConfig({
       guard: { type: "retryAllowed", params: ({ event }) => event },
       target: "Running",
       actions: write(moves.begin),
-      description: "spec.attempts allows another attempt, which runs only the items that failed or did not finish.",
+      description:
+        "spec.attempts or a Retry of the WorkflowRun allows another attempt, which runs only the items that failed or did not finish.",
       meta: { writer: "controller", reopens: true },
     },
   },
@@ -132,7 +136,8 @@ export const batchMachine = base.createMachine({
       },
     },
     Running: {
-      description: "The controller hands out the pending items in chunks, and records their results.",
+      description:
+        "The controller hands out the pending items in chunks, and records their results. A chunk without items first lists the items of an artifact, and finally combines the results if spec.combine is true.",
       on: {
         ITEMS_SEEN: [
           {

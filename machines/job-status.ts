@@ -45,6 +45,8 @@ export const withStart = (fields: JobFields, { startTime }: ChildStart): JobFiel
 export interface End extends ChildStart {
   readonly now: number;
   readonly outputs?: Readonly<Record<string, string>>;
+  /** The artifacts of the job's Batch. */
+  readonly artifacts?: JobFields["artifacts"];
   readonly continued?: boolean;
 }
 
@@ -97,12 +99,14 @@ export interface Reopening {
   readonly runAttempt: number;
   /** For an instance, the new attempt number of its matrix. */
   readonly matrixAttempt?: number;
+  /** Set if the job continues its Batch, instead of creating a new one. */
+  readonly batch?: NonNullable<JobFields["opened"]>["batch"];
 }
 
 /** Resets a finished job for a retried run, and keeps the history of its attempts. A job that never started adds no history. */
-export function reopen(fields: JobFields, { endedAs, runAttempt, matrixAttempt }: Reopening): JobFields {
+export function reopen(fields: JobFields, { endedAs, runAttempt, matrixAttempt, batch }: Reopening): JobFields {
   const { attempt, matrix, former } = fields;
-  const opened = { runAttempt, attempt: Math.max((attempt ?? 0) + 1, matrixAttempt ?? 0) };
+  const opened = { runAttempt, attempt: Math.max((attempt ?? 0) + 1, matrixAttempt ?? 0), ...(batch && { batch }) };
   const history = attemptsOf(fields, endedAs);
   return {
     ...((attempt ?? matrixAttempt) !== undefined && { attempt: opened.attempt }),
@@ -174,11 +178,11 @@ export function followSteps(fields: JobFields, event: Steps): JobFields {
 
 export function succeed(fields: JobFields, event: End): JobFields {
   const { reason: _reason, message: _message, ...rest } = withStart(fields, event);
-  return { ...rest, completionTime: timestamp(event.now), ...written(event.outputs) };
+  return { ...rest, completionTime: timestamp(event.now), ...written(event) };
 }
 
-function written(outputs: End["outputs"] = {}): { outputs?: Record<string, string> } {
-  return Object.keys(outputs).length > 0 ? { outputs: { ...outputs } } : {};
+function written({ outputs = {}, artifacts }: End): Pick<JobFields, "outputs" | "artifacts"> {
+  return { ...(Object.keys(outputs).length > 0 && { outputs: { ...outputs } }), ...(artifacts && { artifacts }) };
 }
 
 /** Ends the job without success, and skips the steps that have not started. */
@@ -221,13 +225,13 @@ function reasonOf(step: string | undefined): SkipReason {
 
 /** Records the end of the job. */
 export function close(fields: JobFields, why: Why<Reason>): JobFields {
-  const { reason, message, now, outputs, continued = false } = why;
+  const { reason, message, now, continued = false } = why;
   return {
     ...withStart(fields, why),
     reason,
     message: clip(message),
     completionTime: timestamp(now),
-    ...written(outputs),
+    ...written(why),
     ...(continued && { continued: true }),
   };
 }

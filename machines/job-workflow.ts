@@ -42,19 +42,16 @@ export type JobWorkflowEvent =
   | ({ type: "DUE"; now: number } & ChildName)
   /** The child exists. */
   | { type: "CHILD_SEEN"; startTime: string }
-  | { type: "CHILD_SUCCEEDED"; outputs?: Record<string, string>; startTime?: string; now: number }
+  | ({ type: "CHILD_SUCCEEDED" } & moves.End)
   /** `continued` is true if `continue-on-error` prevents the failure from failing the run. */
   | ({
       type: "CHILD_FAILED";
       reason: InstanceFailedReason;
       message: string;
-      outputs?: Record<string, string>;
-      continued?: boolean;
-      startTime?: string;
-      now: number;
-    } & moves.RetryFacts)
+    } & moves.End &
+      moves.RetryFacts)
   /** The child finished after it was no longer needed. */
-  | { type: "CHILD_ENDED"; outputs?: Record<string, string>; startTime?: string; now: number }
+  | ({ type: "CHILD_ENDED" } & moves.End)
   | AbsenceEvent<ChildName>;
 
 export type JobWorkflowEffect =
@@ -175,7 +172,7 @@ export const jobWorkflowMachine = setup({
           target: "Running",
           actions: [write(order), "createChild"],
           description:
-            "The job has a free slot under spec.parallelism. The controller records the name of the child and then creates it.",
+            "The job has a free slot under spec.parallelism. The controller records the name of the child and then creates it. After a Retry of its failed items, the job names its previous Batch, which begins another attempt.",
           meta: { writer: "controller" },
         },
       },

@@ -45,7 +45,7 @@ export function resolveArtifacts(job: JobPlan, jobs: Jobs, values: ContextValues
   for (const step of stepsOf(job)) {
     const taken: RunArtifactInput[] = [];
     for (const reference of step.artifacts) {
-      const found = resolve(reference, `step "${step.name}"`, jobs, values);
+      const found = resolveReference(reference, `step "${step.name}"`, jobs, values);
       if ("ok" in found) return found;
       taken.push(...found);
     }
@@ -62,7 +62,7 @@ export function resolveArtifacts(job: JobPlan, jobs: Jobs, values: ContextValues
  * A pattern selects whatever exists, however the job ended. It includes reports of failed tests, and matches nothing for a
  * skipped job.
  */
-function resolve(
+export function resolveReference(
   { job: producer, name: template, isPattern, path }: ArtifactReference,
   step: string,
   jobs: Jobs,

@@ -1,4 +1,5 @@
 import type { FieldError } from "#api/field-error.ts";
+import type { BatchSpec } from "#api/kinds/batch.ts";
 import type { GithubCaller, WorkflowGithub } from "#api/kinds/github.ts";
 import type { JobBatch, JobSpec } from "#api/kinds/job.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
@@ -167,8 +168,11 @@ export interface BatchWork {
   /** Whether the workflow's default shell is bash, which enables `pipefail` in a bash script. */
   readonly pipefail: boolean;
   readonly items?: Template;
+  readonly itemsFrom?: ArtifactReference;
   /** The fields that are copied to the Batch. */
-  readonly settings: Omit<JobBatch, "run" | "items"> & Pick<JobSpec, "resources">;
+  readonly settings: Omit<JobBatch, "run" | "items" | "itemsFrom" | "artifacts"> &
+    Pick<JobSpec, "resources"> &
+    Pick<BatchSpec, "keepFiles" | "combine">;
 }
 
 export interface JobPlan {

@@ -88,7 +88,8 @@ export function checkArtifactName(name: string): PathViolation | undefined {
   return { message: `the artifact name "${name}" contains a slash`, advice: "Use a file name without a directory." };
 }
 
-function checkSource(
+/** Checks that a job may use the artifacts that `from` refers to. */
+export function checkSource(
   from: string,
   jobId: string,
   jobs: Readonly<Record<string, JobSpec>>,
@@ -118,10 +119,18 @@ function checkSource(
       advice: `Add "${job}" to the needs of "${jobId}". Current needs: ${listOf(needs)}.`,
     };
   }
-  if (jobs[job]?.steps === undefined) {
+  const { steps, batch } = jobs[job] ?? {};
+  if (batch !== undefined) {
+    if (!batch.artifacts) {
+      return { message: `job "${job}" has no artifacts`, advice: `Set batch.artifacts to true in job "${job}".` };
+    }
+    if (name !== undefined && !name.includes("${{") && name !== "results.jsonl" && name !== "files") {
+      return { message: `job "${job}" has no artifact "${name}"`, advice: "Use results.jsonl or files." };
+    }
+  } else if (steps === undefined) {
     return {
       message: `job "${job}" calls a Workflow, so it has no artifacts`,
-      advice: "Only jobs with steps produce artifacts. To get values from a called Workflow, use its outputs.",
+      advice: "Only jobs with steps or batch produce artifacts. To get values from a called Workflow, use its outputs.",
     };
   }
   const violation = name === undefined || name.includes("${{") ? undefined : checkArtifactName(name);

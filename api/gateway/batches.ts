@@ -14,6 +14,13 @@ export const ResultsQuery = Closed({
   wait: Type.Optional(
     Enum(["true", "false"], { description: "Whether to wait up to a second if the Batch has no results yet." }),
   ),
+  files: Type.Optional(
+    Type.String({
+      description: "Reads the contents of the items' files instead of results, as `SEGMENT.PAGE`. A page has 2 MiB.",
+      pattern: "^[0-9]{1,9}\\.[0-9]{1,9}$",
+      maxLength: 19,
+    }),
+  ),
 });
 export type ResultsQuery = Infer<typeof ResultsQuery>;
 
@@ -22,6 +29,7 @@ export const ResultsPage = Type.Object({
   cursor: Text("Pass this with the same query to read the next page."),
   more: Flag("Whether the next page has results already. Otherwise, wait until the Batch's status changes."),
   done: Flag("Whether the Batch has ended and this is the last page."),
+  data: Type.Optional(Text("The page that `files` selects, in base64.")),
 });
 export type ResultsPage = Infer<typeof ResultsPage>;
 
@@ -36,6 +44,7 @@ export const ItemError = Model("ItemError", "Why an item of a Batch failed.", {
       "InvalidItem",
       "OutputsInvalid",
       "OutputsTooLarge",
+      "FilesInvalid",
     ],
     { description: "A machine-readable reason, such as `ExitNonZero`, `HandlerFailed` or `Timeout`." },
   ),
@@ -43,6 +52,16 @@ export const ItemError = Model("ItemError", "Why an item of a Batch failed.", {
   item: Type.Optional(Text("The first 256 characters of the item.")),
 });
 export type ItemError = Infer<typeof ItemError>;
+
+export const ItemFile = Model("ItemFile", "A file that an item of a Batch has created or changed.", {
+  path: Text("The path in the item's working directory, with `/` as the separator."),
+  sizeBytes: Count("The size in bytes."),
+  digest: Text("The SHA-256 digest of the content."),
+  executable: Type.Optional(Type.Boolean({ description: "Whether the file is executable.", default: false })),
+  segment: Count("The stored segment that has the content."),
+  offset: Count("The position of the content in the segment."),
+});
+export type ItemFile = Infer<typeof ItemFile>;
 
 export const ItemResult = Model("ItemResult", "The result of one item of a Batch.", {
   index: Count("The position of the item, starting at 0."),
@@ -67,6 +86,8 @@ export const ItemResult = Model("ItemResult", "The result of one item of a Batch
       description: "The fields in which the value of a Secret was replaced with `***`.",
     }),
   ),
+  input: Type.Optional(Text("The path of the item's input file, if the items are files.")),
+  files: Type.Optional(Type.Array(ItemFile, { description: "The files that were kept, if there are any." })),
 });
 export type ItemResult = Infer<typeof ItemResult>;
 

@@ -11,7 +11,15 @@ import {
   reasonAndMessage,
   Time,
 } from "../schema.ts";
-import { Amount, Items, itemSettings, PackedIndexes } from "./chunk.ts";
+import {
+  Amount,
+  CombinedArtifacts,
+  Items,
+  itemSettings,
+  ListedItems,
+  maxPackedLength,
+  PackedIndexes,
+} from "./chunk.ts";
 import { HistoryFields } from "./history.ts";
 import { RunSpec } from "./run.ts";
 import { Mode } from "./run-program.ts";
@@ -21,8 +29,6 @@ export type BatchPhase = (typeof batchPhases)[number];
 
 /** The maximum length of `completedIndexes` and `failedIndexes`. */
 export const maxRangesLength = 4096;
-/** Any set of a million indexes fits, because compression needs less than three bits for each index. */
-const maxPackedLength = 500_000;
 
 const run = RunSpec.properties;
 const task = Mode.properties.task.properties;
@@ -39,7 +45,8 @@ export const batchWork = {
   items: Type.Optional(Items),
   completions: Type.Optional(
     Type.Integer({
-      description: "Number of items. With `items.inline`, it defaults to the number of lines.",
+      description:
+        "Number of items. With `items.inline`, it defaults to the number of lines. With `items.artifact`, it must not be set.",
       minimum: 1,
       maximum: maxItems,
     }),
@@ -49,6 +56,12 @@ export const batchWork = {
       description: "The Batch stops when more than this number of items have failed. If not set, all items run.",
       minimum: 0,
       maximum: maxItems,
+    }),
+  ),
+  combine: Type.Optional(
+    Type.Boolean({
+      description:
+        "If true, when every item has a result, the Batch stores the artifacts `results.jsonl` and `files` before it ends.",
     }),
   ),
   env: run.env,
@@ -108,8 +121,13 @@ export const BatchSpec = Type.Object(
         reason: "FieldValueForbidden",
       },
       {
-        rule: "has(self.completions) || (has(self.items) && has(self.items.inline))",
-        message: "completions is required unless items.inline is set",
+        rule: "has(self.completions) || (has(self.items) && !has(self.items.upload))",
+        message: "completions is required unless items.inline or items.artifact is set",
+        fieldPath: ".completions",
+      },
+      {
+        rule: "!has(self.completions) || !has(self.items) || !has(self.items.artifact)",
+        message: "completions cannot be combined with items.artifact",
         fieldPath: ".completions",
       },
       {
@@ -164,6 +182,8 @@ const Ledger = Type.Object(
       Time("Earliest time at which the next chunk is created, after a failure or the first chunk."),
     ),
     problem: Type.Optional(Type.String({ description: "Why the last chunk was lost.", maxLength: 4096 })),
+    listed: Type.Optional(ListedItems),
+    artifacts: Type.Optional(CombinedArtifacts),
   },
   { description: "The controller's exact record of the items. Its format is internal to kruntimes." },
 );

@@ -1,14 +1,18 @@
 /** The schemas that a Batch shares with its chunks. A chunk is a Run that executes some items of a Batch, one after another. */
 import { type Static, Type } from "@sinclair/typebox";
-import { maxInlineItemsBytes } from "../batch-limits.ts";
+import { maxInlineItemsBytes, maxInputPieces } from "../batch-limits.ts";
 import { AtomicList, Described, Duration, Enum } from "../schema.ts";
 import { UploadRef } from "../upload-api.ts";
+import { ArtifactRef } from "./artifact-ref.ts";
 
 /** A set in the format of packed-indexes.ts. The default limit fits any set of one chunk. */
 export const PackedIndexes = (description: string, maxLength = 131_072) =>
   Type.String({ description: `${description} A set with many ranges is compressed.`, maxLength });
 
 export const Amount = (description: string) => Type.Integer({ description, minimum: 0, format: "int32" });
+
+/** Any set of a million indexes fits, because compression needs less than three bits for each index. */
+export const maxPackedLength = 500_000;
 
 export const Items = Type.Object(
   {
@@ -20,21 +24,52 @@ export const Items = Type.Object(
         description: "A file with one item per line that was uploaded to the Runtime's artifact store.",
       }),
     ),
+    artifact: Type.Optional(
+      Described(
+        ArtifactRef,
+        "A file with one item per line or with one JSON array, or a directory whose files are the items.",
+      ),
+    ),
     format: Type.Optional(
-      Enum(["Lines", "JSON"], {
+      Enum(["Lines", "JSON", "Files"], {
         description:
-          "With `Lines`, each line is a string. With `JSON`, each line is a JSON value. Defaults to `Lines`.",
+          "With `Lines`, each line is a string. With `JSON`, each line is a JSON value. With `Files`, which `krt map` and the SDKs write, each line describes a file in `contents`. Defaults to `Lines`.",
+      }),
+    ),
+    contents: Type.Optional(
+      AtomicList(UploadRef, {
+        description: "With the format `Files`, the uploads that contain the concatenated contents of the files.",
+        maxItems: maxInputPieces,
       }),
     ),
   },
   {
     description: "List of items. If not set, the items are the indexes, starting at 0.",
     "x-kubernetes-validations": [
-      { rule: "has(self.inline) != has(self.upload)", message: "exactly one of inline and upload must be set" },
+      {
+        rule: "has(self.artifact) ? !has(self.inline) && !has(self.upload) : has(self.inline) != has(self.upload)",
+        message: "exactly one of inline, upload and artifact must be set",
+      },
+      { rule: "!has(self.artifact) || !has(self.format)", message: "format cannot be combined with artifact" },
+      {
+        rule: "!has(self.contents) || (has(self.format) && self.format == 'Files')",
+        message: "contents requires the format Files",
+      },
     ],
   },
 );
 export type Items = Static<typeof Items>;
+
+export const ListedItems = Type.Object(
+  { completions: Amount("Number of items."), items: Described(Items, "The stored list.") },
+  { description: "The items that were found in `items.artifact`." },
+);
+export type ListedItems = Static<typeof ListedItems>;
+
+export const CombinedArtifacts = AtomicList(ArtifactRef, {
+  description: "The results and the files of all items, as artifacts.",
+  maxItems: 2,
+});
 
 /** The settings that each chunk copies from its Batch. */
 export const itemSettings = {
@@ -49,6 +84,12 @@ export const itemSettings = {
   itemTimeout: Type.Optional(Duration("Maximum duration of one attempt of an item. If not set, there is no limit.")),
   backoffLimitPerIndex: Type.Optional(
     Type.Integer({ description: "Number of times to retry a failed item. Defaults to 0.", minimum: 0, maximum: 100 }),
+  ),
+  keepFiles: Type.Optional(
+    Type.Boolean({
+      description:
+        "If true, each item runs in a separate working directory. If the item succeeds, the files that it has created or changed there are stored with its result.",
+    }),
   ),
 };
 
@@ -74,6 +115,21 @@ export const ChunkSpec = Type.Object(
     ),
     timeSliceMs: Amount("Number of milliseconds after which the chunk starts no more items."),
     maxFailed: Type.Optional(Amount("The chunk starts no more items when more than this number have failed.")),
+    usesFiles: Type.Optional(
+      Type.Boolean({
+        description: "Whether the Batch has input files, keeps files, or uses artifacts for its items or results.",
+      }),
+    ),
+    combine: Type.Optional(
+      Type.Object(
+        {
+          completions: Amount("Number of items."),
+          failed: PackedIndexes("Indexes of the failed items.", maxPackedLength),
+          segments: PackedIndexes("Numbers of the stored files that have the results.", maxPackedLength),
+        },
+        { description: "If set, the chunk has no items, and stores these results as artifacts." },
+      ),
+    ),
   },
   { description: "Runs the program once for each of some items of a Batch. Only the controller can set this field." },
 );
@@ -87,6 +143,9 @@ export const ChunkReport = Type.Object(
     segments: Amount("Number of files with results that the chunk has stored."),
     startupMs: Amount("Number of milliseconds that the program took to load."),
     workMs: Amount("Number of milliseconds that the finished items took."),
+    usesFiles: Type.Optional(Type.Boolean({ description: "Confirms that the agent has applied `usesFiles`." })),
+    listed: Type.Optional(ListedItems),
+    artifacts: Type.Optional(CombinedArtifacts),
   },
   { description: "Items that a chunk of a Batch has finished, and whose results are stored." },
 );

@@ -200,6 +200,19 @@ const JobBatch = Type.Object(
         maxInlineItemsBytes,
       ),
     ),
+    itemsFrom: Type.Optional(
+      Type.String({
+        description:
+          "Artifact that has the items, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. A file is read like `items`. In a directory, each file is an item.",
+        maxLength: 512,
+      }),
+    ),
+    artifacts: Type.Optional(
+      Type.Boolean({
+        description:
+          "If true, each item runs in a separate working directory, and the job has two artifacts: `results.jsonl` has the result of each item, and `files` has the files that the items created or changed.",
+      }),
+    ),
     completions: Type.Optional(
       Type.Integer({ description: "Number of indexes to use as the items.", minimum: 1, maximum: maxItems }),
     ),
@@ -223,7 +236,10 @@ const JobBatch = Type.Object(
   {
     description: "Runs this job as a Batch, which executes one script for each of many items.",
     "x-kubernetes-validations": [
-      { rule: "has(self.items) != has(self.completions)", message: "exactly one of items and completions must be set" },
+      {
+        rule: "has(self.itemsFrom) ? !has(self.items) && !has(self.completions) : has(self.items) != has(self.completions)",
+        message: "exactly one of items, itemsFrom and completions must be set",
+      },
     ],
   },
 );

@@ -97,6 +97,12 @@ export const WorkflowActionSpec = Type.Object(
           restartSuccessful: Type.Optional(
             Type.Boolean({ description: "If true, also restarts the selected jobs that succeeded." }),
           ),
+          failedItems: Type.Optional(
+            Type.Boolean({
+              description:
+                "If true, a job with `batch` runs only its failed and unfinished items, and keeps the other results. A job still runs all items if a job that it needs runs again, if it uses a changed input, or if its Batch was deleted or cancelled directly.",
+            }),
+          ),
           inputs: Type.Optional(
             Opaque({
               description: "New values for inputs, by name. They apply to this attempt and to later attempts.",

@@ -215,6 +215,15 @@ export const JobStatus = Type.Object({
           minimum: 1,
         }),
         attempt: Type.Integer({ description: "Number of the job's first attempt after the Retry.", minimum: 1 }),
+        batch: Type.Optional(
+          Type.Object(
+            {
+              name: Type.String({ description: "Name of the Batch.", maxLength: 63 }),
+              attempt: Type.Integer({ description: "Attempt of the Batch that the Retry requested.", minimum: 1 }),
+            },
+            { description: "The earlier Batch that this attempt continues, if the Retry set `failedItems`." },
+          ),
+        ),
       },
       {
         description:

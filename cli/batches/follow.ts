@@ -3,6 +3,7 @@ import { maxItemOutputBytes } from "#api/batch-limits.ts";
 import type { BatchInfo, ItemResult } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batchInfoOf, changeBatch } from "#sdk/batches/batches.ts";
+import type { OutputFolder } from "#sdk/batches/output-folder.ts";
 import { isOutputMasked, type ResultOptions, resultPages, watchBatch } from "#sdk/batches/results.ts";
 import { printable } from "#sdk/text.ts";
 import { wasAbortedBy } from "../aborted.ts";
@@ -10,6 +11,7 @@ import type { ClusterContext } from "../cluster/context.ts";
 import { onInterrupt } from "../cluster/interrupt.ts";
 import type { Environment, Output } from "../environment.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import { fileCount, reportSaved } from "./files.ts";
 import { count, Progress } from "./progress.ts";
 
 const maxListedFailures = 10;
@@ -24,6 +26,8 @@ interface PrintedPage {
   readonly failures: readonly ItemResult[];
   /** Whether the output of an item was printed incompletely, which a pipeline can detect only by the exit code. */
   readonly isDamaged: boolean;
+  /** The number of files that the results list. */
+  readonly files: number;
 }
 
 /** Prints one page in few writes, and keeps the output of each item together. */
@@ -37,11 +41,12 @@ export function printPage(page: Iterable<string>, { json }: PrintOptions, { out,
     target = output;
   }
   const failures: ItemResult[] = [];
-  let isDamaged = false;
+  let [isDamaged, files] = [false, 0];
   for (const line of page) {
     const result = JSON.parse(line) as ItemResult;
     const { index, stdout = "", stderr = "", value } = result;
     if (result.error !== undefined) failures.push(result);
+    files += result.files?.length ?? 0;
     if (json) {
       print(out, `${line}\n`);
       continue;
@@ -56,7 +61,7 @@ export function printPage(page: Iterable<string>, { json }: PrintOptions, { out,
     print(out, `${typeof value === "string" ? value : valueIn(line, result)}\n`);
   }
   if (text !== "") target.write(Buffer.from(text));
-  return { failures, isDamaged };
+  return { failures, isDamaged, files };
 }
 
 function damageOf(result: ItemResult): string | undefined {
@@ -80,16 +85,17 @@ export const failureLine = ({ index, error }: ItemResult): string =>
 /** Follows a Batch that this command has created. Ctrl-C cancels it. */
 export async function followBatch(
   created: Batch,
-  options: PrintOptions & { readonly hasResults: boolean },
+  options: PrintOptions & { readonly hasResults: boolean; readonly folder: OutputFolder | undefined },
   cluster: ClusterContext,
 ): Promise<ExitCode> {
   const { env } = cluster;
   const { name } = created.metadata;
+  const { folder, outputDir = "DIRECTORY" } = options;
   const progress = new Progress(env);
   const leaving = new AbortController();
   const { signal } = leaving;
   const failures: ItemResult[] = [];
-  let [latest, isDamaged] = [created, false];
+  let [latest, isDamaged, files] = [created, false, 0];
   const onChange = (batch: Batch) => {
     latest = batch;
     progress.update(batchInfoOf(batch));
@@ -99,13 +105,13 @@ export async function followBatch(
   const forget = onInterrupt({ what: `Batch ${name}`, verb: ["Cancel", "Cancelling"], end, asking }, cluster, leaving);
   try {
     if (!options.hasResults) await watchBatch(created, { signal }, cluster, onChange);
-    for await (const page of options.hasResults
-      ? resultPages(created, { ...options, signal }, cluster, onChange)
-      : []) {
+    const pages = options.hasResults ? resultPages(created, { ...options, signal }, cluster, onChange) : undefined;
+    for await (const page of (pages && folder?.saving(pages, created, cluster, signal)) ?? pages ?? []) {
       progress.hide();
       const printed = printPage(page, options, env);
       failures.push(...printed.failures.slice(0, maxListedFailures - failures.length));
       isDamaged ||= printed.isDamaged;
+      files += printed.files;
       progress.show();
     }
   } catch (error) {
@@ -115,8 +121,16 @@ export async function followBatch(
     progress.pause(true);
   }
   const batch = batchInfoOf(latest);
+  const fetch = `\`${env.invokedAs} batch results ${name} --follow --output-dir ${outputDir}\``;
+  if (folder && signal.aborted) {
+    env.err.write(`Not all files were saved. To fetch them, run ${fetch}.\n`);
+    return exitCodes.interrupted;
+  }
+  if (folder && !reportSaved(folder, outputDir, env)) isDamaged = true;
+  if (!folder && files > 0) env.err.write(`The items wrote ${fileCount(files)}. To fetch them, run ${fetch}.\n`);
   if (!batch.done) env.err.write(`To follow Batch ${name}, run \`${env.invokedAs} batch results ${name} --follow\`.\n`);
   else if (batch.phase !== "Succeeded" || env.err.isTerminal) env.err.write(summary(batch, failures, options, env));
+  if (folder && batch.done && batch.phase !== "Succeeded") env.err.write(`Then fetch their files with ${fetch}.\n`);
   if (batch.phase === "Succeeded") return isDamaged ? exitCodes.failed : exitCodes.succeeded;
   const wasInterrupted = !batch.done || wasAbortedBy(env.interrupted, "SIGINT", "SIGTERM", "SIGHUP");
   return wasInterrupted ? exitCodes.interrupted : exitCodes.failed;

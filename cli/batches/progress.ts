@@ -11,7 +11,7 @@ export const count = (number: number): string => Math.round(number).toLocaleStri
 export function progressLine(batch: BatchInfo, rate: number | undefined): string {
   const { succeeded, failed, completions, reason, message } = batch;
   const finished = succeeded + failed;
-  const filled = Math.floor((barWidth * finished) / completions);
+  const filled = Math.floor((barWidth * finished) / Math.max(1, completions));
   const parts = [
     `[${"#".repeat(filled)}${"-".repeat(barWidth - filled)}] ${count(finished)}/${count(completions)}`,
     failed > 0 && `${count(failed)} failed`,

@@ -4,7 +4,9 @@ import { parseSelection } from "#api/index-set.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches } from "#api/resources.ts";
 import { batchInfoOf, changeBatch, retryBatch } from "#sdk/batches/batches.ts";
+import { OutputFolder } from "#sdk/batches/output-folder.ts";
 import { resultPages } from "#sdk/batches/results.ts";
+import { reportSaved, withFileErrors } from "../batches/files.ts";
 import { failureLine, outcomeLines, printPage } from "../batches/follow.ts";
 import { Progress } from "../batches/progress.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
@@ -23,6 +25,7 @@ interface Flags extends ClusterFlags {
   readonly failed?: true;
   readonly follow?: true;
   readonly unordered?: true;
+  readonly outputDir?: string;
 }
 
 /** A command that changes Batches. `apply` returns what happened. */
@@ -76,9 +79,11 @@ export const addBatch: AddCommand = (parent, env, end) => {
     .option("--failed", "only show the items that failed")
     .option("-f, --follow", "wait for more results until the Batch ends, and exit with code 1 unless it succeeded")
     .option("--unordered", "print the results as they finished, without waiting for earlier items")
+    .option("--output-dir <directory>", "save the files that the items have created or changed in this directory")
     .addOption(outputOption())
     .action(async (name: string, flags: Flags) => {
-      end(await inCluster(flags, env, (cluster) => printResults(bareName(batches, name), flags, cluster)));
+      const print = (cluster: ClusterContext) => printResults(bareName(batches, name), flags, cluster);
+      end(await inCluster(flags, env, (cluster) => withFileErrors(print(cluster), exitCodes.failed)));
     });
   finish(results, "Show the failed items as JSON", "resize --failed -o json");
 
@@ -102,7 +107,7 @@ export const addBatch: AddCommand = (parent, env, end) => {
 
 async function printResults(name: string, flags: Flags, cluster: ClusterContext): Promise<ExitCode> {
   const { client, namespace, env } = cluster;
-  const { indexes, failed, follow = false } = flags;
+  const { indexes, failed, outputDir, follow = false } = flags;
   const batch = await client.of(batches).get({ name, namespace });
   const json = flags.output === "json";
   const options = { indexes, failed, follow, json, ordered: !flags.unordered, signal: env.interrupted };
@@ -113,11 +118,14 @@ async function printResults(name: string, flags: Flags, cluster: ClusterContext)
     latest = batchInfoOf(next);
     progress.reportWaiting(latest);
   };
-  for await (const page of resultPages(batch, options, cluster, onChange)) {
+  const folder = outputDir === undefined ? undefined : new OutputFolder(outputDir);
+  const pages = resultPages(batch, options, cluster, onChange);
+  for await (const page of folder?.saving(pages, batch, cluster, env.interrupted) ?? pages) {
     const { failures, isDamaged } = printPage(page, options, env);
     if (isDamaged) code = exitCodes.failed;
     if (!json) env.err.write(failures.map((result) => `${failureLine(result)}\n`).join(""));
   }
+  if (folder && !reportSaved(folder, outputDir ?? "", env)) code = exitCodes.failed;
   if (!follow && !isBatchDone(batch)) env.err.write(`Batch ${name} has not ended. To wait for it, use --follow.\n`);
   if (!latest.done || latest.phase === "Succeeded") return code;
   const isIncomplete = latest.succeeded + latest.failed < latest.completions;

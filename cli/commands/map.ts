@@ -5,11 +5,14 @@ import type { BatchSpec } from "#api/kinds/batch.ts";
 import { batches, runtimes } from "#api/resources.ts";
 import { isForbidden } from "#kube/transport.ts";
 import { mapTtlSeconds } from "#sdk/batches/batches.ts";
+import { uploadFiles } from "#sdk/batches/input-files.ts";
 import { itemFields } from "#sdk/batches/items.ts";
+import { OutputFolder } from "#sdk/batches/output-folder.ts";
 import { specOfWork } from "#sdk/batches/work.ts";
 import { FunctionCodeError } from "#sdk/functions/code.ts";
 import { uploadThroughApi } from "#sdk/source/upload.ts";
 import { warnAboutLanguage } from "../advice/script-language.ts";
+import { type FileFlags, readInputFiles, withFileErrors } from "../batches/files.ts";
 import { followBatch } from "../batches/follow.ts";
 import { batchArgs, type PlaceholderFlags, placeholderWarnings } from "../batches/placeholders.ts";
 import { type ItemFlags, readItems } from "../batches/read-items.ts";
@@ -29,7 +32,7 @@ import {
 } from "./command.ts";
 import { type LimitFlags, limitOption } from "./limit-option.ts";
 
-interface Flags extends ClusterFlags, ItemFlags, LabelFlags, LimitFlags, PlaceholderFlags {
+interface Flags extends ClusterFlags, FileFlags, ItemFlags, LabelFlags, LimitFlags, PlaceholderFlags {
   readonly runtime?: string;
   readonly handler?: string;
   readonly count?: number;
@@ -56,7 +59,8 @@ export const addMap: AddCommand = (parent, env, end) => {
     .description(
       "Reads one item from each line of standard input, and runs a program for each item in a Batch. {} in an argument is " +
         "replaced with the item. Without {}, the item is the last argument. An item is never split or interpreted by a shell. " +
-        "The output of each item is printed in one piece. Blank lines are skipped. The exit code is 1 if any item failed, or if its output is incomplete.",
+        "The output of each item is printed in one piece. Blank lines are skipped. The exit code is 1 if any item failed, or if its output is incomplete. " +
+        "With --input-files, the items are local files. With --output-dir, the files that the items create or change are saved locally.",
     )
     .argument("[COMMAND...]", "command and its arguments, after --; with --file, the arguments for the script")
     .option("-r, --runtime <name>", "Runtime to use (default: bash, or the Runtime for the language of the handler)")
@@ -74,6 +78,14 @@ export const addMap: AddCommand = (parent, env, end) => {
       new Option("--expand", "also replace {.}, {/}, {//}, {/.} and {#}, as GNU parallel does").conflicts("handler"),
     )
     .option("--no-expand", "pass the placeholders of GNU parallel unchanged, without a warning")
+    .addOption(
+      new Option(
+        "--input-files <paths...>",
+        "upload these files, directories or patterns, and use each file as an item; - reads paths from standard input",
+      ).conflicts(["count", "json"]),
+    )
+    .option("--output-dir <directory>", "save the files that the items create or change in this directory")
+    .option("--keep-files", "store the files of the items, to fetch them later with krt batch results --output-dir")
     .option("--json", "read each line as a JSON value")
     .addOption(new Option("-0, --null", "read items that are separated by NUL bytes").conflicts("json"))
     .option(
@@ -100,10 +112,11 @@ export const addMap: AddCommand = (parent, env, end) => {
       checkProgram(args, flags);
       const translated = batchArgs(args, flags);
       for (const warning of placeholderWarnings(args, flags)) env.err.write(`Warning: ${warning}\n`);
-      end(await inCluster(flags, env, (cluster) => map(translated, flags, cluster)));
+      end(await inCluster(flags, env, (cluster) => withFileErrors(map(translated, flags, cluster))));
     });
   withExamples(withClusterOptions(command), env, "map", [
     ["Run a command for each line of a file", "map -- curl -sI {} < urls.txt"],
+    ["Compress local files, and save the results", "map --input-files logs --output-dir packed -- gzip"],
     ["Run a script for the indexes 0 to 999, and keep their order", "map --count 1000 -k --file simulate.sh"],
     [
       "Call the function score() in model.py with each JSON value",
@@ -112,7 +125,12 @@ export const addMap: AddCommand = (parent, env, end) => {
   ]);
 };
 
-function checkProgram(args: readonly string[], { file, handler, replace = "{}" }: Flags): void {
+function checkProgram(args: readonly string[], { file, handler, detach, outputDir, replace = "{}" }: Flags): void {
+  if (detach && outputDir !== undefined) {
+    throw new CliError("--output-dir cannot be combined with --detach", {
+      advice: "Use --keep-files, and fetch the files later with `krt batch results NAME --output-dir DIRECTORY`.",
+    });
+  }
   if (file === "-") throw new CliError("--file cannot be -", { advice: "Standard input has the items. Use a file." });
   if (handler !== undefined && (file === undefined || args.length > 0)) {
     throw new CliError("--handler requires --file, and cannot be combined with a command");
@@ -133,8 +151,10 @@ async function map(args: readonly string[], flags: Flags, cluster: ClusterContex
   const { env, client, namespace } = cluster;
   const program = await programOf(args, flags, cluster);
   if (!flags.handler) await warnAboutLanguage(flags.file, program.source?.inline, program.runtime, cluster);
-  const list = flags.count ?? (await readItems(flags, env));
-  if (typeof list !== "number" && list.bytes.length === 0) {
+  const { inputFiles, outputDir } = flags;
+  const list = flags.count ?? (await (inputFiles ? readInputFiles(flags, env) : readItems(flags, env)));
+  const isFiles = typeof list === "object" && "paths" in list;
+  if (typeof list !== "number" && (isFiles ? list.paths : list.bytes).length === 0) {
     env.err.write("Standard input has no items, so nothing was run.\n");
     return exitCodes.succeeded;
   }
@@ -143,12 +163,19 @@ async function map(args: readonly string[], flags: Flags, cluster: ClusterContex
     .get({ namespace, name: program.runtime })
     .catch((error: unknown) => (isForbidden(error) ? undefined : Promise.reject(error)));
   const hasResults = runtime === undefined || runtime.spec.artifactStore !== undefined;
+  if (!hasResults && program.keepFiles) {
+    throw new CliError(`Runtime ${program.runtime} has no artifact store, so it cannot transfer files`, {
+      advice: "Set spec.artifactStore in the Runtime.",
+    });
+  }
   if (!hasResults) {
     env.err.write(
       `Warning: Runtime ${program.runtime} has no artifact store, so the output of the items is not kept.\n`,
     );
   }
-  const items = await itemFields(list, uploadThroughApi(cluster, program.runtime), env.interrupted);
+  const folder = outputDir === undefined ? undefined : new OutputFolder(outputDir);
+  const send = uploadThroughApi(cluster, program.runtime);
+  const items = await (isFiles ? uploadFiles(list, send, env.interrupted) : itemFields(list, send, env.interrupted));
   const created = await client.of(batches).create({
     metadata: {
       namespace,
@@ -158,11 +185,8 @@ async function map(args: readonly string[], flags: Flags, cluster: ClusterContex
     spec: { ...program, ...items },
   });
   if (!flags.detach) {
-    return followBatch(
-      created,
-      { hasResults, ordered: flags.keepOrder === true, json: flags.output === "json" },
-      cluster,
-    );
+    const options = { hasResults, folder, outputDir, ordered: flags.keepOrder === true, json: flags.output === "json" };
+    return withFileErrors(followBatch(created, options, cluster), exitCodes.failed);
   }
   env.out.write(`${created.metadata.name}\n`);
   return exitCodes.succeeded;
@@ -182,6 +206,7 @@ async function programOf(args: readonly string[], flags: Flags, cluster: Cluster
     ...(timeout !== undefined && { itemTimeout: formatDuration(timeout) }),
     ...(retries !== undefined && { backoffLimitPerIndex: retries }),
     ...(maxFailed !== undefined && { maxFailedIndexes: maxFailed }),
+    ...((flags.keepFiles || flags.inputFiles || flags.outputDir !== undefined) && { keepFiles: true }),
     ...(!flags.detach && { ttlSecondsAfterFinished: mapTtlSeconds }),
   };
   return specOfWork(work, codeReader(cluster)).catch((error: unknown) => {

@@ -27,6 +27,7 @@ interface Flags extends ClusterFlags {
   readonly setOutput?: Readonly<Record<string, string>>;
   readonly message?: string;
   readonly restartSuccessful?: true;
+  readonly failedItems?: true;
   readonly job?: string;
   readonly allJobs?: true;
   readonly set?: Readonly<Record<string, string>>;
@@ -100,6 +101,7 @@ const verbs: readonly Verb[] = [
     appliesTo: ({ status }) => status?.phase === "Failed",
     examples: [
       ["Retry the failed jobs", "workflow retry ci-x7k2p"],
+      ["Retry only the failed items of a batch job", "workflow retry ci-x7k2p --failed-items"],
       ["Retry with a different input value", "workflow retry ci-x7k2p --set region=south"],
       [
         "Rerun one job even if it succeeded, with its dependents and the cleanup jobs",
@@ -151,6 +153,7 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
       );
       command.option("--all-jobs", "rerun all jobs, including those that succeeded");
       command.option("--restart-successful", "also rerun the selected jobs that succeeded");
+      command.option("--failed-items", "in batch jobs, run only the items that failed or did not finish");
       command.option("--set <name=value>", "change the value of an input (repeatable)", pairs);
     }
     if (verb.options.includes("message")) command.option("--message <text>", "reason for stopping");
@@ -255,22 +258,26 @@ function parametersOf(action: WorkflowActionVerb, flags: Flags): Partial<Workflo
   if (action === "Stop" && (nodeFieldSelector !== undefined || message !== undefined)) {
     return { stop: { ...nodes, ...(message !== undefined && { message }) } };
   }
-  const { restartSuccessful, set: inputs, job, allJobs } = flags;
+  const { restartSuccessful, failedItems, set: inputs, job, allJobs } = flags;
+  const settings = { ...(failedItems && { failedItems }), ...(inputs && { inputs }) };
   if (job !== undefined || allJobs) {
     if ([job, allJobs, nodeFieldSelector].filter((flag) => flag !== undefined).length > 1) {
       throw new CliError("--job, --all-jobs and --node-field-selector cannot be combined", {
         advice: "Specify only one of them.",
       });
     }
-    return { retry: { ...rerunParameters(job), ...(inputs && { inputs }) } };
+    return { retry: { ...rerunParameters(job), ...settings } };
   }
   if (restartSuccessful && nodeFieldSelector === undefined) {
     throw new CliError("--restart-successful requires --node-field-selector", {
       advice: "Select the jobs to run again.",
     });
   }
-  if (action === "Retry" && (nodeFieldSelector !== undefined || restartSuccessful || inputs !== undefined)) {
-    return { retry: { ...nodes, ...(restartSuccessful && { restartSuccessful }), ...(inputs && { inputs }) } };
+  if (
+    action === "Retry" &&
+    (nodeFieldSelector !== undefined || restartSuccessful || failedItems || inputs !== undefined)
+  ) {
+    return { retry: { ...nodes, ...(restartSuccessful && { restartSuccessful }), ...settings } };
   }
   return undefined;
 }

@@ -4,6 +4,7 @@ import { type Chunk, type Ledger, resultStoreOf } from "#api/batch-ledger.ts";
 import { firstSegmentOf } from "#api/batches.ts";
 import { intersect, sizeOf, span, subtract, unite } from "#api/index-set.ts";
 import type { ChunkReport } from "#api/kinds/chunk.ts";
+import type { Run } from "#api/kinds/run.ts";
 import { unpackIndexes } from "#api/packed-indexes.ts";
 import { isTerminal } from "#api/runs.ts";
 import { clip } from "#api/text.ts";
@@ -26,7 +27,7 @@ export function account({ runs, absent }: Seen, before: Ledger, now: number): Ac
     const { phase, reason = "", message, chunk: report } = run?.status ?? {};
     const absence = absent.get(old.number);
     let chunk = old;
-    const isRecorded = report !== undefined && !lacksResults(ledger, report);
+    const isRecorded = report !== undefined && !lacksResults(ledger, report) && !lacksFiles(run, report);
     if (isRecorded) [ledger, chunk] = record(ledger, chunk, report);
     if (absence === undefined && !isTerminal(phase)) {
       ledger = { ...ledger, chunks: [...ledger.chunks, chunk] };
@@ -49,8 +50,15 @@ export function account({ runs, absent }: Seen, before: Ledger, now: number): Ac
 const lacksResults = (ledger: Ledger, { segments, succeeded, failed }: ChunkReport): boolean =>
   resultStoreOf(ledger) !== undefined && segments === 0 && (succeeded !== "" || failed !== "");
 
+/** That scheduler can also assign a chunk to an agent that ignores its files. */
+const lacksFiles = (run: Run | undefined, { usesFiles }: ChunkReport): boolean =>
+  run?.spec.mode?.task?.chunk?.usesFiles === true && usesFiles !== true;
+
 /** Moves the finished items out of a chunk, and makes the items that it will not start pending again. */
 function record(ledger: Ledger, chunk: Chunk, report: ChunkReport): [Ledger, Chunk] {
+  const { listed, artifacts } = report;
+  if (artifacts !== undefined) return [{ ...recovered(ledger), artifacts }, chunk];
+  if (listed !== undefined) return [{ ...recovered(ledger), listed, pending: span(0, listed.completions) }, chunk];
   const [succeeded, failed] = [unpackIndexes(report.succeeded), unpackIndexes(report.failed)];
   const reported = unite(succeeded, failed);
   const unfinished = subtract(chunk.indexes, reported);
@@ -63,13 +71,14 @@ function record(ledger: Ledger, chunk: Chunk, report: ChunkReport): [Ledger, Chu
     segments: unite(ledger.segments, span(first, first + report.segments)),
   };
   if (sizeOf(unfinished) === sizeOf(chunk.indexes)) return [moved, { ...chunk, indexes }];
-  const { failures: _failures, retryTime: _retryTime, problem: _problem, ...recovered } = moved;
   const itemMicroseconds = Math.ceil((1000 * report.workMs) / sizeOf(reported));
   return [
-    { ...recovered, itemMicroseconds, startupMs: report.startupMs },
+    { ...recovered(moved), itemMicroseconds, startupMs: report.startupMs },
     { ...chunk, indexes },
   ];
 }
+
+const recovered = ({ failures: _failures, retryTime: _time, problem: _problem, ...rest }: Ledger): Ledger => rest;
 
 /** Chunks that were created together count as one failure, because the loss of one node can end many of them. */
 function backOff(ledger: Ledger, chunk: Chunk, problem: string, now: number): Ledger {
@@ -80,7 +89,7 @@ function backOff(ledger: Ledger, chunk: Chunk, problem: string, now: number): Le
 }
 
 /** Makes the failed items pending again, for the next attempt of the Batch. */
-export function reopen({ pending, failed, segments, chunks, nextChunk, store }: Ledger): Ledger {
+export function reopen({ pending, failed, segments, chunks, nextChunk, store, listed }: Ledger): Ledger {
   return {
     pending: unite(pending, failed),
     failed: [],
@@ -88,5 +97,6 @@ export function reopen({ pending, failed, segments, chunks, nextChunk, store }: 
     chunks,
     nextChunk,
     ...(store !== undefined && { store }),
+    ...(listed && { listed }),
   };
 }

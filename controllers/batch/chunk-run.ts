@@ -1,5 +1,5 @@
-import type { Chunk } from "#api/batch-ledger.ts";
-import { linesOf } from "#api/batches.ts";
+import type { Chunk, Ledger } from "#api/batch-ledger.ts";
+import { completionsOf, hasItemDirectories, linesOf } from "#api/batches.ts";
 import { rangesOf } from "#api/index-set.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { ChunkSpec } from "#api/kinds/chunk.ts";
@@ -18,6 +18,8 @@ interface ChunkSettings {
   readonly sliceMs: number;
   readonly failed: number;
   readonly store?: string | undefined;
+  /** Set if the chunk combines the results in this ledger. */
+  readonly combines?: Ledger | undefined;
 }
 
 const interpreters = { bash: ["bash"], python: ["python3", "-u"], node: ["node"] };
@@ -33,10 +35,17 @@ const only = <T extends object, K extends keyof T>(object: T, ...keys: readonly 
 export function buildChunk(
   { metadata, spec }: Batch,
   { spec: { server } }: Runtime,
-  { attempt, sliceMs, failed, store }: ChunkSettings,
+  { attempt, sliceMs, failed, store, combines }: ChunkSettings,
 ): (chunk: Chunk) => NewChunk {
   const { name, uid, namespace = "" } = metadata;
-  const { items, source, handler, maxFailedIndexes } = spec;
+  const { source, handler, maxFailedIndexes } = spec;
+  const items = combines ? undefined : spec.items;
+  const usesFiles = hasItemDirectories(spec) || spec.combine === true || items?.artifact !== undefined;
+  const combine = combines && {
+    completions: completionsOf(spec),
+    failed: packIndexes(combines.failed),
+    segments: packIndexes(combines.segments),
+  };
   const lines = linesOf(items?.inline ?? "");
   const isScript = source !== undefined && handler === undefined;
   return ({ number, indexes }) => {
@@ -47,7 +56,9 @@ export function buildChunk(
       indexes: packIndexes(indexes),
       timeSliceMs: sliceMs,
       ...(store !== undefined && { store }),
-      ...only(spec, "handler", "itemTimeout", "backoffLimitPerIndex"),
+      ...only(spec, "handler", "itemTimeout", "backoffLimitPerIndex", "keepFiles"),
+      ...(usesFiles && { usesFiles }),
+      ...(combine && { combine }),
       ...(items && { items: items.inline === undefined ? items : { ...items, inline: trimmed(inline().join("")) } }),
       ...(isScript && { interpreter: server?.command ?? interpreters[server?.interpreter ?? "bash"] }),
       ...(maxFailedIndexes !== undefined && { maxFailed: Math.max(0, maxFailedIndexes - failed) }),

@@ -11,7 +11,7 @@ import { batches, runs, runtimes } from "#api/resources.ts";
 import { parseTime } from "#api/time.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
-import { familyOf, isNeededBy } from "#controllers/workflow-run/family.ts";
+import { familyOf, isNeededBy, jobIn } from "#controllers/workflow-run/family.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { drive } from "#kube/drive.ts";
 import { orNothing } from "#kube/or-nothing.ts";
@@ -87,6 +87,7 @@ export function createBatchController(deps: ControllerDeps, informers: Informers
     const workflow = parent && {
       cancel: !isNeededBy(parent, batch),
       suspend: parent.status?.phase === "Suspended" || family.holderOf(parent) !== undefined,
+      attempts: jobIn(parent, batch)?.opened?.batch?.attempt,
     };
     return { batch, runtime, runs: found, absent, ...(workflow && { workflow }) };
   }

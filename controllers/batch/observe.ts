@@ -2,6 +2,7 @@ import { sizeOf } from "#api/index-set.ts";
 import type { batchMachine } from "#machines/batch.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { Accounted } from "./account.ts";
+import { storeWorkOf } from "./plan.ts";
 import { resultsKept } from "./result-store.ts";
 import type { Seen } from "./seen.ts";
 
@@ -9,10 +10,11 @@ const defaultBackoffLimit = 6;
 
 export const batchObservers: Observers<typeof batchMachine, Seen & Accounted & { readonly now: number }> = {
   CREATED: ({ now }) => ({ now }),
-  ITEMS_SEEN: ({ ledger, now }) => ({
+  ITEMS_SEEN: ({ batch, ledger, now }) => ({
     pending: sizeOf(ledger.pending),
     failed: sizeOf(ledger.failed),
     activeChunks: ledger.chunks.length,
+    storeWork: storeWorkOf(batch.spec, ledger),
     now,
   }),
   CANCELLED: ({ batch, workflow }) => {
@@ -32,7 +34,7 @@ export const batchObservers: Observers<typeof batchMachine, Seen & Accounted & {
   SPEC_SEEN: ({ batch: { spec }, workflow, now }) => ({
     cancel: Boolean(spec.cancel || workflow?.cancel),
     suspend: Boolean(spec.suspend || workflow?.suspend),
-    attempts: spec.attempts ?? 1,
+    attempts: Math.max(spec.attempts ?? 1, workflow?.attempts ?? 1),
     now,
   }),
 };

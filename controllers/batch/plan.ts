@@ -2,7 +2,7 @@
  * Divides the pending items into chunks. A chunk costs about six API writes, so its size follows from the measured duration of an
  * item. A wrong estimate is cheap, because a chunk returns the items that it has not started when its time slice ends.
  */
-import type { Chunk, Ledger } from "#api/batch-ledger.ts";
+import { type Chunk, type Ledger, unfinishedOf } from "#api/batch-ledger.ts";
 import { maxChunkItems, maxParallelism } from "#api/batch-limits.ts";
 import { completionsOf, sharedCoresAnnotation } from "#api/batches.ts";
 import { lowest, sizeOf, subtract } from "#api/index-set.ts";
@@ -54,12 +54,32 @@ export function timeSliceMs({ startupMs = 0 }: Ledger, elapsedMs: number): numbe
   return Math.round(Math.max(grownMs, Math.min(10 * startupMs, maxLoadingSliceMs)));
 }
 
+/** Returns the work that is due instead of items. A chunk without items does it, because the controller cannot read the store. */
+export function storeWorkOf({ items, combine }: BatchSpec, ledger: Ledger): "List" | "Combine" | undefined {
+  if (items?.artifact !== undefined && ledger.listed === undefined) return "List";
+  return combine && ledger.artifacts === undefined && unfinishedOf(ledger).length === 0 ? "Combine" : undefined;
+}
+
+/** Returns the ledger with a chunk that has no items, once no other chunk is active. */
+export function handOutStoreWork(ledger: Ledger, now: number): Ledger {
+  const { chunks, nextChunk, failures, retryTime } = ledger;
+  if (chunks.length > 0 || (parseTime(retryTime) ?? 0) > now) return ledger;
+  const chunk = { number: nextChunk, indexes: [], ...(failures !== undefined && { failures }) };
+  return { ...ledger, nextChunk: nextChunk + 1, chunks: [chunk] };
+}
+
 /** Returns the ledger with new chunks for the free share of the parallelism. */
-export function handOut(ledger: Ledger, parallelism: number, elapsedMs: number, now: number): Ledger {
+export function handOut(
+  ledger: Ledger,
+  parallelism: number,
+  elapsedMs: number,
+  now: number,
+  maxSize = maxChunkItems,
+): Ledger {
   if ((parseTime(ledger.retryTime) ?? 0) > now) return ledger;
   const { failures, chunks } = ledger;
   let { pending, nextChunk } = ledger;
-  const size = chunkSize(ledger, parallelism, elapsedMs);
+  const size = Math.min(maxSize, chunkSize(ledger, parallelism, elapsedMs));
   const added: Chunk[] = [];
   const isProbe = nextChunk === 0 && parallelism > 1 && sizeOf(pending) <= firstChunkItems;
   while (chunks.length + added.length < (isProbe ? 1 : parallelism) && pending.length > 0) {

@@ -13,7 +13,7 @@ export interface Absence {
 export interface Seen {
   readonly batch: Batch;
   /** What the WorkflowRun requires, if the Batch is one of its jobs. */
-  readonly workflow?: { readonly cancel: boolean; readonly suspend: boolean };
+  readonly workflow?: { readonly cancel: boolean; readonly suspend: boolean; readonly attempts?: number | undefined };
   readonly runtime: Runtime | undefined;
   /** The Runs of the Batch, by the number of their chunk. */
   readonly runs: ReadonlyMap<number, Run>;

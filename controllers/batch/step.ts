@@ -1,7 +1,8 @@
 /** One pass over a Batch, as a pure function: record the reports, advance the statechart, and hand out chunks. */
 
 import { type Chunk, type Ledger, readLedger, resultStoreOf, succeededOf, writeLedger } from "#api/batch-ledger.ts";
-import { completionsOf, hasBatchEnded, isBatchDone } from "#api/batches.ts";
+import { maxChunkDirectories } from "#api/batch-limits.ts";
+import { completionsOf, hasBatchEnded, hasItemDirectories, isBatchDone } from "#api/batches.ts";
 import { removeCondition, setCondition } from "#api/conditions.ts";
 import { formatIndexes, sizeOf } from "#api/index-set.ts";
 import { jsonEqual } from "#api/json.ts";
@@ -20,7 +21,7 @@ import { settle } from "#machines/lib/settle.ts";
 import { account, reopen } from "./account.ts";
 import { buildChunk, type NewChunk } from "./chunk-run.ts";
 import { batchObservers } from "./observe.ts";
-import { handOut, parallelismOf, timeSliceMs } from "./plan.ts";
+import { handOut, handOutStoreWork, parallelismOf, storeWorkOf, timeSliceMs } from "./plan.ts";
 import { chooseStore, resultsKept } from "./result-store.ts";
 import type { Seen } from "./seen.ts";
 
@@ -28,10 +29,12 @@ export type Effect =
   | { readonly type: "create"; readonly number: number; readonly run: NewChunk }
   | { readonly type: "cancel" | "delete"; readonly run: Run };
 
-export function step(seen: Seen, now: number): Step<BatchStatus, Effect> {
+export function step(found: Seen, now: number): Step<BatchStatus, Effect> {
+  const old = found.batch.status ?? batchStatus(restoreBatch(undefined));
+  const recorded = account(found, readLedger(old.ledger, completionsOf(found.batch.spec)), now);
+  // Once the items of an artifact are listed, the Batch continues as if its spec had that list.
+  const seen = { ...found, batch: { ...found.batch, spec: { ...found.batch.spec, ...recorded.ledger.listed } } };
   const { batch, runtime } = seen;
-  const old = batch.status ?? batchStatus(restoreBatch(undefined));
-  const recorded = account(seen, readLedger(old.ledger, completionsOf(batch.spec)), now);
   const accounted = isBatchDone(batch) ? recorded : { ...recorded, ledger: chooseStore(seen, recorded.ledger) };
   const { snapshot, taken } = settle({
     machine: batchMachine,
@@ -48,12 +51,17 @@ export function step(seen: Seen, now: number): Step<BatchStatus, Effect> {
   const effects: Effect[] = [];
   if (moved.phase === "Running" && runtime !== undefined) {
     const elapsedMs = now - (parseTime(moved.startTime) ?? now);
-    ledger = handOut(before, parallelismOf(batch.spec, runtime, before, elapsedMs), elapsedMs, now);
+    const storeWork = storeWorkOf(batch.spec, before);
+    const maxSize = hasItemDirectories(batch.spec) ? maxChunkDirectories : undefined;
+    ledger = storeWork
+      ? handOutStoreWork(before, now)
+      : handOut(before, parallelismOf(batch.spec, runtime, before, elapsedMs), elapsedMs, now, maxSize);
     const build = buildChunk(batch, runtime, {
       attempt: moved.attempt ?? 1,
       sliceMs: timeSliceMs(before, elapsedMs),
       failed: sizeOf(ledger.failed),
       store: resultStoreOf(ledger),
+      combines: storeWork === "Combine" ? ledger : undefined,
     });
     const create = (chunk: Chunk): Effect => ({ type: "create", number: chunk.number, run: build(chunk) });
     effects.push(...ledger.chunks.slice(before.chunks.length).map(create));

@@ -1,3 +1,4 @@
+import { batchEntry } from "#api/batches.ts";
 import { jsonEqual } from "#api/json.ts";
 import type { AppliedAction, JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { clip } from "#api/text.ts";
@@ -67,15 +68,20 @@ export function* advancing(gathered: Seen, now: number): Work<Advanced> {
     observe: (snapshot) => nextEvent(workflowRunMachine, snapshot, specObservers, runSeen),
   });
   const plan = seen.source.kind === "plan" && seen.source.compiled.ok ? seen.source.compiled.plan : undefined;
+  const batches = [...(seen.batches?.values() ?? [])].flatMap((found) =>
+    found.kind === "owned" ? [found.object] : [],
+  );
   const drained = drain(informed.snapshot, pending, {
     run: seen.run,
     ...(plan !== undefined && { plan }),
     isGraphUnavailable: seen.source.kind === "unavailable",
     ...(seen.heldBy !== undefined && { heldBy: seen.heldBy }),
     waitingBelow: () => seen.waitingBelow(),
-    runUids: new Set(
-      [...seen.runs.values()].flatMap((found) => (found.kind === "owned" ? [found.object.metadata.uid] : [])),
-    ),
+    runUids: new Set([
+      ...[...seen.runs.values()].flatMap((found) => (found.kind === "owned" ? [found.object.metadata.uid] : [])),
+      ...batches.map(({ metadata }) => batchEntry(metadata.uid)),
+    ]),
+    batches,
     outputsSoFar: (status) => outputsSoFar(seen, status),
     budget: new Budget(seen.run.status),
     now,

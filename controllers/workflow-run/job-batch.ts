@@ -1,11 +1,12 @@
 /** The child of a job with `batch`. */
 
 import { hasBatchEnded } from "#api/batches.ts";
-import { elementLines, isBrokenJsonArray, isJsonArray, itemLines } from "#api/item-text.ts";
+import { listOfText } from "#api/item-text.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Items } from "#api/kinds/chunk.ts";
 import { batches } from "#api/resources.ts";
 import type { JobFields } from "#machines/job-status.ts";
+import { resolveReference } from "#workflows/artifacts.ts";
 import { childMeta, shareAnnotations } from "#workflows/child-meta.ts";
 import { scriptVariables } from "#workflows/env.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
@@ -16,7 +17,7 @@ import { runtimeName } from "#workflows/runtime-name.ts";
 import { compileScript } from "#workflows/script/compile-script.ts";
 import { languageOf, runtimeLanguage } from "#workflows/script/language.ts";
 import { envOf, headOf, type JobContext } from "./job-context.ts";
-import type { BuiltChild, ChildKind, ChildResult } from "./observe-call.ts";
+import type { BuiltChild, ChildKind, ChildResult, NotBuilt } from "./observe-call.ts";
 
 export const batchChild: ChildKind<Batch> = {
   resource: batches,
@@ -27,11 +28,20 @@ export const batchChild: ChildKind<Batch> = {
   result: endOfBatch,
 };
 
-function itemsOf(text: string): Items {
+function itemsOf(context: JobContext, { items, itemsFrom }: BatchWork): { ok: true; items?: Items } | NotBuilt {
+  if (itemsFrom !== undefined) {
+    const found = resolveReference(itemsFrom, "batch.itemsFrom", context.jobs, headOf(context));
+    return "ok" in found ? found : { ok: true, ...(found[0] && { items: { artifact: found[0].ref } }) };
+  }
+  if (items === undefined) return { ok: true };
+  const text = evaluateTemplate(items, headOf(context));
+  if (!text.ok) return { ok: false, message: `batch.items: ${text.message}` };
+  const list = listOfText(text.value);
+  if ("problem" in list) return { ok: false, message: `batch.items ${list.problem}` };
+  const { lines, format } = list;
+  if (lines === "") return { ok: false, message: "batch.items is empty; use `if` to skip a job that has no items" };
   // The last newline is removed, so that a list within the size limit stays within it.
-  return isJsonArray(text)
-    ? { inline: elementLines(text).slice(0, -1), format: "JSON" }
-    : { inline: itemLines(text).slice(0, -1) };
+  return { ok: true, items: { inline: lines.slice(0, -1), ...(format === "JSON" && { format }) } };
 }
 
 function buildBatch(
@@ -42,16 +52,9 @@ function buildBatch(
   const values = headOf(context);
   const runtime = runtimeName(work.runsOn, values);
   if (!runtime.ok) return { ok: false, message: `runs-on: ${runtime.message}` };
-  const list = work.items && evaluateTemplate(work.items, values);
-  if (list?.ok === false) return { ok: false, message: `batch.items: ${list.message}` };
-  if (list && isBrokenJsonArray(list.value)) {
-    const message =
-      "batch.items starts like a JSON array, but is not valid JSON; correct it, or write one item on each line";
-    return { ok: false, message };
-  }
-  const items = list && itemsOf(list.value);
-  if (items?.inline === "")
-    return { ok: false, message: "batch.items is empty; use `if` to skip a job that has no items" };
+  const list = itemsOf(context, work);
+  if (!list.ok) return list;
+  const { items } = list;
   const env = envOf(context);
   const environment = env.ok ? scriptVariables({ text: "", variables: [] }, values, env.env) : env;
   if (!environment.ok) return environment;
@@ -78,9 +81,14 @@ function buildBatch(
   return { ok: true, child: batch };
 }
 
-function endOfBatch({ metadata, status }: Batch): ChildResult | undefined {
+function endOfBatch({ metadata, spec, status }: Batch, job: JobFields, isStopping: boolean): ChildResult | undefined {
   if (status === undefined || !hasBatchEnded(status.phase)) return undefined;
-  const { phase, reason = "", message = "", succeeded = 0, failed = 0 } = status;
+  const { phase, reason = "", message = "", attempt = 1, succeeded = 0, failed = 0, ledger } = status;
+  // After a Retry of the failed items, the Batch shows its previous result until its next attempt begins.
+  const canContinue = phase !== "Succeeded" && !spec.cancel && !isStopping;
+  const continued = job.opened?.batch;
+  if (canContinue && continued?.name === metadata.name && attempt < continued.attempt) return undefined;
+  const artifacts = ledger?.artifacts && Object.fromEntries(ledger.artifacts.map((ref) => [ref.name, ref]));
   const outputs: Record<(typeof batchOutputs)[number], string> = {
     batch: metadata.name,
     succeeded: String(succeeded),
@@ -89,5 +97,11 @@ function endOfBatch({ metadata, status }: Batch): ChildResult | undefined {
   const hasResults = !status.conditions?.some(({ type, status }) => type === "ResultsKept" && status === "False");
   const command = `krt batch results ${metadata.name} --failed -n ${metadata.namespace}`;
   const advice = failed > 0 && hasResults ? `; see \`${command}\`` : "";
-  return { succeeded: phase === "Succeeded", reason, message: message + advice, outputs };
+  return {
+    succeeded: phase === "Succeeded",
+    reason,
+    message: message + advice,
+    outputs,
+    ...(artifacts && { artifacts }),
+  };
 }

@@ -1,4 +1,4 @@
-import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { KubeObject, New } from "#api/meta.ts";
 import type { OwnResource } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
@@ -9,6 +9,7 @@ import type { JobFields } from "#machines/job-status.ts";
 import type { ChildName, jobWorkflowMachine } from "#machines/job-workflow.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import { notSucceeded } from "#machines/lib/text.ts";
+import type { CannotStartReason } from "#machines/step-status.ts";
 import { childWorkflowRunNameOf } from "#workflows/child-workflow-run.ts";
 import type { JobPlan } from "#workflows/plan.ts";
 import { bytesOf, jobBytes } from "./budget.ts";
@@ -28,11 +29,18 @@ import {
 
 type Child = KubeObject & { readonly status?: { readonly startTime?: string } };
 
-export type BuiltChild<T extends Child> =
-  | { readonly ok: true; readonly child: New<T> }
-  | { readonly ok: false; readonly message: string; readonly waitsForRuntime?: true };
+export interface NotBuilt {
+  readonly ok: false;
+  /** Default: ExpressionFailed. */
+  readonly reason?: CannotStartReason;
+  readonly message: string;
+  readonly waitsForRuntime?: true;
+}
 
-export type ChildResult = Pick<WorkflowRunStatus, "reason" | "message" | "outputs"> & { readonly succeeded: boolean };
+export type BuiltChild<T extends Child> = { readonly ok: true; readonly child: New<T> } | NotBuilt;
+
+export type ChildResult = Pick<WorkflowRunStatus, "reason" | "message" | "outputs"> &
+  Pick<JobStatus, "artifacts"> & { readonly succeeded: boolean };
 
 /** A kind of object that does all the work of a job. */
 export interface ChildKind<T extends Child = Child> {
@@ -44,7 +52,7 @@ export interface ChildKind<T extends Child = Child> {
   /** Builds the child that a job's status names. */
   build(context: JobContext, work: JobPlan["work"], job: JobFields): BuiltChild<T>;
   /** Returns the child's result, or undefined if the child has not finished. */
-  result(child: T): ChildResult | undefined;
+  result(child: T, job: JobFields, isStopping: boolean): ChildResult | undefined;
 }
 
 /** A job whose work is one child object. */
@@ -58,7 +66,8 @@ export const jobWorkflowObservers: Observers<typeof jobWorkflowMachine, CallSeen
   CANNOT_START: ({ kind, context }) =>
     observeStartError(context, () => {
       const built = kind.build(context, context.job.work, {});
-      return built.ok || built.waitsForRuntime ? undefined : { reason: "ExpressionFailed", message: built.message };
+      if (built.ok || built.waitsForRuntime) return undefined;
+      return { reason: built.reason ?? "ExpressionFailed", message: built.message };
     }),
   INPUTS_RESOLVED: ({ context: { now } }) => ({ now }),
   RUNTIME_MISSING({ kind, context }, job) {
@@ -86,7 +95,7 @@ export const jobWorkflowObservers: Observers<typeof jobWorkflowMachine, CallSeen
     return { ...end, reason, message, ...continuedMarker(seen.context), ...retryFacts(seen) };
   },
   CHILD_ENDED(seen, job) {
-    const child = endedChild(seen, job);
+    const child = endedChild(seen, job, true);
     return child && collect(seen, child).end;
   },
   NAME_TAKEN(seen, job) {
@@ -100,11 +109,17 @@ export const jobWorkflowObservers: Observers<typeof jobWorkflowMachine, CallSeen
     if (child === undefined) return undefined;
     const since = firstSeen(seen.context, child);
     if (seen.context.now - since < sightingDelayMs) return undefined;
+    if (child.metadata.name === job.opened?.batch?.name) return { startTime: timestamp(seen.context.now) };
     return { startTime: child.metadata.creationTimestamp ?? timestamp(since) };
   },
 };
 
-function nameOf({ kind, context: { seen, job } }: CallSeen, { attempt = 1 }: JobFields, collision: number): ChildName {
+function nameOf(
+  { kind, context: { seen, job } }: CallSeen,
+  { attempt = 1, opened }: JobFields,
+  collision: number,
+): ChildName {
+  if (opened?.batch && opened.attempt === attempt && collision === 0) return kind.nameField(opened.batch.name);
   const name = childWorkflowRunNameOf({ owner: seen.run, job: job.id, jobAttempt: attempt, collision });
   return kind.nameField(name);
 }
@@ -120,15 +135,16 @@ interface EndedChild {
   readonly result: ChildResult;
 }
 
-function endedChild(seen: CallSeen, job: JobFields): EndedChild | undefined {
+function endedChild(seen: CallSeen, job: JobFields, isStopping = false): EndedChild | undefined {
   const object = ownedObject(requested(seen, job));
-  const result = object && seen.kind.result(object);
+  const result = object && seen.kind.result(object, job, isStopping);
   return object && result && { object, result };
 }
 
-/** Reserves space for the outputs of a finished child, and returns them if they fit. */
-function collect({ budget, context: { now } }: CallSeen, { object, result: { outputs } }: EndedChild) {
-  const fits = budget.take(jobBytes + bytesOf(outputs ?? {}));
+/** Reserves space for the outputs and artifacts of a finished child, and returns them if they fit. */
+function collect({ budget, context: { now } }: CallSeen, { object, result: { outputs, artifacts } }: EndedChild) {
+  const fits = budget.take(jobBytes + bytesOf(outputs ?? {}) + (artifacts ? bytesOf(artifacts) : 0));
   const startTime = object.status?.startTime;
-  return { fits, end: { ...(startTime !== undefined && { startTime }), ...(fits && outputs && { outputs }), now } };
+  const results = fits && { ...(outputs && { outputs }), ...(artifacts && { artifacts }) };
+  return { fits, end: { ...(startTime !== undefined && { startTime }), ...results, now } };
 }

@@ -1,5 +1,6 @@
+import { agentVersions } from "#api/agent-version.ts";
 import { hasFinishedItems, noStore, readLedger } from "#api/batch-ledger.ts";
-import { completionsOf, isBatchDone } from "#api/batches.ts";
+import { completionsOf, isBatchDone, listedSpec } from "#api/batches.ts";
 import { checkSchema } from "#api/check-schema.ts";
 import { type ResultsPage, ResultsQuery } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
@@ -15,8 +16,8 @@ const maxWaitMs = 1000;
 const awaitsResults = (batch: Batch): boolean => !batch.status?.ledger?.segments && !isBatchDone(batch);
 
 /** Earlier releases did not record the store, but finished items without a segment also prove that results were discarded. */
-function discardsResults({ spec, status }: Batch): boolean {
-  const [ledger, completions] = [status?.ledger, completionsOf(spec)];
+function discardsResults(batch: Batch): boolean {
+  const [ledger, completions] = [batch.status?.ledger, completionsOf(listedSpec(batch))];
   return (
     ledger?.store === noStore || (!ledger?.segments && hasFinishedItems(readLedger(ledger, completions), completions))
   );
@@ -48,8 +49,15 @@ export async function relayResults(
   const store = batch.status?.ledger?.segments ? batch.status.ledger.store : undefined;
   const isEarly = query.wait === "true" && awaitsResults(batch);
   const body = Promise.resolve(isEarly ? withFirstResults(deps, batch) : batch).then((last) => requestOf(last, query));
+  const agentVersion = query.files === undefined ? undefined : agentVersions.batchFiles;
   const readFrom = (store: string | undefined) =>
-    askStoreAgent<ResultsPage>(deps, runtime, { path: agentResultsPath, store, body, purpose: "read the results" });
+    askStoreAgent<ResultsPage>(deps, runtime, {
+      path: agentResultsPath,
+      store,
+      agentVersion,
+      body,
+      purpose: "read the results",
+    });
   try {
     return await readFrom(store);
   } catch (error) {
@@ -81,7 +89,7 @@ export async function relayResults(
 const requestOf = (batch: Batch, query: ResultsQuery): ResultsRequest => ({
   uid: batch.metadata.uid,
   attempt: batch.status?.attempt ?? 1,
-  completions: completionsOf(batch.spec),
+  completions: completionsOf(listedSpec(batch)),
   hasEnded: isBatchDone(batch),
   ledger: batch.status?.ledger,
   query,

@@ -1,6 +1,7 @@
 /**
  * Keeps the results of a Batch in an artifact store, as the artifacts of a Run whose UID is derived from the Batch's UID. Each
- * artifact is a segment: a line with its indexes, followed by one line for each result, in the order of the indexes.
+ * artifact is a segment: a line with its indexes, followed by one line for each result, in the order of the indexes. If the Batch
+ * keeps files, a second artifact has the concatenated contents of the files that the segment's results list.
  */
 import { batchEntry } from "#api/batches.ts";
 import { type IndexSet, indexesOf, intersect, rangesOf, unite } from "#api/index-set.ts";
@@ -22,6 +23,11 @@ export interface Segment extends SegmentHeader {
 const targetOf = (batchUid: string, number: number): ArtifactTarget => ({
   runUid: batchEntry(batchUid),
   name: `${number}.jsonl`,
+});
+
+export const filesTarget = (batchUid: string, segment: number): ArtifactTarget => ({
+  runUid: batchEntry(batchUid),
+  name: `${segment}.files`,
 });
 
 export async function putSegment(

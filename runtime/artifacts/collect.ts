@@ -143,10 +143,11 @@ async function storeOne(
   };
 }
 
-async function* readFile(files: Files, path: string, what: string): AsyncGenerator<Uint8Array> {
+/** Reads a file that a program has written, up to the position `end`. @throws ArtifactInvalidError */
+export async function* readFile(files: Files, path: string, what: string, end?: number): AsyncGenerator<Uint8Array> {
   const file = await blameArtifact(what, () => files.openFile(path));
   try {
-    const content = file.read()[Symbol.asyncIterator]();
+    const content = file.read(0, end)[Symbol.asyncIterator]();
     for (;;) {
       const next = await blameArtifact(what, () => content.next());
       if (next.done) return;

@@ -56,7 +56,7 @@ export async function unpackTarGz(
 const keptBytes = 16;
 
 /** Validates each entry's header before anything is written for it. */
-class Guard {
+export class Guard {
   readonly #limits: TreeLimits;
   /** Short hashes of the paths, because paths in an archive can be long. */
   readonly #seen = new Set<string>();

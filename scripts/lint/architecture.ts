@@ -143,6 +143,8 @@ export const adapters: readonly string[] = [
   "workflows/github/runner/testing/",
   "sdk/typescript/artifacts/download-files.ts",
   "sdk/typescript/artifacts/http-over.ts",
+  "sdk/typescript/batches/input-files.ts",
+  "sdk/typescript/batches/output-folder.ts",
   "sdk/typescript/sessions/copy-files.ts",
   "sdk/typescript/source/list-folder.ts",
   "sdk/typescript/source/pack-folder.ts",

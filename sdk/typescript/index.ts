@@ -1,7 +1,7 @@
 /// <reference types="node" preserve="true" />
 /** The kruntimes TypeScript SDK: `import { connect } from "kruntimes"`. */
 
-export type { BatchInfo, ItemError, ItemResult } from "#api/gateway/batches.ts";
+export type { BatchInfo, ItemError, ItemFile, ItemResult } from "#api/gateway/batches.ts";
 export type { FunctionSummary, Revision } from "#api/gateway/functions.ts";
 export type { PortUrl } from "#api/gateway/ports.ts";
 export type { SessionInfo } from "#api/gateway/session-info.ts";
@@ -41,8 +41,8 @@ export { isAlreadyExists, isConflict, isForbidden, isNotFound, StatusError, Tran
 export { DeletedError } from "#kube/watch-object.ts";
 export type { ArtifactEntry } from "#sdk/artifacts/artifact-refs.ts";
 export { ArtifactDamagedError, ArtifactNotReadableError } from "#sdk/artifacts/artifacts.ts";
-export { BatchStoppedError } from "#sdk/batches/batches.ts";
-export type { BatchClient, MapOptions } from "#sdk/batches/client.ts";
+export { BatchFilesError, BatchStoppedError } from "#sdk/batches/batches.ts";
+export type { BatchClient, LocalFiles, MapOptions } from "#sdk/batches/client.ts";
 export type { ResultOptions } from "#sdk/batches/results.ts";
 export type { BatchWork } from "#sdk/batches/work.ts";
 export type { KruntimesClient } from "#sdk/client.ts";

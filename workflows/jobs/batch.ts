@@ -6,6 +6,7 @@ import { compileTemplate } from "../expressions/compile.ts";
 import { type FieldError, under } from "../field-error.ts";
 import type { PlainJob } from "../plain/model.ts";
 import type { BatchWork } from "../plan.ts";
+import { type ArtifactReference, checkSource } from "../references.ts";
 import { runtimeName } from "../runtime-name.ts";
 import type { CompiledWork } from "../steps/kind.ts";
 import type { JobCompileContext, JobKind } from "./kind.ts";
@@ -24,13 +25,17 @@ export const batchJob: JobKind<BatchWork> = {
   inheritsEnv: true,
   outputs: batchOutputs,
   compile,
-  templates: ({ runsOn, items }) => (items === undefined ? [runsOn] : [runsOn, items]),
+  templates: ({ runsOn, items, itemsFrom }) => [runsOn, items, itemsFrom?.name].filter((each) => each !== undefined),
 };
 
-function* compile(job: PlainJob, { id, path, scopes }: JobCompileContext): Work<CompiledWork<BatchWork>> {
+function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileContext): Work<CompiledWork<BatchWork>> {
   yield;
-  const { run, items: list, ...rest }: JobBatch = job.batch ?? { run: "" };
-  const settings = { ...rest, ...(job.resources && { resources: job.resources }) };
+  const { run, items: list, itemsFrom: from, artifacts, ...rest }: JobBatch = job.batch ?? { run: "" };
+  const settings = {
+    ...rest,
+    ...(job.resources && { resources: job.resources }),
+    ...(artifacts && { keepFiles: true, combine: true }),
+  };
   const at = under(path, "runs-on");
   const runsOn = compileTemplate(job["runs-on"] ?? "", scopes.head, at);
   const items = list === undefined ? undefined : compileTemplate(list, scopes.head, under(path, "batch", "items"));
@@ -49,9 +54,30 @@ function* compile(job: PlainJob, { id, path, scopes }: JobCompileContext): Work<
     const advice = "Set a variable in the job's env, and read the variable in the script.";
     errors.push(invalid(under(path, "batch", "run"), "the script of a batch cannot contain expressions", advice));
   }
+  let itemsFrom: ArtifactReference | undefined;
+  if (from !== undefined) {
+    const field = under(path, "batch", "itemsFrom");
+    const source = checkSource(from, id, workflow.jobs, workflow.graph);
+    if ("message" in source) errors.push(invalid(field, source.message, source.advice));
+    else if (source.name === undefined) {
+      errors.push(invalid(field, `"${from}" does not name an artifact`, "Use jobs.JOB.artifacts.NAME."));
+    } else {
+      const name = compileTemplate(source.name, scopes.head, field);
+      errors.push(...name.errors);
+      itemsFrom = { job: source.job, name: name.template, path: "" };
+    }
+  }
   const pipefail = job.defaults?.run?.shell === "bash" && !run.startsWith("#!");
   return {
-    work: { kind: "batch", runsOn: runsOn.template, run, pipefail, settings, ...(items && { items: items.template }) },
+    work: {
+      kind: "batch",
+      runsOn: runsOn.template,
+      run,
+      pipefail,
+      settings,
+      ...(items && { items: items.template }),
+      ...(itemsFrom && { itemsFrom }),
+    },
     errors,
   };
 }

@@ -1,3 +1,4 @@
+import type { Batch } from "#api/kinds/batch.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { JobStatus, Trigger, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { formatErrors } from "#workflows/field-error.ts";
@@ -7,6 +8,7 @@ import { type Rerun, retrySet } from "#workflows/retry-set.ts";
 import { type Override, overrideInputs } from "#workflows/run-inputs.ts";
 import { runValues } from "#workflows/values.ts";
 import { bytesOf } from "../budget.ts";
+import { type ContinuedBatches, continuedBatches } from "./failed-items.ts";
 import { reopenJobs } from "./reopen.ts";
 
 export type RerunPlan =
@@ -21,6 +23,8 @@ export type RerunPlan =
       /** The names of the inputs that get a different value. */
       readonly changed: ReadonlySet<string>;
       readonly given: { readonly inputs?: Record<string, unknown>; readonly trigger?: Trigger };
+      /** Present if the Retry sets `failedItems`. */
+      readonly continued: ContinuedBatches | undefined;
       readonly addedBytes: number;
     };
 
@@ -30,7 +34,7 @@ export function planRerun(
   plan: WorkflowPlan,
   options: WorkflowActionSpec["retry"],
   selector: NodeFieldSelector | undefined,
-  now: number,
+  { now, batches = [] }: { readonly now: number; readonly batches?: readonly Batch[] },
 ): RerunPlan {
   const { restartSuccessful = false, inputs = {} } = options ?? {};
   const { jobs = {}, attempt = 1 } = run.status ?? {};
@@ -44,13 +48,14 @@ export function planRerun(
   });
   if (!chosen.ok) return chosen;
   const { set } = chosen;
-  const next = reopenJobs(jobs, set, attempt + 1, now, plan);
+  const continued = options?.failedItems ? continuedBatches({ plan, jobs, set, changed }, batches) : undefined;
+  const next = reopenJobs(jobs, set, attempt + 1, now, { plan, continued });
   const status = run.status && { ...run.status, inputs: { ...override.given } };
   const trigger = status && plan.runValues?.({ ...run, status }, override.values).dialect?.trigger();
   const given = changed.size > 0 ? { inputs: { ...override.given }, ...(trigger && { trigger }) } : {};
   // The jobs may be stored in pages, so the space that they free is not available for the inputs.
   const addedBytes = bytesOf(given) + Math.max(0, bytesOf(next) - bytesOf(jobs));
-  return { ok: true, plan, set, jobs, next, changed, given, addedBytes };
+  return { ok: true, plan, set, jobs, next, changed, given, continued, addedBytes };
 }
 
 /** Returns the values that expressions see in the new attempt. */

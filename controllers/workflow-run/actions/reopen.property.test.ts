@@ -49,7 +49,7 @@ test("instances are identified by their values across any sequence of Retries", 
         const chosen = retrySet(compiled.plan, jobs, choice);
         if (!chosen.ok) throw new Error(chosen.message);
         const before = structuredClone(jobs);
-        jobs = reopenJobs(jobs, chosen.set, index + 2, index * 1000, compiled.plan);
+        jobs = reopenJobs(jobs, chosen.set, index + 2, index * 1000, compiled);
         // Like the run, the job has the start time of this attempt.
         if (chosen.set.size > 0) expect(jobs.m?.startTime).toBe(timestamp(index * 1000));
         expect(Object.keys(jobs).sort()).toEqual(["m", ...list.map((_, at) => `m.${at}`)].sort());

@@ -9,6 +9,7 @@ import { chainOf, type JobPlan, type WorkflowPlan } from "#workflows/plan.ts";
 import { instanceKeys, type Placed, type Rerun } from "#workflows/retry-set.ts";
 import { memberOf } from "#workflows/values.ts";
 import { newInstance, stillFormer } from "../instances.ts";
+import type { ContinuedBatches } from "./failed-items.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>>;
 
@@ -17,14 +18,14 @@ type Jobs = Readonly<Record<string, JobStatus>>;
  *
  * @param runAttempt the run's new attempt number
  * @param now milliseconds since the epoch
- * @param plan selects the statechart of each job. All of them reopen a job in the same way.
+ * @param options `plan` selects the statechart of each job. All of them reopen a job in the same way.
  */
 export function reopenJobs(
   jobs: Jobs,
   set: ReadonlyMap<string, Rerun>,
   runAttempt: number,
   now: number,
-  plan: WorkflowPlan,
+  { plan, continued = new Map() }: { readonly plan: WorkflowPlan; readonly continued?: ContinuedBatches | undefined },
 ): Record<string, JobStatus> {
   const next = { ...jobs };
   for (const [id, rerun] of set) {
@@ -33,8 +34,12 @@ export function reopenJobs(
     const keys = instanceKeys(jobs, id);
     for (const key of keys) delete next[key];
     const job = plan.jobs.get(id);
-    if (keys.length > 0) Object.assign(next, reopenMatrix(jobs, id, old, rerun, { runAttempt, now, job }));
-    else next[id] = job?.strategy === undefined ? reopenJob(job, old, { runAttempt }) : reopenGroup(old, runAttempt);
+    if (keys.length > 0) Object.assign(next, reopenMatrix(jobs, id, old, rerun, { runAttempt, now, job, continued }));
+    else
+      next[id] =
+        job?.strategy === undefined
+          ? reopenJob(job, old, { runAttempt, batch: continued.get(id) })
+          : reopenGroup(old, runAttempt);
   }
   return next;
 }
@@ -45,7 +50,17 @@ function reopenMatrix(
   id: string,
   old: JobStatus,
   rerun: Rerun,
-  { runAttempt, now, job }: { readonly job: JobPlan | undefined; readonly runAttempt: number; readonly now: number },
+  {
+    runAttempt,
+    now,
+    job,
+    continued,
+  }: {
+    readonly job: JobPlan | undefined;
+    readonly runAttempt: number;
+    readonly now: number;
+    readonly continued: ContinuedBatches;
+  },
 ): Jobs {
   const instances = instanceKeys(jobs, id).flatMap((key) => {
     const instance = memberOf(jobs, key);
@@ -61,7 +76,9 @@ function reopenMatrix(
   const reopenInstance = ({ values, from, runs }: Placed): JobStatus => {
     const instance = from === undefined ? undefined : memberOf(jobs, from);
     if (instance === undefined) return newInstance(group, values);
-    return runs ? reopenJob(job, instance, { runAttempt, matrixAttempt: highest + 1 }) : instance;
+    return runs
+      ? reopenJob(job, instance, { runAttempt, matrixAttempt: highest + 1, batch: continued.get(from ?? "") })
+      : instance;
   };
   const placed = rerun.map((each, index) => [instanceKey(id, index), reopenInstance(each)] as const);
   const former = stillFormer(group.former ?? [], rerun);

@@ -1,3 +1,4 @@
+import type { Batch } from "#api/kinds/batch.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { TakenTransition } from "#machines/lib/settle.ts";
@@ -21,8 +22,10 @@ export interface ApplyContext {
   readonly heldBy?: string;
   /** Returns the names of the descendant runs that are waiting for a separate Resume. */
   waitingBelow(): readonly string[];
-  /** UIDs of the child Runs that exist. */
+  /** UIDs of the child Runs that exist, and the store entries of the child Batches. */
   readonly runUids: ReadonlySet<string>;
+  /** The child Batches that exist. */
+  readonly batches?: readonly Batch[];
   /** Returns the outputs that the run reports if it ends now. */
   outputsSoFar(status: Pick<WorkflowRunStatus, "jobs">): { outputs?: Record<string, string> };
   readonly budget: Budget;
@@ -54,7 +57,7 @@ export interface ActionRequest extends ApplyContext {
 }
 
 export function requestOf(action: WorkflowAction, context: ApplyContext): ActionRequest {
-  const { run, snapshot, plan, now } = context;
+  const { run, snapshot, plan } = context;
   const { action: verb, resume, stop, retry } = action.spec;
   const selector = (resume ?? stop ?? retry)?.nodeFieldSelector ?? "";
   const parsed = selector === "" ? undefined : parseNodeFieldSelector(selector);
@@ -70,7 +73,13 @@ export function requestOf(action: WorkflowAction, context: ApplyContext): Action
     supplied: parsed && resume?.outputParameters,
     rerun() {
       if (verb !== "Retry" || plan === undefined || parsed?.ok === false) return undefined;
-      planned ??= planRerun({ ...run, status: workflowRunStatus(snapshot) }, plan, retry, parsed?.selector, now);
+      planned ??= planRerun(
+        { ...run, status: workflowRunStatus(snapshot) },
+        plan,
+        retry,
+        parsed?.selector,
+        context,
+      );
       return planned;
     },
   };

@@ -11,8 +11,9 @@ import { isTree } from "#api/source.ts";
 import { isFilesError } from "#files/port.ts";
 import type { AttemptEvent } from "#machines/attempt.ts";
 import { type ExecuteRequest, ExecutionNotFoundError } from "#runtime/executor-client.ts";
+import { revealing } from "#runtime/outputs/revealing.ts";
 import { putSegment, type Segment } from "#stores/batch-results.ts";
-import { ArtifactInvalidError, ArtifactMissingError, StoreUnavailableError } from "#stores/port.ts";
+import { ArtifactInvalidError, ArtifactMissingError, type ArtifactStore, StoreUnavailableError } from "#stores/port.ts";
 import { withStore } from "../artifacts/transfer.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { writeStatus } from "../attempts/attempt-status.ts";
@@ -25,11 +26,19 @@ import { findHandler, withInstallation } from "../functions/handler.ts";
 import type { WorkerPort } from "../functions/worker-port.ts";
 import { WorkerStarter } from "../functions/worker-starter.ts";
 import { ChunkRunner } from "./chunk-runner.ts";
+import { combine } from "./combine.ts";
+import { ItemDirectories } from "./item-directories.ts";
 import { type ItemList, inlineItems, uploadedItems } from "./item-list.ts";
 import { commandProgram, handlerProgram, type ItemProgram } from "./item-program.ts";
 import { DiskBreachError, WorkerLostError, WorkerStartError } from "./item-worker.ts";
+import { listArtifact } from "./list-artifact.ts";
 
 type ChunkModeContext = AttemptContext & { readonly workers: Promise<WorkerPort> };
+
+/** A chunk returns the items whose input files exceed this size, or a quarter of its disk limit, to the Batch. */
+const maxStagedBytes = 64 * 1024 * 1024;
+
+const noItems = { succeeded: "", failed: "", held: "", segments: 0, startupMs: 0, workMs: 0, usesFiles: true };
 
 export const chunkMode = (context: ChunkModeContext, attempt: Attempt): RunMode => {
   let inputs: Omit<Prepared, "event"> = {};
@@ -69,8 +78,37 @@ async function runChunk(
     const written = await writeStatus(context, attempt, () => ({ type: "CHECKPOINT", chunk }), isDone);
     if (written.kind === "written") attempt.run = written.run;
   }
+  const needingStore = <T>(transfer: (store: ArtifactStore) => Promise<T>) =>
+    withStore(context, attempt.run, signal, (opened) =>
+      opened ? transfer(opened) : Promise.reject(new ArtifactInvalidError("the Runtime has no artifactStore")),
+    );
+  const artifact = spec.items?.artifact;
   try {
-    const items = await itemsOf(context, attempt.run, spec, signal);
+    if (artifact !== undefined) {
+      attempt.chunk = { ...noItems, listed: await needingStore((opened) => listArtifact(opened, artifact)) };
+      return { type: "EXIT", exitCode: 0 };
+    }
+    if (spec.combine !== undefined) {
+      const request = { ...spec, ...spec.combine, batchUid, limits: deps.artifactLimits, clock: deps.clock };
+      attempt.chunk = { ...noItems, artifacts: await needingStore((opened) => combine(opened, request)) };
+      return { type: "EXIT", exitCode: 0 };
+    }
+    const list = await itemsOf(context, attempt.run, spec, signal);
+    const { format, contents = [] } = spec.items ?? {};
+    const root = `${attempt.layout.attemptDirectory}/items`;
+    const directories =
+      spec.keepFiles || format === "Files"
+        ? new ItemDirectories({
+            files: deps.files,
+            root,
+            batchUid,
+            limits: deps.artifactLimits.tree,
+            reveals: revealing(attempt.log.secrets),
+            withStore: needingStore,
+          })
+        : undefined;
+    const maxBytes = Math.min(maxStagedBytes, (base.limits?.disk || Number.POSITIVE_INFINITY) / 4);
+    const items = (format === "Files" && directories?.takeInputs(list, contents, maxBytes)) || list;
     const program = await programOf(context, attempt, spec, { base, script }, signal);
     attempt.chunk = await new ChunkRunner({
       deps,
@@ -79,6 +117,8 @@ async function runChunk(
       signal,
       program,
       directory: attempt.layout.attemptDirectory,
+      directories,
+      itemsRoot: directories && root,
       itemTimeoutMs: parseDuration(spec.itemTimeout),
       readIntervalMs: readIntervalOf(spec),
       hidden: attempt.log,
@@ -89,7 +129,13 @@ async function runChunk(
     return { type: "EXIT", exitCode: 0 };
   } catch (error) {
     signal.throwIfAborted();
-    return { type: "FAILED", ...(loadFailure(error) ?? { reason: reasonOf(error), message: errorMessage(error) }) };
+    const subject = artifact
+      ? `the items in artifact "${artifact.name}": `
+      : spec.combine
+        ? "combining the results: "
+        : "";
+    const message = subject + errorMessage(error);
+    return { type: "FAILED", ...(loadFailure(error) ?? { reason: reasonOf(error), message }) };
   } finally {
     await attempt.log.end(attempt.run, attempt.layout);
   }
@@ -106,6 +152,8 @@ function readIntervalOf({ handler, itemTimeout, maxFailed }: ChunkSpec): number 
 function reasonOf(error: unknown): RunFailureReason {
   if (error instanceof DiskBreachError) return error.reason;
   if (error instanceof WorkerStartError) return "StartFailed";
+  if (error instanceof ArtifactInvalidError) return "ArtifactInvalid";
+  if (error instanceof ArtifactMissingError) return "ArtifactInputFailed";
   if (error instanceof StoreUnavailableError) return "ArtifactStoreUnavailable";
   if (error instanceof WorkerLostError || error instanceof ExecutionNotFoundError || isFilesError(error)) {
     return "AttemptLost";

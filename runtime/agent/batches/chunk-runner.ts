@@ -1,9 +1,11 @@
 import { exponentialDelay } from "#api/backoff.ts";
+import { firstSegmentOf } from "#api/batches.ts";
 import { type IndexSet, setOf, unite } from "#api/index-set.ts";
 import type { ChunkReport, ChunkSpec } from "#api/kinds/chunk.ts";
 import { packIndexes } from "#api/packed-indexes.ts";
 import { sleep } from "#kube/ports.ts";
 import type { Segment } from "#stores/batch-results.ts";
+import type { ItemDirectories } from "./item-directories.ts";
 import type { Item, ItemList } from "./item-list.ts";
 import { failure, type ItemEnd, resultLine } from "./item-result.ts";
 import { ItemWorker, type WorkerContext } from "./item-worker.ts";
@@ -13,10 +15,18 @@ export interface ChunkContext extends Omit<WorkerContext, "onReady" | "onItem"> 
   readonly spec: ChunkSpec;
   /** Stores results as the chunk's segment with this position, from 0. Absent if the Runtime has no store. */
   readonly store: ((position: number, segment: Segment) => Promise<void>) | undefined;
+  /** Present if each item has a separate working directory. */
+  readonly directories?: ItemDirectories | undefined;
   /** Publishes a report while the chunk is still running. */
   checkpoint(report: ChunkReport): Promise<void>;
   /** Ends the background processes of the items, which must exit before the slot is reused. */
   killLeftovers(): Promise<unknown>;
+}
+
+interface Succeeded {
+  readonly item: Item;
+  readonly end: ItemEnd;
+  readonly attempts: number;
 }
 
 /** A chunk starts no more items when its results have this size, so that the agent's memory does not depend on the output. */
@@ -39,6 +49,10 @@ export class ChunkRunner {
   /** Set by a checkpoint. All other items may already be in another chunk. */
   #held: ReadonlySet<number> | undefined;
   #unsaved = new ResultBuffer();
+  /** The items that have succeeded, and whose results are complete only when their files are stored. */
+  #awaitingFiles: Succeeded[] = [];
+  /** The size of all results that are not stored yet. */
+  #unsavedBytes = 0;
   /** Whether the chunk has so many results or files that the remaining retries must return to the Batch. */
   #isOverfull = false;
   #failures = 0;
@@ -54,23 +68,29 @@ export class ChunkRunner {
   }
 
   async run(all: ItemList): Promise<ChunkReport> {
-    const { deps, program, signal } = this.#context;
+    const { deps, spec, program, directories, killLeftovers, signal } = this.#context;
     const items = all.filter((item) => {
       const problem = program.reject(item);
       if (problem !== undefined) this.#finish(item, failure("InvalidItem", problem));
       return problem === undefined;
     });
+    await directories?.prepare(items);
     const over = new AbortController();
     const work = async () => {
       await this.#runRound(items);
       while (this.#retrying.size > 0) {
         await sleep(deps.clock, exponentialDelay(++this.#round, firstRetryMs, maxRetryMs), signal);
-        await this.#runRound(items.filter(({ index }) => this.#retrying.has(index)));
+        const again = items.filter(({ index }) => this.#retrying.has(index));
+        await directories?.prepare(again);
+        await this.#runRound(again);
         if (this.#isOverfull) this.#retrying.clear();
       }
     };
     await Promise.all([work().finally(() => over.abort()), this.#supervise(over.signal)]);
-    const [report] = await Promise.all([this.#save([]), this.#context.killLeftovers()]);
+    const killing = killLeftovers();
+    // A background process could still change the files.
+    if (spec.keepFiles) await killing;
+    const [report] = await Promise.all([this.#save([]), killing]);
     return report;
   }
 
@@ -92,7 +112,7 @@ export class ChunkRunner {
     if (this.#held?.has(item.index) === false) return;
     if (end.error !== undefined && this.#round < (this.#context.spec.backoffLimitPerIndex ?? 0)) {
       this.#retrying.add(item.index);
-    } else if (this.#unsaved.size > 4 * fullBytes) {
+    } else if (this.#unsavedBytes > 4 * fullBytes) {
       // The worker has ignored the request to stop. The item has no result, so it runs again in another chunk.
       this.#retrying.delete(item.index);
     } else {
@@ -112,15 +132,19 @@ export class ChunkRunner {
     this.#retrying.clear();
   }
 
-  #finish(item: Item, end: ItemEnd): void {
-    const { deps, spec, store, hidden } = this.#context;
+  #finish(item: Item, ended: ItemEnd): void {
+    const { deps, spec, store, hidden, directories } = this.#context;
+    const input = directories?.inputOf(item.index);
+    const [end, attempts] = [input === undefined ? ended : { ...ended, input }, this.#round + 1];
     this.#hasResult = true;
-    const line = store === undefined ? "" : resultLine(item, end, this.#round + 1, hidden);
-    this.#unsaved.add(item.index, end.error !== undefined, line);
+    const line = store === undefined ? "" : resultLine(item, end, attempts, hidden);
+    if (spec.keepFiles && end.error === undefined) this.#awaitingFiles.push({ item, end, attempts });
+    else this.#unsaved.add(item.index, end.error !== undefined, line);
+    this.#unsavedBytes += Buffer.byteLength(line) + 1;
     this.#finishedAt = this.#worker?.progressAt ?? deps.clock.monotonic();
     if (end.error !== undefined) this.#failures++;
-    if (this.#unsaved.size > fullBytes || this.#failures > (spec.maxFailed ?? this.#failures)) this.#stopped.abort();
-    if (this.#round === 0 || this.#unsaved.size <= 2 * fullBytes) return;
+    if (this.#unsavedBytes > fullBytes || this.#failures > (spec.maxFailed ?? this.#failures)) this.#stopped.abort();
+    if (this.#round === 0 || this.#unsavedBytes <= 2 * fullBytes) return;
     this.#isOverfull = true;
     void this.#worker?.stop().catch(() => {}); // the worker's run fails with the same error
   }
@@ -151,8 +175,10 @@ export class ChunkRunner {
 
   async #save(held: number[]): Promise<ChunkReport> {
     const { spec, store } = this.#context;
-    const { succeeded, failed, lines } = this.#unsaved.contents();
-    this.#unsaved = new ResultBuffer();
+    const [results, awaitingFiles] = [this.#unsaved, this.#awaitingFiles];
+    [this.#unsaved, this.#awaitingFiles, this.#unsavedBytes] = [new ResultBuffer(), [], 0];
+    if (awaitingFiles.length > 0) await this.#keepFiles(awaitingFiles, results);
+    const { succeeded, failed, lines } = results.contents();
     const readyAt = this.#readyAt ?? this.#begunAt;
     const workMs = Math.max(0, Math.round(this.#finishedAt - readyAt));
     let { segments } = this.#saved;
@@ -171,6 +197,18 @@ export class ChunkRunner {
       segments,
       startupMs: Math.round(readyAt - this.#begunAt),
       workMs,
+      ...(spec.usesFiles && { usesFiles: true }),
     };
+  }
+
+  /** An item whose files do not fit into the segment gets no result, so it runs again in another chunk. */
+  async #keepFiles(items: readonly Succeeded[], results: ResultBuffer): Promise<void> {
+    const { spec, directories, hidden } = this.#context;
+    const indexes = items.map(({ item }) => item.index);
+    const kept = (await directories?.keep(indexes, firstSegmentOf(spec.number) + this.#saved.segments)) ?? [];
+    for (const [at, { item, end, attempts }] of items.slice(0, kept.length).entries()) {
+      const complete = { ...end, ...kept[at] };
+      results.add(item.index, complete.error !== undefined, resultLine(item, complete, attempts, hidden));
+    }
   }
 }

@@ -20,6 +20,8 @@ export interface WorkerNames {
   readonly mark: string;
   readonly directory: string;
   readonly prefix: string;
+  /** The parent of the items' working directories. It is empty if the items share the worker's directory. */
+  readonly itemsRoot: string;
 }
 
 /** Inside single quotes, no character has a special meaning to the shell. */
@@ -66,10 +68,13 @@ export function commandProgram(fixed: readonly string[], args: readonly string[]
   const command = templates.map((parts) => parts.map(quoted).join('"$2"')).join(" ");
   return {
     reject: (item) => syntaxProblem(item) ?? argumentProblem(argumentOf(item)),
-    launch(items, { mark, prefix }) {
+    launch(items, { mark, prefix, itemsRoot }) {
       const calls = Array.from(items, (item) => `__krt_run ${item.index} ${quoted(argumentOf(item))}\n`);
       const script = `${programs["items.sh"]}__krt_run() { __krt_item "$1" ${command}; }\n${calls.join("")}`;
-      return { files: { [`${prefix}.sh`]: Buffer.from(script) }, args: ["/bin/sh", `${prefix}.sh`, mark, prefix] };
+      return {
+        files: { [`${prefix}.sh`]: Buffer.from(script) },
+        args: ["/bin/sh", `${prefix}.sh`, mark, prefix, itemsRoot],
+      };
     },
   };
 }
@@ -88,11 +93,11 @@ export function handlerProgram({ program, interpreter, args, pathPrefix, install
     pathPrefix,
     installation,
     reject: syntaxProblem,
-    launch(items, { mark, directory, prefix }) {
+    launch(items, { mark, directory, prefix, itemsRoot }) {
       const lines = bytesOf(items, ({ index, line, isJson }) => `${index} ${isJson ? line : JSON.stringify(line)}\n`);
       return {
         files: { ...programFiles(directory, name), [`${prefix}.items`]: lines },
-        args: [...interpreter, `${directory}/${name}`, mark, prefix, String(maxItemOutputBytes), ...args],
+        args: [...interpreter, `${directory}/${name}`, mark, prefix, itemsRoot, String(maxItemOutputBytes), ...args],
       };
     },
   };

@@ -9,7 +9,7 @@ import type { Item } from "./item-list.ts";
 import type { Printed } from "./item-stream.ts";
 
 /** How one attempt of an item ended. */
-export interface ItemEnd extends Pick<ItemResult, "exitCode" | "outputs" | "error"> {
+export interface ItemEnd extends Pick<ItemResult, "exitCode" | "outputs" | "error" | "input" | "files"> {
   /** The return value of a handler as JSON. It is stored as written, because parsing would round large integers. */
   readonly json?: string;
   readonly stdout?: Printed;
@@ -75,17 +75,19 @@ export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number
     return shown;
   };
   const { secrets } = hidden;
-  const { exitCode, outputs, error, json } = end;
+  const { input, exitCode, outputs, files, error, json } = end;
   const maskString = (string: string) => JSON.stringify(maskIn("value")(JSON.parse(string)));
   const value = secrets.length === 0 ? json : json?.replace(/"[^"\\]*(?:\\.[^"\\]*)*"/g, maskString);
   const fields = JSON.stringify({
     index,
+    input,
     exitCode,
     outputs: outputs && Object.fromEntries(Object.entries(outputs).map((entry) => entry.map(maskIn("outputs")))),
     stdout: textOf(end.stdout, { secrets, mask: maskIn("stdout") }) || undefined,
     stderr: textOf(end.stderr, { secrets, mask: maskIn("stderr") }) || undefined,
     truncated: end.stdout?.isTruncated || end.stderr?.isTruncated || undefined,
     invalidUtf8: hasInvalidUtf8(end.stdout) || undefined,
+    files,
     attempts: attempts > 1 ? attempts : undefined,
     error: error && {
       reason: error.reason,

@@ -17,6 +17,8 @@ export interface WorkerContext {
   readonly program: ItemProgram;
   /** The directory for the worker's files. */
   readonly directory: string;
+  /** The parent of the items' working directories, if each item has one. */
+  readonly itemsRoot?: string | undefined;
   readonly itemTimeoutMs: number | undefined;
   /** The agent learns up to this much later that an item has finished. */
   readonly readIntervalMs: number;
@@ -101,8 +103,13 @@ export class ItemWorker {
    * @throws WorkerStartError, WorkerLostError, and the errors of the executor
    */
   async run(): Promise<ItemList> {
-    const { deps, base, program, directory, readIntervalMs, signal } = this.#context;
-    const { files, args } = program.launch(this.#items, { mark: this.#mark, directory, prefix: this.#prefix });
+    const { deps, base, program, directory, itemsRoot = "", readIntervalMs, signal } = this.#context;
+    const { files, args } = program.launch(this.#items, {
+      mark: this.#mark,
+      directory,
+      prefix: this.#prefix,
+      itemsRoot,
+    });
     await Promise.all(Object.entries(files).map(([path, bytes]) => deps.files.writeFile(path, bytes)));
     const { pathPrefix } = program;
     const request = { ...base, ...this.#id, args, readIntervalMs, ...(pathPrefix && { pathPrefix }) };

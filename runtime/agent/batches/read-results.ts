@@ -1,9 +1,11 @@
 /** Reads one page of a Batch's results. Only the segments in the Batch's ledger count, so a lost chunk's results are never seen. */
 import { type Ledger, readLedger, unfinishedOf } from "#api/batch-ledger.ts";
+import { filesPageBytes } from "#api/batch-limits.ts";
 import { firstSegmentOf, segmentsPerChunk } from "#api/batches.ts";
 import type { ResultsPage } from "#api/gateway/batches.ts";
 import {
   formatIndexes,
+  has,
   type IndexSet,
   indexesOf,
   intersect,
@@ -16,8 +18,9 @@ import {
 } from "#api/index-set.ts";
 import { packIndexes, unpackIndexes } from "#api/packed-indexes.ts";
 import type { ResultsRequest } from "#api/results-api.ts";
+import { readAll } from "#files/bytes.ts";
 import type { Clock } from "#kube/ports.ts";
-import { type ResultRange, resultRanges, type SegmentHeader } from "#stores/batch-results.ts";
+import { filesTarget, type ResultRange, resultRanges, type SegmentHeader } from "#stores/batch-results.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
 import { findSegment, type RecordedSegments } from "./find-segment.ts";
 import { concurrentReads, SegmentReader, smallSegmentBytes } from "./segment-reader.ts";
@@ -48,6 +51,7 @@ export async function readResults(
 ): Promise<ResultsPage> {
   const { uid, attempt, completions, hasEnded, query } = request;
   const ledger = readLedger(request.ledger, completions);
+  if (query.files !== undefined) return readFiles(store, uid, ledger, query.files);
   const all = span(0, completions);
   const chosen = query.indexes === undefined ? all : parseSelection(query.indexes);
   if (chosen === undefined || subtract(chosen, all).length > 0) {
@@ -66,6 +70,20 @@ export async function readResults(
   };
   const page = await (query.order === "finished" ? asFinished : inOrder)(source, query.cursor);
   return { ...page, done: hasEnded && !page.more };
+}
+
+async function readFiles(store: ArtifactStore, uid: string, { segments }: Ledger, files: string): Promise<ResultsPage> {
+  const [segment = 0, page = 0] = files.split(".").map(Number);
+  if (!has(segments, segment)) throw new ArtifactInvalidError(`files: the Batch has no segment ${segment}`);
+  const opened = await store.open(store.locate(filesTarget(uid, segment)));
+  try {
+    const [start, end] = [page * filesPageBytes, Math.min((page + 1) * filesPageBytes, opened.sizeBytes)];
+    if (start >= end) throw new ArtifactInvalidError(`files: segment ${segment} has no page ${page}`);
+    const data = (await readAll(opened.read(start, end))).toString("base64");
+    return { results: "", cursor: "", more: false, done: false, data };
+  } finally {
+    await opened.close();
+  }
 }
 
 const badCursor = () => new ArtifactInvalidError("cursor is not valid; use the cursor of a page with the same order");

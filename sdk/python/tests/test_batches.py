@@ -1,12 +1,13 @@
 """Reads the results of Batches. The scenarios in test/clients cover the rest of the Batch methods."""
 
 import json
+import os
 import tracemalloc
 from pathlib import Path
 
 import pandas
 import pytest
-from kruntimes import connect
+from kruntimes import BatchFilesError, LocalFiles, connect
 from kruntimes.batches import MaskingCheck, json_lines, results_in
 
 
@@ -54,3 +55,34 @@ def test_map_yields_many_results_in_order(tmp_path: Path) -> None:
     code.write_text("def handle(n): return 2 * n\n")
     with connect() as cluster:
         assert [result.value for result in cluster.map(20_000, code=code)] == list(range(0, 40_000, 2))
+
+
+def test_map_processes_local_files(tmp_path: Path) -> None:
+    files = {"a b.txt": b"one", "é/empty.txt": b"", "é/large.txt": os.urandom(17 * 1024 * 1024)}
+    for path, content in {**files, ".hidden.txt": b"", "other.png": b""}.items():
+        (tmp_path / "in" / path).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / "in" / path).write_bytes(content)
+    with connect() as cluster:
+        results = cluster.map(LocalFiles(tmp_path / "in/**/*.txt"), args=["mv", "{}", "{}.out"], output_dir=tmp_path / "out", name="moved")
+        assert [result.input for result in results] == list(files)
+        assert len(list(cluster.batch_results("moved", output_dir=tmp_path / "later"))) == 3
+        cluster.delete_batch("moved")
+    for folder in (tmp_path / "out", tmp_path / "later"):
+        assert {str(file.relative_to(folder))[:-4]: file.read_bytes() for file in folder.rglob("*") if file.is_file()} == files
+
+
+def test_conflicting_files_are_kept_and_reported(tmp_path: Path) -> None:
+    (tmp_path / "elsewhere").mkdir()
+    (tmp_path / "link").symlink_to(tmp_path / "elsewhere")
+    script = 'echo same > same; mkdir -p "$(dirname "$1")"; printf "$KRUNTIME_INDEX" > "$1"'
+    with connect() as cluster, pytest.raises(BatchFilesError, match="3 files were saved in .* 'x' of item 1 conflicts with a file of item 0"):
+        list(cluster.map(["x", "x", "x/y", "link/z"], script=script, output_dir=tmp_path))
+    saved = ["x", ".kruntimes/item-1/x", ".kruntimes/item-2/x/y", ".kruntimes/item-3/link/z"]
+    assert [(tmp_path / path).read_text() for path in saved] == ["0", "1", "2", "3"]
+    assert os.listdir(tmp_path / "elsewhere") == []
+
+
+def test_an_input_with_a_newline_in_its_name_is_rejected(tmp_path: Path) -> None:
+    (tmp_path / "a\nb").touch()
+    with connect() as cluster, pytest.raises(BatchFilesError, match="rename the file"):
+        cluster.submit_batch(LocalFiles(tmp_path), args=["true"])

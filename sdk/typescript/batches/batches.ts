@@ -1,5 +1,5 @@
 /** Reads and changes Batches. The SDK's clients, krt and the console share these functions. */
-import { completionsOf, isBatchDone } from "#api/batches.ts";
+import { completionsOf, isBatchDone, listedSpec } from "#api/batches.ts";
 import type { BatchInfo } from "#api/gateway/batches.ts";
 import type { Batch, BatchSpec } from "#api/kinds/batch.ts";
 import { labels } from "#api/labels.ts";
@@ -14,13 +14,13 @@ type Context = Pick<ClientContext, "client" | "namespace">;
 export const mapTtlSeconds = 3600;
 
 export function batchInfoOf(batch: Batch): BatchInfo {
-  const { metadata, spec, status = { phase: "Pending" } } = batch;
+  const { metadata, status = { phase: "Pending" } } = batch;
   const { phase, succeeded = 0, failed = 0, completedIndexes = "", failedIndexes = "" } = status;
   return {
     name: metadata.name,
     phase,
     done: isBatchDone(batch),
-    completions: completionsOf(spec),
+    completions: completionsOf(listedSpec(batch)),
     succeeded,
     failed,
     completedIndexes,
@@ -63,4 +63,13 @@ export class BatchStoppedError extends Error {
     super(`Batch ${name} stopped after ${succeeded + failed} of ${completions} items: ${message}`);
     this.batch = batch;
   }
+}
+
+/**
+ * Local files cannot be used as items, or the files of items cannot be saved as they are named.
+ *
+ * What to do: the message names the file and the next step. The Batch keeps its files, so you can fetch them again.
+ */
+export class BatchFilesError extends Error {
+  override readonly name = "BatchFilesError";
 }

@@ -17,13 +17,29 @@ import { emitWarning } from "#sdk/functions/removals.ts";
 import { type ListOptions, labelSelectorOf, oldestFirst, rejectUnknownOptions } from "#sdk/options.ts";
 import { sourceOf } from "#sdk/source/source.ts";
 import type { FunctionRoute } from "../functions/client.ts";
-import { BatchStoppedError, batchInfoOf, changeBatch, mapTtlSeconds, retryBatch } from "./batches.ts";
+import { BatchFilesError, BatchStoppedError, batchInfoOf, changeBatch, mapTtlSeconds, retryBatch } from "./batches.ts";
+import { findFiles, uploadFiles } from "./input-files.ts";
 import { itemFields, jsonList } from "./items.ts";
+import { OutputFolder } from "./output-folder.ts";
 import { isOutputMasked, type ResultOptions, resultPages } from "./results.ts";
 import { type BatchWork, specOfWork } from "./work.ts";
 
+/** Items that are files on this machine. Each item runs in a separate directory that has its file, and receives the file's path. */
+export interface LocalFiles {
+  /**
+   * Files, directories, and patterns with `*`, `?` and `**`. Directories and patterns skip hidden files. The paths that the items
+   * receive are relative to the deepest directory that contains everything that you specify.
+   */
+  readonly files: string | readonly string[];
+}
+
+type Items = Iterable<unknown> | number | LocalFiles;
+
+const areFiles = (items: Items): items is LocalFiles =>
+  typeof items === "object" && !(Symbol.iterator in items) && "files" in items;
+
 /** Options for {@link BatchClient.map}. */
-export interface MapOptions extends SubmitOptions {
+export interface MapOptions extends SubmitOptions, Pick<ResultOptions, "outputDir"> {
   /** Whether to yield the results in the order of the items. If false, results arrive as they finish. Default: true. */
   readonly ordered?: boolean | undefined;
   /** Aborting this signal cancels the Batch. The iteration then throws the signal's reason. */
@@ -36,13 +52,22 @@ export interface BatchClient {
    * Runs a program for each item, and yields one result for each. An item that fails does not throw: its result has an `error`.
    * If you stop iterating, the Batch is cancelled. It is deleted an hour after it ends, unless you set `ttlSecondsAfterFinished`.
    *
-   * @param items JSON values, or a number to use the indexes from 0 up to that number
+   * @param items JSON values, local files, or a number to use the indexes from 0 up to that number
+   * @throws BatchFilesError if an input file cannot be used, or after the last result if two items wrote different files with one path
    * @throws BatchStoppedError after the last result, if some items did not run
    * @throws StatusError with code 404 if the Runtime does not exist, or with code 409 if it has no artifact store
    */
-  map(items: Iterable<unknown> | number, work: BatchWork, options?: MapOptions): AsyncGenerator<ItemResult>;
+  map(
+    items: Iterable<unknown> | number | LocalFiles,
+    work: BatchWork,
+    options?: MapOptions,
+  ): AsyncGenerator<ItemResult>;
   /** Submits a Batch, and returns without waiting for it. */
-  submitBatch(items: Iterable<unknown> | number, work: BatchWork, options?: SubmitOptions): Promise<BatchInfo>;
+  submitBatch(
+    items: Iterable<unknown> | number | LocalFiles,
+    work: BatchWork,
+    options?: SubmitOptions,
+  ): Promise<BatchInfo>;
   /** Returns the current state of a Batch. */
   getBatch(name: string): Promise<BatchInfo>;
   /** Lists the Batches in the namespace, oldest first. */
@@ -71,20 +96,31 @@ export interface BatchClient {
   deleteBatch(name: string): Promise<void>;
 }
 
+const folderOf = ({ outputDir }: ResultOptions) => (outputDir === undefined ? undefined : new OutputFolder(outputDir));
+
 export function batchClient({ context, once, route }: ClientDeps & { readonly route: FunctionRoute }): BatchClient {
   const { client, namespace, clock, random } = context;
   const get = (name: string) => withArchive(client).of(batches).get({ name, namespace });
 
-  async function submit(items: Iterable<unknown> | number, work: BatchWork, options: MapOptions, needsResults = false) {
-    const { key = random.uuid(), signal } = options;
-    const list = typeof items === "number" ? items : jsonList(items);
-    if (needsResults && (typeof list === "number" ? list : list.bytes.length) === 0) return undefined;
+  async function submit(items: Items, work: BatchWork, options: MapOptions, needsResults = false) {
+    const { key = random.uuid(), signal, outputDir } = options;
+    const list =
+      typeof items === "number"
+        ? items
+        : areFiles(items)
+          ? findFiles([items.files].flat(), outputDir)
+          : jsonList(items);
+    const isFiles = typeof list === "object" && "paths" in list;
+    const size = typeof list === "number" ? list : isFiles ? list.paths.length : list.bytes.length;
+    if (needsResults && size === 0) return undefined;
     const program = await specOfWork(work, {
       read: async (path) => (await import("#sdk/functions/code-files.ts")).readCode(path),
       store: (folder, runtime) => sourceOf(folder, route.functions.upload(runtime), { signal }),
     });
     await checkRuntime(program.runtime, needsResults);
-    const spec = { ...program, ...(await itemFields(list, route.functions.upload(program.runtime), signal)) };
+    const send = route.functions.upload(program.runtime);
+    const fields = await (isFiles ? uploadFiles(list, send, signal) : itemFields(list, send, signal));
+    const spec = { ...((isFiles || outputDir !== undefined) && { keepFiles: true }), ...program, ...fields };
     signal?.throwIfAborted();
     const submission = { ...options, key, spec, defaultName: keyedName("batch", key) };
     const create = (batch: Unnamed<Batch>) => client.of(batches).create(batch, { fieldValidation: "Strict" });
@@ -101,9 +137,15 @@ export function batchClient({ context, once, route }: ClientDeps & { readonly ro
     throw new StatusError(failure(409, "Conflict", message));
   }
 
-  async function* results(batch: Batch, options: ResultOptions, onChange?: (batch: Batch) => void) {
+  async function* results(
+    batch: Batch,
+    options: ResultOptions,
+    folder?: OutputFolder,
+    onChange?: (batch: Batch) => void,
+  ) {
     let hasWarned = false;
-    for await (const page of resultPages(batch, options, once, onChange)) {
+    const pages = resultPages(batch, options, once, onChange);
+    for await (const page of folder?.saving(pages, batch, once, options.signal) ?? pages) {
       for (const line of page) {
         const result = decodeJson(line) as ItemResult;
         if (!hasWarned && isOutputMasked(result)) {
@@ -115,16 +157,18 @@ export function batchClient({ context, once, route }: ClientDeps & { readonly ro
         yield result;
       }
     }
+    if (folder?.problem !== undefined) throw new BatchFilesError(folder.problem);
   }
 
   return {
     async *map(items, work, options = {}) {
-      rejectUnknownOptions(options, [...submitOptionNames, "ordered", "signal"]);
+      rejectUnknownOptions(options, [...submitOptionNames, "ordered", "outputDir", "signal"]);
+      const folder = folderOf(options);
       const created = await submit(items, { ttlSecondsAfterFinished: mapTtlSeconds, ...work }, options, true);
       if (created === undefined) return;
       let latest = created;
       try {
-        yield* results(created, options, (batch) => {
+        yield* results(created, options, folder, (batch) => {
           latest = batch;
         });
       } finally {
@@ -154,10 +198,10 @@ export function batchClient({ context, once, route }: ClientDeps & { readonly ro
       return batchInfoOf(ended);
     },
     async *batchResults(name, options = {}) {
-      rejectUnknownOptions(options, ["ordered", "indexes", "failed", "follow", "signal"]);
+      rejectUnknownOptions(options, ["ordered", "indexes", "failed", "follow", "outputDir", "signal"]);
       const batch = await get(name);
       // The archive cannot be watched.
-      yield* results(batch, isFromArchive(batch) ? { ...options, follow: false } : options);
+      yield* results(batch, isFromArchive(batch) ? { ...options, follow: false } : options, folderOf(options));
     },
     suspendBatch: async (name) => batchInfoOf(await changeBatch(name, { suspend: true }, context)),
     resumeBatch: async (name) => batchInfoOf(await changeBatch(name, { suspend: false }, context)),

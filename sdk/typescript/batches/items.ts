@@ -9,7 +9,7 @@ import { type SendUpload, upload } from "#sdk/source/upload.ts";
 /** Items, one on each line. Every line ends with a newline. */
 export interface ItemList {
   readonly bytes: Buffer;
-  readonly format: "Lines" | "JSON";
+  readonly format: "Lines" | "JSON" | "Files";
 }
 
 export type ItemFields = Pick<BatchSpec, "items" | "completions">;

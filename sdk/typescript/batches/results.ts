@@ -19,6 +19,11 @@ export interface ResultOptions {
   readonly failed?: boolean | undefined;
   /** Whether to wait for more results until the Batch ends. Default: true. */
   readonly follow?: boolean | undefined;
+  /**
+   * The local directory for the files that the items create or change. Each file is saved before its result is yielded, and replaces
+   * an existing file. The Batch needs `keepFiles`, which `map` sets.
+   */
+  readonly outputDir?: string | undefined;
   /** Aborting this signal stops reading. The Batch continues. */
   readonly signal?: AbortSignal | undefined;
 }

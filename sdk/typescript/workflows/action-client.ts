@@ -47,6 +47,8 @@ export interface RetryOptions extends ActionOptions {
   readonly nodeFieldSelector?: string | undefined;
   /** Also reruns the selected jobs that succeeded. This option requires `nodeFieldSelector`. */
   readonly restartSuccessful?: boolean | undefined;
+  /** In jobs with `batch`, runs only the items that failed or did not finish, and keeps the other results. */
+  readonly failedItems?: boolean | undefined;
   /** New values for inputs. Jobs that use the changed inputs also run again. */
   readonly inputs?: Readonly<Record<string, unknown>> | undefined;
 }
@@ -91,13 +93,14 @@ function selectionOf({ gate, nodeFieldSelector }: GateSelection): { nodeFieldSel
   return { nodeFieldSelector: `name=${gate.replace(/[\\,=]/g, "\\$&")}` };
 }
 
-function retryOf({ job, allJobs, nodeFieldSelector, restartSuccessful, inputs }: RetryOptions) {
+function retryOf({ job, allJobs, nodeFieldSelector, restartSuccessful, failedItems, inputs }: RetryOptions) {
   if ([job, allJobs || undefined, nodeFieldSelector].filter((one) => one !== undefined).length > 1)
     throw new TypeError("job, allJobs and nodeFieldSelector cannot be combined; set only one of them");
   return {
     ...selectionOf({ nodeFieldSelector }),
     ...(restartSuccessful && { restartSuccessful }),
     ...((job !== undefined || allJobs) && rerunParameters(job)),
+    ...(failedItems && { failedItems }),
     ...(inputs && { inputs }),
   };
 }
@@ -136,7 +139,7 @@ export function actionClient(context: ClientContext): ActionClient {
       return act("Stop", name, options, ["gate", "nodeFieldSelector", "message"], { stop });
     },
     async retryWorkflowRun(name, options = {}) {
-      const own = ["job", "allJobs", "nodeFieldSelector", "restartSuccessful", "inputs"];
+      const own = ["job", "allJobs", "nodeFieldSelector", "restartSuccessful", "failedItems", "inputs"];
       return act("Retry", name, options, own, { retry: retryOf(options) });
     },
   };

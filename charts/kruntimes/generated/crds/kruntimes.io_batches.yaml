@@ -115,6 +115,10 @@ spec:
                   message: backoffLimitPerIndex cannot be changed; create a new object instead
                   fieldPath: .backoffLimitPerIndex
                   reason: FieldValueForbidden
+                - rule: has(self.keepFiles) == has(oldSelf.keepFiles) && (!has(self.keepFiles) || self.keepFiles == oldSelf.keepFiles)
+                  message: keepFiles cannot be changed; create a new object instead
+                  fieldPath: .keepFiles
+                  reason: FieldValueForbidden
                 - rule: has(self.items) == has(oldSelf.items) && (!has(self.items) || self.items == oldSelf.items)
                   message: items cannot be changed; create a new object instead
                   fieldPath: .items
@@ -126,6 +130,10 @@ spec:
                 - rule: has(self.maxFailedIndexes) == has(oldSelf.maxFailedIndexes) && (!has(self.maxFailedIndexes) || self.maxFailedIndexes == oldSelf.maxFailedIndexes)
                   message: maxFailedIndexes cannot be changed; create a new object instead
                   fieldPath: .maxFailedIndexes
+                  reason: FieldValueForbidden
+                - rule: has(self.combine) == has(oldSelf.combine) && (!has(self.combine) || self.combine == oldSelf.combine)
+                  message: combine cannot be changed; create a new object instead
+                  fieldPath: .combine
                   reason: FieldValueForbidden
                 - rule: has(self.env) == has(oldSelf.env) && (!has(self.env) || self.env == oldSelf.env)
                   message: env cannot be changed; create a new object instead
@@ -147,8 +155,11 @@ spec:
                   message: a Batch cannot use a workspace; pass files in source or artifactInputs
                   fieldPath: .workspace
                   reason: FieldValueForbidden
-                - rule: has(self.completions) || (has(self.items) && has(self.items.inline))
-                  message: completions is required unless items.inline is set
+                - rule: has(self.completions) || (has(self.items) && !has(self.items.upload))
+                  message: completions is required unless items.inline or items.artifact is set
+                  fieldPath: .completions
+                - rule: "!has(self.completions) || !has(self.items) || !has(self.items.artifact)"
+                  message: completions cannot be combined with items.artifact
                   fieldPath: .completions
                 - rule: has(self.args) || (has(self.source) && has(self.source.inline)) || (has(self.source) && (has(self.source.repoURL) || has(self.source.archive) || has(self.source.upload)))
                   message: "a Batch requires a program: a source, or a command in args"
@@ -266,12 +277,19 @@ spec:
                   type: integer
                   minimum: 0
                   maximum: 100
+                keepFiles:
+                  description: If true, each item runs in a separate working directory. If the item succeeds, the files that it has created or changed there are stored with its result.
+                  type: boolean
                 items:
                   description: List of items. If not set, the items are the indexes, starting at 0.
                   type: object
                   x-kubernetes-validations:
-                    - rule: has(self.inline) != has(self.upload)
-                      message: exactly one of inline and upload must be set
+                    - rule: "has(self.artifact) ? !has(self.inline) && !has(self.upload) : has(self.inline) != has(self.upload)"
+                      message: exactly one of inline, upload and artifact must be set
+                    - rule: "!has(self.artifact) || !has(self.format)"
+                      message: format cannot be combined with artifact
+                    - rule: "!has(self.contents) || (has(self.format) && self.format == 'Files')"
+                      message: contents requires the format Files
                   properties:
                     inline:
                       description: The items, one per line.
@@ -295,14 +313,135 @@ spec:
                           type: integer
                           minimum: 1
                           maximum: 67108864
+                    artifact:
+                      description: A file with one item per line or with one JSON array, or a directory whose files are the items.
+                      type: object
+                      x-kubernetes-validations:
+                        - rule: "self.driver == 'Filesystem' ? has(self.location.filesystem) : has(self.location.s3)"
+                          message: location must match driver
+                      required:
+                        - name
+                        - driver
+                        - type
+                        - location
+                        - sizeBytes
+                        - digest
+                      properties:
+                        name:
+                          description: File name of the artifact.
+                          type: string
+                          minLength: 1
+                          maxLength: 255
+                        driver:
+                          description: Type of the store that holds the artifact.
+                          type: string
+                          enum:
+                            - Filesystem
+                            - S3
+                        type:
+                          description: Whether the artifact is a file or a directory. A directory is stored as a tar.gz archive.
+                          type: string
+                          enum:
+                            - File
+                            - Directory
+                        location:
+                          description: Where the artifact is stored. Exactly one field must be set, and it must match `driver`.
+                          type: object
+                          x-kubernetes-validations:
+                            - rule: has(self.filesystem) != has(self.s3)
+                              message: exactly one of filesystem and s3 must be set
+                          properties:
+                            filesystem:
+                              description: Location of the artifact in a filesystem store.
+                              type: object
+                              required:
+                                - path
+                              properties:
+                                path:
+                                  description: Path of the artifact, relative to the root of the store.
+                                  type: string
+                                  pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                  minLength: 1
+                                  maxLength: 4096
+                                volumeClaimName:
+                                  description: Name of the PersistentVolumeClaim that holds the store.
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  minLength: 1
+                                  maxLength: 253
+                            s3:
+                              description: Location of the artifact in an S3 store.
+                              type: object
+                              required:
+                                - bucket
+                                - key
+                              properties:
+                                bucket:
+                                  description: Name of the bucket.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 255
+                                key:
+                                  description: Key of the object.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 4096
+                        sizeBytes:
+                          description: Size of the stored artifact in bytes.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                        digest:
+                          description: SHA-256 digest of the stored artifact.
+                          type: string
+                          pattern: ^sha256:[0-9a-f]{64}$
+                          maxLength: 71
+                        contentType:
+                          description: Media type of the artifact.
+                          type: string
+                          maxLength: 255
+                        executable:
+                          description: Whether the file was executable. The executable bit is restored when the artifact is downloaded.
+                          type: boolean
+                        modifiedAt:
+                          description: Modification time of the file. It is restored when the artifact is downloaded.
+                          type: string
+                          format: date-time
+                        createdAt:
+                          description: Time at which the artifact was stored.
+                          type: string
+                          format: date-time
                     format:
-                      description: With `Lines`, each line is a string. With `JSON`, each line is a JSON value. Defaults to `Lines`.
+                      description: With `Lines`, each line is a string. With `JSON`, each line is a JSON value. With `Files`, which `krt map` and the SDKs write, each line describes a file in `contents`. Defaults to `Lines`.
                       type: string
                       enum:
                         - Lines
                         - JSON
+                        - Files
+                    contents:
+                      description: With the format `Files`, the uploads that contain the concatenated contents of the files.
+                      type: array
+                      maxItems: 640
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: Reference to content that was uploaded to the artifact store from this namespace.
+                        type: object
+                        required:
+                          - digest
+                          - sizeBytes
+                        properties:
+                          digest:
+                            description: SHA-256 digest of the content.
+                            type: string
+                            pattern: ^sha256:[0-9a-f]{64}$
+                            maxLength: 71
+                          sizeBytes:
+                            description: Size of the content in bytes.
+                            type: integer
+                            minimum: 1
+                            maximum: 67108864
                 completions:
-                  description: Number of items. With `items.inline`, it defaults to the number of lines.
+                  description: Number of items. With `items.inline`, it defaults to the number of lines. With `items.artifact`, it must not be set.
                   type: integer
                   minimum: 1
                   maximum: 1000000
@@ -311,6 +450,9 @@ spec:
                   type: integer
                   minimum: 0
                   maximum: 1000000
+                combine:
+                  description: If true, when every item has a result, the Batch stores the artifacts `results.jsonl` and `files` before it ends.
+                  type: boolean
                 env:
                   description: Environment variables for the program.
                   type: array
@@ -743,6 +885,281 @@ spec:
                       description: Why the last chunk was lost.
                       type: string
                       maxLength: 4096
+                    listed:
+                      description: The items that were found in `items.artifact`.
+                      type: object
+                      required:
+                        - completions
+                        - items
+                      properties:
+                        completions:
+                          description: Number of items.
+                          type: integer
+                          format: int32
+                          minimum: 0
+                        items:
+                          description: The stored list.
+                          type: object
+                          x-kubernetes-validations:
+                            - rule: "has(self.artifact) ? !has(self.inline) && !has(self.upload) : has(self.inline) != has(self.upload)"
+                              message: exactly one of inline, upload and artifact must be set
+                            - rule: "!has(self.artifact) || !has(self.format)"
+                              message: format cannot be combined with artifact
+                            - rule: "!has(self.contents) || (has(self.format) && self.format == 'Files')"
+                              message: contents requires the format Files
+                          properties:
+                            inline:
+                              description: The items, one per line.
+                              type: string
+                              minLength: 1
+                              maxLength: 262144
+                            upload:
+                              description: A file with one item per line that was uploaded to the Runtime's artifact store.
+                              type: object
+                              required:
+                                - digest
+                                - sizeBytes
+                              properties:
+                                digest:
+                                  description: SHA-256 digest of the content.
+                                  type: string
+                                  pattern: ^sha256:[0-9a-f]{64}$
+                                  maxLength: 71
+                                sizeBytes:
+                                  description: Size of the content in bytes.
+                                  type: integer
+                                  minimum: 1
+                                  maximum: 67108864
+                            artifact:
+                              description: A file with one item per line or with one JSON array, or a directory whose files are the items.
+                              type: object
+                              x-kubernetes-validations:
+                                - rule: "self.driver == 'Filesystem' ? has(self.location.filesystem) : has(self.location.s3)"
+                                  message: location must match driver
+                              required:
+                                - name
+                                - driver
+                                - type
+                                - location
+                                - sizeBytes
+                                - digest
+                              properties:
+                                name:
+                                  description: File name of the artifact.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 255
+                                driver:
+                                  description: Type of the store that holds the artifact.
+                                  type: string
+                                  enum:
+                                    - Filesystem
+                                    - S3
+                                type:
+                                  description: Whether the artifact is a file or a directory. A directory is stored as a tar.gz archive.
+                                  type: string
+                                  enum:
+                                    - File
+                                    - Directory
+                                location:
+                                  description: Where the artifact is stored. Exactly one field must be set, and it must match `driver`.
+                                  type: object
+                                  x-kubernetes-validations:
+                                    - rule: has(self.filesystem) != has(self.s3)
+                                      message: exactly one of filesystem and s3 must be set
+                                  properties:
+                                    filesystem:
+                                      description: Location of the artifact in a filesystem store.
+                                      type: object
+                                      required:
+                                        - path
+                                      properties:
+                                        path:
+                                          description: Path of the artifact, relative to the root of the store.
+                                          type: string
+                                          pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                          minLength: 1
+                                          maxLength: 4096
+                                        volumeClaimName:
+                                          description: Name of the PersistentVolumeClaim that holds the store.
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                    s3:
+                                      description: Location of the artifact in an S3 store.
+                                      type: object
+                                      required:
+                                        - bucket
+                                        - key
+                                      properties:
+                                        bucket:
+                                          description: Name of the bucket.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 255
+                                        key:
+                                          description: Key of the object.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 4096
+                                sizeBytes:
+                                  description: Size of the stored artifact in bytes.
+                                  type: integer
+                                  format: int64
+                                  minimum: 0
+                                digest:
+                                  description: SHA-256 digest of the stored artifact.
+                                  type: string
+                                  pattern: ^sha256:[0-9a-f]{64}$
+                                  maxLength: 71
+                                contentType:
+                                  description: Media type of the artifact.
+                                  type: string
+                                  maxLength: 255
+                                executable:
+                                  description: Whether the file was executable. The executable bit is restored when the artifact is downloaded.
+                                  type: boolean
+                                modifiedAt:
+                                  description: Modification time of the file. It is restored when the artifact is downloaded.
+                                  type: string
+                                  format: date-time
+                                createdAt:
+                                  description: Time at which the artifact was stored.
+                                  type: string
+                                  format: date-time
+                            format:
+                              description: With `Lines`, each line is a string. With `JSON`, each line is a JSON value. With `Files`, which `krt map` and the SDKs write, each line describes a file in `contents`. Defaults to `Lines`.
+                              type: string
+                              enum:
+                                - Lines
+                                - JSON
+                                - Files
+                            contents:
+                              description: With the format `Files`, the uploads that contain the concatenated contents of the files.
+                              type: array
+                              maxItems: 640
+                              x-kubernetes-list-type: atomic
+                              items:
+                                description: Reference to content that was uploaded to the artifact store from this namespace.
+                                type: object
+                                required:
+                                  - digest
+                                  - sizeBytes
+                                properties:
+                                  digest:
+                                    description: SHA-256 digest of the content.
+                                    type: string
+                                    pattern: ^sha256:[0-9a-f]{64}$
+                                    maxLength: 71
+                                  sizeBytes:
+                                    description: Size of the content in bytes.
+                                    type: integer
+                                    minimum: 1
+                                    maximum: 67108864
+                    artifacts:
+                      description: The results and the files of all items, as artifacts.
+                      type: array
+                      maxItems: 2
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: Reference to a stored artifact.
+                        type: object
+                        x-kubernetes-validations:
+                          - rule: "self.driver == 'Filesystem' ? has(self.location.filesystem) : has(self.location.s3)"
+                            message: location must match driver
+                        required:
+                          - name
+                          - driver
+                          - type
+                          - location
+                          - sizeBytes
+                          - digest
+                        properties:
+                          name:
+                            description: File name of the artifact.
+                            type: string
+                            minLength: 1
+                            maxLength: 255
+                          driver:
+                            description: Type of the store that holds the artifact.
+                            type: string
+                            enum:
+                              - Filesystem
+                              - S3
+                          type:
+                            description: Whether the artifact is a file or a directory. A directory is stored as a tar.gz archive.
+                            type: string
+                            enum:
+                              - File
+                              - Directory
+                          location:
+                            description: Where the artifact is stored. Exactly one field must be set, and it must match `driver`.
+                            type: object
+                            x-kubernetes-validations:
+                              - rule: has(self.filesystem) != has(self.s3)
+                                message: exactly one of filesystem and s3 must be set
+                            properties:
+                              filesystem:
+                                description: Location of the artifact in a filesystem store.
+                                type: object
+                                required:
+                                  - path
+                                properties:
+                                  path:
+                                    description: Path of the artifact, relative to the root of the store.
+                                    type: string
+                                    pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                    minLength: 1
+                                    maxLength: 4096
+                                  volumeClaimName:
+                                    description: Name of the PersistentVolumeClaim that holds the store.
+                                    type: string
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    minLength: 1
+                                    maxLength: 253
+                              s3:
+                                description: Location of the artifact in an S3 store.
+                                type: object
+                                required:
+                                  - bucket
+                                  - key
+                                properties:
+                                  bucket:
+                                    description: Name of the bucket.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 255
+                                  key:
+                                    description: Key of the object.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 4096
+                          sizeBytes:
+                            description: Size of the stored artifact in bytes.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                          digest:
+                            description: SHA-256 digest of the stored artifact.
+                            type: string
+                            pattern: ^sha256:[0-9a-f]{64}$
+                            maxLength: 71
+                          contentType:
+                            description: Media type of the artifact.
+                            type: string
+                            maxLength: 255
+                          executable:
+                            description: Whether the file was executable. The executable bit is restored when the artifact is downloaded.
+                            type: boolean
+                          modifiedAt:
+                            description: Modification time of the file. It is restored when the artifact is downloaded.
+                            type: string
+                            format: date-time
+                          createdAt:
+                            description: Time at which the artifact was stored.
+                            type: string
+                            format: date-time
                 conditions:
                   description: Conditions that describe the current state of the object.
                   type: array

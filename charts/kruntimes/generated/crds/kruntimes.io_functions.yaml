@@ -377,8 +377,12 @@ spec:
                                       description: List of items. An inline list has only the items of this chunk.
                                       type: object
                                       x-kubernetes-validations:
-                                        - rule: has(self.inline) != has(self.upload)
-                                          message: exactly one of inline and upload must be set
+                                        - rule: "has(self.artifact) ? !has(self.inline) && !has(self.upload) : has(self.inline) != has(self.upload)"
+                                          message: exactly one of inline, upload and artifact must be set
+                                        - rule: "!has(self.artifact) || !has(self.format)"
+                                          message: format cannot be combined with artifact
+                                        - rule: "!has(self.contents) || (has(self.format) && self.format == 'Files')"
+                                          message: contents requires the format Files
                                       properties:
                                         inline:
                                           description: The items, one per line.
@@ -402,12 +406,133 @@ spec:
                                               type: integer
                                               minimum: 1
                                               maximum: 67108864
+                                        artifact:
+                                          description: A file with one item per line or with one JSON array, or a directory whose files are the items.
+                                          type: object
+                                          x-kubernetes-validations:
+                                            - rule: "self.driver == 'Filesystem' ? has(self.location.filesystem) : has(self.location.s3)"
+                                              message: location must match driver
+                                          required:
+                                            - name
+                                            - driver
+                                            - type
+                                            - location
+                                            - sizeBytes
+                                            - digest
+                                          properties:
+                                            name:
+                                              description: File name of the artifact.
+                                              type: string
+                                              minLength: 1
+                                              maxLength: 255
+                                            driver:
+                                              description: Type of the store that holds the artifact.
+                                              type: string
+                                              enum:
+                                                - Filesystem
+                                                - S3
+                                            type:
+                                              description: Whether the artifact is a file or a directory. A directory is stored as a tar.gz archive.
+                                              type: string
+                                              enum:
+                                                - File
+                                                - Directory
+                                            location:
+                                              description: Where the artifact is stored. Exactly one field must be set, and it must match `driver`.
+                                              type: object
+                                              x-kubernetes-validations:
+                                                - rule: has(self.filesystem) != has(self.s3)
+                                                  message: exactly one of filesystem and s3 must be set
+                                              properties:
+                                                filesystem:
+                                                  description: Location of the artifact in a filesystem store.
+                                                  type: object
+                                                  required:
+                                                    - path
+                                                  properties:
+                                                    path:
+                                                      description: Path of the artifact, relative to the root of the store.
+                                                      type: string
+                                                      pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
+                                                      minLength: 1
+                                                      maxLength: 4096
+                                                    volumeClaimName:
+                                                      description: Name of the PersistentVolumeClaim that holds the store.
+                                                      type: string
+                                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                                      minLength: 1
+                                                      maxLength: 253
+                                                s3:
+                                                  description: Location of the artifact in an S3 store.
+                                                  type: object
+                                                  required:
+                                                    - bucket
+                                                    - key
+                                                  properties:
+                                                    bucket:
+                                                      description: Name of the bucket.
+                                                      type: string
+                                                      minLength: 1
+                                                      maxLength: 255
+                                                    key:
+                                                      description: Key of the object.
+                                                      type: string
+                                                      minLength: 1
+                                                      maxLength: 4096
+                                            sizeBytes:
+                                              description: Size of the stored artifact in bytes.
+                                              type: integer
+                                              format: int64
+                                              minimum: 0
+                                            digest:
+                                              description: SHA-256 digest of the stored artifact.
+                                              type: string
+                                              pattern: ^sha256:[0-9a-f]{64}$
+                                              maxLength: 71
+                                            contentType:
+                                              description: Media type of the artifact.
+                                              type: string
+                                              maxLength: 255
+                                            executable:
+                                              description: Whether the file was executable. The executable bit is restored when the artifact is downloaded.
+                                              type: boolean
+                                            modifiedAt:
+                                              description: Modification time of the file. It is restored when the artifact is downloaded.
+                                              type: string
+                                              format: date-time
+                                            createdAt:
+                                              description: Time at which the artifact was stored.
+                                              type: string
+                                              format: date-time
                                         format:
-                                          description: With `Lines`, each line is a string. With `JSON`, each line is a JSON value. Defaults to `Lines`.
+                                          description: With `Lines`, each line is a string. With `JSON`, each line is a JSON value. With `Files`, which `krt map` and the SDKs write, each line describes a file in `contents`. Defaults to `Lines`.
                                           type: string
                                           enum:
                                             - Lines
                                             - JSON
+                                            - Files
+                                        contents:
+                                          description: With the format `Files`, the uploads that contain the concatenated contents of the files.
+                                          type: array
+                                          maxItems: 640
+                                          x-kubernetes-list-type: atomic
+                                          items:
+                                            description: Reference to content that was uploaded to the artifact store from this namespace.
+                                            type: object
+                                            required:
+                                              - digest
+                                              - sizeBytes
+                                            properties:
+                                              digest:
+                                                description: SHA-256 digest of the content.
+                                                type: string
+                                                pattern: ^sha256:[0-9a-f]{64}$
+                                                maxLength: 71
+                                              sizeBytes:
+                                                description: Size of the content in bytes.
+                                                type: integer
+                                                minimum: 1
+                                                maximum: 67108864
                                     handler:
                                       description: Function in `source` to call with each item, as `module.function`. Dependencies are installed as for a Function.
                                       type: string
@@ -423,6 +548,9 @@ spec:
                                       type: integer
                                       minimum: 0
                                       maximum: 100
+                                    keepFiles:
+                                      description: If true, each item runs in a separate working directory. If the item succeeds, the files that it has created or changed there are stored with its result.
+                                      type: boolean
                                     interpreter:
                                       description: Command that runs a script that has no shebang line.
                                       type: array
@@ -445,6 +573,30 @@ spec:
                                       type: integer
                                       format: int32
                                       minimum: 0
+                                    usesFiles:
+                                      description: Whether the Batch has input files, keeps files, or uses artifacts for its items or results.
+                                      type: boolean
+                                    combine:
+                                      description: If set, the chunk has no items, and stores these results as artifacts.
+                                      type: object
+                                      required:
+                                        - completions
+                                        - failed
+                                        - segments
+                                      properties:
+                                        completions:
+                                          description: Number of items.
+                                          type: integer
+                                          format: int32
+                                          minimum: 0
+                                        failed:
+                                          description: Indexes of the failed items. A set with many ranges is compressed.
+                                          type: string
+                                          maxLength: 500000
+                                        segments:
+                                          description: Numbers of the stored files that have the results. A set with many ranges is compressed.
+                                          type: string
+                                          maxLength: 500000
                             function:
                               description: Keeps the code loaded and serves calls to a function.
                               type: object

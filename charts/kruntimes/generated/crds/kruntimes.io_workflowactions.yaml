@@ -173,6 +173,9 @@ spec:
                     restartSuccessful:
                       description: If true, also restarts the selected jobs that succeeded.
                       type: boolean
+                    failedItems:
+                      description: If true, a job with `batch` runs only its failed and unfinished items, and keeps the other results. A job still runs all items if a job that it needs runs again, if it uses a changed input, or if its Batch was deleted or cancelled directly.
+                      type: boolean
                     inputs:
                       description: New values for inputs, by name. They apply to this attempt and to later attempts.
                       type: object

@@ -403,8 +403,8 @@ spec:
                         description: Runs this job as a Batch, which executes one script for each of many items.
                         type: object
                         x-kubernetes-validations:
-                          - rule: has(self.items) != has(self.completions)
-                            message: exactly one of items and completions must be set
+                          - rule: "has(self.itemsFrom) ? !has(self.items) && !has(self.completions) : has(self.items) != has(self.completions)"
+                            message: exactly one of items, itemsFrom and completions must be set
                         required:
                           - run
                         properties:
@@ -417,6 +417,13 @@ spec:
                             description: The items, one per line or as a JSON array. Blank lines are skipped. Can contain expressions.
                             type: string
                             maxLength: 262144
+                          itemsFrom:
+                            description: Artifact that has the items, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. A file is read like `items`. In a directory, each file is an item.
+                            type: string
+                            maxLength: 512
+                          artifacts:
+                            description: "If true, each item runs in a separate working directory, and the job has two artifacts: `results.jsonl` has the result of each item, and `files` has the files that the items created or changed."
+                            type: boolean
                           completions:
                             description: Number of indexes to use as the items.
                             type: integer

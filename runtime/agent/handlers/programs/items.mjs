@@ -1,14 +1,15 @@
 /**
  * Loads one handler and calls it for each item; see item-stream.ts for the other side.
  *
- * Usage: items.mjs MARK PREFIX LIMIT FILE FUNCTION DIRECTORY. Each line of the file PREFIX.items has an index and a JSON value.
+ * Usage: items.mjs MARK PREFIX ROOT LIMIT FILE FUNCTION DIRECTORY. Each line of the file PREFIX.items has an index and a JSON value.
+ * Unless ROOT is empty, each item runs in ROOT/INDEX.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { decodeJson, encodeJson, isStream } from "./exact-json.mjs";
 import { describe, exitWhenFlushed, isReadable, load, traceOf, writeErr, writeOut } from "./handler.mjs";
 
-const [mark, prefix, limit, file, name, directory] = process.argv.splice(2);
+const [mark, prefix, root, limit, file, name, directory] = process.argv.splice(2);
 delete process.env.KRUNTIME_ARTIFACTS_DIR;
 delete process.env.KRUNTIME_OUTPUTS;
 
@@ -24,6 +25,10 @@ async function collect(values) {
 
 async function call(handler, index, item) {
   try {
+    if (root !== "") {
+      process.env.PWD = process.env.KRUNTIME_ARTIFACTS_DIR = `${root}/${index}`;
+      process.chdir(`${root}/${index}`);
+    }
     const value = await handler(decodeJson(item), { index: Number(index) });
     const text = isStream(value) && !isReadable(value) ? await collect(value) : encodeJson(value);
     return Buffer.byteLength(text) > Number(limit) ? "l" : `v${text}`;

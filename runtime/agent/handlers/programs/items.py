@@ -1,6 +1,7 @@
 """Loads one handler and calls it for each item; see item-stream.ts for the other side.
 
-Usage: items.py MARK PREFIX LIMIT MODULE.FUNCTION DIRECTORY. Each line of the file PREFIX.items has an index and a JSON value.
+Usage: items.py MARK PREFIX ROOT LIMIT MODULE.FUNCTION DIRECTORY. Each line of the file PREFIX.items has an index and a JSON value.
+Unless ROOT is empty, each item runs in ROOT/INDEX.
 """
 
 import os
@@ -56,8 +57,11 @@ def collect(values, limit):
     return b"[%b]" % data[1:]
 
 
-def call(handler, index, item, limit, err):
+def call(handler, index, item, root, limit, err):
     try:
+        if root:
+            os.environ["PWD"] = os.environ["KRUNTIME_ARTIFACTS_DIR"] = directory = f"{root}/{int(index)}"
+            os.chdir(directory)
         value = handler.call(decode_json(item.decode()), SimpleNamespace(index=int(index)))
         is_stream = isinstance(value, (Iterator, AsyncIterable)) and not isinstance(value, io.IOBase)
         data = collect(handler.loop.iterate(value), limit) if is_stream else encode_json(value)
@@ -72,7 +76,7 @@ def call(handler, index, item, limit, err):
 
 
 def main(loop):
-    mark, prefix, limit, name, directory = sys.argv[1:]
+    mark, prefix, root, limit, name, directory = sys.argv[1:]
     sys.argv = [name]
     out, err = Output(1, mark), Output(2, mark)
     for variable in ("KRUNTIME_ARTIFACTS_DIR", "KRUNTIME_OUTPUTS"):
@@ -93,7 +97,7 @@ def main(loop):
             if index is not None:
                 err.note(index)
             index, _, item = line.partition(b" ")
-            out.note(b"%b %b" % (index, call(handler, index, item, limit, err)))
+            out.note(b"%b %b" % (index, call(handler, index, item, root, limit, err)))
     out.note(b"end")
 
 

@@ -1,8 +1,10 @@
 # Runs one command for each item; see item-stream.ts for the other side. The agent appends one call of __krt_item for each item.
 #
-# Usage: items.sh MARK PREFIX. The variables have a prefix, so that they cannot change the environment of the commands.
+# Usage: items.sh MARK PREFIX ROOT. Unless ROOT is empty, each item runs in ROOT/INDEX.
+# The variables have a prefix, so that they cannot change the environment of the commands.
 __krt_mark=$1
 __krt_prefix=$2
+__krt_root=$3
 __krt_name=
 __krt_program=
 unset KRUNTIME_ARTIFACTS_DIR
@@ -29,6 +31,10 @@ __krt_item() {
     exit 0
   fi
   export KRUNTIME_INDEX="$1" KRUNTIME_OUTPUTS="$__krt_prefix.outputs-$1"
+  if [ -n "$__krt_root" ]; then
+    export KRUNTIME_ARTIFACTS_DIR="$__krt_root/$1"
+    cd "$KRUNTIME_ARTIFACTS_DIR" || exit
+  fi
   [ "$2" = "$__krt_name" ] || __krt_find "$2"
   shift 2
   if [ -n "$__krt_program" ]; then "$__krt_program" "$@"; else (exec "$__krt_name" "$@"); fi

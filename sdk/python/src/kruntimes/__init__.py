@@ -8,6 +8,7 @@ from .aio_commands import AsyncSessionCommand
 from .aio_directory_watch import AsyncDirectoryWatch
 from .aio_ports import AsyncPortForward
 from .aio_session import AsyncSession
+from .batch_files import BatchFilesError, LocalFiles
 from .batches import BatchStoppedError
 from .client import Cluster, connect
 from .code_results import CodeExecution, CodeResult
@@ -37,7 +38,7 @@ from .models import Artifact, CodeContext, CodeError, CodeTable, CommandResult, 
 from .models import CommandExit, FileEvent, FolderResult, OperationInfo, ProcessInfo, SessionFile, SkippedEntry
 from .operations import OutputPiece
 from .models import PortUrl
-from .models import BatchInfo, ItemError, ItemResult
+from .models import BatchInfo, ItemError, ItemFile, ItemResult
 from .models import ActionResult, Gate, JobArtifact, JobInfo, StepInfo, WorkflowRunInfo
 from .models import Snapshot
 from .session import Session
@@ -57,6 +58,7 @@ __all__ = [
     "AsyncPortForward",
     "AsyncSession",
     "AsyncSessionCommand",
+    "BatchFilesError",
     "BatchInfo",
     "BatchStoppedError",
     "CallError",
@@ -77,7 +79,9 @@ __all__ = [
     "FunctionNotReadyError",
     "Gate",
     "ItemError",
+    "ItemFile",
     "ItemResult",
+    "LocalFiles",
     "JobArtifact",
     "JobInfo",
     "KruntimesError",

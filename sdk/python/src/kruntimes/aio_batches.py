@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import base64
 import os
 import uuid
-from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping, Sequence
 from contextlib import aclosing, suppress
 from typing import Any
 
@@ -15,6 +16,7 @@ from .aio_functions import perform
 from .aio_objects import list_all, read_unless
 from .aio_workflow_actions import create_once
 from .arguments import checked_env, duration_of, seconds
+from .batch_files import BatchFilesError, InputFiles, LocalFiles, OutputFolder
 from .batches import MAP_TTL_SECONDS, MAX_INLINE_BYTES, BatchStoppedError, MaskingCheck, info_of, json_lines, merged, new_batch, results_in, segments_of
 from .code import read_code
 from .errors import KruntimesError, StatusError, WaitTimeoutError
@@ -30,7 +32,7 @@ Object = dict[str, Any]
 class AsyncBatchMethods(AsyncFeature):
     async def map(
         self,
-        items: Iterable[Any] | int,
+        items: Iterable[Any] | int | LocalFiles,
         *,
         args: Sequence[str] = (),
         script: str | None = None,
@@ -47,6 +49,7 @@ class AsyncBatchMethods(AsyncFeature):
         labels: Mapping[str, str] | None = None,
         key: str | None = None,
         ordered: bool = True,
+        output_dir: str | os.PathLike[str] | None = None,
     ) -> AsyncGenerator[ItemResult, None]:
         """Runs a program for each item, and yields one result for each. The arguments are the same as for `submit_batch`.
 
@@ -54,18 +57,22 @@ class AsyncBatchMethods(AsyncFeature):
         or as they finish if `ordered` is false. If you close the iterator early, the Batch is cancelled. It is deleted an
         hour after it ends, unless `spec` sets `ttlSecondsAfterFinished`.
 
+        With `output_dir`, the files that an item creates or changes are saved in that directory before its result is yielded.
+        If two items write different files with one path, `BatchFilesError` is raised after the last result.
+
         Raises `BatchStoppedError` after the last result if some items did not run, and `StatusError` with the code 409
         if the Runtime has no artifact store.
         """
         settings = _settings(args, env, parallelism, item_timeout_seconds, backoff_limit_per_index, max_failed_indexes)
         whole = merged(settings, {"ttlSecondsAfterFinished": MAP_TTL_SECONDS, **(spec or {})})
-        completed = await self._batch_spec(items, whole, script, code, handler, runtime, True)
+        folder = None if output_dir is None else OutputFolder(output_dir)
+        completed = await self._batch_spec(items, whole, script, code, handler, runtime, True, output_dir)
         if completed is None:
             return
         batch = await create_once(self._api, "batches", new_batch(completed, key or uuid.uuid4().hex, name, labels), name is not None)
         name, is_complete = batch["metadata"]["name"], False
         try:
-            async with aclosing(self._batch_pages(batch, {"order": "index" if ordered else "finished"}, True)) as pages:
+            async with aclosing(self._batch_pages(batch, {"order": "index" if ordered else "finished"}, True, folder)) as pages:
                 async for page in pages:
                     for result in page:
                         yield result
@@ -73,13 +80,15 @@ class AsyncBatchMethods(AsyncFeature):
         finally:
             if not is_complete:
                 await uninterrupted(self._abandon_batch, name)
+        if folder:
+            folder.check()
         ended = await self.get_batch(name)
         if ended.succeeded + ended.failed < ended.completions:
             raise BatchStoppedError(ended)
 
     async def submit_batch(
         self,
-        items: Iterable[Any] | int,
+        items: Iterable[Any] | int | LocalFiles,
         *,
         args: Sequence[str] = (),
         script: str | None = None,
@@ -98,8 +107,8 @@ class AsyncBatchMethods(AsyncFeature):
     ) -> BatchInfo:
         """Submits a Batch, and returns without waiting for it.
 
-        `items` are JSON values, or a number to use the indexes from 0 up to that number. The program is a command in
-        `args`, a `script` with its `args`, or a `handler` in the file, folder or Git repository `code`, as for
+        `items` are JSON values, `LocalFiles`, or a number to use the indexes from 0 up to that number. The program is a
+        command in `args`, a `script` with its `args`, or a `handler` in the file, folder or Git repository `code`, as for
         `deploy_function`. `{}` in an argument is replaced with the item. Without `{}`, the item is appended. `runtime`
         defaults to `bash`, or to the Runtime for the language of the handler.
 
@@ -131,21 +140,34 @@ class AsyncBatchMethods(AsyncFeature):
         raise WaitTimeoutError(f"Batch {name} is still {batch.phase} after {timeout_seconds} s")
 
     async def batch_results(
-        self, name: str, *, ordered: bool = True, indexes: int | str | None = None, failed: bool = False, follow: bool = True
+        self,
+        name: str,
+        *,
+        ordered: bool = True,
+        indexes: int | str | None = None,
+        failed: bool = False,
+        follow: bool = True,
+        output_dir: str | os.PathLike[str] | None = None,
     ) -> AsyncGenerator[ItemResult, None]:
         """Yields the results of a Batch, and by default follows them until the Batch ends. Items that never ran are skipped.
 
-        `indexes` selects one item or ranges such as `"0-4,7"`, and `failed` selects only the items that failed.
+        `indexes` selects one item or ranges such as `"0-4,7"`, and `failed` selects only the items that failed. `output_dir`
+        saves the items' files as in `map`. It requires a Batch with `LocalFiles`, or with `keepFiles` in its spec.
         """
         query = {"order": "index" if ordered else "finished", "failed": "true" if failed else "false"}
         if indexes is not None:
             query["indexes"] = str(indexes)
         batch = await self._read_batch(name)
+        if output_dir is not None and not batch["spec"].get("keepFiles"):
+            raise BatchFilesError(f"Batch {name} does not keep the files of its items, because spec.keepFiles is not set")
+        folder = None if output_dir is None else OutputFolder(output_dir)
         # The archive cannot be watched.
-        async with aclosing(self._batch_pages(batch, query, follow and batch.get("kind") != "ArchivedBatch")) as pages:
+        async with aclosing(self._batch_pages(batch, query, follow and batch.get("kind") != "ArchivedBatch", folder)) as pages:
             async for page in pages:
                 for result in page:
                     yield result
+        if folder:
+            folder.check()
 
     async def suspend_batch(self, name: str) -> BatchInfo:
         """Stops handing out items. The chunks of items that are running finish first."""
@@ -192,18 +214,28 @@ class AsyncBatchMethods(AsyncFeature):
 
     async def _batch_spec(
         self,
-        items: Iterable[Any] | int,
+        items: Iterable[Any] | int | LocalFiles,
         spec: Object,
         script: str | None,
         code: str | os.PathLike[str] | None,
         handler: str | None,
         runtime: str | None,
         needs_results: bool,
+        output_dir: str | os.PathLike[str] | None = None,
     ) -> Object | None:
         """Completes the spec, and uploads what does not fit into it. Returns None if there are no results to wait for."""
         if script is not None and code is not None:
             raise TypeError("set only one of script and code")
-        lines, count = (None, items) if isinstance(items, int) else await to_thread(json_lines, items)
+        lines, files = None, None
+        if isinstance(items, LocalFiles):
+            files = await to_thread(InputFiles, items, output_dir)
+            count = len(files.paths)
+        elif isinstance(items, int):
+            count = items
+        else:
+            lines, count = await to_thread(json_lines, items)
+        if files or output_dir is not None:
+            spec = merged({"keepFiles": True}, spec) if output_dir is not None else {"keepFiles": True, **spec}
         if needs_results and count == 0:
             return None
         found = None if code is None else await to_thread(read_code, code, handler or "handle", runtime, None, None)
@@ -225,9 +257,13 @@ class AsyncBatchMethods(AsyncFeature):
             "completions": count,
             "items": None if lines is None else {"format": "JSON", **await _stored(lines, send)},
         }
+        if files:
+            given["items"] = await _stored_files(files, send)
         return merged(given, spec)
 
-    async def _batch_pages(self, batch: Object, query: dict[str, str], follow: bool) -> AsyncGenerator[Iterator[ItemResult], None]:
+    async def _batch_pages(
+        self, batch: Object, query: dict[str, str], follow: bool, folder: OutputFolder | None
+    ) -> AsyncGenerator[Iterable[ItemResult], None]:
         segments, check = "", MaskingCheck(batch["metadata"]["name"])
         async with aclosing(self._api.watch("batches", batch["metadata"]["name"], None, batch)) as versions:
             async for current in versions:
@@ -236,12 +272,19 @@ class AsyncBatchMethods(AsyncFeature):
                 segments = segments_of(current)
                 while True:
                     page = await self._batch_page(batch, query)
-                    yield map(check, results_in(page.pop("results")))
+                    results = map(check, results_in(page.pop("results")))
+                    yield await self._save_files(batch, list(results), folder) if folder else results
                     query = {**query, "cursor": page["cursor"]}
                     if not page["more"]:
                         break
                 if page["done"] or not follow:
                     return
+
+    async def _save_files(self, batch: Object, results: list[ItemResult], folder: OutputFolder) -> list[ItemResult]:
+        steps = folder.save(results)
+        while key := await to_thread(next, steps, ""):
+            folder.add_page(key, base64.b64decode((await self._batch_page(batch, {"files": key}))["data"]))
+        return results
 
     async def _batch_page(self, batch: Object, query: Mapping[str, str]) -> Object:
         path = resource_path(self.namespace, "batches", batch["metadata"]["name"], "results", group="results.kruntimes.io/v1alpha1")
@@ -259,7 +302,18 @@ class AsyncBatchMethods(AsyncFeature):
 async def _stored(lines: bytearray, send: Callable[[Object], Awaitable[Object]]) -> Object:
     if len(lines) <= MAX_INLINE_BYTES:
         return {"inline": lines.decode()}
-    steps = upload_steps(lines)
+    return await _uploaded(lines, send)
+
+
+async def _stored_files(files: InputFiles, send: Callable[[Object], Awaitable[Object]]) -> Object:
+    pieces, contents = files.pieces(), []
+    while piece := await to_thread(next, pieces, bytearray()):
+        contents.append((await _uploaded(piece, send))["upload"])
+    return {"format": "Files", **await _stored(files.lines, send), **({"contents": contents} if contents else {})}
+
+
+async def _uploaded(content: bytearray, send: Callable[[Object], Awaitable[Object]]) -> Object:
+    steps = upload_steps(content)
     try:
         request = next(steps)
         while True:

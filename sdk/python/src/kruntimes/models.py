@@ -359,6 +359,36 @@ class ItemError:
 
 
 @dataclass(frozen=True)
+class ItemFile:
+    """A file that an item of a Batch has created or changed."""
+
+    path: str
+    """The path in the item's working directory, with `/` as the separator."""
+    size_bytes: int
+    """The size in bytes."""
+    digest: str
+    """The SHA-256 digest of the content."""
+    segment: int
+    """The stored segment that has the content."""
+    offset: int
+    """The position of the content in the segment."""
+    executable: bool = False
+    """Whether the file is executable."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Self:
+        """Creates the object from parsed JSON, and ignores unknown fields."""
+        return cls(
+            path=value["path"],
+            size_bytes=value["sizeBytes"],
+            digest=value["digest"],
+            segment=value["segment"],
+            offset=value["offset"],
+            executable=value.get("executable", False),
+        )
+
+
+@dataclass(frozen=True)
 class ItemResult:
     """The result of one item of a Batch."""
 
@@ -384,6 +414,10 @@ class ItemResult:
     """How often the item was tried."""
     masked: tuple[str, ...] | None = None
     """The fields in which the value of a Secret was replaced with `***`."""
+    input: str | None = None
+    """The path of the item's input file, if the items are files."""
+    files: tuple[ItemFile, ...] | None = None
+    """The files that were kept, if there are any."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Self:
@@ -400,6 +434,8 @@ class ItemResult:
             invalid_utf8=value.get("invalidUtf8", False),
             attempts=value.get("attempts", 1),
             masked=None if value.get("masked") is None else tuple(value["masked"]),
+            input=value.get("input"),
+            files=None if value.get("files") is None else tuple(ItemFile.from_json(item) for item in value["files"]),
         )
 
 

@@ -3,9 +3,10 @@
 
 from __future__ import annotations
 
+import base64
 import os
 import uuid
-from collections.abc import Generator, Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Generator, Callable, Iterable, Mapping, Sequence
 from contextlib import closing, suppress
 from typing import Any
 
@@ -16,6 +17,7 @@ from .sync_functions import perform
 from .sync_objects import list_all, read_unless
 from .sync_workflow_actions import create_once
 from .arguments import checked_env, duration_of, seconds
+from .batch_files import BatchFilesError, InputFiles, LocalFiles, OutputFolder
 from .batches import MAP_TTL_SECONDS, MAX_INLINE_BYTES, BatchStoppedError, MaskingCheck, info_of, json_lines, merged, new_batch, results_in, segments_of
 from .code import read_code
 from .errors import KruntimesError, StatusError, WaitTimeoutError
@@ -31,7 +33,7 @@ Object = dict[str, Any]
 class BatchMethods(Feature):
     def map(
         self,
-        items: Iterable[Any] | int,
+        items: Iterable[Any] | int | LocalFiles,
         *,
         args: Sequence[str] = (),
         script: str | None = None,
@@ -48,6 +50,7 @@ class BatchMethods(Feature):
         labels: Mapping[str, str] | None = None,
         key: str | None = None,
         ordered: bool = True,
+        output_dir: str | os.PathLike[str] | None = None,
     ) -> Generator[ItemResult, None]:
         """Runs a program for each item, and yields one result for each. The arguments are the same as for `submit_batch`.
 
@@ -55,18 +58,22 @@ class BatchMethods(Feature):
         or as they finish if `ordered` is false. If you close the iterator early, the Batch is cancelled. It is deleted an
         hour after it ends, unless `spec` sets `ttlSecondsAfterFinished`.
 
+        With `output_dir`, the files that an item creates or changes are saved in that directory before its result is yielded.
+        If two items write different files with one path, `BatchFilesError` is raised after the last result.
+
         Raises `BatchStoppedError` after the last result if some items did not run, and `StatusError` with the code 409
         if the Runtime has no artifact store.
         """
         settings = _settings(args, env, parallelism, item_timeout_seconds, backoff_limit_per_index, max_failed_indexes)
         whole = merged(settings, {"ttlSecondsAfterFinished": MAP_TTL_SECONDS, **(spec or {})})
-        completed = self._batch_spec(items, whole, script, code, handler, runtime, True)
+        folder = None if output_dir is None else OutputFolder(output_dir)
+        completed = self._batch_spec(items, whole, script, code, handler, runtime, True, output_dir)
         if completed is None:
             return
         batch = create_once(self._api, "batches", new_batch(completed, key or uuid.uuid4().hex, name, labels), name is not None)
         name, is_complete = batch["metadata"]["name"], False
         try:
-            with closing(self._batch_pages(batch, {"order": "index" if ordered else "finished"}, True)) as pages:
+            with closing(self._batch_pages(batch, {"order": "index" if ordered else "finished"}, True, folder)) as pages:
                 for page in pages:
                     for result in page:
                         yield result
@@ -74,13 +81,15 @@ class BatchMethods(Feature):
         finally:
             if not is_complete:
                 uninterrupted(self._abandon_batch, name)
+        if folder:
+            folder.check()
         ended = self.get_batch(name)
         if ended.succeeded + ended.failed < ended.completions:
             raise BatchStoppedError(ended)
 
     def submit_batch(
         self,
-        items: Iterable[Any] | int,
+        items: Iterable[Any] | int | LocalFiles,
         *,
         args: Sequence[str] = (),
         script: str | None = None,
@@ -99,8 +108,8 @@ class BatchMethods(Feature):
     ) -> BatchInfo:
         """Submits a Batch, and returns without waiting for it.
 
-        `items` are JSON values, or a number to use the indexes from 0 up to that number. The program is a command in
-        `args`, a `script` with its `args`, or a `handler` in the file, folder or Git repository `code`, as for
+        `items` are JSON values, `LocalFiles`, or a number to use the indexes from 0 up to that number. The program is a
+        command in `args`, a `script` with its `args`, or a `handler` in the file, folder or Git repository `code`, as for
         `deploy_function`. `{}` in an argument is replaced with the item. Without `{}`, the item is appended. `runtime`
         defaults to `bash`, or to the Runtime for the language of the handler.
 
@@ -132,21 +141,34 @@ class BatchMethods(Feature):
         raise WaitTimeoutError(f"Batch {name} is still {batch.phase} after {timeout_seconds} s")
 
     def batch_results(
-        self, name: str, *, ordered: bool = True, indexes: int | str | None = None, failed: bool = False, follow: bool = True
+        self,
+        name: str,
+        *,
+        ordered: bool = True,
+        indexes: int | str | None = None,
+        failed: bool = False,
+        follow: bool = True,
+        output_dir: str | os.PathLike[str] | None = None,
     ) -> Generator[ItemResult, None]:
         """Yields the results of a Batch, and by default follows them until the Batch ends. Items that never ran are skipped.
 
-        `indexes` selects one item or ranges such as `"0-4,7"`, and `failed` selects only the items that failed.
+        `indexes` selects one item or ranges such as `"0-4,7"`, and `failed` selects only the items that failed. `output_dir`
+        saves the items' files as in `map`. It requires a Batch with `LocalFiles`, or with `keepFiles` in its spec.
         """
         query = {"order": "index" if ordered else "finished", "failed": "true" if failed else "false"}
         if indexes is not None:
             query["indexes"] = str(indexes)
         batch = self._read_batch(name)
+        if output_dir is not None and not batch["spec"].get("keepFiles"):
+            raise BatchFilesError(f"Batch {name} does not keep the files of its items, because spec.keepFiles is not set")
+        folder = None if output_dir is None else OutputFolder(output_dir)
         # The archive cannot be watched.
-        with closing(self._batch_pages(batch, query, follow and batch.get("kind") != "ArchivedBatch")) as pages:
+        with closing(self._batch_pages(batch, query, follow and batch.get("kind") != "ArchivedBatch", folder)) as pages:
             for page in pages:
                 for result in page:
                     yield result
+        if folder:
+            folder.check()
 
     def suspend_batch(self, name: str) -> BatchInfo:
         """Stops handing out items. The chunks of items that are running finish first."""
@@ -193,18 +215,28 @@ class BatchMethods(Feature):
 
     def _batch_spec(
         self,
-        items: Iterable[Any] | int,
+        items: Iterable[Any] | int | LocalFiles,
         spec: Object,
         script: str | None,
         code: str | os.PathLike[str] | None,
         handler: str | None,
         runtime: str | None,
         needs_results: bool,
+        output_dir: str | os.PathLike[str] | None = None,
     ) -> Object | None:
         """Completes the spec, and uploads what does not fit into it. Returns None if there are no results to wait for."""
         if script is not None and code is not None:
             raise TypeError("set only one of script and code")
-        lines, count = (None, items) if isinstance(items, int) else to_thread(json_lines, items)
+        lines, files = None, None
+        if isinstance(items, LocalFiles):
+            files = to_thread(InputFiles, items, output_dir)
+            count = len(files.paths)
+        elif isinstance(items, int):
+            count = items
+        else:
+            lines, count = to_thread(json_lines, items)
+        if files or output_dir is not None:
+            spec = merged({"keepFiles": True}, spec) if output_dir is not None else {"keepFiles": True, **spec}
         if needs_results and count == 0:
             return None
         found = None if code is None else to_thread(read_code, code, handler or "handle", runtime, None, None)
@@ -226,9 +258,13 @@ class BatchMethods(Feature):
             "completions": count,
             "items": None if lines is None else {"format": "JSON", **_stored(lines, send)},
         }
+        if files:
+            given["items"] = _stored_files(files, send)
         return merged(given, spec)
 
-    def _batch_pages(self, batch: Object, query: dict[str, str], follow: bool) -> Generator[Iterator[ItemResult], None]:
+    def _batch_pages(
+        self, batch: Object, query: dict[str, str], follow: bool, folder: OutputFolder | None
+    ) -> Generator[Iterable[ItemResult], None]:
         segments, check = "", MaskingCheck(batch["metadata"]["name"])
         with closing(self._api.watch("batches", batch["metadata"]["name"], None, batch)) as versions:
             for current in versions:
@@ -237,12 +273,19 @@ class BatchMethods(Feature):
                 segments = segments_of(current)
                 while True:
                     page = self._batch_page(batch, query)
-                    yield map(check, results_in(page.pop("results")))
+                    results = map(check, results_in(page.pop("results")))
+                    yield self._save_files(batch, list(results), folder) if folder else results
                     query = {**query, "cursor": page["cursor"]}
                     if not page["more"]:
                         break
                 if page["done"] or not follow:
                     return
+
+    def _save_files(self, batch: Object, results: list[ItemResult], folder: OutputFolder) -> list[ItemResult]:
+        steps = folder.save(results)
+        while key := to_thread(next, steps, ""):
+            folder.add_page(key, base64.b64decode((self._batch_page(batch, {"files": key}))["data"]))
+        return results
 
     def _batch_page(self, batch: Object, query: Mapping[str, str]) -> Object:
         path = resource_path(self.namespace, "batches", batch["metadata"]["name"], "results", group="results.kruntimes.io/v1alpha1")
@@ -260,7 +303,18 @@ class BatchMethods(Feature):
 def _stored(lines: bytearray, send: Callable[[Object], Object]) -> Object:
     if len(lines) <= MAX_INLINE_BYTES:
         return {"inline": lines.decode()}
-    steps = upload_steps(lines)
+    return _uploaded(lines, send)
+
+
+def _stored_files(files: InputFiles, send: Callable[[Object], Object]) -> Object:
+    pieces, contents = files.pieces(), []
+    while piece := to_thread(next, pieces, bytearray()):
+        contents.append((_uploaded(piece, send))["upload"])
+    return {"format": "Files", **_stored(files.lines, send), **({"contents": contents} if contents else {})}
+
+
+def _uploaded(content: bytearray, send: Callable[[Object], Object]) -> Object:
+    steps = upload_steps(content)
     try:
         request = next(steps)
         while True:

@@ -1,0 +1,187 @@
+/** Gives each item a separate working directory with its input file, and stores the files that the item leaves there. */
+import { createHash } from "node:crypto";
+import { maxItemEntries } from "#api/batch-limits.ts";
+import type { ItemFile } from "#api/gateway/batches.ts";
+import type { UploadRef } from "#api/upload-api.ts";
+import type { Files } from "#files/port.ts";
+import { BlockReader } from "#runtime/artifacts/block-reader.ts";
+import { readFile } from "#runtime/artifacts/collect.ts";
+import type { TreeLimits } from "#runtime/artifacts/limits.ts";
+import { executableMode, stagedFileMode } from "#runtime/artifacts/unpack.ts";
+import { type TreeEntry, walkTree } from "#runtime/artifacts/walk.ts";
+import { type InputFile, parseInputFile, readInputs } from "#stores/batch-inputs.ts";
+import { filesTarget } from "#stores/batch-results.ts";
+import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
+import { ItemList } from "./item-list.ts";
+import { failure, type ItemEnd } from "./item-result.ts";
+
+export interface DirectoriesContext {
+  readonly files: Files;
+  /** The parent of the directories, which are named after the indexes. */
+  readonly root: string;
+  readonly batchUid: string;
+  readonly limits: TreeLimits;
+  /** Returns whether a name contains the value of a Secret. */
+  reveals(name: string): boolean;
+  withStore<T>(transfer: (store: ArtifactStore) => Promise<T>): Promise<T>;
+}
+
+/** A segment takes no more items when it lists this many files, which limits the agent's memory. */
+const fullEntries = 50_000;
+/** Small files are joined into writes of this size. */
+const writeBytes = 256 * 1024;
+
+export class ItemDirectories {
+  readonly #context: DirectoriesContext;
+  readonly #inputs = new Map<number, InputFile>();
+  #contents: readonly UploadRef[] = [];
+  /** When the input file of each item was complete at the latest, by the clock of the file system. */
+  readonly #stagedAt = new Map<number, number>();
+
+  constructor(context: DirectoriesContext) {
+    this.#context = context;
+  }
+
+  /**
+   * Reads a list in the format `Files`, and returns the paths as the items. It returns only as many items as fit into `maxBytes`,
+   * but at least one.
+   *
+   * @throws ArtifactInvalidError
+   */
+  takeInputs(list: ItemList, contents: readonly UploadRef[], maxBytes: number): ItemList {
+    this.#contents = contents;
+    let bytes = 0;
+    for (const { index, line } of list) {
+      const input = parseInputFile(line);
+      bytes += input.sizeBytes;
+      if (bytes > maxBytes && this.#inputs.size > 0) break;
+      this.#inputs.set(index, input);
+    }
+    // A program would take a leading dash for an option.
+    const paths = Array.from(this.#inputs.values(), ({ path }) => (path.startsWith("-") ? `./${path}` : path));
+    return new ItemList(Uint32Array.from(this.#inputs.keys()), paths, false);
+  }
+
+  inputOf(index: number): string | undefined {
+    return this.#inputs.get(index)?.path;
+  }
+
+  /** Creates the directories. Whatever an earlier attempt of an item has left is removed. */
+  prepare(items: ItemList): Promise<void> {
+    const { files, root, withStore } = this.#context;
+    return withStore(async (store) => {
+      let reader: BlockReader | undefined;
+      let position: number | undefined;
+      let last: string | undefined;
+      const isFirst = (await files.stat(root)) === undefined;
+      const final = this.#inputs.get(items.at(items.length - 1)?.index ?? -1);
+      const end = final === undefined ? 0 : final.offset + final.sizeBytes;
+      try {
+        for (const { index } of items) {
+          const input = this.#inputs.get(index);
+          if (!isFirst) await files.remove(`${root}/${index}`);
+          await files.makeDirectory(`${root}/${index}`);
+          if (input === undefined) continue;
+          if (reader === undefined || position !== input.offset) {
+            await reader?.close();
+            reader = new BlockReader(readInputs(store, this.#contents, input.offset, end));
+          }
+          position = input.offset + input.sizeBytes;
+          last = `${root}/${index}/${input.path}`;
+          await this.#write(last, input, reader);
+        }
+      } finally {
+        await reader?.close();
+      }
+      const stagedAt = (last && (await files.stat(last))?.changedAt) || 0;
+      for (const { index } of items) this.#stagedAt.set(index, stagedAt);
+    });
+  }
+
+  async #write(path: string, input: InputFile, reader: BlockReader): Promise<void> {
+    const { files } = this.#context;
+    if (input.path.includes("/")) await files.makeDirectory(path.slice(0, path.lastIndexOf("/")));
+    const writer = await files.createFile(path, input.isExecutable ? executableMode : stagedFileMode);
+    try {
+      for (let left = input.sizeBytes; left > 0; ) {
+        const bytes = await reader.some(left);
+        if (bytes === undefined) throw new ArtifactInvalidError(`items.contents ends inside "${input.path}"`);
+        left -= bytes.length;
+        await writer.write(bytes);
+      }
+      await writer.setModifiedAt(1000 * input.modifiedSeconds);
+    } finally {
+      await writer.close();
+    }
+  }
+
+  /**
+   * Stores the files of items that have succeeded.
+   * @returns for each item, its files or why they cannot be stored. If the segment is full, the last items are missing.
+   */
+  keep(indexes: readonly number[], segment: number): Promise<ItemEnd[]> {
+    const { batchUid, limits, withStore } = this.#context;
+    return withStore(async (store) => {
+      const ends: ItemEnd[] = [];
+      const contents = joined(this.#contentsOf(indexes, segment, ends));
+      await store.put(filesTarget(batchUid, segment), contents, { maxBytes: 2 * limits.bytes });
+      return ends;
+    });
+  }
+
+  async *#contentsOf(indexes: readonly number[], segment: number, ends: ItemEnd[]): AsyncGenerator<Uint8Array> {
+    const { files, root, limits, reveals } = this.#context;
+    const [itemLimits, what] = [{ ...limits, entries: maxItemEntries }, "the item's directory"];
+    let [position, entries] = [0, 0];
+    for (const index of indexes) {
+      if (position >= limits.bytes || entries >= fullEntries) return;
+      const kept: ItemFile[] = [];
+      try {
+        for await (const entry of walkTree(files, `${root}/${index}`, itemLimits, what)) {
+          const { path, type, info } = entry;
+          if (type === "Directory" || this.#isUnchangedInput(index, entry)) continue;
+          if (reveals(path)) throw new ArtifactInvalidError("the name of a file contains the value of a Secret");
+          const [offset, hash] = [position, createHash("sha256")];
+          for await (const bytes of readFile(files, `${root}/${index}/${path}`, what, info.sizeBytes)) {
+            hash.update(bytes);
+            position += bytes.length;
+            yield bytes;
+          }
+          const executable = (info.mode & 0o111) !== 0 && { executable: true };
+          const digest = `sha256:${hash.digest("hex")}`;
+          kept.push({ path, sizeBytes: position - offset, digest, ...executable, segment, offset });
+        }
+        entries += kept.length;
+        ends.push(kept.length > 0 ? { files: kept } : {});
+      } catch (error) {
+        if (!(error instanceof ArtifactInvalidError)) throw error;
+        ends.push(failure("FilesInvalid", error.message));
+      }
+    }
+  }
+
+  /** Some programs restore the modification time of a file that they have changed, but they cannot restore `changedAt`. */
+  #isUnchangedInput(index: number, { path, info }: TreeEntry): boolean {
+    const input = this.#inputs.get(index);
+    return (
+      path === input?.path &&
+      info.sizeBytes === input.sizeBytes &&
+      info.modifiedAt === 1000 * input.modifiedSeconds &&
+      info.changedAt <= (this.#stagedAt.get(index) ?? 0)
+    );
+  }
+}
+
+/** Joins small chunks, because each chunk costs a call of the store or the compressor. */
+export async function* joined(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const parts: Uint8Array[] = [];
+  let size = 0;
+  for await (const chunk of chunks) {
+    parts.push(chunk);
+    size += chunk.length;
+    if (size < writeBytes) continue;
+    size = 0;
+    yield Buffer.concat(parts.splice(0));
+  }
+  if (size > 0) yield Buffer.concat(parts);
+}

@@ -1,0 +1,80 @@
+/** Turns an artifact into a stored list of items, because the controller cannot read the store. */
+import { createHash } from "node:crypto";
+import { maxArtifactListBytes, maxItemBytes, maxItems } from "#api/batch-limits.ts";
+import { listOfText } from "#api/item-text.ts";
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { Items, ListedItems } from "#api/kinds/chunk.ts";
+import { maxUploadBytes, type UploadRef } from "#api/upload-api.ts";
+import { readAll } from "#files/bytes.ts";
+import { decodeText } from "#kube/text-file.ts";
+import { showBytes } from "#runtime/artifacts/limits.ts";
+import { readTarGz } from "#runtime/artifacts/read-tar.ts";
+import { InputPacker } from "#stores/batch-inputs.ts";
+import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
+import { only } from "#stores/streams.ts";
+import { uploadTarget } from "#stores/uploads.ts";
+
+interface List extends Pick<Items, "format" | "contents"> {
+  readonly list: Buffer;
+}
+
+/** @throws ArtifactInvalidError if the artifact is not a valid list; the errors of the store */
+export async function listArtifact(store: ArtifactStore, ref: ArtifactRef): Promise<ListedItems> {
+  async function put(bytes: Buffer): Promise<UploadRef> {
+    const digest = `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
+    await store.put(uploadTarget(store, digest), only(bytes), { maxBytes: maxUploadBytes });
+    return { digest, sizeBytes: bytes.length };
+  }
+  const { list, ...rest } = await (ref.type === "File" ? linesIn(store, ref) : filesIn(read(store, ref), put));
+  let completions = 0;
+  for (let start = 0, end = list.indexOf(0x0a); end >= 0; start = end + 1, end = list.indexOf(0x0a, start)) {
+    if (end - start > maxItemBytes) {
+      throw new ArtifactInvalidError(`item ${completions} is larger than ${maxItemBytes / 1024} KiB`);
+    }
+    if (++completions > maxItems) throw new ArtifactInvalidError(`it has more than ${maxItems} items`);
+  }
+  if (completions === 0) throw new ArtifactInvalidError("it has no items; use `if` to skip a job that has no items");
+  return { completions, items: { ...rest, upload: await put(list) } };
+}
+
+async function linesIn(store: ArtifactStore, ref: ArtifactRef): Promise<List> {
+  if (ref.sizeBytes > maxArtifactListBytes) {
+    throw new ArtifactInvalidError(`it is larger than ${showBytes(maxArtifactListBytes)}; list file names or URLs`);
+  }
+  const text = decodeText(await readAll(read(store, ref)));
+  if (text === undefined || text.includes("\0")) {
+    throw new ArtifactInvalidError("it is not UTF-8 text; to use files as the items, put them into a directory");
+  }
+  const found = listOfText(text);
+  if ("problem" in found) throw new ArtifactInvalidError(`it ${found.problem}`);
+  return { list: Buffer.from(found.lines), format: found.format };
+}
+
+/** The paths are checked when the files are staged. */
+async function filesIn(archive: AsyncIterable<Uint8Array>, put: (piece: Buffer) => Promise<UploadRef>): Promise<List> {
+  const packer = new InputPacker(put);
+  await readTarGz(archive, async ({ path, type, mode, modifiedAt = 0 }, content) => {
+    if (type === "Directory") return;
+    if (type !== "File") throw new ArtifactInvalidError(`"${path}" is not a regular file`);
+    await packer.add(
+      { path, modifiedSeconds: Math.floor(modifiedAt / 1000), isExecutable: (mode & 0o111) !== 0 },
+      content,
+    );
+  });
+  return { ...(await packer.finish()), format: "Files" };
+}
+
+/** Yields the content of an artifact, and throws at its end if the content does not match the reference. */
+async function* read(store: ArtifactStore, ref: ArtifactRef): AsyncGenerator<Uint8Array> {
+  const opened = await store.open(ref);
+  try {
+    const hash = createHash("sha256");
+    for await (const bytes of opened.read(0, ref.sizeBytes)) {
+      hash.update(bytes);
+      yield bytes;
+    }
+    if (`sha256:${hash.digest("hex")}` !== ref.digest) throw new ArtifactInvalidError("it was replaced or damaged");
+  } finally {
+    await opened.close();
+  }
+}

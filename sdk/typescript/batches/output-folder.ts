@@ -1,0 +1,163 @@
+/** Adapter: saves the files of a Batch's items in a local directory. The names come from user code, so they are hostile. */
+import { createHash } from "node:crypto";
+import { closeSync, lstatSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { filesPageBytes } from "#api/batch-limits.ts";
+import { BoundedMap } from "#api/bounded-map.ts";
+import { ClaimedPaths } from "#api/claimed-paths.ts";
+import type { ItemFile, ItemResult, ResultsPage } from "#api/gateway/batches.ts";
+import type { Batch } from "#api/kinds/batch.ts";
+import { checkRelativePath, reservedDirectory } from "#api/paths.ts";
+import { resultsPath } from "#api/results-api.ts";
+import { isLocalName } from "#sdk/artifacts/local-names.ts";
+import type { ClientContext } from "#sdk/context.ts";
+import { requestFromStore, withRetries } from "#sdk/source/upload.ts";
+import { BatchFilesError } from "./batches.ts";
+
+/** After a retry, consecutive items alternate between a few segments. */
+const cachedPages = 4;
+/** Numbers the temporary files of this process. */
+let partials = 0;
+
+/** The usual file systems of macOS and Windows ignore case. */
+const folded = (path: string): string => (process.platform === "linux" ? path : path.normalize().toLowerCase());
+
+/** Wraps an error of the file system, and returns any other error unchanged. */
+function fileError(what: string, cause: unknown): unknown {
+  const isLocal = cause instanceof Error && "syscall" in cause;
+  return isLocal ? new BatchFilesError(`cannot ${what}: ${cause.message}`, { cause }) : cause;
+}
+
+export class OutputFolder {
+  /** The number of files that were saved. */
+  count = 0;
+  readonly #root: string;
+  readonly #claims = new ClaimedPaths();
+  /** The directories that are known not to be links. */
+  readonly #directories = new Set<string>();
+  #conflicts = 0;
+  #firstConflict = "";
+
+  /** Creates the directory, so that a wrong path is reported before any item runs. @throws BatchFilesError */
+  constructor(directory: string) {
+    this.#root = resolve(directory);
+    try {
+      mkdirSync(directory, { recursive: true });
+    } catch (error) {
+      throw fileError(`create the output directory "${directory}"`, error);
+    }
+  }
+
+  /** Describes the files that were saved under another path, if there are any. */
+  get problem(): string | undefined {
+    if (this.#conflicts === 0) return undefined;
+    const files = this.#conflicts === 1 ? "1 file was" : `${this.#conflicts} files were`;
+    return `${files} saved in ${join(this.#root, reservedDirectory, "item-INDEX")} instead, because ${this.#firstConflict}`;
+  }
+
+  /**
+   * Passes pages of results through, each after its files are saved.
+   * @param context a context without retries
+   * @throws BatchFilesError; StatusError
+   */
+  async *saving(
+    pages: AsyncIterable<Iterable<string>>,
+    batch: Batch,
+    context: ClientContext,
+    signal?: AbortSignal,
+  ): AsyncGenerator<Iterable<string>> {
+    const { name } = batch.metadata;
+    if (!batch.spec.keepFiles) {
+      throw new BatchFilesError(
+        `Batch ${name} does not keep the files of its items, because spec.keepFiles is not set`,
+      );
+    }
+    const read = contentReader(batch, context, signal);
+    for await (const page of pages) {
+      const lines = [...page];
+      for (const line of lines) {
+        const { index, files = [] } = JSON.parse(line) as ItemResult;
+        for (const file of files) {
+          await this.#save(index, file, read(file)).catch((error: unknown) => {
+            throw fileError(`save "${file.path}" of item ${index} of Batch ${name}`, error);
+          });
+        }
+      }
+      yield lines;
+    }
+  }
+
+  async #save(index: number, { path, digest, executable }: ItemFile, content: AsyncIterable<Buffer>): Promise<void> {
+    const what = `${JSON.stringify(path)} of item ${index}`;
+    if (checkRelativePath(path) !== undefined || !path.split("/").every((name) => isLocalName(name))) {
+      throw new BatchFilesError(`cannot save ${what}, because the name is not valid on this machine`);
+    }
+    const claim = this.#claims.claim(index, folded(path), digest);
+    if (claim.kind === "duplicate") return;
+    let target = claim.kind === "free" ? this.#prepare(path) : undefined;
+    if (target === undefined) {
+      const other = claim.kind === "taken" ? `a file of item ${claim.index}` : "an existing file, directory or link";
+      if (this.#conflicts++ === 0) this.#firstConflict = `${what} conflicts with ${other}`;
+      // No item can use the reserved name. The number separates an item's names that differ only in case.
+      const copy = claim.kind === "taken" && claim.index === index ? `-${this.#conflicts}` : "";
+      target = this.#prepare(`${reservedDirectory}/item-${index}${copy}/${path}`);
+      if (target === undefined) throw new BatchFilesError(`cannot save ${what}, because it conflicts with ${other}`);
+    }
+    const partial = join(dirname(target), `${reservedDirectory}-${process.pid}-${partials++}.part`);
+    const descriptor = openSync(partial, "wx", executable ? 0o777 : 0o666);
+    try {
+      const hash = createHash("sha256");
+      try {
+        for await (const bytes of content) {
+          hash.update(bytes);
+          writeFileSync(descriptor, bytes);
+        }
+      } finally {
+        closeSync(descriptor);
+      }
+      if (`sha256:${hash.digest("hex")}` !== digest)
+        throw new BatchFilesError(`${what} is damaged in the artifact store`);
+      renameSync(partial, target);
+    } catch (error) {
+      rmSync(partial, { force: true });
+      throw error;
+    }
+    this.count++;
+  }
+
+  /** Creates the parents of a file, and returns its local path. Returns undefined if anything but a regular file is in the way. */
+  #prepare(path: string): string | undefined {
+    for (let end = path.indexOf("/"); end >= 0; end = path.indexOf("/", end + 1)) {
+      const directory = join(this.#root, path.slice(0, end));
+      if (this.#directories.has(directory)) continue;
+      const found = lstatSync(directory, { throwIfNoEntry: false });
+      if (found === undefined) mkdirSync(directory, { recursive: true });
+      else if (!found.isDirectory()) return undefined;
+      this.#directories.add(directory);
+    }
+    const target = join(this.#root, path);
+    return lstatSync(target, { throwIfNoEntry: false })?.isFile() === false ? undefined : target;
+  }
+}
+
+/** Returns a function that yields the content of a file. One request usually has many files. */
+function contentReader({ metadata, spec }: Batch, context: ClientContext, signal: AbortSignal | undefined) {
+  const path = resultsPath(context.namespace, metadata.name);
+  const request = withRetries<string, ResultsPage>(
+    context.clock,
+    (files) => requestFromStore(context, spec.runtime, { method: "GET", path, query: { files } }, signal),
+    true,
+  );
+  const pages = new BoundedMap<string, Buffer>(cachedPages);
+  return async function* ({ segment, offset, sizeBytes }: ItemFile): AsyncGenerator<Buffer> {
+    for (let [at, end] = [offset, offset + sizeBytes]; at < end; ) {
+      const key = `${segment}.${Math.floor(at / filesPageBytes)}`;
+      const page = pages.get(key) ?? Buffer.from((await request(key, signal)).data ?? "", "base64");
+      pages.set(key, page);
+      const bytes = page.subarray(at % filesPageBytes).subarray(0, end - at);
+      if (bytes.length === 0) return;
+      at += bytes.length;
+      yield bytes;
+    }
+  };
+}

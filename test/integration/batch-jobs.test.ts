@@ -1,0 +1,119 @@
+/** Jobs with `batch` that take their items from artifacts, produce artifacts, and are retried. */
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { JobSpec } from "#api/kinds/job.ts";
+import { runtimes, workflowRuns } from "#api/resources.ts";
+import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { bashRuntime, claim, TestCluster, workflowRun } from "./support/cluster.ts";
+import { krtHere } from "./support/krt-in-process.ts";
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await TestCluster.start();
+  await cluster.create(persistentVolumeClaims, claim);
+  await cluster.create(runtimes, bashRuntime({ capacity: { resources: { runs: 4 } } }));
+  await cluster.ready("bash", 1);
+});
+afterAll(() => cluster?.stop());
+
+const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, args);
+
+/** `list` creates the artifact `items`, and the output of the command `combine` becomes the output `text`. */
+const jobsOf = (list: string, run: string, combine = "true"): Record<"list" | "each" | "last", JobSpec> => ({
+  list: { "runs-on": "bash", steps: [{ name: "list", run: `cd "$KRUNTIME_ARTIFACTS_DIR"; ${list}` }] },
+  each: { "runs-on": "bash", needs: "list", batch: { itemsFrom: "jobs.list.artifacts.items", artifacts: true, run } },
+  last: {
+    "runs-on": "bash",
+    needs: "each",
+    outputs: { text: `\${{ steps.sum.outputs.text }}` },
+    steps: [
+      {
+        name: "sum",
+        artifacts: [
+          { from: "jobs.each.artifacts.results.jsonl", path: "results.jsonl" },
+          { from: "jobs.each.artifacts.files", path: "files" },
+        ],
+        run: `echo text=$(${combine}) >> "$KRUNTIME_OUTPUTS"`,
+      },
+    ],
+  },
+});
+
+async function ended(name: string, attempt = 1) {
+  const { status } = await cluster.until(
+    workflowRuns,
+    name,
+    ({ status }) => (status?.attempt ?? 1) === attempt && status?.completionTime !== undefined,
+  );
+  return status?.jobs ?? {};
+}
+
+async function run(name: string, jobs: Record<string, JobSpec>) {
+  await cluster.create(workflowRuns, workflowRun(name, jobs));
+  return ended(name);
+}
+
+const printed = String.raw`sed 's/.*"stdout":"\([^"]*\)".*/\1/' results.jsonl`;
+
+test.each([
+  ["lines", String.raw`printf 'a\r\n\nb c' > items`, "<a> <b c>"],
+  ["json", `echo '["a", 12345678901234567890]' > items`, "<a> <12345678901234567890>"],
+])("a list of %s in an artifact is read like `items`", async (name, list, text) => {
+  const { last } = await run(name, jobsOf(list, 'printf "<%s>" "$1"', `${printed}; ls files`));
+  expect(last?.outputs).toEqual({ text });
+});
+
+test("each file of a directory artifact is an item, and the combined files can be downloaded", async () => {
+  const list = "mkdir -p items/é; echo one > items/a; echo two > items/é/b; touch items/empty";
+  const jobs = jobsOf(list, 'tr a-z A-Z < "$1" > "$1.up"; echo same > same', "cd files; cat a.up é/b.up empty.up same");
+  expect((await run("directory", jobs)).last?.outputs).toEqual({ text: "ONE TWO same" });
+  const file = join(cluster.directory, "results.jsonl");
+  expect(await krt("artifact", "download", "directory", "results.jsonl", "--to", file)).toMatchObject({ code: 0 });
+  expect(await readFile(file, "utf8")).toContain('"input":"é/b"');
+});
+
+test.each([
+  ["empty", "echo > items", "true", /artifact "items": it has no items/],
+  ["binary", String.raw`printf '\xff' > items`, "true", /not UTF-8/],
+  ["missing", "touch other", "true", /batch.itemsFrom needs artifact "items".*available artifacts: other/],
+  ["conflict", "seq 2 > items", 'echo "$1" > x', /"x" of item 1 conflicts with a file of item 0/],
+])("a batch job explains its failure: %s", async (name, list, script, message) => {
+  expect((await run(name, jobsOf(list, script))).each).toMatchObject({ phase: "Failed", message: expect.stringMatching(message) });
+});
+
+test("a reference to an artifact that a batch job cannot have is rejected", async () => {
+  const jobs = jobsOf("true", "true");
+  const each = { ...jobs.each, batch: { run: "true", itemsFrom: "jobs.last.artifacts.items" } };
+  await expect(cluster.create(workflowRuns, workflowRun("bad", { ...jobs, each }))).rejects.toThrow(
+    /batch.itemsFrom.*does not list job "last".*Set batch.artifacts/s,
+  );
+});
+
+test("a Retry of the failed items keeps the other results, unless the list runs again", async () => {
+  const [log, broken] = [join(cluster.directory, "log"), join(cluster.directory, "broken")];
+  const script = `echo "$1" >> ${log}; printf "$1" | tee "$1.txt"; echo >> "$1.txt"; if grep -qx "$1" ${broken}; then exit 3; fi`;
+  const ran = async () => (await readFile(log, "utf8")).split("\n").sort().join("");
+  async function retry(attempt: number, failing: string, ...flags: string[]) {
+    await Promise.all([writeFile(broken, failing), writeFile(log, "")]);
+    const { out } = await krt("workflow", "retry", "again", ...flags);
+    return { out, jobs: await ended("again", attempt) };
+  }
+  await writeFile(broken, "2\n4\n");
+  const first = await run("again", jobsOf("seq 5 > items", script, `${printed}; cat files/*`));
+  expect(first.each).toMatchObject({ phase: "Failed", outputs: { failed: "2" } });
+
+  const second = await retry(2, "4\n", "--failed-items");
+  expect(second.out).toContain("only the failed items run in: each");
+  expect(second.jobs.each).toMatchObject({ phase: "Failed", batchName: first.each?.batchName, outputs: { failed: "1" } });
+  expect(await ran()).toBe("24");
+
+  const third = await retry(3, "", "--failed-items");
+  expect([await ran(), third.jobs.last?.outputs?.text]).toEqual(["4", "1 2 3 4 5 1 2 3 4 5"]);
+
+  expect((await retry(4, "", "--job", "last")).jobs.last?.outputs).toEqual(third.jobs.last?.outputs);
+  await retry(5, "1\n", "--job", "each");
+  const listedAgain = await retry(6, "", "--job", "list", "--failed-items");
+  expect(listedAgain.out).toContain("all items run");
+  expect([await ran(), listedAgain.jobs.last?.phase]).toEqual(["12345", "Succeeded"]);
+});
