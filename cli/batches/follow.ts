@@ -2,6 +2,7 @@
 import { maxItemOutputBytes } from "#api/batch-limits.ts";
 import type { BatchInfo, ItemResult } from "#api/gateway/batches.ts";
 import type { Batch } from "#api/kinds/batch.ts";
+import { ErrorGrouper } from "#sdk/batch-errors.ts";
 import { batchInfoOf, changeBatch } from "#sdk/batches/batches.ts";
 import type { OutputFolder } from "#sdk/batches/output-folder.ts";
 import { isOutputMasked, type ResultOptions, resultPages, watchBatch } from "#sdk/batches/results.ts";
@@ -11,10 +12,9 @@ import type { ClusterContext } from "../cluster/context.ts";
 import { onInterrupt } from "../cluster/interrupt.ts";
 import type { Environment, Output } from "../environment.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import { errorLines } from "./errors.ts";
 import { fileCount, reportSaved } from "./files.ts";
 import { count, Progress } from "./progress.ts";
-
-const maxListedFailures = 10;
 
 export interface PrintOptions extends ResultOptions {
   /** Whether to print each result as a line of JSON, instead of its output. */
@@ -94,7 +94,7 @@ export async function followBatch(
   const progress = new Progress(env);
   const leaving = new AbortController();
   const { signal } = leaving;
-  const failures: ItemResult[] = [];
+  const errors = new ErrorGrouper();
   let [latest, isDamaged, files] = [created, false, 0];
   const onChange = (batch: Batch) => {
     latest = batch;
@@ -109,7 +109,7 @@ export async function followBatch(
     for await (const page of (pages && folder?.saving(pages, created, cluster, signal)) ?? pages ?? []) {
       progress.hide();
       const printed = printPage(page, options, env);
-      failures.push(...printed.failures.slice(0, maxListedFailures - failures.length));
+      for (const result of printed.failures) errors.add(result);
       isDamaged ||= printed.isDamaged;
       files += printed.files;
       progress.show();
@@ -129,7 +129,7 @@ export async function followBatch(
   if (folder && !reportSaved(folder, outputDir, env)) isDamaged = true;
   if (!folder && files > 0) env.err.write(`The items wrote ${fileCount(files)}. To fetch them, run ${fetch}.\n`);
   if (!batch.done) env.err.write(`To follow Batch ${name}, run \`${env.invokedAs} batch results ${name} --follow\`.\n`);
-  else if (batch.phase !== "Succeeded" || env.err.isTerminal) env.err.write(summary(batch, failures, options, env));
+  else if (batch.phase !== "Succeeded" || env.err.isTerminal) env.err.write(summary(batch, errors, options, env));
   if (folder && batch.done && batch.phase !== "Succeeded") env.err.write(`Then fetch their files with ${fetch}.\n`);
   if (batch.phase === "Succeeded") return isDamaged ? exitCodes.failed : exitCodes.succeeded;
   const wasInterrupted = !batch.done || wasAbortedBy(env.interrupted, "SIGINT", "SIGTERM", "SIGHUP");
@@ -149,17 +149,16 @@ export function outcomeLines({ name, completions, succeeded, failed, message }: 
 
 function summary(
   batch: BatchInfo,
-  failures: readonly ItemResult[],
+  errors: ErrorGrouper,
   { hasResults }: { readonly hasResults: boolean },
   { invokedAs: krt }: Environment,
 ): string {
   const { name, phase, failed, failedIndexes } = batch;
-  const unlisted = failed - failures.length;
   const lines = [
     ...outcomeLines(batch),
-    ...failures.map((result) => `  ${failureLine(result)}`),
-    unlisted > 0 && hasResults && `  and ${count(unlisted)} more; see \`${krt} batch results ${name} --failed\``,
-    unlisted > 0 && !hasResults && `  failed indexes: ${failedIndexes}`,
+    ...errorLines(errors.summary(failed)),
+    failed > 0 && !hasResults && `  failed indexes: ${failedIndexes}`,
+    failed > 1 && hasResults && `To see each failed item, use \`${krt} batch results ${name} --failed\`.`,
     phase !== "Succeeded" && `To run these items again, use \`${krt} batch retry ${name}\`.`,
   ];
   return `${lines.filter(Boolean).join("\n")}\n`;

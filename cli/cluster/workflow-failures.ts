@@ -3,6 +3,7 @@ import { fromStart } from "#sdk/logs/logs.ts";
 import { printable } from "#sdk/text.ts";
 import { failuresOf } from "#sdk/workflows/failures.ts";
 import type { WholeRun } from "#sdk/workflows/watch-run.ts";
+import { batchOfFailure, readErrorLines } from "../batches/errors.ts";
 import { Tails } from "../progress/tails.ts";
 import { workflowFailureLines } from "../summary/failures.ts";
 import type { ClusterContext } from "./context.ts";
@@ -28,11 +29,16 @@ export async function readFailureLines({ run, used }: WholeRun, cluster: Cluster
     for await (const items of await readLog(log.runName, options, cluster, signal))
       for (const item of items) tails.take({ ...item, run: log.runName, seq: item.seq ?? 1 });
   });
+  const ofItems = failures.slice(0, maxLogsRead).map((failure) => {
+    const batch = batchOfFailure({ run, used }, failure);
+    return batch === undefined ? [] : readErrorLines(batch, cluster);
+  });
   const rejected = (await Promise.allSettled(reading)).find((result) => result.status === "rejected");
   cancel();
   if (rejected !== undefined && !interrupted.aborted) {
     const cause = printable(errorMessage(rejected.reason));
     err.write(`Warning: some errors may be missing, because the log of a failed step could not be read: ${cause}\n`);
   }
-  return failures.flatMap((failure) => workflowFailureLines(failure, tails));
+  const itemLines = await Promise.all(ofItems);
+  return failures.flatMap((failure, at) => [...workflowFailureLines(failure, tails), ...(itemLines[at] ?? [])]);
 }

@@ -1,6 +1,7 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { orNothing } from "#kube/or-nothing.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import type { LogItem, RunLogOptions } from "#sdk/logs/logs.ts";
 import { type Paint, paint } from "#sdk/text.ts";
@@ -8,6 +9,7 @@ import { readFamily } from "#sdk/workflows/family.ts";
 import { followSteps } from "#sdk/workflows/follow-steps.ts";
 import { failedSteps, type StepRun, type StepRuns, stepRuns } from "#sdk/workflows/step-runs.ts";
 import { childrenOf } from "#sdk/workflows/used-runs-watch.ts";
+import { readErrorLines } from "../batches/errors.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -78,6 +80,13 @@ export async function showWorkflowLogs(
   if (follow) await showAsTheyBegin(run, steps, attempt, printer, cluster);
   else for (const step of steps) await printer.show(step);
   printer.reportDeleted();
+  // The jobs may have failed while their logs were followed.
+  const latest = follow ? await orNothing(client.of(workflowRuns).get({ name, namespace })) : run;
+  for (const [id, { batchName, phase }] of Object.entries(latest?.status?.jobs ?? {})) {
+    const isSelected = `${id}.`.startsWith(job === undefined ? "" : `${job}.`) && attempt === undefined;
+    const lines = batchName && phase === "Failed" && isSelected ? await readErrorLines(batchName, cluster) : [];
+    if (lines.length > 0) cluster.env.out.write(`Failed items of job ${id}:\n${lines.join("\n")}\n`);
+  }
   return printer.code;
 }
 

@@ -3,9 +3,11 @@ import { isBatchDone } from "#api/batches.ts";
 import { parseSelection } from "#api/index-set.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import { batches } from "#api/resources.ts";
+import { ErrorGrouper } from "#sdk/batch-errors.ts";
 import { batchInfoOf, changeBatch, retryBatch } from "#sdk/batches/batches.ts";
 import { OutputFolder } from "#sdk/batches/output-folder.ts";
 import { resultPages } from "#sdk/batches/results.ts";
+import { errorLines } from "../batches/errors.ts";
 import { reportSaved, withFileErrors } from "../batches/files.ts";
 import { failureLine, outcomeLines, printPage } from "../batches/follow.ts";
 import { Progress } from "../batches/progress.ts";
@@ -119,12 +121,16 @@ async function printResults(name: string, flags: Flags, cluster: ClusterContext)
     progress.reportWaiting(latest);
   };
   const folder = outputDir === undefined ? undefined : new OutputFolder(outputDir);
+  const errors = new ErrorGrouper();
   const pages = resultPages(batch, options, cluster, onChange);
   for await (const page of folder?.saving(pages, batch, cluster, env.interrupted) ?? pages) {
     const { failures, isDamaged } = printPage(page, options, env);
+    for (const result of json ? [] : failures) errors.add(result);
     if (isDamaged) code = exitCodes.failed;
     if (!json) env.err.write(failures.map((result) => `${failureLine(result)}\n`).join(""));
   }
+  const causes = errors.summary();
+  if (causes.groups.some(({ count }) => count > 1)) env.err.write(`Errors by cause:\n${errorLines(causes).join("\n")}\n`);
   if (folder && !reportSaved(folder, outputDir ?? "", env)) code = exitCodes.failed;
   if (!follow && !isBatchDone(batch)) env.err.write(`Batch ${name} has not ended. To wait for it, use --follow.\n`);
   if (!latest.done || latest.phase === "Succeeded") return code;

@@ -5,6 +5,9 @@ import type { Logger } from "#kube/ports.ts";
 import { sleep } from "#kube/ports.ts";
 import type { Cluster } from "#local/cluster.ts";
 import type { Executions } from "#sdk/cluster/executions.ts";
+import { failuresOf } from "#sdk/workflows/failures.ts";
+import { noneUsed } from "#sdk/workflows/used-runs.ts";
+import { batchOfFailure, readErrorLines } from "../batches/errors.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -99,6 +102,7 @@ async function inCluster(
     display.note("Interrupted. Stopping all runs. Press Ctrl-C again to exit without waiting.");
   const unfinished = watched.unfinished();
   await watched.stop();
+  const itemErrors = end === "interrupted" ? [] : await itemErrorLines(watched.view(), cluster, env);
   return () => {
     display.end();
     const view = watched.view();
@@ -108,10 +112,22 @@ async function inCluster(
       orderOf,
       ...(out.isTerminal && { height: out.rows() }),
     });
-    summary.push(...differenceLines(view.workflowRuns, view.used, out.color));
+    summary.push(...itemErrors, ...differenceLines(view.workflowRuns, view.used, out.color));
     out.write(`\n${summary.map((line) => `${line}\n`).join("")}`);
     return resultOf(end, view, unfinished, options.timeoutMs);
   };
+}
+
+/** The results are removed with the cluster, so this is the only chance to read them. */
+async function itemErrorLines({ workflowRuns, used = noneUsed }: View, { client }: Cluster, { clock, random }: Environment) {
+  const reading = workflowRuns.flatMap((run) =>
+    failuresOf(run, used).map(async (failure) => {
+      const [batch, { namespace = "default" }] = [batchOfFailure({ run, used }, failure), run.metadata];
+      const lines = batch === undefined ? [] : await readErrorLines(batch, { client, namespace, clock, random });
+      return lines.length === 0 ? [] : ["", `Failed items of job ${failure.jobs.join("/")}:`, ...lines];
+    }),
+  );
+  return (await Promise.all(reading)).flat();
 }
 
 function createdLines({ workflowRuns, runs }: Executions): string[] {

@@ -134,6 +134,9 @@ export const assembly: readonly string[] = [
   "cli/local/prepare.ts",
   "cli/local/preview.ts",
   "cli/local/run.ts",
+  "cli/cluster/workflow-failures.ts",
+  "cli/cluster/workflow-logs.ts",
+  "cli/local/run-plan.ts",
   "console/server/run-routes.ts",
   "console/web/pages/run.tsx",
 ];

@@ -117,3 +117,19 @@ test("a Retry of the failed items keeps the other results, unless the list runs 
   expect(listedAgain.out).toContain("all items run");
   expect([await ran(), listedAgain.jobs.last?.phase]).toEqual(["12345", "Succeeded"]);
 });
+
+test("krt groups the errors of the failed items", async () => {
+  const script = `case $1 in 0) ;; 1) echo "disk is full" >&2; exit 2;; *) echo "cannot parse row $1" >&2; exit 1;; esac`;
+  const grouped = /5 items: cannot parse row \d \(exit code 1\)\n +for example item \d \(\d\), .*\n +item 1 \(1\): disk is full/;
+  const { each } = await run("errors", { each: { "runs-on": "bash", batch: { completions: 7, run: script } } });
+  for (const args of [
+    ["workflow", "watch", "errors"],
+    ["workflow", "get", "errors"],
+    ["logs", "workflowrun/errors", "--failed"],
+    ["batch", "results", each?.batchName ?? ""],
+    ["map", "--count", "7", "--", "sh", "-c", script, "sh"],
+  ]) {
+    const { out, err } = await krt(...args);
+    expect(out + err, args.join(" ")).toMatch(grouped);
+  }
+});
