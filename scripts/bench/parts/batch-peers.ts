@@ -29,6 +29,18 @@ const minimal = (tool: string, variables = "") =>
 export const xargs = (count: number, slots: number) =>
   rateOf("xargs", count, timed(`seq ${count} | ${minimal("xargs")} -n1 -P${slots} ${program}`));
 
+/**
+ * Copies the directory `in` with tar, runs `gzip -1` for each file, and copies the results back with tar. Nothing is compressed or
+ * encrypted on the way, as it would be with ssh.
+ */
+export const tarAndXargs = (directory: string, count: number, slots: number) =>
+  rateOf(
+    "tar or xargs",
+    count,
+    `cd '${directory}'; mkdir remote back; trap 'rm -r remote back' EXIT
+    ${timed(`{ tar -C in -c . | tar -C remote -x && find remote -type f -print0 | ${minimal("xargs")} -0 -n1 -P${slots} gzip -1 && tar -C remote -c . | tar -C back -x; }`)}`,
+  );
+
 /** By default, GNU parallel starts the user's shell for each item, and buffers the output in files. */
 export function gnuParallel(count: number, slots: number) {
   const parallel = minimal("parallel", "PARALLEL_SHELL=/bin/sh");

@@ -1,14 +1,17 @@
 /** Measures whole `krt` commands, compiled and started as in the released package. */
 import { execFile } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { promisify } from "node:util";
 import { programOf } from "#test/integration/support/entry.ts";
 import compilePrograms from "#test/setup/programs.ts";
 import { poolOf } from "../pool.ts";
-import { startLocalCluster } from "../setup.ts";
+import { startLocalCluster, tempDirectory } from "../setup.ts";
 import type { Site } from "../site.ts";
 import type { Table } from "../table.ts";
 import { median, timed } from "../timing.ts";
-import { program, xargs } from "./batch-peers.ts";
+import { program, tarAndXargs, xargs } from "./batch-peers.ts";
 
 const run = promisify(execFile);
 const krt = (...args: string[]) => run(process.execPath, [programOf("krt"), ...args]);
@@ -57,5 +60,24 @@ export async function krtMap(site: Site, table: Table, repeats: number, count: n
     });
     const floor = await xargs(count, 4);
     table.add("`krt map`, commands/s, against xargs", (1000 * count) / ms, { floor, budget: "at least 0.85" });
+  }
+  for (const files of [Math.ceil(count / 10), count]) await krtMapFiles(flags, table, repeats, files);
+}
+
+/** Compresses files of 8 KiB, with one process for each file. The time includes the upload and the download. */
+export async function krtMapFiles(flags: readonly string[], table: Pick<Table, "add">, repeats: number, count: number): Promise<void> {
+  await using cleanup = new AsyncDisposableStack();
+  const directory = await tempDirectory(cleanup);
+  const [input, output] = [join(directory, "in"), join(directory, "out")];
+  await mkdir(input);
+  for (let n = 0; n < repeats; n++) {
+    // The store would skip the upload of content that it already has.
+    for (let file = 0; file < count; file++) await writeFile(join(input, `${file}.txt`), randomBytes(4096).toString("hex"));
+    const ms = await timed(() => krt("map", ...flags, "--input-files", input, "--output-dir", output, "--", "gzip", "-1"));
+    if ((await readdir(output)).length !== count) throw new Error("krt map did not save every file");
+    await rm(output, { recursive: true });
+    const floor = await tarAndXargs(directory, count, 4);
+    const name = `\`krt map\` with ${count.toLocaleString("en-US")} files, files/s, against tar and xargs`;
+    table.add(name, (1000 * count) / ms, { floor, budget: "at least 0.5" });
   }
 }
