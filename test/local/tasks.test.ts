@@ -81,6 +81,11 @@ test("task page e2b-program", async () => {
   );
 }, 600_000);
 
+test.each(["process-files", "batch-workflow"])("task page %s", { timeout: 300_000 }, async (name) => {
+  await using shell = await openShell();
+  await shell.follow(await readTaskPage(name));
+});
+
 test("task page github-workflow", async () => {
   const replacements = { "https://git.example.com/my-team/hello.git": await serveEmptyRepository() };
   await using shell = await openShell();
@@ -114,7 +119,8 @@ test("every task page is tested here or in test/cluster", async () => {
   ];
   const onKubernetes = ["install", "own-image", "s3-artifacts"];
   const pages = await readdir(join(root, "docs/tasks"));
-  expect(pages.sort()).toEqual([...here, ...onKubernetes].map((name) => `${name}.md`).sort());
+  const onBoth = ["process-files", "batch-workflow"];
+  expect(pages.sort()).toEqual([...here, ...onKubernetes, ...onBoth].map((name) => `${name}.md`).sort());
 });
 
 test.each([

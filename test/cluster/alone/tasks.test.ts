@@ -8,9 +8,9 @@ import { runBlockTest } from "#test/support/guides/blocks.ts";
 import { kubernetesBlockTests } from "#test/support/guides/kubernetes.ts";
 import { keys, startVersitygw } from "#test/support/s3/versitygw.ts";
 import { PageShell, readTaskPage } from "#test/support/task-page.ts";
-import { bashRuntime, installPlatform, platformNamespace, release } from "../platform.ts";
-import { image, nodeAddress, testNamespace } from "../support.ts";
-import { ownCluster } from "../volumes.ts";
+import { bashRuntime, installPlatform, platformNamespace, readyRuntime, release } from "../platform.ts";
+import { adminClient, apply, image, nodeAddress, testNamespace } from "../support.ts";
+import { claimOf, ownCluster, volumeFor } from "../volumes.ts";
 
 beforeAll(() => installPlatform());
 afterAll(() => installPlatform());
@@ -36,6 +36,22 @@ test.runIf(ownCluster)("task page s3-artifacts", { timeout: 300_000 }, async () 
   await using shell = await openShell(keys);
   const replacements = { "my-team": namespace.name, "https://s3.example.com": server.endpoint };
   await shell.follow(await readTaskPage("s3-artifacts", replacements));
+});
+
+test.each(["process-files", "batch-workflow"])("task page %s", { timeout: 600_000 }, async (name) => {
+  await using ending = new AsyncDisposableStack();
+  const namespace = ending.use(await testNamespace(name)).name;
+  await apply([claimOf(namespace, "artifacts", ending.use(await volumeFor(namespace, "artifacts")))]);
+  const artifactStore = { driver: "Filesystem" as const, filesystem: { volumeClaimName: "artifacts" } };
+  await readyRuntime(adminClient(), bashRuntime(namespace, { artifactStore, replicas: 2 }));
+  await using shell = await openShell();
+  await shell.run(`
+    kubectl config view --raw --flatten > kubeconfig
+    export KUBECONFIG=$PWD/kubeconfig
+    kubectl config set-context --current --namespace=${namespace}
+  `);
+  const replacements = { "export KUBECONFIG=$(krt local up --detach --runtimes bash)": "true" };
+  await shell.follow(await readTaskPage(name, replacements));
 });
 
 test("the commands in the guides", { timeout: 600_000 }, async () => {
