@@ -34,7 +34,8 @@ export async function readErrorLines(batch: Batch | string, context: ClientConte
   const timeout = new AbortController();
   const cancel = clock.after(timeoutMs, () => timeout.abort());
   try {
-    const found = typeof batch === "string" ? await withArchive(client).of(batches).get({ namespace, name: batch }) : batch;
+    const found =
+      typeof batch === "string" ? await withArchive(client).of(batches).get({ namespace, name: batch }) : batch;
     const errors = await readBatchErrors(found, context, timeout.signal);
     if (errors.groups.length === 0 && timeout.signal.aborted) throw new Error("the request timed out");
     return errorLines(errors);

@@ -130,7 +130,8 @@ async function printResults(name: string, flags: Flags, cluster: ClusterContext)
     if (!json) env.err.write(failures.map((result) => `${failureLine(result)}\n`).join(""));
   }
   const causes = errors.summary();
-  if (causes.groups.some(({ count }) => count > 1)) env.err.write(`Errors by cause:\n${errorLines(causes).join("\n")}\n`);
+  if (causes.groups.some(({ count }) => count > 1))
+    env.err.write(`Errors by cause:\n${errorLines(causes).join("\n")}\n`);
   if (folder && !reportSaved(folder, outputDir ?? "", env)) code = exitCodes.failed;
   if (!follow && !isBatchDone(batch)) env.err.write(`Batch ${name} has not ended. To wait for it, use --follow.\n`);
   if (!latest.done || latest.phase === "Succeeded") return code;

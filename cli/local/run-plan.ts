@@ -119,7 +119,11 @@ async function inCluster(
 }
 
 /** The results are removed with the cluster, so this is the only chance to read them. */
-async function itemErrorLines({ workflowRuns, used = noneUsed }: View, { client }: Cluster, { clock, random }: Environment) {
+async function itemErrorLines(
+  { workflowRuns, used = noneUsed }: View,
+  { client }: Cluster,
+  { clock, random }: Environment,
+) {
   const reading = workflowRuns.flatMap((run) =>
     failuresOf(run, used).map(async (failure) => {
       const [batch, { namespace = "default" }] = [batchOfFailure({ run, used }, failure), run.metadata];

@@ -84,10 +84,11 @@ export function createBatchController(deps: ControllerDeps, informers: Informers
     for (const number of found.keys()) if (number >= nextChunk) found.delete(number);
     const runtime = await runtimeOf(batch);
     const parent = family.parentOf(batch);
+    const continued = parent && jobIn(parent, batch)?.opened?.batch;
     const workflow = parent && {
       cancel: !isNeededBy(parent, batch),
       suspend: parent.status?.phase === "Suspended" || family.holderOf(parent) !== undefined,
-      attempts: jobIn(parent, batch)?.opened?.batch?.attempt,
+      attempts: continued?.name === batch.metadata.name ? continued.attempt : undefined,
     };
     return { batch, runtime, runs: found, absent, ...(workflow && { workflow }) };
   }

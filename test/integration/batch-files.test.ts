@@ -44,7 +44,9 @@ async function folder(files: Readonly<Record<string, string | Buffer>> = {}): Pr
 async function contentsOf(root: string): Promise<Record<string, string>> {
   const entries = await readdir(root, { recursive: true, withFileTypes: true });
   const paths = entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name));
-  return Object.fromEntries(await Promise.all(paths.map(async (path) => [relative(root, path), await readFile(path, "utf8")])));
+  return Object.fromEntries(
+    await Promise.all(paths.map(async (path) => [relative(root, path), await readFile(path, "utf8")])),
+  );
 }
 
 async function map(files: string, work: BatchWork) {
@@ -58,7 +60,9 @@ test("krt map returns the new files with their layout, and leaves out hidden fil
   const [input, output] = [await folder({ ...files, ".env": "secret" }), await folder({ "-n.out": "old" })];
   const ended = await krt(["map", "--input-files", input, "--output-dir", output, "--", "cp", "{}", "{}.out"]);
   expect(ended).toMatchObject({ code: 0, err: expect.stringMatching(/Uploading 4 files.*left out: 1\nSaved 4 files/) });
-  expect(await contentsOf(output)).toEqual(Object.fromEntries(Object.entries(files).map(([path, text]) => [`${path}.out`, text])));
+  expect(await contentsOf(output)).toEqual(
+    Object.fromEntries(Object.entries(files).map(([path, text]) => [`${path}.out`, text])),
+  );
 });
 
 test("a file that spans several uploads arrives exactly, with its mode and time", async () => {
@@ -68,7 +72,11 @@ test("a file that spans several uploads arrives exactly, with its mode and time"
   await utimes(join(input, "b"), 1_000_000, 1_000_000);
   // With this limit, a chunk stages only one of these files at a time.
   const resources = { limits: { disk: "60Mi" } };
-  const { results, outputDir } = await map(input, { script: 'stat -c %Y "$1"; mv "$1" "$1.moved"', resources, parallelism: 1 });
+  const { results, outputDir } = await map(input, {
+    script: 'stat -c %Y "$1"; mv "$1" "$1.moved"',
+    resources,
+    parallelism: 1,
+  });
   expect(results[1]).toMatchObject({ input: "b", stdout: "1000000\n" });
   expect((await readFile(join(outputDir, "b.moved"))).equals(large)).toBe(true);
   expect((await stat(join(outputDir, "b.moved"))).mode & 0o100).toBe(0o100);
@@ -82,7 +90,10 @@ test("an input that changes in place returns, even if its size and time stay the
 
 test.each([
   ["upper.py", 'def handle(path):\n  with open(path + ".up", "w") as file: file.write(open(path).read().upper())'],
-  ["upper.mjs", 'import fs from "node:fs"; export const handle = (p) => fs.writeFileSync(p + ".up", String(fs.readFileSync(p)).toUpperCase());'],
+  [
+    "upper.mjs",
+    'import fs from "node:fs"; export const handle = (p) => fs.writeFileSync(p + ".up", String(fs.readFileSync(p)).toUpperCase());',
+  ],
   ["upper.sh", 'handle() { tr a-z A-Z < "$1" > "$KRUNTIME_ARTIFACTS_DIR/$1.up"; }'],
 ])("the handler %s reads and writes the files of each item", async (name, source) => {
   const code = join(await folder({ [name]: source }), name);
@@ -95,14 +106,20 @@ test("the files of a failed attempt are discarded, and the next attempt gets its
   const script = `mv "$1" "$1.out"
     [ -e "$TMPDIR/$1" ] && [ "$1" = flaky ] && exit 0
     touch "$TMPDIR/$1" partial; exit 1`;
-  const { results, outputDir } = await map(await folder({ broken: "1", flaky: "2" }), { script, backoffLimitPerIndex: 1 });
+  const { results, outputDir } = await map(await folder({ broken: "1", flaky: "2" }), {
+    script,
+    backoffLimitPerIndex: 1,
+  });
   expect(results).toMatchObject([{ error: { item: "broken" } }, { attempts: 2 }]);
   expect(await contentsOf(outputDir)).toEqual({ "flaky.out": "2" });
 });
 
 test("an item fails if it leaves a link or a name that artifacts do not allow", async () => {
   const script = `touch "$1.ok"; case $1 in link) ln -s link.ok z;; newline) touch $'z\\nz';; esac`;
-  const { results, outputDir } = await map(await folder({ link: "", newline: "", plain: "" }), { script, parallelism: 1 });
+  const { results, outputDir } = await map(await folder({ link: "", newline: "", plain: "" }), {
+    script,
+    parallelism: 1,
+  });
   expect(results.map(({ error }) => error && `${error.reason}: ${error.message}`)).toEqual([
     expect.stringMatching(/^FilesInvalid: .*"z" is a symbolic link/),
     expect.stringMatching(/^FilesInvalid: .*U\+000A/),
@@ -115,8 +132,14 @@ test("files that conflict are all kept and reported, and a local link is never f
   const [output, elsewhere] = [await folder(), await folder()];
   await symlink(elsewhere, join(output, "link"));
   const script = 'echo same > same; mkdir -p "$(dirname "$1")"; echo "$KRUNTIME_INDEX" > "$1"';
-  const { code, err } = await krt(["map", "-k", "--output-dir", output, "--", "sh", "-c", script, "sh"], "x\nx\nx/y\nlink/z\n");
-  expect([code, err]).toEqual([1, expect.stringMatching(/3 files were saved in .* "x" of item 1 conflicts with a file of item 0/)]);
+  const { code, err } = await krt(
+    ["map", "-k", "--output-dir", output, "--", "sh", "-c", script, "sh"],
+    "x\nx\nx/y\nlink/z\n",
+  );
+  expect([code, err]).toEqual([
+    1,
+    expect.stringMatching(/3 files were saved in .* "x" of item 1 conflicts with a file of item 0/),
+  ]);
   expect(await contentsOf(output)).toEqual({
     same: "same\n",
     x: "0\n",
@@ -137,7 +160,9 @@ test("the files of a detached Batch can be fetched later, and the sweep keeps it
   expect(await contentsOf(output)).toEqual({ "a.out": "1", "b c.out": "2" });
   const batch = await cluster.until(batches, "later", () => true);
   const { storedReferences } = kindRecords.batches;
-  expect(storedReferences !== "none" && storedReferences(batch).uploads).toContain(batch.spec.items?.contents?.[0]?.digest ?? "");
+  expect(storedReferences !== "none" && storedReferences(batch).uploads).toContain(
+    batch.spec.items?.contents?.[0]?.digest ?? "",
+  );
 
   await krt(["map", "--name", "plain", "--count", "1", "--", "true"]);
   expect(await krt(["batch", "results", "plain", "--output-dir", output])).toMatchObject({
@@ -147,8 +172,19 @@ test("the files of a detached Batch can be fetched later, and the sweep keeps it
 });
 
 test("patterns select files, and invalid inputs are rejected before anything runs", async () => {
-  const root = await folder({ "in/a.jpg": "", "in/b.png": "", "in/x/c.jpg": "", "in/out/d.jpg": "", "[e].jpg": "", "bad/a\nb": "" });
-  const find = (...patterns: string[]) => findFiles(patterns.map((pattern) => join(root, pattern)), join(root, "in/out")).paths;
+  const root = await folder({
+    "in/a.jpg": "",
+    "in/b.png": "",
+    "in/x/c.jpg": "",
+    "in/out/d.jpg": "",
+    "[e].jpg": "",
+    "bad/a\nb": "",
+  });
+  const find = (...patterns: string[]) =>
+    findFiles(
+      patterns.map((pattern) => join(root, pattern)),
+      join(root, "in/out"),
+    ).paths;
   expect(find("in/*.jpg")).toEqual(["a.jpg"]);
   expect(find("in/**/?.jpg")).toEqual(["a.jpg", "x/c.jpg"]);
   expect(find("in/x", "in/x/c.jpg", "[e].jpg")).toEqual(["[e].jpg", "in/x/c.jpg"]);

@@ -3,7 +3,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
-import { runtimes, workflowRuns } from "#api/resources.ts";
+import { batches, runtimes, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRuntime, claim, TestCluster, workflowRun } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";
@@ -79,7 +79,10 @@ test.each([
   ["missing", "touch other", "true", /batch.itemsFrom needs artifact "items".*available artifacts: other/],
   ["conflict", "seq 2 > items", 'echo "$1" > x', /"x" of item 1 conflicts with a file of item 0/],
 ])("a batch job explains its failure: %s", async (name, list, script, message) => {
-  expect((await run(name, jobsOf(list, script))).each).toMatchObject({ phase: "Failed", message: expect.stringMatching(message) });
+  expect((await run(name, jobsOf(list, script))).each).toMatchObject({
+    phase: "Failed",
+    message: expect.stringMatching(message),
+  });
 });
 
 test("a reference to an artifact that a batch job cannot have is rejected", async () => {
@@ -105,11 +108,16 @@ test("a Retry of the failed items keeps the other results, unless the list runs 
 
   const second = await retry(2, "4\n", "--failed-items");
   expect(second.out).toContain("only the failed items run in: each");
-  expect(second.jobs.each).toMatchObject({ phase: "Failed", batchName: first.each?.batchName, outputs: { failed: "1" } });
+  expect(second.jobs.each).toMatchObject({
+    phase: "Failed",
+    batchName: first.each?.batchName,
+    outputs: { failed: "1" },
+  });
   expect(await ran()).toBe("24");
 
   const third = await retry(3, "", "--failed-items");
   expect([await ran(), third.jobs.last?.outputs?.text]).toEqual(["4", "1 2 3 4 5 1 2 3 4 5"]);
+  expect((await krt("logs", "workflowrun/again")).err).not.toContain("were deleted");
 
   expect((await retry(4, "", "--job", "last")).jobs.last?.outputs).toEqual(third.jobs.last?.outputs);
   await retry(5, "1\n", "--job", "each");
@@ -118,9 +126,28 @@ test("a Retry of the failed items keeps the other results, unless the list runs 
   expect([await ran(), listedAgain.jobs.last?.phase]).toEqual(["12345", "Succeeded"]);
 });
 
+test("only the failed instance of a matrix continues its Batch, and its automatic retry starts a new Batch", async () => {
+  const each: JobSpec = {
+    "runs-on": "bash",
+    strategy: { "fail-fast": false, matrix: { code: [0, 1] } },
+    retry: { attempts: 2, backoff: "1ms" },
+    env: { CODE: `\${{ matrix.code }}` },
+    batch: { completions: 1, run: 'exit "$CODE"' },
+  };
+  const before = await run("matrix", { each });
+  expect((await krt("workflow", "retry", "matrix", "--failed-items")).out).toContain(
+    "only the failed items run in: each.1 ",
+  );
+  const after = await ended("matrix", 2);
+  const attemptOf = async (name = "") => (await cluster.until(batches, name, () => true)).status?.attempt;
+  const jobs = [after["each.0"], before["each.1"], after["each.1"]];
+  expect(await Promise.all(jobs.map((job) => attemptOf(job?.batchName)))).toEqual([1, 2, 1]);
+});
+
 test("krt groups the errors of the failed items", async () => {
   const script = `case $1 in 0) ;; 1) echo "disk is full" >&2; exit 2;; *) echo "cannot parse row $1" >&2; exit 1;; esac`;
-  const grouped = /5 items: cannot parse row \d \(exit code 1\)\n +for example item \d \(\d\), .*\n +item 1 \(1\): disk is full/;
+  const grouped =
+    /5 items: cannot parse row \d \(exit code 1\)\n +for example item \d \(\d\), .*\n +item 1 \(1\): disk is full/;
   const { each } = await run("errors", { each: { "runs-on": "bash", batch: { completions: 7, run: script } } });
   for (const args of [
     ["workflow", "watch", "errors"],

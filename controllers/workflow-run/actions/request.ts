@@ -73,13 +73,7 @@ export function requestOf(action: WorkflowAction, context: ApplyContext): Action
     supplied: parsed && resume?.outputParameters,
     rerun() {
       if (verb !== "Retry" || plan === undefined || parsed?.ok === false) return undefined;
-      planned ??= planRerun(
-        { ...run, status: workflowRunStatus(snapshot) },
-        plan,
-        retry,
-        parsed?.selector,
-        context,
-      );
+      planned ??= planRerun({ ...run, status: workflowRunStatus(snapshot) }, plan, retry, parsed?.selector, context);
       return planned;
     },
   };

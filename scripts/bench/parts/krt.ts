@@ -65,15 +65,23 @@ export async function krtMap(site: Site, table: Table, repeats: number, count: n
 }
 
 /** Compresses files of 8 KiB, with one process for each file. The time includes the upload and the download. */
-export async function krtMapFiles(flags: readonly string[], table: Pick<Table, "add">, repeats: number, count: number): Promise<void> {
+export async function krtMapFiles(
+  flags: readonly string[],
+  table: Pick<Table, "add">,
+  repeats: number,
+  count: number,
+): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
   const directory = await tempDirectory(cleanup);
   const [input, output] = [join(directory, "in"), join(directory, "out")];
   await mkdir(input);
   for (let n = 0; n < repeats; n++) {
     // The store would skip the upload of content that it already has.
-    for (let file = 0; file < count; file++) await writeFile(join(input, `${file}.txt`), randomBytes(4096).toString("hex"));
-    const ms = await timed(() => krt("map", ...flags, "--input-files", input, "--output-dir", output, "--", "gzip", "-1"));
+    for (let file = 0; file < count; file++)
+      await writeFile(join(input, `${file}.txt`), randomBytes(4096).toString("hex"));
+    const ms = await timed(() =>
+      krt("map", ...flags, "--input-files", input, "--output-dir", output, "--", "gzip", "-1"),
+    );
     if ((await readdir(output)).length !== count) throw new Error("krt map did not save every file");
     await rm(output, { recursive: true });
     const floor = await tarAndXargs(directory, count, 4);

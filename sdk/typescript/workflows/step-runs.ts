@@ -91,6 +91,8 @@ function collect(run: WorkflowRun, walk: Walk, order: readonly string[] = []): v
         collect(object, { ...walk, path: [...path, name], earlier, top });
       }
     }
+    // A job with `batch` has no Runs that could be missing.
+    if ((status?.batchName ?? jobs[`${id}.0`]?.batchName) !== undefined) continue;
     const { attempts = [], former = [] } = status ?? {};
     for (const { number } of [...attempts, ...former.flatMap((instance) => instance.attempts)].filter(hasRun)) {
       const isThere = before.some((child) => groupOf(child.job) === groupOf(id) && child.attempt === number);

@@ -38,7 +38,7 @@ class LocalFiles:
     """
 
     def __init__(self, *paths: str | os.PathLike[str]) -> None:
-        self.paths = tuple(map(os.fspath, paths))
+        self.paths = tuple(os.fspath(path) for path in paths)
         """The files, directories and patterns."""
 
 
