@@ -3,6 +3,11 @@ import { kindRecords } from "#api/kind-records.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { ClusterContext } from "../cluster/context.ts";
 import { describeObject } from "../output/describe.ts";
+import { readErrorLines } from "./errors.ts";
 
-export const describe = async (batch: Batch, { clock }: ClusterContext): Promise<string[]> =>
-  describeObject(kindRecords.batches, batch, clock.now(), [["Failed indexes", batch.status?.failedIndexes]]);
+export async function describe(batch: Batch, cluster: ClusterContext): Promise<string[]> {
+  const { failedIndexes } = batch.status ?? {};
+  const lines = describeObject(kindRecords.batches, batch, cluster.clock.now(), [["Failed indexes", failedIndexes]]);
+  const errors = failedIndexes ? await readErrorLines(batch, cluster) : [];
+  return errors.length === 0 ? lines : [...lines, "Errors:", ...errors];
+}

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
-import { batches, workflowRuns } from "#api/resources.ts";
+import { batches, workflowActions, workflowRuns } from "#api/resources.ts";
 import { intentHeader } from "#console/protocol.ts";
 import { type Cluster, connect } from "#sdk/index.ts";
 import { workflowRun } from "#test/integration/support/cluster.ts";
@@ -101,10 +101,19 @@ test("a failed batch job shows its items' errors, and its Batch links to the job
   expect(await page.getByRole("link", { name: "scan › hosts" }).getAttribute("href")).toBe(
     "/ns/default/workflowruns/scan/hosts",
   );
-  const first = page.url();
-  await confirm(page, "Retry", "All items run again in a new Batch");
+  const before = await world.cluster.get(workflowRuns, "scan");
+  await confirm(page, "Retry", "Only the failed and unfinished items run again");
   await page.getByText("attempt 2").waitFor();
-  await world.cluster.until(workflowRuns, "scan", ({ status }) => status?.phase === "Failed" && status.attempt === 2);
-  await page.goto(first);
+  const failed = (attempt: number) =>
+    world.cluster.until(workflowRuns, "scan", ({ status }) => status?.phase === "Failed" && status.attempt === attempt);
+  const batchName = before.status?.jobs?.hosts?.batchName;
+  expect((await failed(2)).status?.jobs?.hosts?.batchName).toBe(batchName);
+
+  const runPage = await open("workflowruns/scan");
+  await button(runPage, "Retry failed items").waitFor();
+  const action = { workflowRef: { name: "scan" }, action: "Retry" } as const;
+  await world.cluster.create(workflowActions, { metadata: { name: "all-items" }, spec: action });
+  await failed(3);
+  await page.goto(new URL(`/ns/default/batches/${batchName}`, page.url()).href);
   await page.getByText("A later attempt of the job has replaced this Batch.").waitFor();
 });

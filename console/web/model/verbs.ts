@@ -58,7 +58,9 @@ const canRetry = (run: WorkflowRun) =>
 /** Returns the actions that currently apply to a run, most likely first. */
 export function verbsFor(run: WorkflowRun): readonly Verb[] {
   const { phase = "Pending", suspended = false } = run.status ?? {};
-  if (canRetry(run)) return phase === "Failed" ? [retry, rerunAll] : [rerunAll];
+  const hasFailedItems = Object.values(run.status?.jobs ?? {}).some((job) => job.batchName && job.phase === "Failed");
+  const items = hasFailedItems ? [{ ...onlyFailedItems(retry), label: "Retry failed items" }] : [];
+  if (canRetry(run)) return phase === "Failed" ? [retry, ...items, rerunAll] : [rerunAll];
   if (hasEnded(phase)) return [];
   if (phase === "Stopping") return [terminate];
   // A run that only waits at a gate is resumed with the gate's form.
@@ -84,4 +86,11 @@ export const rejectVerb = (nodeFieldSelector: string): Verb => ({
   parameters: { stop: { nodeFieldSelector } },
   meaning: "The gate fails, and so does its job. Other jobs continue, unless they depend on this job.",
   ends: true,
+});
+
+/** Makes a Retry continue the Batches of its jobs, instead of replacing them. */
+export const onlyFailedItems = (verb: Verb): Verb => ({
+  ...verb,
+  parameters: { retry: { ...verb.parameters?.retry, failedItems: true } },
+  meaning: `Only the failed and unfinished items run again, unless the Batch was cancelled. ${verb.meaning}`,
 });

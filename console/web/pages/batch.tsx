@@ -12,7 +12,7 @@ import { type Fetched, useFetched } from "../live/fetched.ts";
 import { useObject } from "../live/objects.ts";
 import { usePermissions } from "../live/permissions.ts";
 import { objectPath, runPath } from "../model/paths.ts";
-import { parentOf, rerunVerb } from "../model/verbs.ts";
+import { onlyFailedItems, parentOf, rerunVerb } from "../model/verbs.ts";
 import { Actions } from "../parts/actions.tsx";
 import { type ConfirmedAction, ConfirmedActions } from "../parts/confirmed-actions.tsx";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
@@ -109,9 +109,7 @@ function RetryJob({ namespace, batch, owner, job }: Readonly<Record<"namespace" 
   if (!act || (run === undefined && !gone)) return null;
   const isReplaced = run !== undefined && run.status?.jobs?.[job]?.batchName !== batch;
   const rerun = run && !isReplaced ? rerunVerb(run, { id: job, path: job }) : undefined;
-  const verbs = rerun
-    ? [{ ...rerun, label: "Retry", meaning: `All items run again in a new Batch. ${rerun.meaning}` }]
-    : [];
+  const verbs = rerun ? [{ ...onlyFailedItems(rerun), label: "Retry" }] : [];
   const showJob = () => route(runPath(namespace, owner, job));
   const advice = isReplaced
     ? "A later attempt of the job has replaced this Batch."

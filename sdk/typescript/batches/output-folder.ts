@@ -9,7 +9,7 @@ import type { ItemFile, ItemResult, ResultsPage } from "#api/gateway/batches.ts"
 import type { Batch } from "#api/kinds/batch.ts";
 import { checkRelativePath, reservedDirectory } from "#api/paths.ts";
 import { resultsPath } from "#api/results-api.ts";
-import { isLocalName } from "#sdk/artifacts/local-names.ts";
+import { foldedName, isLocalName } from "#sdk/artifacts/local-names.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { requestFromStore, withRetries } from "#sdk/source/upload.ts";
 import { BatchFilesError } from "./batches.ts";
@@ -20,7 +20,7 @@ const cachedPages = 4;
 let partials = 0;
 
 /** The usual file systems of macOS and Windows ignore case. */
-const folded = (path: string): string => (process.platform === "linux" ? path : path.normalize().toLowerCase());
+const folded = (path: string): string => (process.platform === "linux" ? path : foldedName(path));
 
 /** Wraps an error of the file system, and returns any other error unchanged. */
 function fileError(what: string, cause: unknown): unknown {

@@ -8,14 +8,13 @@ import os
 import re
 import stat
 import sys
-import unicodedata
 import uuid
 from collections.abc import Generator, Iterator, Sequence
 from contextlib import suppress
 
 from .batches import MAX_ITEMS, MAX_LIST_BYTES
 from .errors import KruntimesError
-from .folders import is_local_name
+from .folders import folded_name, is_local_name
 from .models import ItemFile, ItemResult
 
 _PIECE_BYTES = 16 * 1024 * 1024
@@ -163,7 +162,7 @@ class OutputFolder:
         if not all(is_local_name(name) and name.lower() != _RESERVED for name in file.path.split("/")):
             raise BatchFilesError(f"cannot save {what}, because the name is not valid on this machine")
         # The usual file systems of macOS and Windows ignore case.
-        key = file.path if sys.platform == "linux" else unicodedata.normalize("NFC", file.path).lower()
+        key = file.path if sys.platform == "linux" else folded_name(file.path)
         parents = (self._owners.setdefault(key[: slash.start()], (index, None)) for slash in re.finditer("/", key))
         owner = self._owners.get(key)
         if owner is not None and owner[1] == file.digest:
