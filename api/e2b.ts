@@ -1,4 +1,4 @@
-/** What the gateway's E2B-compatible API and `krt` share. See docs/e2b.md. */
+/** What the gateway's E2B-compatible API and `krt` share. See docs/reference/e2b.md. */
 
 /** What an API key contains. */
 export interface E2bKey {

@@ -1,4 +1,4 @@
-/** The exit codes of `krt`. They are listed in its help and in docs/krt.md. */
+/** The exit codes of `krt`. They are listed in its help and in docs/reference/krt.md. */
 export const exitCodes = {
   succeeded: 0,
   failed: 1,

@@ -1,5 +1,5 @@
 /**
- * `npm run console:pictures` regenerates the pictures in docs/console.md from the current console. Each picture is an SVG that
+ * `npm run console:pictures` regenerates the pictures in docs/getting-started/console.md from the current console. Each picture is an SVG that
  * embeds the page, so its text is searchable and it follows the reader's color scheme.
  */
 
@@ -14,7 +14,7 @@ import { ci, deploy, job } from "#test/console/sample-workflows.ts";
 import { ConsoleWorld } from "#test/console/world.ts";
 import { namespace } from "#test/integration/support/cluster.ts";
 
-const directory = fileURLToPath(new URL("../docs/console", import.meta.url));
+const directory = fileURLToPath(new URL("../docs/pictures", import.meta.url));
 
 const release: New<Workflow> = {
   metadata: { name: "release", namespace },

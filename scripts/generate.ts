@@ -16,7 +16,7 @@ import { renderAll as renderStatecharts } from "./statecharts.ts";
 /** File contents by path, relative to the repository root. */
 export type Files = ReadonlyMap<string, string>;
 
-/** Renders files. `folders` contain only generated files, so any other file in them is deleted. */
+/** Renders files. Any other file in `folders` is deleted, except for pages that are written by hand. */
 interface Generator {
   readonly render: () => Files | Promise<Files>;
   readonly folders: readonly string[];
@@ -80,7 +80,9 @@ async function strays(root: string, files: Files): Promise<string[]> {
     const entries = await readdir(join(root, folder), { withFileTypes: true, recursive: true }).catch(() => []);
     for (const entry of entries) {
       const path = join(entry.parentPath, entry.name).slice(join(root, "/").length);
-      if (entry.isFile() && !files.has(path)) found.push(path);
+      if (!entry.isFile() || files.has(path)) continue;
+      const mayBeWritten = folder === "docs/reference";
+      if (!mayBeWritten || (await readFile(join(root, path), "utf8")).startsWith("<!-- Generated")) found.push(path);
     }
   }
   return found;

@@ -56,7 +56,7 @@ function index(charts: readonly Lifecycle[]): string {
 A statechart defines the lifecycle of a Run, an attempt, a session, a workspace, a workflow run, a job, a step, a Function or a Batch. The machines in
 \`machines/\` decide which phase is written to a status, and the API server rejects a phase change that the statechart of the kind
 does not allow. The tests walk every path of each statechart. \`npm run statecharts\` generates these pages from the same machines.
-To change a statechart, see [statecharts.md](../statecharts.md).
+To change a statechart, see [Changing a statechart](../development/statecharts.md).
 
 Runtime pools and schedules have no statechart. Their controllers use planners, which compute the next actions from the current
 objects and the time.

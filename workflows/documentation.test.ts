@@ -10,7 +10,7 @@ import { inputValues } from "./inputs.ts";
 import { compileScript } from "./script/compile-script.ts";
 import type { Language } from "./script/language.ts";
 
-const page = readFileSync(new URL("../docs/expressions.md", import.meta.url), "utf8");
+const page = readFileSync(new URL("../docs/reference/expressions.md", import.meta.url), "utf8");
 
 /** Returns each match in the page. */
 const pieces = (form: RegExp) => [...page.matchAll(form)].map(([, code = ""]) => code);
@@ -31,7 +31,7 @@ test("every script on the expressions page is accepted", () => {
   }
 });
 
-const workflowsPage = readFileSync(new URL("../docs/workflows.md", import.meta.url), "utf8");
+const workflowsPage = readFileSync(new URL("../docs/concepts/workflows.md", import.meta.url), "utf8");
 
 test("every example on the workflows page is accepted, given the page's other definitions", () => {
   const blocks = [...workflowsPage.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, code = ""]) => parse(code));

@@ -1,4 +1,4 @@
-/** The part of the session protocol that runs code in interpreters. See docs/code-interpreter.md. */
+/** The part of the session protocol that runs code in interpreters. See docs/concepts/code-interpreter.md. */
 import { Type } from "@sinclair/typebox";
 import { Closed, Count, Flag, type Infer, Model, Text } from "../contract.ts";
 import { Enum, MapOf } from "../schema.ts";

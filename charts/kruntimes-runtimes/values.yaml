@@ -16,7 +16,7 @@ tolerations: []
 
 # The artifact store, which keeps the files that Runs write to `$KRUNTIME_ARTIFACTS_DIR`. All Runtimes in this release share it.
 artifacts:
-  # The included store, which is an S3 server that needs only a `ReadWriteOnce` volume. See docs/install.md.
+  # The included store, which is an S3 server that needs only a `ReadWriteOnce` volume. See docs/operations/installation.md.
   included:
     # Installs the server, and makes it the store of the Runtimes. `artifacts.size` and `artifacts.storageClassName` configure its
     # volume, which is kept when you uninstall the release.
@@ -45,7 +45,7 @@ artifacts:
   # Gives the Runtimes a store that you provide. The store is a shared volume unless you set `artifacts.s3`.
   enabled: false
   # Stores artifacts in an S3 bucket instead of a volume. Accepts the fields of a Runtime's `spec.artifactStore.s3` (see
-  # docs/artifact-stores.md), for example `{ bucket: artifacts, region: eu-central-1, credentialsSecretName: artifacts }`.
+  # docs/operations/artifact-stores.md), for example `{ bucket: artifacts, region: eu-central-1, credentialsSecretName: artifacts }`.
   s3: {}
   # Maximum number of bytes that the compressed logs of Runs can use in the store. Set this to 0 to store no logs. Defaults to 256
   # MiB.
@@ -67,7 +67,7 @@ artifacts:
   accessModes: [ReadWriteMany]
   # Runs a Job as root that makes user 65532, the user of Runtime Pods, the owner of the volume. Use this if root owns the volume,
   # because Kubernetes usually applies `fsGroup` only to `ReadWriteOnce` volumes. Namespaces that enforce the `restricted` Pod
-  # Security Standard reject the Job. See docs/install.md for alternatives.
+  # Security Standard reject the Job. See docs/operations/installation.md for alternatives.
   chown: false
 
 # The Pod of `helm test`, which runs a workflow that passes an artifact between two jobs, and reads its log.
@@ -85,7 +85,7 @@ test:
 confinement: ""
 
 # The Runtimes to create, by name. You can add your own. Every Runtime accepts the values that are listed for `bash`. The
-# chart's file `values-ci.yaml` adds the Runtime `ubuntu-latest` for GitHub workflows (see docs/ci-image.md).
+# chart's file `values-ci.yaml` adds the Runtime `ubuntu-latest` for GitHub workflows (see docs/operations/ci-image.md).
 runtimes:
   # A Runtime for Bash scripts.
   bash:

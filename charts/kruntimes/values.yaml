@@ -102,12 +102,12 @@ webhook:
   # requires `true`.
   trimRuns: null
   # Name of a ConfigMap whose `ca.crt` is the certificate authority (CA) that signed the API server's client certificate. If set,
-  # the webhook rejects all other clients, so configure the API server first (see docs/install.md). If empty, the webhook accepts
+  # the webhook rejects all other clients, so configure the API server first (see docs/operations/installation.md). If empty, the webhook accepts
   # requests from any client that can reach it.
   clientCAConfigMap: ""
   # The host network, for clusters whose API server cannot reach Pods, such as EKS with an overlay network.
   hostNetwork:
-    # Runs the Pods in the network of their nodes. Each replica needs a separate node. See docs/managed-clusters.md.
+    # Runs the Pods in the network of their nodes. Each replica needs a separate node. See docs/operations/managed-clusters.md.
     enabled: false
     # Port on the node that the API server calls.
     port: 9443
@@ -147,7 +147,7 @@ runExtensionAPI:
   priorityClassName: system-cluster-critical
   # The host network, for clusters whose API server cannot reach Pods, such as EKS with an overlay network.
   hostNetwork:
-    # Runs the Pods in the network of their nodes. Each replica needs a separate node. See docs/managed-clusters.md.
+    # Runs the Pods in the network of their nodes. Each replica needs a separate node. See docs/operations/managed-clusters.md.
     enabled: false
     # Port on the node that the API server calls.
     port: 8443
@@ -161,7 +161,7 @@ runExtensionAPI:
     # PEM certificate of the CA that signed the certificate in `existingSecret`. Defaults to `webhook.tls.caBundle`.
     caBundle: ""
 
-# The web console (see docs/console.md). Anyone who has a token for the cluster can log in. The console acts with the permissions
+# The web console (see docs/getting-started/console.md). Anyone who has a token for the cluster can log in. The console acts with the permissions
 # of that user, and has no permissions itself. All replicas serve requests.
 console:
   # Installs the console.
@@ -186,7 +186,7 @@ console:
     # Name of a Secret that holds the client secret under the key `client-secret`. Leave this empty for a public client.
     existingSecret: ""
     # Scopes to request. Some issuers need `groups` to include groups, and most need `offline_access` to issue a refresh token
-    # (see docs/console.md).
+    # (see docs/getting-started/console.md).
     scopes: [openid, profile, email]
     # Additional parameters for the authorization request, for example `{ prompt: consent }`.
     authParams: {}
@@ -200,7 +200,7 @@ console:
     # key and log out every user.
     existingSecret: ""
 
-# The gateway lets programs outside the cluster call functions, submit tasks and connect to sessions (see docs/gateway.md). All
+# The gateway lets programs outside the cluster call functions, submit tasks and connect to sessions (see docs/reference/gateway.md). All
 # replicas serve requests.
 gateway:
   # Installs the gateway.
@@ -245,7 +245,7 @@ gateway:
       # Name of a Secret whose `key` has at least 32 random bytes. If empty, the chart generates a key and keeps it across
       # upgrades. Set this if you render the chart without access to the cluster, as Argo CD does.
       existingSecret: ""
-  # An API for programs that use E2B's SDKs. See docs/e2b.md.
+  # An API for programs that use E2B's SDKs. See docs/reference/e2b.md.
   e2b:
     # Serves the E2B-compatible API on the Service `RELEASE-gateway-e2b`.
     enabled: false
@@ -290,7 +290,7 @@ policies:
 # Access to sessions.
 sessions:
   # Requires the verb `create` on `runs/session`, in addition to `get`, to connect to a session. This is recommended: without it,
-  # a read-only role with `get` on every resource can run commands in sessions (see docs/security.md).
+  # a read-only role with `get` on every resource can run commands in sessions (see docs/operations/security.md).
   requireCreate: false
 
 # Permissions for users.
@@ -302,7 +302,7 @@ rbac:
   clientSubjects:
     - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated" }
 
-# Settings for a cluster that is restored from the backup of another cluster (see docs/backup.md).
+# Settings for a cluster that is restored from the backup of another cluster (see docs/operations/backup.md).
 restore:
   # The clusters whose data in artifact stores this cluster can read, as a list of `{ uid, takeOwnership }`. `uid` is the UID of
   # that cluster's `kube-system` namespace. With `takeOwnership: true`, this cluster also deletes the data that none of its objects

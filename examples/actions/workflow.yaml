@@ -4,7 +4,7 @@
 #   npx --no -- krt local run examples/actions --follow
 #
 # On a cluster, you control the run by creating WorkflowActions. Each file in requests/ contains one WorkflowAction, and
-# docs/actions.md explains them. To give yourself more time to answer, increase the `duration` of the gate:
+# docs/concepts/workflow-actions.md explains them. To give yourself more time to answer, increase the `duration` of the gate:
 #
 #   kubectl apply -f examples/actions
 #   kubectl create -f examples/actions/requests/approve.yaml

@@ -1,5 +1,5 @@
 /**
- * Encodes and decodes protobuf messages with the generated tables. The tests compare it with protobufjs. docs/dependencies.md
+ * Encodes and decodes protobuf messages with the generated tables. The tests compare it with protobufjs. docs/development/dependencies.md
  * explains why kruntimes does not use a protobuf library.
  */
 

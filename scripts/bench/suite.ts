@@ -1,5 +1,5 @@
 /**
- * `npm run bench` prints the budgets of docs/performance.md as one table, each next to a baseline measured at about the same
+ * `npm run bench` prints the budgets of docs/operations/performance.md as one table, each next to a baseline measured at about the same
  * time.
  */
 import { execFile } from "node:child_process";

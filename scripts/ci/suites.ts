@@ -32,7 +32,7 @@ const suites: Readonly<Record<string, readonly string[]>> = {
     ...long("install"),
     "scripts/{install.sh,install/*.sh,push-images.sh,bundle.ts,build/**}",
     ".dockerignore",
-    "docs/{,tasks/}install.md",
+    "docs/{operations/installation,tasks/install}.md",
   ],
   lifecycle: long("lifecycle"),
   soak: ["test/cluster/long/soak*", "{kube,lib/agent-link}/**"],

@@ -16,7 +16,7 @@ export function cliPage(): string {
     "# Command-line reference",
     "",
     "This page lists every command and flag of `krt`. To see the same information in a terminal, run `krt COMMAND --help`.",
-    "For an introduction, see [the `krt` guide](../krt.md).",
+    "For an introduction, see [the `krt` guide](krt.md).",
     "",
     ...table(["Command", "Description"], overview),
     "",

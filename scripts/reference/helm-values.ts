@@ -29,7 +29,7 @@ export function helmValuesPage(): string {
     "# Helm values",
     "",
     "This page lists every value of the two Helm charts. Set a value with `--set`, or in a file that you pass to `--values`.",
-    "For installation instructions, see [the installation guide](../install.md).",
+    "For installation instructions, see [the installation guide](../operations/installation.md).",
     "",
     ...sections,
   ].join("\n");

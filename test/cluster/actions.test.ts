@@ -100,7 +100,9 @@ test("a user who can only create actions can stop but not edit a run, and a poli
   const selector = { matchLabels: { "kubernetes.io/metadata.name": namespace.name } };
   const rules = [{ apiGroups: ["kruntimes.io"], resources: ["workflowactions"], verbs: ["create"] }];
   const role = { apiVersion: "rbac.authorization.k8s.io/v1", kind: "Role" };
-  const [rule, binding] = (await objectsOfGuide("actions.md")).filter(({ kind }) => kind?.startsWith("Validating"));
+  const [rule, binding] = (await objectsOfGuide("concepts/workflow-actions.md")).filter(({ kind }) =>
+    kind?.startsWith("Validating"),
+  );
   const objects = [
     { ...role, metadata: { name: "operator", namespace: namespace.name }, rules },
     { ...rule, metadata: { name: policy } },
@@ -151,7 +153,7 @@ test("a user who can only create actions can stop but not edit a run, and a poli
 test("the guide's manifests are accepted, and its Roles are enough to act and read the result", async () => {
   const admin = adminClient();
   await using namespace = await testNamespace("guide");
-  const objects = await objectsOfGuide("actions.md");
+  const objects = await objectsOfGuide("concepts/workflow-actions.md");
   expect(objects.map(({ kind = "a part" }) => kind).sort()).toEqual([
     "Role",
     "Role",

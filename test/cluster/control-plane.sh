@@ -21,7 +21,7 @@ start_api_server() {
     --requestheader-extra-headers-prefix=X-Remote-Extra- \
     --proxy-client-cert-file="$pki/front-proxy-client.crt" --proxy-client-key-file="$pki/front-proxy-client.key" \
     --enable-aggregator-routing=true --profiling=false \
-    --audit-policy-file="$here/../../docs/audit-policy.yaml" --audit-log-path="$logs/audit.log" \
+    --audit-policy-file="$here/../../docs/operations/audit-policy.yaml" --audit-log-path="$logs/audit.log" \
     --audit-log-maxsize=20 --audit-log-maxbackup=1
 }
 

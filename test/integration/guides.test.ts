@@ -15,16 +15,16 @@ function exitCodesOf(markdown: string) {
 
 test("the exit codes in the guides match the command", async () => {
   const all = exitCodeMeanings.map((row) => [...row]);
-  expect(exitCodesOf(await readFile(join(root, "docs/krt.md"), "utf8"))).toEqual(all);
-  const first = exitCodesOf(await readFile(join(root, "docs/quick-start.md"), "utf8"));
+  expect(exitCodesOf(await readFile(join(root, "docs/reference/krt.md"), "utf8"))).toEqual(all);
+  const first = exitCodesOf(await readFile(join(root, "docs/getting-started/quick-start.md"), "utf8"));
   expect(first.length).toBeGreaterThan(4);
   expect(all).toEqual(expect.arrayContaining(first));
 });
 
 test("the guides, kubectl explain and the chart's notes warn about shared workspaces", async () => {
   const places = [
-    "docs/workspaces.md",
-    "docs/concepts.md",
+    "docs/concepts/workspaces.md",
+    "docs/concepts/overview.md",
     "crds/kruntimes.io_persistentworkspaces.yaml",
     "crds/kruntimes.io_runs.yaml",
     "charts/kruntimes/templates/NOTES.txt",
@@ -41,7 +41,7 @@ test("every manifest in the workspaces guide appears in a tested example", async
   const files = await readdir(join(root, "examples"), { recursive: true });
   const manifests = files.filter((file) => file.endsWith(".yaml"));
   const texts = await Promise.all(manifests.map((file) => readFile(join(root, "examples", file), "utf8")));
-  const guide = await readFile(join(root, "docs/workspaces.md"), "utf8");
+  const guide = await readFile(join(root, "docs/concepts/workspaces.md"), "utf8");
   const blocks = [...guide.matchAll(/^```yaml\n([\s\S]*?)^```$/gm)].map(([, block = ""]) => block);
   expect(blocks.length).toBeGreaterThan(5);
   expect(blocks.filter((block) => !texts.some((text) => text.includes(block)))).toEqual([]);

@@ -34,7 +34,9 @@ const deploy = (name: string, inline: string, callTimeout = "30s") =>
 
 test("the manual's example works as described", async () => {
   const [, program = ""] =
-    /```js\nimport \{ connect \} from "kruntimes";\n(.*?)```/s.exec(await readFile("docs/functions.md", "utf8")) ?? [];
+    /```js\nimport \{ connect \} from "kruntimes";\n(.*?)```/s.exec(
+      await readFile("docs/concepts/functions.md", "utf8"),
+    ) ?? [];
   const file = `${server.directory}/greet.py`;
   await writeFile(file, "def handle(event): return {'hello': event['name']}");
   const printed: unknown[] = [];

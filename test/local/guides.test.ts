@@ -8,7 +8,7 @@ import { withBucket } from "../support/s3/example.ts";
 import { startVersitygw } from "../support/s3/versitygw.ts";
 import { readGuide } from "./support/guide.ts";
 
-const quickStart = await readFile(join(root, "docs/quick-start.md"), "utf8");
+const quickStart = await readFile(join(root, "docs/getting-started/quick-start.md"), "utf8");
 const commands = readGuide(quickStart);
 const scripts = JSON.parse(await readFile(join(root, "package.json"), "utf8")).scripts as Record<string, string>;
 

@@ -3,7 +3,7 @@
 # Runs Debian's nginx on 127.0.0.1 in front of a gateway until this script gets SIGTERM. It uses the packaged nginx.conf, and
 # replaces only the sites and the paths of files. The gateway is available below three paths:
 #   /             default settings
-#   /documented/  the settings from docs/gateway.md
+#   /documented/  the settings from docs/reference/gateway.md
 #   /impatient/   a load balancer whose timeout is shorter than a poll
 set -euo pipefail
 gateway=$1 port=$2
@@ -22,7 +22,7 @@ sed -e '/modules-enabled\|conf\.d/d' \
   echo "server { listen 127.0.0.1:$port;"
   echo "location / { proxy_pass $gateway; }"
   echo "location /impatient/ { proxy_pass $gateway/; proxy_read_timeout 1s; }"
-  sed -n '/^location \/ {$/,/^}$/p' "$(dirname "$0")/../../docs/gateway.md" |
+  sed -n '/^location \/ {$/,/^}$/p' "$(dirname "$0")/../../docs/reference/gateway.md" |
     sed "s#^location /#&documented/#; s#https://GATEWAY#$gateway/#"
   echo "}"
 } >"$work/site.conf"

@@ -17,7 +17,7 @@ export interface ClientOptions {
   readonly stallMs?: number;
 }
 
-/** Creates a client with settings that AWS and all S3-compatible servers accept (docs/artifact-stores.md). */
+/** Creates a client with settings that AWS and all S3-compatible servers accept (docs/operations/artifact-stores.md). */
 export function createS3Client({ spec, clock, secret, stallMs = 30_000 }: ClientOptions): S3Client {
   const { endpoint, caBundle } = spec;
   const client = new S3Client({

@@ -86,5 +86,5 @@ export async function bursts(table: Table): Promise<void> {
   table.add("bursts: Pods in a pool sized for the peak", peakPods);
   table.add("bursts: Pod-seconds, % of that pool", (100 * podSeconds) / (peakPods * samples.length), { budget: "30" });
   table.add("bursts: p95 waiting time, ms", percentile(waits, 0.95), { budget: `${podStartMs} (one Pod start)` });
-  await writeFile(new URL("../../../docs/autoscaling.svg", import.meta.url), plot(replay));
+  await writeFile(new URL("../../../docs/operations/autoscaling.svg", import.meta.url), plot(replay));
 }

@@ -1,4 +1,4 @@
-/** Follows docs/archive-retry.md. The database and the bucket run on this machine, so an external cluster may not reach them. */
+/** Follows docs/concepts/archive-retry.md. The database and the bucket run on this machine, so an external cluster may not reach them. */
 import { readFile } from "node:fs/promises";
 import { gunzipSync } from "node:zlib";
 import { expect, test } from "vitest";
@@ -28,7 +28,7 @@ const polling = { timeout: 120_000, interval: 500 };
 test.runIf(ownCluster)(
   "a run that has left the cluster keeps its log and artifact, and kubectl retries only its failed job",
   async () => {
-    const page = await readFile("docs/archive-retry.md", "utf8");
+    const page = await readFile("docs/concepts/archive-retry.md", "utf8");
     const [retry = "", pauseSweeps = ""] = [...page.matchAll(/```yaml\n(.*?)```/gs)].map(([, block]) => block);
     await using stack = new AsyncDisposableStack();
     const postgres = stack.use(await startPostgres(await nodeAddress()));

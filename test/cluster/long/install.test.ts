@@ -171,7 +171,7 @@ describe.runIf(ownCluster)("a new cluster", () => {
       export PATH="$HELM4_BIN:$PATH" TAG=${imageTag}`);
     expect(await shell.run("helm version --short")).toMatch(/^v4\./);
     await runBlockTest(shell, {
-      page: "docs/install.md",
+      page: "docs/operations/installation.md",
       contains: "helm test",
       replace: { "my-team": namespace },
       output: "...artifact verified",

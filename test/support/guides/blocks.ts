@@ -29,9 +29,11 @@ export async function runnableBlocksOf(page: string): Promise<string[]> {
 
 /** Returns the README and the guides. The quick start and the task pages are missing, because their tests follow whole pages. */
 export async function guidePages(): Promise<string[]> {
-  const guides = (await readdir(join(root, "docs"))).filter(
-    (file) => file.endsWith(".md") && file !== "quick-start.md",
-  );
+  const guides = ["development/dependencies.md", "development/statecharts.md"];
+  for (const file of await readdir(join(root, "docs"), { recursive: true })) {
+    if (!file.endsWith(".md") || /^(tasks|development|statecharts)\/|quick-start/.test(file)) continue;
+    if (!(await readFile(join(root, "docs", file), "utf8")).startsWith("<!-- Generated")) guides.push(file);
+  }
   return ["README.md", "CONTRIBUTING.md", ...guides.map((file) => `docs/${file}`)];
 }
 

@@ -27,46 +27,50 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
   };
   return [
     {
-      page: "docs/operations.md",
+      page: "docs/operations/administration.md",
       contains: "krt doctor",
       replace: { "krt ": `krt -n ${namespace} `, NAME: "explained" },
       script: (block) => `krt -n ${namespace} run --name explained -- true\n${block}`,
       output: "...Succeeded...",
     },
     {
-      page: "docs/operations.md",
+      page: "docs/operations/administration.md",
       contains: "describe runtime",
       replace: { NAME: `bash -n ${namespace}` },
       output: "Name: bash",
     },
     {
-      page: "docs/operations.md",
+      page: "docs/operations/administration.md",
       contains: "get lease",
       replace: { "-n kruntimes ": `-n ${platformNamespace} ` },
       output: "...scheduler ...",
     },
     {
-      page: "docs/rollouts.md",
+      page: "docs/operations/rollouts.md",
       contains: "kubectl wait",
       replace: { "kubectl ": `kubectl -n ${namespace} ` },
       output: "...condition met",
     },
-    { page: "docs/operations.md", contains: "get apiservice", output: "v1alpha1.logs.kruntimes.io ... True ..." },
     {
-      page: "docs/actions.md",
+      page: "docs/operations/administration.md",
+      contains: "get apiservice",
+      output: "v1alpha1.logs.kruntimes.io ... True ...",
+    },
+    {
+      page: "docs/concepts/workflow-actions.md",
       contains: "get clusterroles,roles",
       script: (block) =>
         `kubectl -n ${namespace} create role wildcard --verb=get '--resource=*.kruntimes.io'\n${block}`,
       output: "wildcard",
     },
     {
-      page: "docs/install.md",
+      page: "docs/operations/installation.md",
       contains: "create role read-log",
       replace: { NAME: `explained -n ${namespace}` },
       output: "role.rbac.authorization.k8s.io/read-log created",
     },
     {
-      page: "docs/install.md",
+      page: "docs/operations/installation.md",
       contains: "create role override",
       replace: { "my-team": namespace, "patch run stuck": "--as=somebody@example.com patch run stuck" },
       script: (block) =>
@@ -74,13 +78,13 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
       output: "run.kruntimes.io/stuck patched",
     },
     {
-      page: "docs/install.md",
+      page: "docs/operations/installation.md",
       contains: "audit.log",
       script: (block) => save("audit.log", `{}\n${JSON.stringify(auditEvent)}`) + block,
       output: '"user": "somebody",',
     },
     {
-      page: "docs/console.md",
+      page: "docs/getting-started/console.md",
       contains: "console.enabled=true",
       replace: {
         "-n kruntimes ": `-n ${platformNamespace} `,
@@ -95,25 +99,25 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
       output: "...<title>...",
     },
     {
-      page: "docs/console.md",
+      page: "docs/getting-started/console.md",
       contains: "create token",
       replace: { NAMESPACE: namespace, NAME: "default" },
       output: "ey...",
     },
     {
-      page: "docs/install.md",
+      page: "docs/operations/installation.md",
       contains: "helm upgrade",
       script: (block) => `TAG=test\n${inRelease(block)}`,
       output: "STATUS: deployed",
     },
     {
-      page: "docs/install.md",
+      page: "docs/operations/installation.md",
       contains: "helm uninstall",
       script: (block) => `kubectl -n ${namespace} delete runs,runtimes --all\n${inRelease(block).trim()} --wait`,
       output: "...uninstalled",
     },
     {
-      page: "docs/install.md",
+      page: "docs/operations/installation.md",
       contains: "kubectl delete crd",
       replace: { "part-of=kruntimes": "part-of=kruntimes --dry-run=server" },
       output: '..."runs.kruntimes.io" deleted...',
@@ -125,26 +129,34 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
 export const exemptBlocks: readonly (BlockSelector & { readonly reason: string })[] = [
   { page: "README.md", contains: "npm ci", reason: ".ci/run runs these commands" },
   { page: "README.md", contains: "install.sh", reason: "test/cluster/long/install.test.ts runs these commands" },
-  { page: "docs/install.md", contains: "helm test", reason: "test/cluster/long/install.test.ts runs this block" },
-  { page: "CONTRIBUTING.md", contains: "npm ci", reason: ".ci/run runs these commands" },
-  { page: "docs/sdks.md", contains: "run_task", reason: "test/clients/scenarios/tasks.ts makes this call in Python" },
   {
-    page: "docs/statecharts.md",
+    page: "docs/operations/installation.md",
+    contains: "helm test",
+    reason: "test/cluster/long/install.test.ts runs this block",
+  },
+  { page: "CONTRIBUTING.md", contains: "npm ci", reason: ".ci/run runs these commands" },
+  {
+    page: "docs/getting-started/sdks.md",
+    contains: "run_task",
+    reason: "test/clients/scenarios/tasks.ts makes this call in Python",
+  },
+  {
+    page: "docs/development/statecharts.md",
     contains: "statecharts:diff",
     reason: "scripts/statecharts-diff.test.ts runs the command",
   },
   {
-    page: "docs/statecharts.md",
+    page: "docs/development/statecharts.md",
     contains: "statecharts:view",
     reason: "test/console/statechart-explorer.test.ts runs the command",
   },
-  { page: "docs/statecharts.md", contains: "--decisions", reason: "mutation testing takes too long" },
+  { page: "docs/development/statecharts.md", contains: "--decisions", reason: "mutation testing takes too long" },
   ...["archive.secretName", "restore-archive"].map((contains) => ({
-    page: "docs/archive-setup.md",
+    page: "docs/operations/archive-setup.md",
     contains,
     reason: "it needs PostgreSQL; test/cluster/long/archive-outage.test.ts enables the archive and restores runs",
   })),
-  { page: "docs/rollouts.md", contains: "argocd-cm", reason: "it needs Argo CD" },
-  { page: "docs/install.md", contains: "oc adm policy", reason: "it needs OpenShift" },
-  { page: "docs/performance.md", contains: "npm run bench", reason: "the benchmarks need an idle machine" },
+  { page: "docs/operations/rollouts.md", contains: "argocd-cm", reason: "it needs Argo CD" },
+  { page: "docs/operations/installation.md", contains: "oc adm policy", reason: "it needs OpenShift" },
+  { page: "docs/operations/performance.md", contains: "npm run bench", reason: "the benchmarks need an idle machine" },
 ];

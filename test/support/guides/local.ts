@@ -47,20 +47,20 @@ const withSession = (script: string): string =>
 
 const actions: readonly BlockTest[] = [
   {
-    page: "docs/actions.md",
+    page: "docs/concepts/workflow-actions.md",
     contains: "krt workflow stop",
     replace: { "ci-x7k2p": "to-stop" },
     script: (block) =>
       `${waitingRun("to-stop")}${block}kubectl wait workflowrun/to-stop --for=jsonpath='{.status.reason}'=Stopped --timeout=60s`,
   },
   {
-    page: "docs/actions.md",
+    page: "docs/concepts/workflow-actions.md",
     contains: "krt workflow resume",
     script: (block) => `${waitingRun("ci-x7k2p")}${block}krt logs -f workflowrun/ci-x7k2p`,
     output: "...ok=yes",
   },
   {
-    page: "docs/actions.md",
+    page: "docs/concepts/workflow-actions.md",
     contains: "--all-jobs",
     script: (block) => {
       const step = { name: "work", run: "true" };
@@ -72,7 +72,7 @@ const actions: readonly BlockTest[] = [
     output: "...to-rerun Succeeded ... attempt 4 ...",
   },
   {
-    page: "docs/actions.md",
+    page: "docs/concepts/workflow-actions.md",
     contains: "--set regions=",
     script: (block) => {
       const deploy = {
@@ -98,53 +98,53 @@ ${save(".github/workflows/ci.yml", stringify(githubWorkflow))}git init -q; git a
 
 const workflows: readonly BlockTest[] = [
   {
-    page: "docs/workflows.md",
+    page: "docs/concepts/workflows.md",
     contains: "krt workflow run release",
-    script: (block) => `awk '/^\`\`\`/ { n++; next } n == 1' docs/workflows.md | kubectl apply -f -\n${block}`,
+    script: (block) => `awk '/^\`\`\`/ { n++; next } n == 1' docs/concepts/workflows.md | kubectl apply -f -\n${block}`,
     output: "...app-1.2.tgz...stable",
   },
   {
-    page: "docs/expressions.md",
+    page: "docs/reference/expressions.md",
     contains: "words(steps",
     replace: { "curl -d": "echo", ' "$URL"': "" },
     script: asStep,
     output: '...| a $(b) c\n...| Title: a $(b) c\n...| {"title": "a $(b) c"}\n...| Title: a $(b) c\n...| one\n...| two',
   },
   {
-    page: "docs/github-actions.md",
+    page: "docs/concepts/github-actions.md",
     contains: "krt local run .github",
     script: (block) => apply({ ...bashRuntime, metadata: { name: "ubuntu-latest" } }) + githubProject + block,
     output: "...tested\n...Succeeded...",
   },
   {
-    page: "docs/github-actions.md",
+    page: "docs/concepts/github-actions.md",
     contains: "krt local run --list",
     script: (block) => githubProject + block,
     output: "FILE...\n...test runs on this-machine\n...Succeeded...",
   },
   {
-    page: "docs/github-actions.md",
+    page: "docs/concepts/github-actions.md",
     contains: "--event-file tag.json",
     script: (block) => githubProject + block,
     output: "...Succeeded...",
   },
   {
-    page: "docs/github-actions.md",
+    page: "docs/concepts/github-actions.md",
     contains: "krt workflow import",
     script: (block) => `${githubProject}${block}kubectl apply -f ci.yaml`,
     output: "workflow.kruntimes.io/ci ...",
   },
   {
-    page: "docs/github-actions.md",
+    page: "docs/concepts/github-actions.md",
     contains: "--secret GITHUB_TOKEN",
     replace: { "generic workflow-secrets": "generic token-example" },
     script: (block) => `${githubProject}export GITHUB_TOKEN=made-up; echo made-up > token.txt\n${block}`,
     output: "...Succeeded...\nsecret/token-example created",
   },
-  { page: "docs/expressions.md", contains: "bash -c", script: asStep, output: "...| a $(b) c" },
-  { page: "docs/expressions.md", contains: "jq --arg", script: asStep, output: '..."title": "a $(b) c"' },
+  { page: "docs/reference/expressions.md", contains: "bash -c", script: asStep, output: "...| a $(b) c" },
+  { page: "docs/reference/expressions.md", contains: "jq --arg", script: asStep, output: '..."title": "a $(b) c"' },
   {
-    page: "docs/secrets.md",
+    page: "docs/concepts/secrets.md",
     contains: "--secret-file",
     script: (block) => {
       const env = { A: expression("secrets.PASSWORD"), B: expression("secrets.TOKEN") };
@@ -156,15 +156,15 @@ const workflows: readonly BlockTest[] = [
 ];
 
 const functions: readonly BlockTest[] = [
-  { page: "docs/functions.md", contains: "krt function deploy greet.py", output: '{"hello":"Ada"}' },
+  { page: "docs/concepts/functions.md", contains: "krt function deploy greet.py", output: '{"hello":"Ada"}' },
   {
-    page: "docs/functions.md",
+    page: "docs/concepts/functions.md",
     contains: "deployFunction",
     script: (block) => `${save("greet.py", "def handle(event): return {'hello': event['name']}")}${program(block)}`,
     output: "{ hello: 'Ada' }",
   },
   {
-    page: "docs/gateway.md",
+    page: "docs/reference/gateway.md",
     contains: "connectGateway",
     replace: {
       '"https://runtimes.example.com", token,': "process.env.URL, token: process.env.TOKEN,",
@@ -180,7 +180,7 @@ const functions: readonly BlockTest[] = [
     output: "{ hello: 'Ada' }...Linux...",
   },
   {
-    page: "docs/gateway.md",
+    page: "docs/reference/gateway.md",
     contains: "Idempotency-Key",
     replace: { "kubectl -n my-team create token my-app": 'cat "$XDG_STATE_HOME/krt/token"', "my-team": "default" },
     output: '..."answer":"42"...',
@@ -190,13 +190,13 @@ const functions: readonly BlockTest[] = [
     { contains: "new Response", file: "response.mjs", output: '{"path":...}' },
     { contains: "yield", file: "stream.py", output: '{"n":0}\n{"n":1}\n{"n":2}' },
   ].map(({ contains, file, output }) => ({
-    page: "docs/functions.md",
+    page: "docs/concepts/functions.md",
     contains,
     output,
     script: (block: string) => `${deployAndCall(file)(block)}\nkrt function delete ${file.split(".")[0]}`,
   })),
   {
-    page: "docs/functions.md",
+    page: "docs/concepts/functions.md",
     contains: "asyncio.run",
     replace: { '"redis", 6379': '"127.0.0.1", PORT' },
     script: (block) => {
@@ -213,7 +213,7 @@ const findFreePort = `port=$(python3 -c 'import socket; print(socket.create_serv
 
 const sessionPorts: readonly BlockTest[] = [
   {
-    page: "docs/session-ports.md",
+    page: "docs/concepts/session-ports.md",
     contains: "krt session port-forward",
     replace: { "$ ": "", "9000:8000": ":$port", "server 8000": "server -b 127.0.0.1 $port" },
     script(block) {
@@ -224,7 +224,7 @@ const sessionPorts: readonly BlockTest[] = [
     output: "...Directory listing...",
   },
   {
-    page: "docs/session-ports.md",
+    page: "docs/concepts/session-ports.md",
     contains: "session.forwardPort",
     replace: { "server 8000": "server -b 127.0.0.1 8000" },
     script: (block) =>
@@ -232,7 +232,7 @@ const sessionPorts: readonly BlockTest[] = [
     output: "Hello",
   },
   {
-    page: "docs/session-ports.md",
+    page: "docs/concepts/session-ports.md",
     contains: "krt session url",
     replace: { "$ ": "" },
     script: (block) => withSession(block.split("\n")[0] ?? ""),
@@ -242,35 +242,35 @@ const sessionPorts: readonly BlockTest[] = [
 
 const sessions: readonly BlockTest[] = [
   {
-    page: "docs/sessions.md",
+    page: "docs/concepts/sessions.md",
     contains: "krt session cp ./data",
     replace: { "krt session shell": "echo 'echo in the shell; exit' | script -qec 'krt session shell' /dev/null" },
     script: (block) => `mkdir data; seq 3 > data/numbers.csv\n${block}kubectl delete run lab`,
     output: "...in the shell...\n3 data/numbers.csv",
   },
   {
-    page: "docs/sessions.md",
+    page: "docs/concepts/sessions.md",
     contains: "sum.py",
     script: (block) => program(`${block}console.log(stdout)`),
     output: "3",
   },
-  { page: "docs/sessions.md", contains: "OperationFailedError", script: program, output: "TimedOut started" },
+  { page: "docs/concepts/sessions.md", contains: "OperationFailedError", script: program, output: "TimedOut started" },
   {
-    page: "docs/sessions.md",
+    page: "docs/concepts/sessions.md",
     contains: "session.spawn",
     replace: { "8000": "0 -b 127.0.0.1" },
     script: program,
     output: "not blocked",
   },
   {
-    page: "docs/sessions.md",
+    page: "docs/concepts/sessions.md",
     contains: "> server.log",
     replace: { "8000": "0 -b 127.0.0.1" },
     script: (block) => withSession(`${block}krt session exec lab -- ls`),
     output: "server.log",
   },
   {
-    page: "docs/sessions.md",
+    page: "docs/concepts/sessions.md",
     contains: "--open-timeout",
     replace: { "$ ": "", "10s": "2s" },
     script: (block) => `
@@ -281,43 +281,48 @@ const sessions: readonly BlockTest[] = [
       limit 8`,
     output: "krt: session session-... is waiting (InsufficientCapacity): ...",
   },
-  { page: "docs/code-interpreter.md", contains: "prices", script: program, output: "12\nIndexError\nworking" },
-  { page: "docs/code-interpreter.md", contains: "run-code lab", script: withSession, output: "42" },
-  { page: "docs/code-interpreter.md", contains: "createContext", script: program, output: "python,javascript,report" },
+  { page: "docs/concepts/code-interpreter.md", contains: "prices", script: program, output: "12\nIndexError\nworking" },
+  { page: "docs/concepts/code-interpreter.md", contains: "run-code lab", script: withSession, output: "42" },
   {
-    page: "docs/session-processes.md",
+    page: "docs/concepts/code-interpreter.md",
+    contains: "createContext",
+    script: program,
+    output: "python,javascript,report",
+  },
+  {
+    page: "docs/concepts/session-processes.md",
     contains: "listProcesses",
     script: program,
     output: "web exec python3 ...\n...exitCode: 143...",
   },
   {
-    page: "docs/session-files.md",
+    page: "docs/concepts/session-files.md",
     contains: "session.watch",
     script: program,
     output: "Created out\nCreated out/report.txt",
   },
   {
-    page: "docs/session-files.md",
+    page: "docs/concepts/session-files.md",
     contains: "uploadFolder",
     script: (block) => `mkdir -p data; echo 1,2 > data/sales.csv\n${program(block)}cat results/counts.txt`,
     output: "{ fileCount: 1, sizeBytes: 18, skipped: [] }\n1 input/sales.csv",
   },
-  { page: "docs/session-files.md", contains: "greet.sh", script: program, output: "hello again" },
+  { page: "docs/concepts/session-files.md", contains: "greet.sh", script: program, output: "hello again" },
   {
-    page: "docs/session-files.md",
+    page: "docs/concepts/session-files.md",
     contains: "tar -czf",
     script: (block) => `mkdir project; touch project/a\n${block}tar -tzf project.tgz`,
     output: "./a",
   },
   {
-    page: "docs/session-files.md",
+    page: "docs/concepts/session-files.md",
     contains: "session.extract",
     script: (block) =>
       `touch a; tar -czf project.tgz a\n${program(`${block}console.log((await session.exec("ls project")).stdout)`)}`,
     output: "a",
   },
   {
-    page: "docs/session-files.md",
+    page: "docs/concepts/session-files.md",
     contains: "$ krt session cp",
     script: (block) =>
       withSession(`mkdir data; mkfifo data/server.sock; krt session exec lab 'mkdir out; echo 1,2 > out/result.csv'
@@ -325,37 +330,37 @@ const sessions: readonly BlockTest[] = [
     output: "krt: skipped data/server.sock: it is a pipe, socket or device\n1,2",
   },
   {
-    page: "docs/session-files.md",
+    page: "docs/concepts/session-files.md",
     contains: "tar -cz -C out",
     script: (block) =>
       withSession(`mkdir result; krt session exec lab 'mkdir out; echo copied > out/a'\n${block}cat result/a`),
     output: "copied",
   },
   {
-    page: "docs/session-lifecycle.md",
+    page: "docs/concepts/session-lifecycle.md",
     contains: "--show-labels",
     script: (block) => `${block}kubectl delete run chat-17`,
     output: "chat-17 Ready ...user=u17...",
   },
   {
-    page: "docs/session-lifecycle.md",
+    page: "docs/concepts/session-lifecycle.md",
     contains: "joinSession",
     script: (block) => `${program(block)}node program.mts\nkubectl delete run -l user=u17`,
     output: "1\n2",
   },
   {
-    page: "docs/session-lifecycle.md",
+    page: "docs/concepts/session-lifecycle.md",
     contains: "krt session extend",
     replace: { "chat-17": "lab" },
     script: withSession,
     output: "session lab has no timeout\nsession lab ends at ...",
   },
-  { page: "docs/session-snapshots.md", contains: "original.snapshot", script: program, output: "prepared" },
-  { page: "docs/session-snapshots.md", contains: "krt session pause", script: withSession, output: "draft" },
-  { page: "docs/mcp.md", contains: "krt local up" },
-  { page: "docs/mcp.md", contains: "krt mcp config", output: '"mcpServers": {' },
+  { page: "docs/concepts/session-snapshots.md", contains: "original.snapshot", script: program, output: "prepared" },
+  { page: "docs/concepts/session-snapshots.md", contains: "krt session pause", script: withSession, output: "draft" },
+  { page: "docs/reference/mcp.md", contains: "krt local up" },
+  { page: "docs/reference/mcp.md", contains: "krt mcp config", output: '"mcpServers": {' },
   {
-    page: "docs/mcp.md",
+    page: "docs/reference/mcp.md",
     contains: "--http",
     replace: { "8931": "0" },
     script: (block) =>
@@ -373,37 +378,37 @@ const helloRun = "kubectl delete run hello --ignore-not-found; krt run --name he
 const commandLine: readonly BlockTest[] = [
   { page: "README.md", contains: "krt local up", replace: { "npx --no -- ": "" } },
   { page: "README.md", contains: "submitTask", script: program, output: "computing\nthe answer is 42" },
-  { page: "docs/batches.md", contains: "item {}", output: "item 1\nitem 2\nitem 3" },
-  { page: "docs/batches.md", contains: "--expand", output: "1: photos/small-cat.png" },
+  { page: "docs/concepts/batches.md", contains: "item {}", output: "item 1\nitem 2\nitem 3" },
+  { page: "docs/concepts/batches.md", contains: "--expand", output: "1: photos/small-cat.png" },
   {
-    page: "docs/handlers.md",
+    page: "docs/concepts/handlers.md",
     contains: "tr a-z",
     script: (block) => `${save("upper.sh", block)}echo ada | krt map --file upper.sh --handler handle`,
     output: "ADA",
   },
-  { page: "docs/batches.md", contains: "divide.py", output: "6\n4\n3" },
-  { page: "docs/batches.md", contains: "for await", script: program, output: "0 4\n1 ExitNonZero" },
-  { page: "docs/batches.md", contains: "--name tens", output: '10\n50\n{"index":4,...\nBatch tens deleted' },
-  { page: "docs/sdks.md", contains: "runTask", script: program, output: "Succeeded 42" },
-  { page: "docs/sdks.md", contains: "submitWorkflow", script: program, output: "Deploy?\nSucceeded" },
-  { page: "docs/troubleshooting.md", contains: "krt local up" },
-  { page: "docs/krt.md", contains: "krt local up", output: "hello" },
-  { page: "docs/krt.md", contains: "the second -n", replace: { "my-team": "default" }, output: "1:root:..." },
+  { page: "docs/concepts/batches.md", contains: "divide.py", output: "6\n4\n3" },
+  { page: "docs/concepts/batches.md", contains: "for await", script: program, output: "0 4\n1 ExitNonZero" },
+  { page: "docs/concepts/batches.md", contains: "--name tens", output: '10\n50\n{"index":4,...\nBatch tens deleted' },
+  { page: "docs/getting-started/sdks.md", contains: "runTask", script: program, output: "Succeeded 42" },
+  { page: "docs/getting-started/sdks.md", contains: "submitWorkflow", script: program, output: "Deploy?\nSucceeded" },
+  { page: "docs/operations/troubleshooting.md", contains: "krt local up" },
+  { page: "docs/reference/krt.md", contains: "krt local up", output: "hello" },
+  { page: "docs/reference/krt.md", contains: "the second -n", replace: { "my-team": "default" }, output: "1:root:..." },
   {
-    page: "docs/local-cluster.md",
+    page: "docs/getting-started/local-cluster.md",
     contains: "krt local down",
     script: (block) => `export XDG_STATE_HOME=$XDG_STATE_HOME/2\n${block}`,
     output: "hello",
   },
   {
-    page: "docs/local-cluster.md",
+    page: "docs/getting-started/local-cluster.md",
     contains: "kubectl explain",
     replace: { DIR: "$XDG_STATE_HOME/krt" },
     script: (block) => helloRun + block,
     output: "run.kruntimes.io/hello condition met",
   },
   {
-    page: "docs/logs.md",
+    page: "docs/concepts/logs.md",
     contains: "krt logs hello",
     script: (block) => {
       const source = { inline: 'echo "attempt $KRUNTIME_ATTEMPT"; test "$KRUNTIME_ATTEMPT" = 2' };
@@ -418,13 +423,13 @@ const commandLine: readonly BlockTest[] = [
     output: "20...Z attempt 2\n...build/pack...packed",
   },
   {
-    page: "docs/logs.md",
+    page: "docs/concepts/logs.md",
     contains: "import { connect }",
     script: (block) => helloRun + program(block),
     output: "hello\nhello",
   },
   {
-    page: "docs/console.md",
+    page: "docs/getting-started/console.md",
     contains: "krt console",
     script: (block) => `${serving(block, "http://", `curl -fsSL -b '' "$(grep -om1 'http://[^ ]*' server.log)"`)}`,
     output: "...<title>...",
@@ -440,33 +445,33 @@ const archivedRun = (name: string): string => `
 
 const archive: readonly BlockTest[] = [
   {
-    page: "docs/archive.md",
+    page: "docs/concepts/archive.md",
     contains: "list-archived",
     script: (block) => archivedRun("to-find") + block,
     output: "to-find Failed JobFailed ...\nto-find Failed JobFailed ...",
   },
   {
-    page: "docs/archive.md",
+    page: "docs/concepts/archive.md",
     contains: "krt logs",
     replace: { nightly: "to-read" },
     script: (block) => archivedRun("to-read") + block,
     output: "...packed\nkind: ArchivedWorkflowRun",
   },
   {
-    page: "docs/archive.md",
+    page: "docs/concepts/archive.md",
     contains: "delete-archived",
     replace: { nightly: "to-erase" },
     script: (block) => archivedRun("to-erase") + block,
   },
   {
-    page: "docs/archive-retry.md",
+    page: "docs/concepts/archive-retry.md",
     contains: "metadata.uid",
     replace: { demo: "to-identify" },
     script: (block) => archivedRun("to-identify") + block,
     output: "...-...-...-...-...",
   },
   {
-    page: "docs/archive-setup.md",
+    page: "docs/operations/archive-setup.md",
     contains: "kubectl annotate",
     script: (block) => archivedRun("to-annotate") + block,
   },
@@ -479,20 +484,20 @@ const confinedRuntime = apply({ ...bashRuntime, metadata: { name: "confined" } }
 
 const containment: readonly BlockTest[] = [
   {
-    page: "docs/limits.md",
+    page: "docs/operations/limits.md",
     contains: "greedy",
     script: (block) => commandsOf(block).replace("\n", " || true\n"),
     output: "Reason: DiskLimitExceeded",
   },
   {
-    page: "docs/confinement.md",
+    page: "docs/operations/confinement.md",
     contains: "kubectl patch",
     replace: { bash: "confined" },
     script: (block) => confinedRuntime + block,
     output: "...confined patched",
   },
   {
-    page: "docs/confinement.md",
+    page: "docs/operations/confinement.md",
     contains: "jsonpath",
     replace: { bash: "reported" },
     script: (block) => `

@@ -1,4 +1,4 @@
-"""Frames of a streamed response, which let a function report a failure after its first item. See docs/functions.md."""
+"""Frames of a streamed response, which let a function report a failure after its first item. See docs/concepts/functions.md."""
 
 from __future__ import annotations
 
