@@ -11,7 +11,7 @@ jobs:
           tail -f /dev/null &
           echo "SERVER=$!" >> "$GITHUB_ENV"
           echo "::add-mask::sesame"
-      - { id: greet, uses: ./greet, with: { whom: Pods } }
+      - { id: greet, uses: ./greet, with: { to-whom: Pods } }
       - run: |
           kill -0 "$SERVER"
           echo "the key is sesame"

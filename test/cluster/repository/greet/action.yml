@@ -1,4 +1,4 @@
 name: greet
-inputs: { whom: { required: true } }
+inputs: { to-whom: { required: true } }
 outputs: { words: { description: A greeting } }
 runs: { using: node24, main: main.mjs }

@@ -1,3 +1,3 @@
 import { appendFileSync } from "node:fs";
 
-appendFileSync(process.env.GITHUB_OUTPUT, `words=hello ${process.env.INPUT_WHOM}\n`);
+appendFileSync(process.env.GITHUB_OUTPUT, `words=hello ${process.env["INPUT_TO-WHOM"]}\n`);

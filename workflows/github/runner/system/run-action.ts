@@ -8,6 +8,7 @@ import type { Action } from "./action-source.ts";
 import type { Invocation } from "./invocation.ts";
 import type { Job } from "./job.ts";
 import { withRealHome } from "./short-directory.ts";
+import { nodeCommand } from "./toolchains.ts";
 
 export type Stage = "pre" | "main" | "post";
 
@@ -34,7 +35,8 @@ export async function runJavascript(
     const { source, variables } = scriptOf(inputs.script, "node");
     Object.assign(env, variables, { INPUT_SCRIPT: source });
   }
-  return (await invocation.exec(job.node, [resolve(location.directory, scripts[stage] ?? "")], { env })).code;
+  const [node, ...options] = nodeCommand(job.directories);
+  return (await invocation.exec(node, [...options, resolve(location.directory, scripts[stage] ?? "")], { env })).code;
 }
 
 export async function runBuiltIn(

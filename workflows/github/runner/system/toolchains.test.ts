@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { realpathSync, symlinkSync } from "node:fs";
 import { expect, test } from "vitest";
 import { testJob, writeFiles } from "../testing/job.ts";
-import { nodeLauncher, withGlobalPackages } from "./toolchains.ts";
+import { nodeCommand, nodeLauncher, withGlobalPackages } from "./toolchains.ts";
 
 function directories() {
   const { root, home, workspace } = testJob();
@@ -15,6 +15,18 @@ test("an action can start process.execPath when Node.js runs through the injecte
   symlinkSync(process.execPath, `${job.root}/node`);
   const node = nodeLauncher(job, `${job.root}/lib/ld.so`);
   expect(execFileSync(node, ["-p", "process.execPath"], { encoding: "utf8" })).toBe(`${node}\n`);
+});
+
+test("an input with a hyphen reaches an action and its child processes through the injected loader", () => {
+  const job = directories();
+  writeFiles(job.root, { "lib/ld.so": '#!/bin/bash -p\nshift 2; exec "$@"', "startup.sh": "echo unwanted" });
+  symlinkSync(process.execPath, `${job.root}/node`);
+  const loader = `${job.root}/lib/ld.so`;
+  const env = { "INPUT_NINJA-VERSION": "1.9", BASH_ENV: `${job.root}/startup.sh` };
+  for (const [program, ...args] of [[nodeLauncher(job, loader)] as const, nodeCommand(job, loader)]) {
+    const output = execFileSync(program, [...args, "-p", 'process.env["INPUT_NINJA-VERSION"]'], { env });
+    expect(String(output)).toBe("1.9\n");
+  }
 });
 
 test("global packages and corepack's shims precede the Node.js installation that they belong to", () => {

@@ -20,20 +20,31 @@ import { shortDirectory } from "./short-directory.ts";
 export const quote = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
 
 function writeScript(path: string, command: readonly string[]): void {
-  writeFileSync(path, `#!/bin/sh\nexec ${command.map(quote).join(" ")} "$@"\n`, { mode: 0o755 });
+  // Debian's sh drops variables such as INPUT_NODE-VERSION. With -p, bash does not run the file in BASH_ENV.
+  const shell = existsSync("/bin/bash") ? "/bin/bash -p" : "/bin/sh";
+  writeFileSync(path, `#!${shell}\nexec ${command.map(quote).join(" ")} "$@"\n`, { mode: 0o755 });
 }
 
 /**
  * Returns a program that starts the Node.js that the runner uses. In a Pod, Node.js runs through the loader that the injector brought,
  * so `process.execPath` is that loader. The script corrects it, because actions use it to start more processes.
  */
-export function nodeLauncher({ job }: JobDirectories, execPath = process.execPath): string {
-  if (!execPath.endsWith("/lib/ld.so")) return execPath;
-  const [lib, path] = [dirname(execPath), `${job}/node`];
+export function nodeLauncher(directories: JobDirectories, execPath = process.execPath): string {
+  if (!isLoader(execPath)) return execPath;
+  const path = `${directories.job}/node`;
   if (existsSync(path)) return path;
   writeFileSync(`${path}.cjs`, `process.execPath = process.argv[0] = ${JSON.stringify(path)};\n`);
-  writeScript(path, [execPath, "--library-path", lib, `${dirname(lib)}/node`, "--require", `${path}.cjs`]);
+  writeScript(path, nodeCommand(directories, execPath));
   return path;
+}
+
+const isLoader = (execPath: string): boolean => execPath.endsWith("/lib/ld.so");
+
+/** Returns the command that {@link nodeLauncher} runs. It needs no shell, so an action receives all of its inputs in every image. */
+export function nodeCommand({ job }: JobDirectories, execPath = process.execPath): readonly [string, ...string[]] {
+  if (!isLoader(execPath)) return [execPath];
+  const lib = dirname(execPath);
+  return [execPath, "--library-path", lib, `${dirname(lib)}/node`, "--require", `${job}/node.cjs`];
 }
 
 /**
