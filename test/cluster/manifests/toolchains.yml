@@ -13,7 +13,7 @@ jobs:
           components: clippy, rustfmt
       - name: Rust
         run: |
-          cargo new --quiet crate && cd crate
+          cargo new --quiet greeter && cd greeter
           echo 'fn main() { println!("hello from Rust"); }' > src/main.rs
           cargo fmt && cargo clippy --offline && cargo run --offline
       - name: Go
