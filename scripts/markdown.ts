@@ -37,5 +37,5 @@ export function anchor(heading: string): string {
   return `#${heading
     .toLowerCase()
     .replaceAll(" ", "-")
-    .replace(/[^\w-]/g, "")}`;
+    .replace(/[^\p{L}\p{M}\p{N}_-]/gu, "")}`;
 }
