@@ -1,6 +1,6 @@
 /**
- * `npm run bench` prints the budgets of docs/operations/performance.md as one table, each next to a baseline measured at about the same
- * time.
+ * `npm run bench` prints the figures of docs/operations/performance.md as one table, each next to its budget and a baseline measured at
+ * about the same time.
  */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
