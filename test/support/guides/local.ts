@@ -254,21 +254,6 @@ const sessions: readonly BlockTest[] = [
     script: (block) => program(`${block}console.log(stdout)`),
     output: "3",
   },
-  { page: "docs/concepts/sessions.md", contains: "OperationFailedError", script: program, output: "TimedOut started" },
-  {
-    page: "docs/concepts/sessions.md",
-    contains: "session.spawn",
-    replace: { "8000": "0 -b 127.0.0.1" },
-    script: program,
-    output: "not blocked",
-  },
-  {
-    page: "docs/concepts/sessions.md",
-    contains: "> server.log",
-    replace: { "8000": "0 -b 127.0.0.1" },
-    script: (block) => withSession(`${block}krt session exec lab -- ls`),
-    output: "server.log",
-  },
   {
     page: "docs/concepts/sessions.md",
     contains: "--open-timeout",
@@ -290,7 +275,7 @@ const sessions: readonly BlockTest[] = [
     output: "python,javascript,report",
   },
   {
-    page: "docs/concepts/session-processes.md",
+    page: "docs/concepts/sessions.md",
     contains: "listProcesses",
     script: program,
     output: "web exec python3 ...\n...exitCode: 143...",
@@ -310,19 +295,6 @@ const sessions: readonly BlockTest[] = [
   { page: "docs/concepts/session-files.md", contains: "greet.sh", script: program, output: "hello again" },
   {
     page: "docs/concepts/session-files.md",
-    contains: "tar -czf",
-    script: (block) => `mkdir project; touch project/a\n${block}tar -tzf project.tgz`,
-    output: "./a",
-  },
-  {
-    page: "docs/concepts/session-files.md",
-    contains: "session.extract",
-    script: (block) =>
-      `touch a; tar -czf project.tgz a\n${program(`${block}console.log((await session.exec("ls project")).stdout)`)}`,
-    output: "a",
-  },
-  {
-    page: "docs/concepts/session-files.md",
     contains: "$ krt session cp",
     script: (block) =>
       withSession(`mkdir data; mkfifo data/server.sock; krt session exec lab 'mkdir out; echo 1,2 > out/result.csv'
@@ -337,19 +309,19 @@ const sessions: readonly BlockTest[] = [
     output: "copied",
   },
   {
-    page: "docs/concepts/session-lifecycle.md",
+    page: "docs/concepts/sessions.md",
     contains: "--show-labels",
     script: (block) => `${block}kubectl delete run chat-17`,
     output: "chat-17 Ready ...user=u17...",
   },
   {
-    page: "docs/concepts/session-lifecycle.md",
+    page: "docs/concepts/sessions.md",
     contains: "joinSession",
     script: (block) => `${program(block)}node program.mts\nkubectl delete run -l user=u17`,
     output: "1\n2",
   },
   {
-    page: "docs/concepts/session-lifecycle.md",
+    page: "docs/concepts/sessions.md",
     contains: "krt session extend",
     replace: { "chat-17": "lab" },
     script: withSession,
@@ -357,7 +329,6 @@ const sessions: readonly BlockTest[] = [
   },
   { page: "docs/concepts/session-snapshots.md", contains: "original.snapshot", script: program, output: "prepared" },
   { page: "docs/concepts/session-snapshots.md", contains: "krt session pause", script: withSession, output: "draft" },
-  { page: "docs/reference/mcp.md", contains: "krt local up" },
   { page: "docs/reference/mcp.md", contains: "krt mcp config", output: '"mcpServers": {' },
   {
     page: "docs/reference/mcp.md",
