@@ -16,7 +16,7 @@ tolerations: []
 
 # The artifact store, which keeps the files that Runs write to `$KRUNTIME_ARTIFACTS_DIR`. All Runtimes in this release share it.
 artifacts:
-  # The included store, which is an S3 server that needs only a `ReadWriteOnce` volume. See docs/operations/installation.md.
+  # The included store, which is an S3 server that needs only a `ReadWriteOnce` volume. See docs/operations/artifact-stores.md.
   included:
     # Installs the server, and makes it the store of the Runtimes. `artifacts.size` and `artifacts.storageClassName` configure its
     # volume, which is kept when you uninstall the release.
@@ -67,7 +67,7 @@ artifacts:
   accessModes: [ReadWriteMany]
   # Runs a Job as root that makes user 65532, the user of Runtime Pods, the owner of the volume. Use this if root owns the volume,
   # because Kubernetes usually applies `fsGroup` only to `ReadWriteOnce` volumes. Namespaces that enforce the `restricted` Pod
-  # Security Standard reject the Job. See docs/operations/installation.md for alternatives.
+  # Security Standard reject the Job. See docs/reference/storage.md for alternatives.
   chown: false
 
 # The Pod of `helm test`, which runs a workflow that passes an artifact between two jobs, and reads its log.

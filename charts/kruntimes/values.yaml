@@ -102,7 +102,7 @@ webhook:
   # requires `true`.
   trimRuns: null
   # Name of a ConfigMap whose `ca.crt` is the certificate authority (CA) that signed the API server's client certificate. If set,
-  # the webhook rejects all other clients, so configure the API server first (see docs/operations/installation.md). If empty, the webhook accepts
+  # the webhook rejects all other clients, so configure the API server first (see docs/reference/components.md). If empty, the webhook accepts
   # requests from any client that can reach it.
   clientCAConfigMap: ""
   # The host network, for clusters whose API server cannot reach Pods, such as EKS with an overlay network.

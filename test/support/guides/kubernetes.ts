@@ -35,12 +35,6 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
     },
     {
       page: "docs/operations/administration.md",
-      contains: "describe runtime",
-      replace: { NAME: `bash -n ${namespace}` },
-      output: "Name: bash",
-    },
-    {
-      page: "docs/operations/administration.md",
       contains: "get lease",
       replace: { "-n kruntimes ": `-n ${platformNamespace} ` },
       output: "...scheduler ...",
@@ -70,7 +64,7 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
       output: "role.rbac.authorization.k8s.io/read-log created",
     },
     {
-      page: "docs/operations/installation.md",
+      page: "docs/operations/administration.md",
       contains: "create role override",
       replace: { "my-team": namespace, "patch run stuck": "--as=somebody@example.com patch run stuck" },
       script: (block) =>
@@ -78,7 +72,7 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
       output: "run.kruntimes.io/stuck patched",
     },
     {
-      page: "docs/operations/installation.md",
+      page: "docs/operations/administration.md",
       contains: "audit.log",
       script: (block) => save("audit.log", `{}\n${JSON.stringify(auditEvent)}`) + block,
       output: '"user": "somebody",',
@@ -105,7 +99,7 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
       output: "ey...",
     },
     {
-      page: "docs/operations/installation.md",
+      page: "docs/operations/upgrades.md",
       contains: "helm upgrade",
       script: (block) => `TAG=test\n${inRelease(block)}`,
       output: "STATUS: deployed",
@@ -157,6 +151,6 @@ export const exemptBlocks: readonly (BlockSelector & { readonly reason: string }
     reason: "it needs PostgreSQL; test/cluster/long/archive-outage.test.ts enables the archive and restores runs",
   })),
   { page: "docs/operations/rollouts.md", contains: "argocd-cm", reason: "it needs Argo CD" },
-  { page: "docs/operations/installation.md", contains: "oc adm policy", reason: "it needs OpenShift" },
+  { page: "docs/operations/managed-clusters.md", contains: "oc adm policy", reason: "it needs OpenShift" },
   { page: "docs/operations/performance.md", contains: "npm run bench", reason: "the benchmarks need an idle machine" },
 ];
