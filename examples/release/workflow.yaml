@@ -1,6 +1,6 @@
 # A release workflow that uses many features of the workflow language: typed inputs, a reusable Action, a matrix, a condition, a
 # gate that opens automatically, a job that calls another Workflow, and a job that runs even if other jobs fail. docs/concepts/workflows.md
-# describes every key.
+# explains these features.
 #
 #   npx --no -- krt local run examples/release --follow
 #   npx --no -- krt local run examples/release --follow --set dry=false --set version=2.0

@@ -100,7 +100,7 @@ test("a user who can only create actions can stop but not edit a run, and a poli
   const selector = { matchLabels: { "kubernetes.io/metadata.name": namespace.name } };
   const rules = [{ apiGroups: ["kruntimes.io"], resources: ["workflowactions"], verbs: ["create"] }];
   const role = { apiVersion: "rbac.authorization.k8s.io/v1", kind: "Role" };
-  const [rule, binding] = (await objectsOfGuide("concepts/workflow-actions.md")).filter(({ kind }) =>
+  const [rule, binding] = (await objectsOfGuide("reference/workflow-rules.md")).filter(({ kind }) =>
     kind?.startsWith("Validating"),
   );
   const objects = [
@@ -153,7 +153,8 @@ test("a user who can only create actions can stop but not edit a run, and a poli
 test("the guide's manifests are accepted, and its Roles are enough to act and read the result", async () => {
   const admin = adminClient();
   await using namespace = await testNamespace("guide");
-  const objects = await objectsOfGuide("concepts/workflow-actions.md");
+  const pages = ["concepts/workflow-actions.md", "reference/workflow-rules.md"];
+  const objects = (await Promise.all(pages.map((page) => objectsOfGuide(page)))).flat();
   expect(objects.map(({ kind = "a part" }) => kind).sort()).toEqual([
     "Role",
     "Role",

@@ -37,11 +37,12 @@ test("the guides, kubectl explain and the chart's notes warn about shared worksp
   }
 });
 
-test("every manifest in the workspaces guide appears in a tested example", async () => {
+test("every manifest in the workspaces and scheduling guides appears in a tested example", async () => {
   const files = await readdir(join(root, "examples"), { recursive: true });
   const manifests = files.filter((file) => file.endsWith(".yaml"));
   const texts = await Promise.all(manifests.map((file) => readFile(join(root, "examples", file), "utf8")));
-  const guide = await readFile(join(root, "docs/concepts/workspaces.md"), "utf8");
+  const pages = ["docs/concepts/workspaces.md", "docs/concepts/scheduling.md"];
+  const guide = (await Promise.all(pages.map((page) => readFile(join(root, page), "utf8")))).join("\n");
   const blocks = [...guide.matchAll(/^```yaml\n([\s\S]*?)^```$/gm)].map(([, block = ""]) => block);
   expect(blocks.length).toBeGreaterThan(5);
   expect(blocks.filter((block) => !texts.some((text) => text.includes(block)))).toEqual([]);

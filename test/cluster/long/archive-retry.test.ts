@@ -1,4 +1,4 @@
-/** Follows docs/concepts/archive-retry.md. The database and the bucket run on this machine, so an external cluster may not reach them. */
+/** Follows docs/concepts/archive.md. The database and the bucket run on this machine, so an external cluster may not reach them. */
 import { readFile } from "node:fs/promises";
 import { gunzipSync } from "node:zlib";
 import { expect, test } from "vitest";
@@ -28,8 +28,9 @@ const polling = { timeout: 120_000, interval: 500 };
 test.runIf(ownCluster)(
   "a run that has left the cluster keeps its log and artifact, and kubectl retries only its failed job",
   async () => {
-    const page = await readFile("docs/concepts/archive-retry.md", "utf8");
-    const [retry = "", pauseSweeps = ""] = [...page.matchAll(/```yaml\n(.*?)```/gs)].map(([, block]) => block);
+    const firstManifestOf = async (page: string) => /```yaml\n(.*?)```/s.exec(await readFile(page, "utf8"))?.[1] ?? "";
+    const retry = await firstManifestOf("docs/concepts/archive.md");
+    const pauseSweeps = await firstManifestOf("docs/reference/run-data.md");
     await using stack = new AsyncDisposableStack();
     const postgres = stack.use(await startPostgres(await nodeAddress()));
     const bucket = stack.use(await startVersitygw(await nodeAddress()));

@@ -51,7 +51,7 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
       output: "v1alpha1.logs.kruntimes.io ... True ...",
     },
     {
-      page: "docs/concepts/workflow-actions.md",
+      page: "docs/reference/workflow-rules.md",
       contains: "get clusterroles,roles",
       script: (block) =>
         `kubectl -n ${namespace} create role wildcard --verb=get '--resource=*.kruntimes.io'\n${block}`,

@@ -435,7 +435,7 @@ const archive: readonly BlockTest[] = [
     script: (block) => archivedRun("to-erase") + block,
   },
   {
-    page: "docs/concepts/archive-retry.md",
+    page: "docs/concepts/archive.md",
     contains: "metadata.uid",
     replace: { demo: "to-identify" },
     script: (block) => archivedRun("to-identify") + block,
