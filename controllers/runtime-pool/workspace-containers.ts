@@ -1,5 +1,6 @@
 /** Adds the containers that a workspace specifies to the template of its dedicated Pod. */
 import type { PodService, WorkspacePod } from "#api/kinds/persistent-workspace.ts";
+import { annotations } from "#api/labels.ts";
 import { podContainers, servicePrefix } from "#api/pod-layout.ts";
 import type { Container, PodTemplateSpec } from "#kube/builtin.ts";
 
@@ -13,7 +14,7 @@ export function withContainers(
   const loopback = aliases.find(({ ip }) => ip === "127.0.0.1");
   const hostnames = [...(loopback?.hostnames ?? []), ...services.map(({ name }) => name)];
   return {
-    ...(metadata && { metadata }),
+    ...(metadata && { metadata: withoutCloudRole(metadata, services) }),
     spec: {
       ...spec,
       containers: [
@@ -25,6 +26,16 @@ export function withContainers(
       }),
     },
   };
+}
+
+type Metadata = NonNullable<PodTemplateSpec["metadata"]>;
+
+/** EKS gives the agent's role, which can use the artifact store, to every container that the annotation does not list. */
+function withoutCloudRole(metadata: Metadata, services: readonly PodService[]): Metadata {
+  const listed = metadata.annotations?.[annotations.skipContainers];
+  if (listed === undefined) return metadata;
+  const skipped = [listed, ...services.map(({ name }) => servicePrefix + name)].filter(Boolean).join(",");
+  return { ...metadata, annotations: { ...metadata.annotations, [annotations.skipContainers]: skipped } };
 }
 
 /** The template's probes, hook and interpreter belong to the Runtime's own image. */
