@@ -41,23 +41,25 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
   ): Promise<Problem | undefined> {
     for (const one of changes) {
       if (signal.aborted) return undefined;
+      // Each isolated Pod has a dedicated ReplicaSet, and therefore a dedicated selector.
+      const isIsolated = one.kind === "create" && template.metadata?.labels?.[labels.isolation] !== undefined;
+      const own = isIsolated ? hash8(random.uuid()) : undefined;
       try {
-        await apply(runtime, template, hash, one);
+        await (one.kind === "create" ? create(runtime, template, hash, one, own) : apply(runtime, one));
       } catch (error) {
         if (isTerminating(error)) return undefined;
         if (error instanceof NameTakenError) return { reason: "NameCollision", message: error.message };
         const problem = refusal(error, "TemplateRefused", `ReplicaSet ${replicaSetName(runtime.metadata.name, hash)}`);
         if (problem === undefined) throw error;
-        return problem;
+        // With the random name, every attempt would change the Runtime's status, and so trigger the next attempt.
+        return own === undefined ? problem : { ...problem, message: problem.message.replaceAll(own, hash) };
       }
     }
     return undefined;
   }
 
-  async function apply(runtime: Runtime, template: PodTemplateSpec, hash: string, change: PoolChange): Promise<void> {
+  async function apply(runtime: Runtime, change: Exclude<PoolChange, { kind: "create" }>): Promise<void> {
     switch (change.kind) {
-      case "create":
-        return create(runtime, template, hash, change);
       case "reserve":
         return annotateSet(change.set, annotations.reservedFor, change.workspace);
       case "drain":
@@ -91,9 +93,8 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
     template: PodTemplateSpec,
     hash: string,
     { replicas, reservedFor }: Extract<PoolChange, { kind: "create" }>,
+    own: string | undefined,
   ): Promise<void> {
-    // Each isolated Pod has a dedicated ReplicaSet, and therefore a dedicated selector.
-    const own = template.metadata?.labels?.[labels.isolation] && hash8(random.uuid());
     const identity = {
       [labels.runtime]: runtime.metadata.name,
       [labels.templateHash]: hash,
