@@ -141,3 +141,18 @@ test("the runtime container gets a directory of the workspace volume as /workspa
     { name: "proxy" },
   ]);
 });
+
+test("a ReplicaSet that exceeds a quota tries again periodically, unless it has another change", () => {
+  const failure = { type: "ReplicaFailure", status: "True" as const, message: "exceeded quota: q" };
+  const status = { replicas: 0, conditions: [{ ...failure, lastTransitionTime: start }] };
+  const plan = (name: string, claims: Claim[], afterMs: number) => {
+    const sets = [{ set: { ...one(name).set, status }, isCurrent: true, pods: [] }];
+    const seen = { wanted: 1, max: 1, wasUsed: () => false, claims, sets };
+    const { changes, nextDeadlineMs } = observeIsolated(seen, Date.parse(start) + afterMs);
+    return [changes.map(({ kind }) => kind), nextDeadlineMs];
+  };
+  expect(plan("for w", [claim("w")], 4000)).toEqual([[], 6000]);
+  expect(plan("for w", [claim("w")], 10_000)).toEqual([["retry"], 10_000]);
+  expect(plan("warm", [], 10_000)).toEqual([["retry"], 10_000]);
+  expect(plan("warm", [claim("w")], 10_000)).toEqual([["reserve"], undefined]);
+});

@@ -10,7 +10,7 @@ import { annotations } from "#api/labels.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded, isDeleting, isReady, reservationOf } from "#controllers/pods.ts";
 import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
-import type { Plan, PoolChange, PoolPod } from "./observe.ts";
+import { observeQuota, type Plan, type PoolChange, type PoolPod } from "./observe.ts";
 
 /** How long a finished Pod is kept for log readers and for an assignment in flight, in milliseconds. */
 const lingerMs = 30_000;
@@ -54,6 +54,7 @@ export interface SeenIsolated {
  * - S4: Remove a Pod that has drained for long enough.
  * - S5: Reserve an unused or new Pod for each workspace, but leave Pods for the Runs that have waited longer.
  * - S6: End the reservation of a Pod that a Run took first.
+ * - S7: Make a ReplicaSet that exceeds a quota try again periodically.
  */
 export function observeIsolated({ wanted, max, wasUsed, claims = [], sets }: SeenIsolated, now: number): Plan {
   const changes: PoolChange[] = [];
@@ -101,6 +102,12 @@ export function observeIsolated({ wanted, max, wasUsed, claims = [], sets }: See
   const needed = Math.max(0, Math.min(wanted, free));
   for (const surplus of unused.slice(needed)) retire(surplus);
   for (let count = unused.length; count < needed; count++) changes.push({ kind: "create", replicas: 1 });
+  const changed = new Set(changes.flatMap((change) => ("set" in change ? [change.set] : [])));
+  for (const { set } of sets) {
+    const retry = observeQuota(changed.has(set) ? undefined : set, now);
+    changes.push(...retry.changes);
+    if (retry.nextDeadlineMs !== undefined) deadlines.push(retry.nextDeadlineMs);
+  }
   return { changes, nextDeadlineMs: deadlines.length === 0 ? undefined : Math.min(...deadlines) };
 }
 
