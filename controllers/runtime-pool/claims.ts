@@ -2,9 +2,12 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
+import { capacityOf } from "#api/runtimes.ts";
 import { parseTime } from "#api/time.ts";
 import { whyPodIsRejected } from "#api/workspace-pod.ts";
 import type { Informers } from "#controllers/informers.ts";
+import { workloadOf } from "#controllers/scheduler/workload.ts";
+import { fitsInto } from "./demand.ts";
 import type { Claim } from "./isolated.ts";
 
 const createdAt = ({ metadata }: KubeObject): number => parseTime(metadata.creationTimestamp) ?? 0;
@@ -18,9 +21,15 @@ export function claimsOf(
   runtime: Runtime,
   hasContainers: boolean,
 ): (Claim & Pick<PersistentWorkspace["spec"], "pod">)[] {
-  const waitingRuns = informers.runs.byIndex("awaitsPod", keyOf(runtime)).map(createdAt);
-  return informers.workspaces
-    .byIndex("needsPod", keyOf(runtime))
+  const workspaces = informers.workspaces.byIndex("needsPod", keyOf(runtime));
+  if (workspaces.length === 0) return [];
+  const capacity = capacityOf(runtime.spec) ?? {};
+  // A Run that fits on no Pod would never take the Pod that is left for it.
+  const waitingRuns = informers.runs
+    .byIndex("awaitsPod", keyOf(runtime))
+    .filter((run) => fitsInto(capacity, workloadOf(run, 0).requests))
+    .map(createdAt);
+  return workspaces
     .toSorted((a, b) => createdAt(a) - createdAt(b))
     .flatMap((workspace) => {
       const { uid } = workspace.metadata;
