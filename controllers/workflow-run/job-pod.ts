@@ -1,6 +1,7 @@
 /** Decides whether a job gets a dedicated Pod, and which containers that Pod has. */
 import { errorMessage } from "#api/error-message.ts";
 import type { WorkspacePod } from "#api/kinds/persistent-workspace.ts";
+import { podPorts } from "#api/pod-layout.ts";
 import { newJob } from "#machines/job.ts";
 import { memberOf } from "#workflows/values.ts";
 import { containerOf, isIsolatedOn, type JobContext } from "./job-context.ts";
@@ -35,6 +36,9 @@ export function podOf(context: JobContext, runtime: string): JobPod {
 function checkServices(services: readonly JobService[]): void {
   const owners = new Map<string, string>();
   for (const { id, container, ports } of services) {
+    const reserved = Object.values(podPorts).find((port) => ports.includes(String(port)));
+    if (reserved !== undefined)
+      throw new Error(`the service ${id} uses port ${reserved}, which is reserved for kruntimes; choose another port`);
     for (const key of new Set([`the host name ${container.name}`, ...ports.map((port) => `port ${port}`)])) {
       const other = owners.get(key);
       if (other !== undefined)

@@ -33,7 +33,8 @@ export function serviceContainers(request: StepRequest, env: readonly EnvVar[]) 
   const convert = ({ id, image, env: variables, ports, health }: Service): PodService => {
     const check = health && scriptOf(health, "sh");
     const checked = (field: string, text: string) => {
-      if (!text.includes(mark)) return text;
+      // toJSON() escapes the mark.
+      if (!text.includes(mark) && !env.some(({ name }) => text.includes(`\\u0000${name}\\`))) return text;
       throw new Error(
         `services.${id}.${field}: in an isolated job, a secret must be the whole value of a variable; move the secret into a separate variable of the service`,
       );

@@ -1,0 +1,61 @@
+import { expect, test } from "vitest";
+import type { Json, StepRequest } from "../../runner-protocol.ts";
+import { serviceContainers } from "./service-containers.ts";
+
+const secretKeyRef = { name: "workflow-secrets", key: "DB" };
+
+function convert(services: Json) {
+  const request: StepRequest = {
+    version: 1,
+    task: { phase: "setup", services },
+    contexts: { github: { head_ref: "a;id" }, inputs: {}, vars: {}, needs: {}, matrix: null, strategy: {} },
+    literal: { matrix: [], inputs: [] },
+    env: [],
+    defaults: {},
+    jobStatus: "success",
+    steps: {},
+    secrets: { DB: { variable: "SECRET_DB" } },
+    labels: [],
+  };
+  return serviceContainers(request, [{ name: "SECRET_DB", valueFrom: { secretKeyRef } }]);
+}
+
+test("only the image, the variables and the health check of a service reach its container", () => {
+  const service = {
+    image: "docker://postgres:17",
+    env: { USER: "me", PASSWORD: "${{ secrets.DB }}" },
+    ports: ["15432:5432", "53/udp"],
+    volumes: ["/:/host"],
+    options: "--privileged --user root --health-cmd 'pg_isready -q' --cap-add SYS_ADMIN",
+  };
+  expect(convert({ My_DB: service, unused: { image: "" } })).toEqual([
+    {
+      id: "My_DB",
+      ports: ["5432", "15432", "53/udp", "53/udp"],
+      container: {
+        name: "my-db",
+        image: "postgres:17",
+        env: [
+          { name: "USER", value: "me" },
+          { name: "PASSWORD", secretKeyRef },
+        ],
+        healthCommand: "pg_isready -q",
+      },
+    },
+  ]);
+});
+
+test.each<[string, Json]>([
+  ["env.URL", { image: "redis", env: { URL: "db://me:${{ secrets.DB }}@db" } }],
+  ["env.URL", { image: "redis", env: { URL: "${{ toJSON(secrets.DB) }}" } }],
+  ["image", { image: "redis:${{ secrets.DB }}" }],
+])("a secret that is only a part of %s is an error: %j", (field, db) => {
+  expect(() => convert({ db })).toThrow(`services.db.${field}: in an isolated job, a secret must be the whole value`);
+});
+
+test("secrets and values from outside reach a health check as variables, and a check without a port is delayed", () => {
+  const options = `--health-cmd "check \${{ secrets.DB }} \${{ github.head_ref }}"`;
+  const container = convert({ db: { image: "redis", options } })[0]?.container;
+  expect(container).toMatchObject({ env: [{ secretKeyRef }, { value: "a;id" }], healthDelaySeconds: 5 });
+  expect(container?.healthCommand).toMatch(/^check [^;\0]+$/);
+});
