@@ -35,12 +35,14 @@ export function createControllers(deps: ControllerDeps, settings: ControllerSett
   const informers = createInformers(deps);
   const archiver = createArchiver(deps, informers, settings.archive);
   const hasContainers = settings.pool.cluster !== undefined;
+  const workspaces = createPersistentWorkspace(deps, informers, hasContainers);
+  const pool = { ...settings.pool, hasArchive: deps.archive !== undefined };
   const all = [
-    createRuntimePool(deps, informers, { ...settings.pool, hasArchive: deps.archive !== undefined }),
+    createRuntimePool(deps, informers, pool, workspaces.onPodRefused),
     createRunRecovery(deps, informers),
     createFunctionController(deps, informers, settings.pool.cluster?.installation),
     createBatchController(deps, informers),
-    createPersistentWorkspace(deps, informers, hasContainers),
+    workspaces,
     createWorkflowRunController(deps, informers, { ...settings.workflow, hasContainers }),
     createWorkflowActionController(deps, informers, settings.actions),
     createWorkflowRestore(deps, informers),

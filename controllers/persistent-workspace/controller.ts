@@ -39,6 +39,11 @@ interface Gathered extends Seen {
   readonly cacheIsStale: boolean;
 }
 
+export interface WorkspaceController extends Controller {
+  /** Reports that the API server has rejected the ReplicaSet for a workspace's containers. No object records that. */
+  onPodRefused(runtime: string, workspaceUid: string, message: string): void;
+}
+
 /**
  * Creates the controller that binds workspaces, fences them by their Pod's UID, tracks their use, and triggers their cleanup.
  *
@@ -48,7 +53,7 @@ export function createPersistentWorkspace(
   deps: ControllerDeps,
   informers: Informers,
   hasContainers = false,
-): Controller {
+): WorkspaceController {
   const { client, clock } = deps;
   const workspaceClient = client.of(persistentWorkspaces);
   const podClient = client.of(pods);
@@ -56,6 +61,8 @@ export function createPersistentWorkspace(
   const lastUse = new LastUse();
   /** The Pod UID of each job's binding that is being written, by workspace UID. The cache does not show these yet. */
   const binding = new Map<string, string | undefined>();
+  /** The last rejection of each workspace's ReplicaSet, by workspace UID. After a restart, the pool reports it again. */
+  const refusals = new Map<string, string>();
   const controller = createController({ name: "persistent-workspace", reconcile, workers: 4, ...deps });
 
   informers.workspaces.onChange((old, next) => {
@@ -68,6 +75,7 @@ export function createPersistentWorkspace(
     else if (old !== undefined) {
       pace.forget(old.metadata.uid);
       lastUse.forget(keyOf(old));
+      refusals.delete(old.metadata.uid);
     }
   });
   informers.runs.onChange((old, next) => {
@@ -116,10 +124,20 @@ export function createPersistentWorkspace(
   function wakeClaimant(set: ReplicaSet | undefined): void {
     const uid = reservationOf(set);
     if (set === undefined || uid === undefined) return;
-    const workspace = informers.workspaces
-      .byIndex("needsPod", runtimeOf(set) ?? "")
-      .find((one) => one.metadata.uid === uid);
+    refusals.delete(uid);
+    const workspace = claimant(runtimeOf(set) ?? "", uid);
     if (workspace !== undefined) controller.enqueue(keyOf(workspace));
+  }
+
+  function claimant(runtime: string, uid: string): PersistentWorkspace | undefined {
+    return informers.workspaces.byIndex("needsPod", runtime).find((one) => one.metadata.uid === uid);
+  }
+
+  function onPodRefused(runtime: string, uid: string, message: string): void {
+    const workspace = claimant(runtime, uid);
+    if (workspace === undefined) return;
+    refusals.set(uid, message);
+    controller.enqueue(keyOf(workspace));
   }
 
   function wakeUnbound(runtime: string | undefined): void {
@@ -181,7 +199,10 @@ export function createPersistentWorkspace(
     const pod = informers.pods
       .byIndex("owner", set?.metadata.uid ?? "")
       .find((one) => !isDeleting(one) && !hasEnded(one));
-    const progress = podProgress({ workspace, runtime, hasContainers, set, pod }, clock.now());
+    const progress = podProgress(
+      { workspace, runtime, hasContainers, set, pod, refusal: refusals.get(uid) },
+      clock.now(),
+    );
     const isUsable = pod !== undefined && isReady(pod) && !isDraining(pod) && !progress.hasFailed;
     return isUsable ? { candidates: [pod], areOutdated: false, awaitsMorePods: () => false } : { progress };
   }
@@ -312,7 +333,7 @@ export function createPersistentWorkspace(
     return name === undefined ? undefined : `${metadata.namespace}/${name}`;
   };
 
-  return controller;
+  return { ...controller, onPodRefused };
 }
 
 const isCandidate = (pod: Pod) =>

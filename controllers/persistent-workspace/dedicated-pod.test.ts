@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { timestamp } from "#api/time.ts";
-import { makeReplicaSet, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
+import { makePod, makeReplicaSet, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
 import type { ContainerStatus } from "#kube/builtin.ts";
 import { podProgress, type SeenPod } from "./dedicated-pod.ts";
 
@@ -52,4 +52,22 @@ test("a workspace waits for a slot or a quota, but fails if a policy rejects its
     hasFailed: true,
     message: "Kubernetes rejected the isolated Pod: it is forbidden: violates PodSecurity",
   });
+});
+
+test.each([
+  'Internal error occurred: failed calling webhook "policy.example.com": connection refused',
+  'pods "p" is forbidden: status unknown for quota: q, resources: pods',
+  "etcdserver: request timed out",
+])("a workspace waits if the creation of its Pod fails temporarily: %s", (message) => {
+  const status = { replicas: 0, conditions: [{ type: "ReplicaFailure", status: "True" as const, message }] };
+  expect(podProgress({ ...seen, set: { ...makeReplicaSet(), status } }, start).hasFailed).toBe(false);
+});
+
+test("a ready Pod has not failed, even if pulling the image of a service took longer than the limit", () => {
+  const containerStatuses = [{ name: "runtime", image: "bash", ready: true, restartCount: 0, state: running }];
+  const after = (ready: boolean) => {
+    const pod = makePod("p", { ready });
+    return podProgress({ ...seen, pod: { ...pod, status: { ...pod.status, containerStatuses } } }, start + 600_000);
+  };
+  expect([after(true).hasFailed, after(false).hasFailed]).toEqual([false, true]);
 });

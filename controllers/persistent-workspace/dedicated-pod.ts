@@ -5,6 +5,7 @@ import { podContainers, servicePrefix } from "#api/pod-layout.ts";
 import { isolatedPodsOf } from "#api/runtimes.ts";
 import { parseTime } from "#api/time.ts";
 import { whyPodIsRejected } from "#api/workspace-pod.ts";
+import { isReady } from "#controllers/pods.ts";
 import { type ContainerStatus, conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
 
 /** How long an image may fail to be pulled, because a registry can fail briefly. */
@@ -28,13 +29,22 @@ export interface SeenPod {
   /** The ReplicaSet that is reserved for the workspace, and its Pod. */
   readonly set: ReplicaSet | undefined;
   readonly pod: Pod | undefined;
+  /** The response with which the API server has rejected the ReplicaSet. */
+  readonly refusal?: string | undefined;
 }
 
+/** A full quota, an unavailable webhook or a timeout can end without a change to the Pod. */
+const isFinal = (message: string): boolean =>
+  /forbidden|denied|invalid/i.test(message) && !/exceeded quota|unknown for quota|Internal error/.test(message);
+
 /** A Pod without the workspace's own containers never fails the workspace, because the pool replaces such a Pod. */
-export function podProgress({ workspace, runtime, hasContainers, set, pod }: SeenPod, now: number): PodProgress {
+export function podProgress(seen: SeenPod, now: number): PodProgress {
+  const { workspace, runtime, hasContainers, set, pod } = seen;
   const { pod: containers } = workspace.spec;
   const rejection = containers && whyPodIsRejected(containers, runtime, hasContainers);
   if (rejection !== undefined) return { hasFailed: true, message: rejection };
+  if (set === undefined && seen.refusal !== undefined)
+    return { hasFailed: isFinal(seen.refusal), message: `Kubernetes rejected the isolated Pod: ${seen.refusal}` };
   if (set === undefined) {
     const limit = `Runtime ${runtime.metadata.name} allows ${isolatedPodsOf(runtime.spec).max} in isolatedPods.max`;
     return { hasFailed: false, message: `waiting for an isolated Pod; ${limit}` };
@@ -42,14 +52,14 @@ export function podProgress({ workspace, runtime, hasContainers, set, pod }: See
   const refusal = conditionOf(set.status?.conditions, "ReplicaFailure");
   if (pod === undefined && refusal?.status === "True") {
     const { message = "" } = refusal;
-    const hasFailed = containers !== undefined && !message.includes("exceeded quota");
+    const hasFailed = containers !== undefined && isFinal(message);
     return { hasFailed, message: `Kubernetes rejected the isolated Pod: ${message.replace(/^pods "[^"]*" /, "it ")}` };
   }
   const placed = conditionOf(pod?.status?.conditions, "PodScheduled");
   if (placed?.status === "False")
     return { hasFailed: false, message: `the isolated Pod has no node: ${placed.message}` };
   const starting = { hasFailed: false, message: "the isolated Pod is starting" };
-  if (pod === undefined || containers === undefined) return starting;
+  if (pod === undefined || containers === undefined || isReady(pod)) return starting;
   const own = (pod.status?.containerStatuses ?? []).filter(
     ({ name, ready }) => !ready && (name.startsWith(servicePrefix) || name === podContainers.runtime),
   );

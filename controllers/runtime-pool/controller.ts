@@ -54,8 +54,17 @@ const firstPodDelayMs = 10;
 /** A pass examines every Pod of its pool, so a large pool collects its changes for longer: 1 ms for every 2 Pods. */
 const delayOf = (runtime: Runtime | undefined) => Math.floor((runtime?.status?.replicas ?? 0) / 20) * 10;
 
-/** Creates the controller that manages each Runtime's pool: its ReplicaSets, the draining of its Pods, and its status. */
-export function createRuntimePool(deps: ControllerDeps, informers: Informers, settings: PoolSettings): Controller {
+/**
+ * Creates the controller that manages each Runtime's pool: its ReplicaSets, the draining of its Pods, and its status.
+ *
+ * @param onPodRefused called when the API server rejects the ReplicaSet for the containers of a workspace
+ */
+export function createRuntimePool(
+  deps: ControllerDeps,
+  informers: Informers,
+  settings: PoolSettings,
+  onPodRefused?: (runtime: string, workspaceUid: string, message: string) => void,
+): Controller {
   const { client, clock } = deps;
   const change = poolEffects(deps, informers);
   /** The keys of isolated Pods on which a running Run was observed. */
@@ -183,8 +192,12 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
       (await changeIsolated(apart.changes.filter((one) => podFor(one) === undefined))) ??
       (await change(runtime, readerTemplate(template), readerHash, reader, signal));
     let containerProblem: Problem | undefined;
-    for (const one of identityProblem ? [] : apart.changes.filter(podFor))
-      containerProblem = (await changeIsolated([one], podFor(one))) ?? containerProblem;
+    for (const one of identityProblem ? [] : apart.changes.filter(podFor)) {
+      const refused = await changeIsolated([one], podFor(one));
+      if (refused?.reason === "TemplateRefused" && one.kind === "create")
+        onPodRefused?.(key, one.reservedFor ?? "", refused.message);
+      containerProblem = refused ?? containerProblem;
+    }
     // Busy Pods need protection even while the pool has a problem.
     const evictionProblem = await change(runtime, template, hash, eviction, signal);
     const orphans = informers.replicaSets.byIndex("runtime", key).filter((set) => isOrphanOf(runtime, set));
