@@ -18,6 +18,10 @@ export const maxInputPieces = 640;
 export const maxChunkDirectories = 1024;
 /** The limit for the files and directories in the working directory of one item. */
 export const maxItemEntries = 10_000;
+/** The limit for the paths of the files that one item keeps, because its result lists them. */
+export const maxItemPathBytes = 2 * 1024 * 1024;
+/** An agent holds the paths of a directory artifact in memory while it lists or combines them. */
+export const maxArtifactPathBytes = 16 * 1024 * 1024;
 /** An agent holds a list from an artifact in memory. */
 export const maxArtifactListBytes = 16 * 1024 * 1024;
 /** The most bytes of the items' files that one response of the Results API contains. */

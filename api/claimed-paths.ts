@@ -11,6 +11,11 @@ export class ClaimedPaths {
   /** A directory has no digest. */
   readonly #owners = new Map<string, { readonly index: number; readonly digest?: string }>();
 
+  /** The number of files and directories. */
+  get size(): number {
+    return this.#owners.size;
+  }
+
   claim(index: number, path: string, digest: string): Claim {
     const owner = this.#owners.get(path);
     if (owner !== undefined)

@@ -128,6 +128,15 @@ test("an item fails if it leaves a link or a name that artifacts do not allow", 
   expect(await contentsOf(outputDir)).toEqual({ "plain.ok": "" });
 });
 
+test("an item fails if the paths of its files are too long in total", async () => {
+  const script = `deep=$(printf '%0250d/' $(seq 14)); mkdir -p $deep; cd $deep; touch $(seq "$1")`;
+  const results = await Array.fromAsync(sdk.map([700, 2], { script, keepFiles: true, parallelism: 1 }));
+  expect(results.map(({ error, files }) => error?.message ?? files?.length)).toEqual([
+    expect.stringContaining("longer than 2 MiB in total"),
+    2,
+  ]);
+});
+
 test("files that conflict are all kept and reported, and a local link is never followed", async () => {
   const [output, elsewhere] = [await folder(), await folder()];
   await symlink(elsewhere, join(output, "link"));

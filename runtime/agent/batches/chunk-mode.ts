@@ -85,7 +85,8 @@ async function runChunk(
   const artifact = spec.items?.artifact;
   try {
     if (artifact !== undefined) {
-      attempt.chunk = { ...noItems, listed: await needingStore((opened) => listArtifact(opened, artifact)) };
+      const listed = await needingStore((opened) => listArtifact(opened, artifact, deps.artifactLimits.tree));
+      attempt.chunk = { ...noItems, listed };
       return { type: "EXIT", exitCode: 0 };
     }
     if (spec.combine !== undefined) {

@@ -1,6 +1,7 @@
 /** Stores the results and the files of all items of a Batch as two ordinary artifacts. */
 import { createHash } from "node:crypto";
 import { constants, createGzip } from "node:zlib";
+import { maxArtifactPathBytes } from "#api/batch-limits.ts";
 import { batchEntry } from "#api/batches.ts";
 import { ClaimedPaths } from "#api/claimed-paths.ts";
 import type { ItemFile, ItemResult } from "#api/gateway/batches.ts";
@@ -17,6 +18,7 @@ import { filesTarget } from "#stores/batch-results.ts";
 import { ArtifactInvalidError, type ArtifactStore, type OpenedArtifact } from "#stores/port.ts";
 import { through } from "#stores/streams.ts";
 import { joined } from "./item-directories.ts";
+import { PathBudget } from "./path-budget.ts";
 import { readResults } from "./read-results.ts";
 
 export interface CombineRequest extends Pick<ChunkSpec, "number" | "attempt">, NonNullable<ChunkSpec["combine"]> {
@@ -58,7 +60,8 @@ async function* pages(store: ArtifactStore, request: CombineRequest): AsyncGener
 }
 
 async function* archive(store: ArtifactStore, request: CombineRequest): AsyncGenerator<Uint8Array> {
-  const [paths, guard] = [new ClaimedPaths(), new Guard(request.limits.tree)];
+  const { tree } = request.limits;
+  const [paths, guard, budget] = [new ClaimedPaths(), new Guard(tree), new PathBudget(maxArtifactPathBytes)];
   await using reader = new KeptFileReader(store, request.batchUid);
   for await (const page of pages(store, request)) {
     for (const line of page.toString().split("\n").slice(0, -1)) {
@@ -72,6 +75,13 @@ async function* archive(store: ArtifactStore, request: CombineRequest): AsyncGen
             `"${path}" of item ${index} conflicts with a file of item ${claim.index}; give the files of each item different names, for example with $KRUNTIME_INDEX`,
           );
         }
+        // The archive has no entries for directories, so the guard does not count them.
+        if (paths.size > tree.entries) {
+          throw new ArtifactInvalidError(
+            `the items have written more than ${tree.entries} files and directories; pack the files of each item into an archive`,
+          );
+        }
+        budget.take(path);
         const entry = { path, type: "File", mode: executable ? 0o755 : 0o644 } as const;
         guard.admit({ ...entry, sizeBytes });
         yield tarHeader({ ...entry, size: sizeBytes, modifiedAt: request.clock.now() });

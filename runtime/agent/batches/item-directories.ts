@@ -1,6 +1,6 @@
 /** Gives each item a separate working directory with its input file, and stores the files that the item leaves there. */
 import { createHash } from "node:crypto";
-import { maxItemEntries } from "#api/batch-limits.ts";
+import { maxItemEntries, maxItemPathBytes } from "#api/batch-limits.ts";
 import type { ItemFile } from "#api/gateway/batches.ts";
 import type { UploadRef } from "#api/upload-api.ts";
 import type { Files } from "#files/port.ts";
@@ -14,6 +14,7 @@ import { filesTarget } from "#stores/batch-results.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
 import { ItemList } from "./item-list.ts";
 import { failure, type ItemEnd } from "./item-result.ts";
+import { PathBudget } from "./path-budget.ts";
 
 export interface DirectoriesContext {
   readonly files: Files;
@@ -26,8 +27,8 @@ export interface DirectoriesContext {
   withStore<T>(transfer: (store: ArtifactStore) => Promise<T>): Promise<T>;
 }
 
-/** A segment takes no more items when it lists this many files, which limits the agent's memory. */
-const fullEntries = 50_000;
+/** A segment takes no more items when its lists of files have this size, which limits the agent's memory. */
+const fullListBytes = 8 * 1024 * 1024;
 /** Small files are joined into writes of this size. */
 const writeBytes = 256 * 1024;
 
@@ -132,15 +133,17 @@ export class ItemDirectories {
   async *#contentsOf(indexes: readonly number[], segment: number, ends: ItemEnd[]): AsyncGenerator<Uint8Array> {
     const { files, root, limits, reveals } = this.#context;
     const [itemLimits, what] = [{ ...limits, entries: maxItemEntries }, "the item's directory"];
-    let [position, entries] = [0, 0];
+    let [position, listBytes] = [0, 0];
     for (const index of indexes) {
-      if (position >= limits.bytes || entries >= fullEntries) return;
+      if (position >= limits.bytes || listBytes >= fullListBytes) return;
       const kept: ItemFile[] = [];
+      const budget = new PathBudget(maxItemPathBytes);
       try {
         for await (const entry of walkTree(files, `${root}/${index}`, itemLimits, what)) {
           const { path, type, info } = entry;
           if (type === "Directory" || this.#isUnchangedInput(index, entry)) continue;
           if (reveals(path)) throw new ArtifactInvalidError("the name of a file contains the value of a Secret");
+          budget.take(path);
           const [offset, hash] = [position, createHash("sha256")];
           for await (const bytes of readFile(files, `${root}/${index}/${path}`, what, info.sizeBytes)) {
             hash.update(bytes);
@@ -151,7 +154,7 @@ export class ItemDirectories {
           const digest = `sha256:${hash.digest("hex")}`;
           kept.push({ path, sizeBytes: position - offset, digest, ...executable, segment, offset });
         }
-        entries += kept.length;
+        listBytes += Buffer.byteLength(JSON.stringify(kept));
         ends.push(kept.length > 0 ? { files: kept } : {});
       } catch (error) {
         if (!(error instanceof ArtifactInvalidError)) throw error;

@@ -1,31 +1,33 @@
 /** Turns an artifact into a stored list of items, because the controller cannot read the store. */
 import { createHash } from "node:crypto";
-import { maxArtifactListBytes, maxItemBytes, maxItems } from "#api/batch-limits.ts";
+import { maxArtifactListBytes, maxArtifactPathBytes, maxItemBytes, maxItems } from "#api/batch-limits.ts";
 import { listOfText } from "#api/item-text.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Items, ListedItems } from "#api/kinds/chunk.ts";
 import { maxUploadBytes, type UploadRef } from "#api/upload-api.ts";
 import { readAll } from "#files/bytes.ts";
 import { decodeText } from "#kube/text-file.ts";
-import { showBytes } from "#runtime/artifacts/limits.ts";
+import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
 import { readTarGz } from "#runtime/artifacts/read-tar.ts";
+import { Guard } from "#runtime/artifacts/unpack.ts";
 import { InputPacker } from "#stores/batch-inputs.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
 import { only } from "#stores/streams.ts";
 import { uploadTarget } from "#stores/uploads.ts";
+import { PathBudget } from "./path-budget.ts";
 
 interface List extends Pick<Items, "format" | "contents"> {
   readonly list: Buffer;
 }
 
 /** @throws ArtifactInvalidError if the artifact is not a valid list; the errors of the store */
-export async function listArtifact(store: ArtifactStore, ref: ArtifactRef): Promise<ListedItems> {
+export async function listArtifact(store: ArtifactStore, ref: ArtifactRef, limits: TreeLimits): Promise<ListedItems> {
   async function put(bytes: Buffer): Promise<UploadRef> {
     const digest = `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
     await store.put(uploadTarget(store, digest), only(bytes), { maxBytes: maxUploadBytes });
     return { digest, sizeBytes: bytes.length };
   }
-  const { list, ...rest } = await (ref.type === "File" ? linesIn(store, ref) : filesIn(read(store, ref), put));
+  const { list, ...rest } = await (ref.type === "File" ? linesIn(store, ref) : filesIn(read(store, ref), limits, put));
   let completions = 0;
   for (let start = 0, end = list.indexOf(0x0a); end >= 0; start = end + 1, end = list.indexOf(0x0a, start)) {
     if (end - start > maxItemBytes) {
@@ -50,12 +52,17 @@ async function linesIn(store: ArtifactStore, ref: ArtifactRef): Promise<List> {
   return { list: Buffer.from(found.lines), format: found.format };
 }
 
-/** The paths are checked when the files are staged. */
-async function filesIn(archive: AsyncIterable<Uint8Array>, put: (piece: Buffer) => Promise<UploadRef>): Promise<List> {
-  const packer = new InputPacker(put);
-  await readTarGz(archive, async ({ path, type, mode, modifiedAt = 0 }, content) => {
+async function filesIn(
+  archive: AsyncIterable<Uint8Array>,
+  limits: TreeLimits,
+  put: (piece: Buffer) => Promise<UploadRef>,
+): Promise<List> {
+  const [packer, guard, budget] = [new InputPacker(put), new Guard(limits), new PathBudget(maxArtifactPathBytes)];
+  await readTarGz(archive, async (entry, content) => {
+    const { path, type, mode, modifiedAt = 0 } = entry;
+    guard.admit(entry);
     if (type === "Directory") return;
-    if (type !== "File") throw new ArtifactInvalidError(`"${path}" is not a regular file`);
+    budget.take(path);
     await packer.add(
       { path, modifiedSeconds: Math.floor(modifiedAt / 1000), isExecutable: (mode & 0o111) !== 0 },
       content,

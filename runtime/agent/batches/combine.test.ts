@@ -1,0 +1,48 @@
+/** The names of files come from user code, so the agent must not hold any number of them. */
+import { createHash } from "node:crypto";
+import { gzipSync } from "node:zlib";
+import { expect, test } from "vitest";
+import { packIndexes } from "#api/packed-indexes.ts";
+import { tarHeader } from "#files/tar-header.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
+import { putSegment } from "#stores/batch-results.ts";
+import { only } from "#stores/streams.ts";
+import { createMemoryStore } from "#stores/testing/memory-store.ts";
+import { combine } from "./combine.ts";
+import { listArtifact } from "./list-artifact.ts";
+
+const newStore = () =>
+  createMemoryStore({ owner: { clusterUid: "c", namespace: "n" }, random: seededRandom(1), now: () => 0 });
+
+const limits = { ...defaultArtifactLimits, tree: { ...defaultArtifactLimits.tree, entries: 5000 } };
+const pathsOf = (length: number, path: (index: number) => string) => Array.from({ length }, (_, index) => path(index));
+const longPaths = pathsOf(4500, (index) => `${"d".repeat(250)}/`.repeat(16) + index);
+
+test.each([
+  ["long paths", longPaths, "longer than 16 MiB in total"],
+  ["many directories", pathsOf(100, (index) => `${index}/${"d/".repeat(90)}f`), "more than 5000 files and directories"],
+])("combining rejects files with %s", async (_, paths, message) => {
+  const store = newStore();
+  const digest = `sha256:${createHash("sha256").digest("hex")}`;
+  const files = paths.map((path) => ({ path, sizeBytes: 0, digest, segment: 0, offset: 0 }));
+  const lines = Buffer.from(`${JSON.stringify({ index: 0, files })}\n`);
+  await putSegment(store, "uid", 0, { attempt: 1, succeeded: [0, 1], failed: [], lines });
+  const ledger = { completions: 1, failed: "", segments: packIndexes([0, 1]) };
+  const request = { ...ledger, batchUid: "uid", number: 1, attempt: 1, limits, clock: new VirtualClock() };
+  await expect(combine(store, request)).rejects.toThrow(message);
+});
+
+test.each([
+  ["long paths", longPaths, "longer than 16 MiB in total"],
+  ["many files", pathsOf(5001, String), "more than 5000 entries"],
+])("listing rejects a directory artifact with %s", async (_, paths, message) => {
+  const store = newStore();
+  const headers = paths.map((path) => tarHeader({ path, type: "File", mode: 0o644, size: 0, modifiedAt: 0 }));
+  const archive = gzipSync(Buffer.concat([...headers, Buffer.alloc(1024)]), { level: 1 });
+  const stored = await store.put({ runUid: "uid", name: "items" }, only(archive), { maxBytes: archive.length });
+  const details = { contentType: "application/gzip", createdAt: "2026-01-01T00:00:00Z" };
+  const ref = { name: "items", driver: store.driver, type: "Directory", ...stored, ...details } as const;
+  await expect(listArtifact(store, ref, limits.tree)).rejects.toThrow(message);
+});
