@@ -5,6 +5,8 @@ import {
   awaitRollout,
   deleteFunction,
   findFunction,
+  findRun,
+  removeFunction,
   removeFunctionRun,
   rollbackFunction,
   scaleFunction,
@@ -114,14 +116,22 @@ const addRollback: AddCommand = (parent, env, end) => {
   ]);
 };
 
-async function removeRun(name: string, cluster: ClusterContext): Promise<void> {
-  if (!(await removeFunctionRun(name, cluster, cluster.env.interrupted))) await remove(name, cluster);
+async function removeRun(name: string, cluster: ClusterContext, uid?: string): Promise<void> {
+  if (uid !== undefined && (await findRun(name, cluster))?.metadata.uid !== uid) return;
+  const wasRemoved = await removeFunctionRun(name, cluster, cluster.env.interrupted);
+  if (!wasRemoved && uid === undefined) await remove(name, cluster);
 }
 
 /** Deletes the Function and the function Run of this name, and waits until their calls have finished. */
-async function remove(name: string, cluster: ClusterContext): Promise<void> {
+async function remove(name: string, cluster: ClusterContext, uid?: string): Promise<void> {
   const { client, namespace, env } = cluster;
-  if ((await findFunction(name, cluster)) === undefined) {
+  const found = await findFunction(name, cluster);
+  // The filter has not selected the Run, which still serves the calls if the Function has failed to replace it.
+  if (uid !== undefined) {
+    if (found?.metadata.uid === uid) await removeFunction(found, cluster, env.interrupted);
+    return;
+  }
+  if (found === undefined) {
     const run = await orNothing(client.of(runs).get({ name, namespace }));
     if (run !== undefined && !isFunction(run)) {
       const advice = `To delete it, run \`${env.invokedAs} delete ${name}\`.`;

@@ -25,7 +25,7 @@ export const remove: RunVerb = (request, env) => {
     return forEachTarget(targets, cluster, async (target) => {
       const { kind, name } = target;
       await rejectAmbiguous(target, cluster);
-      await (kind.remove ? kind.remove(name, cluster) : deleteObject(target, cluster));
+      await (kind.remove ? kind.remove(name, cluster, target.uid) : deleteObject(target, cluster));
       env.out.write(`${kind.title} ${name} deleted\n`);
       return undefined;
     });

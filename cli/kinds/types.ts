@@ -43,8 +43,8 @@ export interface CliKind extends KindName {
   readonly twin?: ResourceType<KubeObject>;
   /** Replaces the table of `get`. */
   show?(object: KubeObject, flags: VerbFlags, cluster: ClusterContext): Promise<void>;
-  /** Replaces the plain request of `delete`. */
-  remove?(name: string, cluster: ClusterContext): Promise<void>;
+  /** Replaces the plain request of `delete`. If a filter selected the object, `uid` is set, and nothing else may be deleted. */
+  remove?(name: string, cluster: ClusterContext, uid?: string): Promise<void>;
 }
 
 export interface FilterFlags {

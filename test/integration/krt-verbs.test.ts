@@ -238,6 +238,20 @@ test("a function that is a single Run has the verbs of a Function", async () => 
   expect(await exists(resources.runs, "single")).toBe(false);
 });
 
+test("a filter that selects a failed Function does not delete the Run that still serves its calls", async () => {
+  await output(`function deploy ${handler} --name moving --idle-timeout 1h`);
+  const template = {
+    spec: {
+      runtime: "bash",
+      source: { inline: "exit 1", inlinePath: "script.sh" },
+      mode: { function: { handler: "script.handle" } },
+    },
+  };
+  await create(resources.functions, "moving", { template });
+  expect(await output("function delete -l test=moving")).toBe("Function moving deleted\n");
+  expect([await exists(resources.functions, "moving"), await exists(resources.runs, "moving")]).toEqual([false, true]);
+});
+
 test("--label applies to the runs in a file, and adds to the labels of a deployed Function", async () => {
   const file = join(cluster.directory, "run.json");
   const typeMeta = { apiVersion: "kruntimes.io/v1alpha1", kind: "WorkflowRun" };
