@@ -5,6 +5,7 @@ import { StatusError } from "#kube/transport.ts";
 import { IncompleteAnswerError } from "#sdk/functions/answer-body.ts";
 import { type CallTarget, callFunction } from "#sdk/functions/functions.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
+import { printable } from "#sdk/text.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { type AddCommand, withExamples } from "../commands/command.ts";
@@ -109,7 +110,8 @@ async function call(
     if (answer.code >= 300) {
       const isUnrouted = http === undefined && (answer.code === 404 || answer.code === 405);
       const advice = isUnrouted ? " To choose a route of a web application, set --path." : "";
-      env.err.write(`Function ${name} responded with HTTP status ${answer.code}.${advice}\n`);
+      const redirect = answer.code < 400 && answer.location ? ` It redirects to ${printable(answer.location)}` : "";
+      env.err.write(`Function ${name} responded with HTTP status ${answer.code}.${advice}${redirect}\n`);
     }
     return answer.code < 400 ? exitCodes.succeeded : exitCodes.failed;
   } catch (error) {

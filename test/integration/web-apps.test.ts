@@ -165,6 +165,7 @@ test("FastAPI's documentation refers to the function's route", async () => {
 test("Express sends a file, and a redirect to a literal path stays in the application", async () => {
   expect((await ask("express", "/file")).text).toBe(await readFile(join(apps, "express/app.cjs"), "utf8"));
   expect((await ask("express", "/literal")).headers.location).toBe(`${prefixOf("express")}/login`);
+  expect((await krt("call", "express", "--path", "/literal")).err).toMatch(/302\. It redirects to \S+\/http\/login\n/);
 });
 
 test("a WebSocket handshake is rejected with advice", async () => {

@@ -1,5 +1,6 @@
 /** Function calls, which the CLI, the SDK and the console share. */
 
+import { locationHeader } from "#api/function-api.ts";
 import { framingHeader, framingVersion } from "#api/function-stream.ts";
 import { callIdHeader, callPath } from "#api/gateway-api.ts";
 import type { GatewayAnswer, GatewayRequest } from "#sdk/gateway/gateway.ts";
@@ -37,6 +38,8 @@ export interface CallAnswer {
   /** The HTTP status, which is 200 unless the handler sets it. */
   readonly code: number;
   readonly contentType: string;
+  /** The target of a redirect. */
+  readonly location?: string | undefined;
   /** The streamed body, which can be read only once. Reading throws a StatusError if the function fails after its first item. */
   readonly body: AsyncIterable<Uint8Array>;
 }
@@ -66,5 +69,6 @@ export async function callFunction(
   };
   const answer = await route.send(request, target);
   const body = answerBody(name, answer, signal);
-  return { code: answer.code, contentType: String(answer.headers["content-type"] ?? ""), body };
+  const location = (answer.headers.location ?? answer.headers[locationHeader])?.toString();
+  return { code: answer.code, contentType: String(answer.headers["content-type"] ?? ""), location, body };
 }
