@@ -1,7 +1,10 @@
+import { isFromArchive } from "#api/archive-api.ts";
 import { errorMessage } from "#api/error-message.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { workflowRuns } from "#api/resources.ts";
 import { fromStart } from "#sdk/logs/logs.ts";
 import { printable } from "#sdk/text.ts";
-import { failuresOf } from "#sdk/workflows/failures.ts";
+import { failuresOf, hasFailed } from "#sdk/workflows/failures.ts";
 import type { WholeRun } from "#sdk/workflows/watch-run.ts";
 import { batchOfFailure, readErrorLines } from "../batches/errors.ts";
 import { Tails } from "../progress/tails.ts";
@@ -40,5 +43,20 @@ export async function readFailureLines({ run, used }: WholeRun, cluster: Cluster
     err.write(`Warning: some errors may be missing, because the log of a failed step could not be read: ${cause}\n`);
   }
   const itemLines = await Promise.all(ofItems);
-  return failures.flatMap((failure, at) => [...workflowFailureLines(failure, tails), ...(itemLines[at] ?? [])]);
+  return [
+    ...failures.flatMap((failure, at) => [...workflowFailureLines(failure, tails), ...(itemLines[at] ?? [])]),
+    ...failedItemsAdvice(run, cluster),
+  ];
+}
+
+/** A plain Retry runs all items again. An archived run has no Batch to continue, and a called run cannot be retried. */
+function failedItemsAdvice(run: WorkflowRun, { env, namespace }: ClusterContext): string[] {
+  const { metadata, status } = run;
+  const isCalled = metadata.ownerReferences?.some(({ kind }) => kind === workflowRuns.kind);
+  const hasFailedItems = Object.values(status?.jobs ?? {}).some(
+    (job) => job.batchName !== undefined && hasFailed(job) && Number(job.outputs?.failed) > 0,
+  );
+  if (status?.phase !== "Failed" || !hasFailedItems || isCalled || isFromArchive(run)) return [];
+  const command = `${env.invokedAs} workflow retry ${metadata.name} -n ${namespace} --failed-items`;
+  return [`To run only the failed items again, use \`${command}\`.`];
 }

@@ -106,6 +106,10 @@ test("a Retry of the failed items keeps the other results, unless the list runs 
   const first = await run("again", jobsOf("seq 5 > items", script, `${printed}; cat files/*`));
   expect(first.each).toMatchObject({ phase: "Failed", outputs: { failed: "2" } });
 
+  const advice = "krt workflow retry again -n default --failed-items";
+  expect((await krt("workflow", "get", "again")).out).toContain(advice);
+  expect((await krt("batch", "retry", first.each?.batchName ?? "")).err).toContain(advice);
+
   const second = await retry(2, "4\n", "--failed-items");
   expect(second.out).toContain("only the failed items run in: each");
   expect(second.jobs.each).toMatchObject({

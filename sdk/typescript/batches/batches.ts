@@ -38,7 +38,8 @@ export async function retryBatch(name: string, context: Context): Promise<Batch>
   const { phase = "Pending", attempt = 0 } = status ?? {};
   const workflowRun = metadata.labels?.[labels.workflowRun];
   if (workflowRun !== undefined) {
-    const message = `Batch ${name} is a job of WorkflowRun ${workflowRun}; retry the WorkflowRun instead`;
+    const command = `krt workflow retry ${workflowRun} -n ${context.namespace} --failed-items`;
+    const message = `Batch ${name} is a job of WorkflowRun ${workflowRun}; retry the WorkflowRun instead, with \`${command}\``;
     throw new StatusError(failure(409, "Conflict", message));
   }
   if (phase !== "Failed" && phase !== "Cancelled") {
