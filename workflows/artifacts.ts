@@ -7,7 +7,7 @@ import { storeDescriptors } from "#stores/descriptors.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";
 import { listOf } from "./field-error.ts";
 import { instanceKey } from "./matrix.ts";
-import { type JobPlan, runsOnOf, stepsOf } from "./plan.ts";
+import { chainOf, type JobPlan, runsOnOf, stepsOf } from "./plan.ts";
 import { type ArtifactReference, checkArtifactName, fitsPattern } from "./references.ts";
 import { memberOf } from "./values.ts";
 
@@ -161,7 +161,8 @@ export function checkStores(
   const producers = new Set(stepsOf(job).flatMap((step) => step.artifacts.map((artifact) => artifact.job)));
   for (const id of producers) {
     const from = jobs.get(id);
-    const producer = from && runtimeOf(runsOnOf(from));
+    // A job with a container may have run on either of two Runtimes, so only its artifacts show the store.
+    const producer = from && !chainOf(from)?.host ? runtimeOf(runsOnOf(from)) : undefined;
     const mismatch = producer && storeMismatch(producer, consumer);
     if (mismatch === undefined) continue;
     const message = `job "${job.id}" needs artifacts from job "${id}", but ${mismatch}`;
