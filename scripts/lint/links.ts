@@ -19,7 +19,7 @@ type Resolver = (path: string, hash: string) => string | undefined;
 
 /** `files` has the contents of every file in the repository, by path. */
 export function checkLinks(files: ReadonlyMap<string, string>): Finding[] {
-  const pages = new Map([...files].flatMap(([file, text]) => (file.endsWith(".md") ? [[file, parse(text)]] : [])));
+  const pages = new Map([...files].flatMap(([file, text]) => (file.endsWith(".md") ? [[file, parsePage(text)]] : [])));
   const folders = new Set([...files.keys()].flatMap(parents));
   const problem: Resolver = (path, hash) => {
     if (!files.has(path) && !folders.has(path)) return `${path} does not exist`;
@@ -33,12 +33,18 @@ export function checkLinks(files: ReadonlyMap<string, string>): Finding[] {
   ]);
 }
 
+/** The path from the root of the repository and the `#anchor` that a link in `file` leads to. A URL has neither. */
+export function resolveLink(file: string, link: string): { path: string; hash: string } | undefined {
+  if (/^([a-z][a-z0-9+.-]*:|\/\/)/i.test(link)) return undefined;
+  const [, target = "", hash = ""] = /^([^?#]*)[^#]*(.*)$/.exec(link)?.map(decode) ?? [];
+  const base = target.startsWith("/") ? "." : posix.dirname(file);
+  return { path: target === "" ? file : posix.join(base, target).replace(/\/$/, ""), hash };
+}
+
 function brokenLinks(file: string, text: string, links: readonly string[], problem: Resolver): Finding[] {
   return [...new Set(links)].flatMap((link) => {
-    if (/^([a-z][a-z0-9+.-]*:|\/\/)/i.test(link)) return [];
-    const [, target = "", hash = ""] = /^([^?#]*)[^#]*(.*)$/.exec(link)?.map(decode) ?? [];
-    const base = target.startsWith("/") ? "." : posix.dirname(file);
-    const reason = problem(target === "" ? file : posix.join(base, target).replace(/\/$/, ""), hash);
+    const target = resolveLink(file, link);
+    const reason = target && problem(target.path, target.hash);
     if (reason === undefined) return [];
     const inline = text.indexOf(`(${link})`);
     const line = lineAt(text, inline === -1 ? text.indexOf(link) : inline);
@@ -64,7 +70,7 @@ function brokenMentions(file: string, text: string, folders: ReadonlySet<string>
   });
 }
 
-function parse(markdown: string): Page {
+export function parsePage(markdown: string): Page {
   const links: string[] = [];
   const anchors = new Set<string>();
   marked.walkTokens(marked.lexer(markdown), (token) => {
@@ -85,7 +91,7 @@ function parse(markdown: string): Page {
   return { links, anchors };
 }
 
-function plainText(tokens: readonly Token[]): string {
+export function plainText(tokens: readonly Token[]): string {
   const text = (token: Token): string => {
     if ("tokens" in token && token.tokens !== undefined) return plainText(token.tokens);
     if (token.type === "codespan") return token.text;
