@@ -10,6 +10,7 @@ import { generatedProtoFiles } from "./generate-proto.ts";
 import { renderPythonClient } from "./generate-python-client.ts";
 import { renderPythonModels } from "./generate-python-models.ts";
 import { renderReference } from "./generate-reference.ts";
+import { renderVersions } from "./generate-versions.ts";
 import { renderWorkerPrograms } from "./generate-worker-programs.ts";
 import { renderAll as renderStatecharts } from "./statecharts.ts";
 
@@ -31,6 +32,7 @@ const generators: readonly Generator[] = [
   { render: generatedProtoFiles, folders: ["runtime/proto/gen"] },
   { render: renderPythonClient, folders: [] },
   { render: renderPythonModels, folders: [] },
+  { render: renderVersions, folders: [] },
   { render: renderWorkerPrograms, folders: ["runtime/agent/handlers/gen"] },
 ];
 

@@ -1,6 +1,6 @@
 /**
- * `npm run release -- [--image NAME=FILE]... [--builder URI]` writes the release files to `dist/release`: the package, the
- * charts, a bill of materials for each of them and for each image, and their provenance. It needs no network access.
+ * `npm run release -- [--image NAME=FILE]... [--builder URI]` writes the release files to `dist/release`: the npm package,
+ * the Python wheel, the charts, the bills of materials and the provenance. Its only download is the build backend for the wheel.
  */
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -14,6 +14,7 @@ import { packChart } from "./release/chart.ts";
 import { imageSbom, isPackageMetadata } from "./release/image-sbom.ts";
 import { readOciImage } from "./release/oci-image.ts";
 import { provenance, type Resource } from "./release/provenance.ts";
+import { buildWheel } from "./release/wheel.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
@@ -32,6 +33,7 @@ export async function release({ directory, images, builder }: ReleaseOptions): P
   const scratch = await mkdtemp(join(tmpdir(), "release-"));
   try {
     await run("npm", "pack", "--silent", "--pack-destination", directory);
+    await buildWheel(root, join(scratch, "python.wheel"), directory);
     const { version } = JSON.parse(await readFile(join(root, "package.json"), "utf8")) as { readonly version: string };
     const bill = (name: string, sbom: Sbom) =>
       writeFile(join(directory, `${name}.cdx.json`), `${JSON.stringify(sbom, null, 1)}\n`);

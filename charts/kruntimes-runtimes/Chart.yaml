@@ -2,7 +2,8 @@ apiVersion: v2
 name: kruntimes-runtimes
 description: Ready-made Runtimes for Bash, Python and Node.js, and an artifact store. Install this chart in each namespace that executes Runs.
 type: application
-version: 0.1.0
-appVersion: 0.1.0
+# `npm run generate` copies both versions from package.json.
+version: 0.2.0
+appVersion: 0.2.0
 kubeVersion: ">=1.32.0-0"
 keywords: [workflow, jobs, ci, batch]

@@ -2,8 +2,9 @@ apiVersion: v2
 name: kruntimes
 description: Runs scripts, workflows, sandboxes and functions on warm Pods. Install this chart once per cluster.
 type: application
-version: 0.1.0
-appVersion: 0.1.0
+# `npm run generate` copies both versions from package.json.
+version: 0.2.0
+appVersion: 0.2.0
 # Required for native sidecars, selectable fields on custom resources, and Pod identity in bound tokens.
 kubeVersion: ">=1.32.0-0"
 keywords: [workflow, jobs, ci, batch]
