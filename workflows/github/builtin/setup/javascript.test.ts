@@ -41,6 +41,9 @@ test("node-gyp finds the headers of the downloaded Node.js, unless the job has c
   for (const version of ["26", "26.1"]) await job.uses(setupNode, { "node-version": version });
   const read = 'cd "$npm_package_config_node_gyp_devdir/26.1.0"; echo $(<installVersion) $(<include/node/node.h)';
   expect(job.run(read)).toBe("11 the header");
+  expect(job.env).not.toHaveProperty("npm_config_devdir");
+  await job.write({ "pnpm-lock.yaml": "" }).uses(setupNode, { "node-version": "26" });
+  expect(job.run(read.replace("npm_package_config_node_gyp", "npm_config"))).toBe("11 the header");
 
   const other = registry.job(machine, { npm_config_devdir: "/headers" });
   await other.uses(setupNode, { "node-version": "26" });
