@@ -1,5 +1,5 @@
 /**
- * Converts a user's values to and from JSON without losing data silently. docs/concepts/handlers.md lists the conversions.
+ * Converts a user's values to and from JSON without losing data silently. docs/reference/function-behavior.md lists the conversions.
  *
  * Handler workers run this file too, on the Node.js of the Runtime's image. It must have no imports, and must work on Node.js 18.
  */

@@ -190,13 +190,13 @@ const functions: readonly BlockTest[] = [
     { contains: "new Response", file: "response.mjs", output: '{"path":...}' },
     { contains: "yield", file: "stream.py", output: '{"n":0}\n{"n":1}\n{"n":2}' },
   ].map(({ contains, file, output }) => ({
-    page: "docs/concepts/functions.md",
+    page: "docs/concepts/handlers.md",
     contains,
     output,
     script: (block: string) => `${deployAndCall(file)(block)}\nkrt function delete ${file.split(".")[0]}`,
   })),
   {
-    page: "docs/concepts/functions.md",
+    page: "docs/concepts/handlers.md",
     contains: "asyncio.run",
     replace: { '"redis", 6379': '"127.0.0.1", PORT' },
     script: (block) => {
@@ -350,7 +350,7 @@ const commandLine: readonly BlockTest[] = [
   { page: "README.md", contains: "krt local up", replace: { "npx --no -- ": "" } },
   { page: "README.md", contains: "submitTask", script: program, output: "computing\nthe answer is 42" },
   { page: "docs/concepts/batches.md", contains: "item {}", output: "item 1\nitem 2\nitem 3" },
-  { page: "docs/concepts/batches.md", contains: "--expand", output: "1: photos/small-cat.png" },
+  { page: "docs/reference/batch-behavior.md", contains: "--expand", output: "1: photos/small-cat.png" },
   {
     page: "docs/concepts/handlers.md",
     contains: "tr a-z",

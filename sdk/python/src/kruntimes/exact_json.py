@@ -1,4 +1,4 @@
-"""Converts a user's values to and from JSON without losing data silently. docs/concepts/handlers.md lists the conversions.
+"""Converts a user's values to and from JSON without losing data silently. docs/reference/function-behavior.md lists the conversions.
 
 Handler workers run this file too, on the Python of the Runtime's image. It must import only the standard library.
 """

@@ -1,4 +1,4 @@
-"""Frames of a streamed response, which let a function report a failure after its first item. See docs/concepts/functions.md."""
+"""Frames of a streamed response, which let a function report a late failure. See docs/reference/function-behavior.md."""
 
 from __future__ import annotations
 
