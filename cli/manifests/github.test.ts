@@ -100,6 +100,17 @@ test.each([
   expect(lines).toEqual(expected.map((line) => expect.stringMatching(line)));
 });
 
+test.each([
+  [[], [/not in the image debian/, /needs a Docker engine/]],
+  [["--isolated"], [/needs a Docker engine/]],
+])("lint %j reports what will not work on a cluster", async (flags, expected) => {
+  const text = "on: push\njobs: {a: {runs-on: ubuntu-latest, container: debian, steps: [{run: docker build .}]}}";
+  const { env, out } = fakeEnvironment(fakeFiles({ "ci.yml": text }));
+  await runCommand(["workflow", "lint", "ci.yml", ...flags], env);
+  const lines = out.text.split("\n").filter((line) => line.startsWith("ci.yml"));
+  expect(lines).toEqual(expected.map((line) => expect.stringMatching(line)));
+});
+
 const job = { "runs-on": "ubuntu-latest", steps: [{ run: "true" }] };
 const calling = (uses: string, on = "push") => stringify({ on, jobs: { call: { uses } } });
 const callable = (id: string) => stringify({ on: "workflow_call", jobs: { [id]: job } });

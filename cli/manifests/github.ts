@@ -183,6 +183,7 @@ class Reader {
       path,
       origin,
       onlyJobs,
+      checksCluster: target.kind === "lint",
       isolated: this.#reading.options.isolated,
       settings: tree.settings,
       // GitHub does not run the schedule of another repository's workflow for this repository.

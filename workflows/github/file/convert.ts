@@ -44,6 +44,8 @@ export interface ConvertOptions extends ActionSources {
   readonly onlyJobs?: readonly string[] | undefined;
   /** Whether each job asks for a dedicated Pod. */
   readonly isolated?: boolean | undefined;
+  /** Whether to report what differs on a cluster, even if `settings` describe a local machine. */
+  readonly checksCluster?: boolean | undefined;
   /** Whether to store `on.schedule`, only to check it, or to warn about its errors. */
   readonly schedule: "store" | "check" | "warn";
   /** Returns whether a secret has a value. The name is in upper case. Omit this function if that is not known. */
@@ -260,13 +262,14 @@ function convertSteps(job: GithubJob, path: string, isSelected: boolean, convers
       ),
     );
   const { shell } = { ...workflow.defaults?.run, ...job.defaults?.run };
+  const isForCluster = options.checksCluster || options.settings.machine === undefined;
   const ids = stepIds(steps.map(({ step }) => step));
   const specs = steps.map(({ step, path: at }, index) => {
     const withShell = { ...(shell !== undefined && { shell }), ...step };
     const facts = inspect(withShell, options.origin);
     warnings.push(
       ...stepWarnings(step, at, facts),
-      ...(options.settings.machine === undefined ? dockerWarnings(step, at) : []),
+      ...(isForCluster ? dockerWarnings(step, at) : []),
       ...scriptWarnings(withShell, at, workflow.on),
       ...missingSecrets(step, at, conversion),
     );
@@ -281,12 +284,17 @@ function convertSteps(job: GithubJob, path: string, isSelected: boolean, convers
     };
   });
   if (!isSelected) return { steps: specs };
-  const placements = knownPlacements(job, path, options.settings);
+  const { container: _, ...withoutContainer } = job;
+  const placements = knownPlacements(
+    options.isolated && options.checksCluster ? withoutContainer : job,
+    path,
+    options.settings,
+  );
   for (const runtime of placements.runtimes) runtimes.add(runtime);
   problems.push(...placements.warnings);
   if (!placements.isLeftOut)
     problems.push(
-      ...jobWarnings(job, path, options.isolated && options.settings.machine === undefined),
+      ...jobWarnings(job, path, options.isolated && isForCluster),
       ...missingSecrets([job.env, job.services], path, conversion),
       ...warnings,
     );

@@ -29,7 +29,7 @@ export function jobWarnings(job: GithubJob, path: string, isIsolated = false): P
       );
   const services = membersOf(job.services).flatMap(([id, service]) => {
     const at = under(path, "services", id);
-    const advice = "Add --isolated, or connect to localhost.";
+    const advice = "Unless the Runtime isolates its jobs, add --isolated or connect to localhost.";
     const hostName = warning(at, `the service has the host name "${id}" only in an isolated job on Kubernetes`, advice);
     return [
       ...unused(service, at, ["image", "env", "ports", "options"]),
