@@ -47,6 +47,13 @@ test.each([
   expect(summary(lines)).toContain(cp);
 });
 
+test("a refusal of sudo is followed by the setting that allows it", () => {
+  expect(
+    summary(['2> sudo: The "no new privileges" flag is set, which prevents sudo from running as root.']),
+  ).toContain("isolatedPods.allowSudo");
+  expect(summary([`2> ${cp}`])).not.toContain("allowSudo");
+});
+
 // The fixtures are the recorded output of each tool, for a project whose tests also print harmless errors.
 test.each([
   ["pytest", /test_total - assert 29 == 30/],

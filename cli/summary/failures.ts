@@ -9,6 +9,10 @@ import { type Tails, unquoted } from "../progress/tails.ts";
 
 type Output = Pick<Tails, "of" | "report">;
 
+// The error of sudo itself advises changing the container's configuration, which the author of a workflow cannot do.
+const sudoError = /"no new privileges" flag is set/;
+const sudoAdvice = "  sudo works only in an isolated job, on a Runtime that sets isolatedPods.allowSudo.";
+
 /**
  * Explains each failed Run with the errors in its log. If the log has none, shows the advice for the Run's reason, and any last
  * lines of output that its message does not quote.
@@ -49,7 +53,8 @@ export function workflowFailureLines(failure: Failure, tails: Output): string[] 
   const report = tails.report(runName);
   const causes = causesOf(failure, report);
   const tail = hasErrors(report) ? [] : unquoted(tails.of(runName), causes.map(({ text }) => text).join("\n"));
-  return [...causeLines(`${label} failed`, message, causes), ...tail];
+  const lines = [...causeLines(`${label} failed`, message, causes), ...tail];
+  return lines.some((line) => sudoError.test(line)) ? [...lines, sudoAdvice] : lines;
 }
 
 const hasErrors = (report: LogReport | undefined) => report !== undefined && errorsIn(report).length > 0;
