@@ -66,7 +66,13 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
   const keeper =
     store &&
     keptLogs &&
-    new LogKeeper({ ...ports, ...keptLogs, store: store.logs, spool: new LogSpool(keptLogs.spool) });
+    new LogKeeper({
+      ...ports,
+      ...keptLogs,
+      store: store.logs,
+      spool: new LogSpool(keptLogs.spool),
+      keepsEmpty: flags.oneRunFile !== undefined,
+    });
   if (store !== undefined && flags.artifactAddress !== undefined) {
     listenForArtifacts(
       flags.artifactAddress,

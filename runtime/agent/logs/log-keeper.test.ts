@@ -48,6 +48,13 @@ test("an attempt without output leaves nothing in spool or store", async () => {
   expect([readdirSync(directory), await Array.fromAsync(store.list())]).toEqual([[], []]);
 });
 
+test("an isolated Pod stores an empty log, because the Pod is deleted right afterwards", async () => {
+  const keeper = keeperWith({ keepsEmpty: true });
+  keeper.copy([{ ...record, last: true }], [Buffer.from("end\n")]);
+  await kept(keeper);
+  expect([readdirSync(directory), await textOf(keeper)]).toEqual([[], "end\n"]);
+});
+
 test("keeps the newest lines of a long log, which reads the same before and after it is stored", async () => {
   const keeper = keeperWith();
   for (const n of [1, 2, 3, 4, 5]) keeper.copy([record], [Buffer.from(`line ${n}\n`)]);

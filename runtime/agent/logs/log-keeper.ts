@@ -12,6 +12,8 @@ export interface KeeperDeps extends BasePorts {
   readonly store: LogStore;
   /** The storage budget for the namespace's compressed logs. */
   readonly budgetBytes: number;
+  /** Whether to store empty logs too. Once a Pod is deleted, only a stored log shows that a Run printed nothing. */
+  readonly keepsEmpty?: boolean;
 }
 
 /** The number of concurrent log uploads. This is separate from artifact uploads, which Runs wait for. */
@@ -37,9 +39,9 @@ export class LogKeeper {
   /** Receives the agent's output, which is the masked records of one attempt and their lines. */
   readonly copy = ([first]: readonly Printable[], lines: readonly Uint8Array[]): void => {
     if (first === undefined) return;
-    const { spool, logger } = this.#deps;
+    const { spool, logger, keepsEmpty } = this.#deps;
     const target = { runUid: first.run, attempt: first.attempt };
-    if ("last" in first && !spool.has(target)) return; // the attempt printed nothing, so there is nothing to store
+    if ("last" in first && !spool.has(target) && !keepsEmpty) return; // the attempt printed nothing
     try {
       spool.append(target, Buffer.concat(lines));
       this.#isSpoolFailing = false;
