@@ -242,7 +242,7 @@ const skippedMessage = 128;
 /** Skips the steps that have not started, using their own statechart. */
 export function skipWaiting(steps: readonly StepStatus[], why: Why<SkipReason>): StepStatus[] {
   // There can be thousands of these messages. The parent's status has the full text.
-  const message = clip(why.message, skippedMessage);
+  const message = clip(why.message.split("\n", 1)[0] ?? "", skippedMessage);
   return steps.map((status) =>
     status.phase === "Waiting"
       ? stepStatus(step(stepMachine, restoreStep(status), { ...why, type: "PARENT_ENDED", message }).snapshot)

@@ -71,3 +71,17 @@ test("a ready Pod has not failed, even if pulling the image of a service took lo
   };
   expect([after(true).hasFailed, after(false).hasFailed]).toEqual([false, true]);
 });
+
+test("a workspace reports no wait while the pool is choosing its Pod, but reports a failing pull at once", () => {
+  const workspace = { ...seen.workspace, metadata: { name: "w", uid: "w", creationTimestamp: timestamp(start) } };
+  expect(podProgress({ ...seen, workspace, set: undefined }, start)).toEqual({
+    hasFailed: false,
+    deadline: start + 2000,
+  });
+  const service = { name: "service-db", ready: false, restartCount: 0, state: { waiting: { reason: "ErrImagePull" } } };
+  const pod = { metadata: { name: "p", uid: "p" }, spec: { containers: [] }, status: { containerStatuses: [service] } };
+  expect(podProgress({ ...seen, pod }, start)).toMatchObject({
+    hasFailed: false,
+    message: expect.stringContaining("ErrImagePull"),
+  });
+});

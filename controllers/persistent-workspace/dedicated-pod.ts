@@ -10,15 +10,17 @@ import { type ContainerStatus, conditionOf, type Pod, type ReplicaSet } from "#k
 
 /** How long an image may fail to be pulled, because a registry can fail briefly. */
 const pullErrorMs = 60_000;
+/** How long the pool has to reserve a Pod before the workspace reports that it is waiting. */
+const reserveMs = 2000;
 /** How long the containers have to become ready after they have started. */
 const startMs = 300_000;
 
 export interface PodProgress {
   /** The Pod will not become ready. */
   readonly hasFailed: boolean;
-  /** It does not name the Pod, because the status of a workflow repeats it. */
-  readonly message: string;
-  /** The time at which the Pod counts as failed if nothing changes. */
+  /** It does not name the Pod, because the status of a workflow repeats it. Absent if there is nothing to report yet. */
+  readonly message?: string;
+  /** The time at which the progress changes, even if nothing else does. */
   readonly deadline?: number;
 }
 
@@ -46,6 +48,8 @@ export function podProgress(seen: SeenPod, now: number): PodProgress {
   if (set === undefined && seen.refusal !== undefined)
     return { hasFailed: isFinal(seen.refusal), message: `Kubernetes rejected the isolated Pod: ${seen.refusal}` };
   if (set === undefined) {
+    const deadline = (parseTime(workspace.metadata.creationTimestamp) ?? 0) + reserveMs;
+    if (now < deadline) return { hasFailed: false, deadline };
     const limit = `Runtime ${runtime.metadata.name} allows ${isolatedPodsOf(runtime.spec).max} in isolatedPods.max`;
     return { hasFailed: false, message: `waiting for an isolated Pod; ${limit}` };
   }
@@ -72,25 +76,35 @@ export function podProgress(seen: SeenPod, now: number): PodProgress {
   }
   const [first] = problems.toSorted((a, b) => a.deadline - b.deadline);
   if (first === undefined) return starting;
-  return now >= first.deadline
-    ? { hasFailed: true, message: first.message }
-    : { ...starting, deadline: first.deadline };
+  const { deadline, message, isError } = first;
+  return now >= deadline ? { hasFailed: true, message } : { ...starting, ...(isError && { message }), deadline };
+}
+
+interface Problem {
+  /** When the problem fails the Pod. */
+  readonly deadline: number;
+  readonly message: string;
+  /** Whether the message is already true before the deadline. */
+  readonly isError?: true;
 }
 
 /** @param since when the kubelet began to start the Pod's containers */
-function problemOf({ name, image, state, lastState, restartCount }: ContainerStatus, since: number) {
+function problemOf(
+  { name, image, state, lastState, restartCount }: ContainerStatus,
+  since: number,
+): Problem | undefined {
   const what =
     name === podContainers.runtime ? "the job's container" : `the service ${name.slice(servicePrefix.length)}`;
   const { reason = "", message = "" } = state?.waiting ?? {};
   const ended = state?.terminated ?? lastState?.terminated;
   // A service may exit once because it started before another service that it needs.
   if (ended !== undefined && restartCount + (state?.running ? 0 : 1) >= 2) {
-    const output = ended.message ? `. Its last output was:\n${ended.message.trim().slice(-700)}` : "";
+    const output = ended.message ? `\n${ended.message.trim().slice(-700)}` : "";
     return { deadline: 0, message: `${what} exited with code ${ended.exitCode} before it was ready${output}` };
   }
   if (/Err|Invalid|PullBackOff/.test(reason)) {
     const deadline = /^(ErrImagePull|ImagePullBackOff)$/.test(reason) ? since + pullErrorMs : 0;
-    return { deadline, message: `${what} (${image}) cannot start: ${reason}: ${message}` };
+    return { deadline, message: `${what} (${image}) cannot start: ${reason}: ${message}`, isError: true };
   }
   const started = parseTime(state?.running?.startedAt);
   if (started === undefined) return undefined;

@@ -62,7 +62,10 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Se
   WAIT: (seen, status) => {
     const { workspace, candidates, runtimeExists, areOutdated, now } = seen;
     const { runtime } = workspace.spec;
-    if (seen.progress !== undefined) return { reason: "NoReadyRuntimePods", message: seen.progress.message, now };
+    if (seen.progress !== undefined) {
+      const { message } = seen.progress;
+      return message === undefined ? undefined : { reason: "NoReadyRuntimePods", message, now };
+    }
     if (candidates.length === 0) {
       const wait = runtimeExists
         ? ({ reason: "NoReadyRuntimePods", message: `Runtime ${runtime} has no ready Pod` } as const)
@@ -75,7 +78,7 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Se
       : `other jobs fill the Pod for this workspace; waiting for Runtime ${runtime} to add Pods`;
     return { reason: "NoReadyRuntimePods", message, now };
   },
-  POD_FAILED: ({ progress, now }) => (progress?.hasFailed ? { message: progress.message, now } : undefined),
+  POD_FAILED: ({ progress, now }) => (progress?.hasFailed ? { message: progress.message ?? "", now } : undefined),
   LOSE: (seen, status) => {
     const loss = lossOfPod(seen, status);
     return loss && { ...loss, now: seen.now };

@@ -22,7 +22,7 @@ export function podOf(context: JobContext, runtime: string): JobPod {
   const stepList = jobStepList(context, status);
   try {
     const services = stepList.plans.flatMap(
-      (step) => stepRunners[step.work.kind]?.services({ context, status, stepList, step }, step.work, runtime) ?? [],
+      (step) => stepRunners[step.work.kind]?.services({ context, status, stepList, step }, step.work) ?? [],
     );
     checkServices(services);
     const declared = services.map(({ container }) => container);

@@ -36,7 +36,7 @@ function runnerRunSpec(input: RunnerStep, work: GithubWork | BuiltInWork, runtim
   if (runtime === undefined)
     return { ok: false, reason: "RuntimeNotFound", message: `there is no Runtime "${runtimeName}"` };
   try {
-    const { call: plain, ...inputs } = inputsOf(input, work, runtime);
+    const { call: plain, ...inputs } = inputsOf(input, work, hasSecrets(runtime));
     const call =
       startsServices(context, work) && hasServiceContainers(context, runtimeName) ? withServicesInPod(plain) : plain;
     const owner = { name: runtimeName, spec: runtime.spec };
@@ -48,8 +48,8 @@ function runnerRunSpec(input: RunnerStep, work: GithubWork | BuiltInWork, runtim
   }
 }
 
-const inputsOf = (input: RunnerStep, work: GithubWork | BuiltInWork, runtime: Runtime | undefined) =>
-  work.kind === "github" ? githubInputs(input, work, runtime) : builtInInputs(input, work);
+const inputsOf = (input: RunnerStep, work: GithubWork | BuiltInWork, withSecrets: boolean) =>
+  work.kind === "github" ? githubInputs(input, work, withSecrets) : builtInInputs(input, work);
 
 const startsServices = ({ job }: JobContext, work: GithubWork | BuiltInWork): boolean =>
   work.kind === "github"
@@ -63,24 +63,21 @@ function hasServiceContainers(context: JobContext, runtimeName: string): boolean
   return context.seen.hasContainers === true && isIsolatedOn(context, runtimeName);
 }
 
-function servicesOf(input: RunnerStep, work: GithubWork | BuiltInWork, runtimeName: string): readonly JobService[] {
+function servicesOf(input: RunnerStep, work: GithubWork | BuiltInWork): readonly JobService[] {
   if (!startsServices(input.context, work)) return [];
-  const { call, env } = inputsOf(input, work, input.context.seen.runtimeOf(runtimeName));
+  // A service cannot show a warning about an empty secret, so it keeps its reference, and the Runtime must list the Secret.
+  const { call, env } = inputsOf(input, work, true);
   return serviceContainers(call.request, env);
 }
 
-const hasSecrets = (runtime: Runtime | undefined): boolean => runtime?.spec.secrets?.includes(workflowSecrets) === true;
+const hasSecrets = ({ spec }: Runtime): boolean => spec.secrets?.includes(workflowSecrets) === true;
 
 /** As on GitHub, a secret that does not exist is empty. */
-function githubInputs(
-  input: RunnerStep,
-  work: GithubWork,
-  runtime: Runtime | undefined,
-): RunnerInputs & { call: RunnerCall } {
+function githubInputs(input: RunnerStep, work: GithubWork, withSecrets: boolean): RunnerInputs & { call: RunnerCall } {
   const step = stepInput(input, work);
   const call = githubCall(step);
   const variables = Object.entries(step.run.settings.runner ?? {}).map(([name, value]) => ({ name, value }));
-  const secrets = hasSecrets(runtime) ? call.secretKeys.map((key) => secretVariable(key, true)) : [];
+  const secrets = withSecrets ? call.secretKeys.map((key) => secretVariable(key, true)) : [];
   return { call, env: [...variables, ...secrets] };
 }
 

@@ -32,7 +32,7 @@ export interface StepRunner {
   /** Builds the spec of the Run from the statuses of this pass. */
   runSpec(input: RunnerStep, work: StepPlan["work"], runtimeName: string): BuiltSpec;
   /** Returns the services that the step would start. @throws Error if a service is invalid */
-  services(input: RunnerStep, work: StepPlan["work"], runtimeName: string): readonly JobService[];
+  services(input: RunnerStep, work: StepPlan["work"]): readonly JobService[];
   /** Evaluates the title of a step whose turn has come. Returns undefined if the title needs no evaluation. */
   title(input: RunnerStep, work: StepPlan["work"]): string | undefined;
   /** Reads what a finished Run has reported. */
