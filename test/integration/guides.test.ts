@@ -16,9 +16,6 @@ function exitCodesOf(markdown: string) {
 test("the exit codes in the guides match the command", async () => {
   const all = exitCodeMeanings.map((row) => [...row]);
   expect(exitCodesOf(await readFile(join(root, "docs/reference/krt.md"), "utf8"))).toEqual(all);
-  const first = exitCodesOf(await readFile(join(root, "docs/getting-started/quick-start.md"), "utf8"));
-  expect(first.length).toBeGreaterThan(4);
-  expect(all).toEqual(expect.arrayContaining(first));
 });
 
 test("the guides, kubectl explain and the chart's notes warn about shared workspaces", async () => {

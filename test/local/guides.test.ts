@@ -1,49 +1,31 @@
 /** Runs the commands of the quick start and the examples as processes, and checks their output. */
-import { mkdir, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { exampleRepository, startGitServer, withRepository } from "../integration/support/git-server.ts";
-import { krt, root, steady, workDirectory } from "../integration/support/krt.ts";
+import { krt, root, workDirectory } from "../integration/support/krt.ts";
 import { withBucket } from "../support/s3/example.ts";
 import { startVersitygw } from "../support/s3/versitygw.ts";
-import { readGuide } from "./support/guide.ts";
-
-const quickStart = await readFile(join(root, "docs/getting-started/quick-start.md"), "utf8");
-const commands = readGuide(quickStart);
-const scripts = JSON.parse(await readFile(join(root, "package.json"), "utf8")).scripts as Record<string, string>;
+import { PageShell, parsePage } from "../support/task-page.ts";
 
 let directory = "";
 
 beforeAll(async () => {
   directory = await workDirectory();
-  await symlink(join(root, "examples"), join(directory, "examples"));
 });
 
 afterAll(() => rm(directory, { recursive: true, force: true }));
 
-/** Returns the arguments that a command line passes to `krt`. */
-function argumentsOf(command: string): string[] {
-  const script = /^npm run (\w+)$/.exec(command)?.[1];
-  const [, args] =
-    /^(?:npx --no -- krt|node bin\/krt\.mjs) (.+)$/.exec(script === undefined ? command : (scripts[script] ?? "")) ??
-    [];
-  if (args === undefined) throw new Error(`no test knows how to run ${command}`);
-  return args.split(" ");
-}
-
-test("the guide has commands", () => {
-  expect(commands.filter(({ setup }) => setup).map(({ command }) => command)).toEqual(["npm ci"]);
-  expect(commands.length).toBeGreaterThan(5);
-});
-
-test.each(commands.filter(({ setup }) => !setup))("quick start: $command", async ({ command, files, exit, shown }) => {
-  for (const [path, text] of Object.entries(files)) {
-    await mkdir(join(directory, dirname(path)), { recursive: true });
-    await writeFile(join(directory, path), text);
+test("the quick start", async () => {
+  const steps = parsePage(await readFile(join(root, "docs/getting-started/quick-start.md"), "utf8"));
+  const first = steps.find((step) => step.kind === "commands");
+  expect(first?.script).toContain("krt run -- echo hello");
+  await using shell = await PageShell.open({}, { XDG_STATE_HOME: directory });
+  try {
+    await shell.follow(steps);
+  } finally {
+    await shell.run("if krt local status; then krt local down; fi");
   }
-  const { code, out, err, left } = await krt(argumentsOf(command), { cwd: directory });
-  expect({ code, processes: left.processes }, `${out}${err}`).toEqual({ code: exit, processes: [] });
-  for (const text of shown) expect(steady(`${out}${err}`)).toContain(steady(text));
 });
 
 /** The expected output of each example. */

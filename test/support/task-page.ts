@@ -18,7 +18,8 @@ const fence = /^```(\w*) *([^\n]*)\n([\s\S]*?)^```$/gm;
 
 /**
  * Returns the steps of a page. The info string of a code block gives its role: `sh` contains commands, `text` contains the output of
- * the preceding commands, `sh setup` contains commands that tests do not run, and `LANGUAGE PATH` is a file.
+ * the preceding commands, `sh setup` contains commands that tests do not run, `sh exit=N` contains one command that must
+ * exit with code N, and `LANGUAGE PATH` is a file.
  *
  * @throws Error for any other block, so that no block is left untested by accident
  */
@@ -27,7 +28,10 @@ export function parsePage(markdown: string): PageStep[] {
   for (const [, language, info = "", body = ""] of markdown.matchAll(fence)) {
     const previous = steps.at(-1);
     if (language === "sh" && info === "setup") steps.push({ kind: "setup", script: body });
-    else if (info !== "") steps.push({ kind: "file", path: info, content: body });
+    else if (language === "sh" && /^exit=\d+$/.test(info)) {
+      const script = `code=0; ${body.trim()} || code=$?; test $code = ${info.slice("exit=".length)}`;
+      steps.push({ kind: "commands", script, expectedOutput: "" });
+    } else if (info !== "") steps.push({ kind: "file", path: info, content: body });
     else if (language === "sh") steps.push({ kind: "commands", script: body, expectedOutput: "" });
     else if (language === "text" && previous?.kind === "commands" && previous.expectedOutput === "") {
       steps[steps.length - 1] = { ...previous, expectedOutput: body };
