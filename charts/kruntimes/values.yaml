@@ -161,7 +161,7 @@ runExtensionAPI:
     # PEM certificate of the CA that signed the certificate in `existingSecret`. Defaults to `webhook.tls.caBundle`.
     caBundle: ""
 
-# The web console (see docs/getting-started/console.md). Anyone who has a token for the cluster can log in. The console acts with the permissions
+# The web console (see docs/operations/console-setup.md). Anyone who has a token for the cluster can log in. The console acts with the permissions
 # of that user, and has no permissions itself. All replicas serve requests.
 console:
   # Installs the console.
@@ -186,7 +186,7 @@ console:
     # Name of a Secret that holds the client secret under the key `client-secret`. Leave this empty for a public client.
     existingSecret: ""
     # Scopes to request. Some issuers need `groups` to include groups, and most need `offline_access` to issue a refresh token
-    # (see docs/getting-started/console.md).
+    # (see docs/operations/console-setup.md).
     scopes: [openid, profile, email]
     # Additional parameters for the authorization request, for example `{ prompt: consent }`.
     authParams: {}

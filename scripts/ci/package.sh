@@ -23,8 +23,8 @@ npx --no -- krt local run "$examples/runtime.yaml" "$examples/workflow.yaml" --f
 npx --no -- krt completion bash >/dev/null
 KUBECONFIG=$(npx --no -- krt local up --detach --runtimes bash --state-dir "$place/state")
 export KUBECONFIG
-# The first program in the README, verbatim.
-sed -n '/^```js$/,/^```$/p' node_modules/kruntimes/README.md | sed '1d;$d' >first.mjs
+# The first program in the SDK guide, verbatim.
+sed -n '/^```js$/,/^```$/{p;/^```$/q}' node_modules/kruntimes/docs/getting-started/sdks.md | sed '1d;$d' >first.mjs
 # It must type-check under the strictest settings, with nothing else installed.
 cp first.mjs first.mts
 "$root/node_modules/.bin/tsc" --noEmit --strict --module nodenext --target es2022 first.mts

@@ -34,6 +34,14 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
       output: "...Succeeded...",
     },
     {
+      page: "README.md",
+      contains: "kubectl apply",
+      replace: { "kubectl ": `kubectl -n ${namespace} ` },
+      // The controller must remove the run's workspace before a later test uninstalls kruntimes.
+      script: (block) => `${block}kubectl -n ${namespace} delete workflowrun greeting --cascade=foreground`,
+      output: ".../greeting created\n.../greeting condition met\nHELLO, WORLD",
+    },
+    {
       page: "docs/operations/administration.md",
       contains: "get lease",
       replace: { "-n kruntimes ": `-n ${platformNamespace} ` },
@@ -78,7 +86,7 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
       output: '"user": "somebody",',
     },
     {
-      page: "docs/getting-started/console.md",
+      page: "docs/operations/console-setup.md",
       contains: "console.enabled=true",
       replace: {
         "-n kruntimes ": `-n ${platformNamespace} `,
@@ -93,7 +101,7 @@ export function kubernetesBlockTests({ release, platformNamespace, namespace }: 
       output: "...<title>...",
     },
     {
-      page: "docs/getting-started/console.md",
+      page: "docs/operations/console-setup.md",
       contains: "create token",
       replace: { NAMESPACE: namespace, NAME: "default" },
       output: "ey...",

@@ -347,8 +347,17 @@ const sessions: readonly BlockTest[] = [
 const helloRun = "kubectl delete run hello --ignore-not-found; krt run --name hello --runtime bash -- echo hello\n";
 
 const commandLine: readonly BlockTest[] = [
-  { page: "README.md", contains: "krt local up", replace: { "npx --no -- ": "" } },
-  { page: "README.md", contains: "submitTask", script: program, output: "computing\nthe answer is 42" },
+  {
+    page: "README.md",
+    contains: "kubectl apply",
+    output: "workflowrun.kruntimes.io/greeting created\nworkflowrun.kruntimes.io/greeting condition met\nHELLO, WORLD",
+  },
+  {
+    page: "docs/getting-started/sdks.md",
+    contains: "submitTask",
+    script: program,
+    output: "computing\nthe answer is 42",
+  },
   { page: "docs/concepts/batches.md", contains: "item {}", output: "item 1\nitem 2\nitem 3" },
   { page: "docs/reference/batch-behavior.md", contains: "--expand", output: "1: photos/small-cat.png" },
   {
@@ -360,7 +369,6 @@ const commandLine: readonly BlockTest[] = [
   { page: "docs/concepts/batches.md", contains: "divide.py", output: "6\n4\n3" },
   { page: "docs/concepts/batches.md", contains: "for await", script: program, output: "0 4\n1 ExitNonZero" },
   { page: "docs/concepts/batches.md", contains: "--name tens", output: '10\n50\n{"index":4,...\nBatch tens deleted' },
-  { page: "docs/getting-started/sdks.md", contains: "runTask", script: program, output: "Succeeded 42" },
   { page: "docs/getting-started/sdks.md", contains: "submitWorkflow", script: program, output: "Deploy?\nSucceeded" },
   { page: "docs/operations/troubleshooting.md", contains: "krt local up" },
   { page: "docs/reference/krt.md", contains: "krt local up", output: "hello" },
