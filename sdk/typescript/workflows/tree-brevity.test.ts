@@ -30,7 +30,7 @@ test("the successful instances of a matrix are folded on request, and other jobs
   };
   const run = { metadata: { uid: "uid", name: "ci" }, spec: {}, status: { phase: "Failed" as const, jobs } };
   expect(renderTree(run, { now: 0, foldMatrices: true })).toEqual([
-    "✖ ci  Failed",
+    "✖ ci  Failed  4/5 jobs, 1 failed",
     "├─ ✔ a  Succeeded",
     "├─ ✔ b  Succeeded",
     "└─ ✖ test  Failed",
