@@ -62,6 +62,8 @@ async function copyInstallation(context: BuiltInContext, base: Python): Promise<
   const aliases = [`python${major}`, `python${major}.${minor}`, versionedName(base)];
   if (base.implementation === "PyPy") aliases.push("pypy", `pypy${major}`);
   for (const alias of new Set(aliases)) symlinkSync("python", join(prefix, "bin", alias));
+  // GitHub's builds also have this link, and some actions run `$pythonLocation/python`.
+  symlinkSync("bin/python", join(prefix, "python"));
   const copy = await inspectPython(context, path);
   return copy?.prefix === prefix && isInside(copy.scripts, prefix)
     ? { prefix, path, scripts: copy.scripts }

@@ -49,6 +49,7 @@ print(sys.executable, sys.base_prefix == os.environ["pythonLocation"], sysconfig
 print(*{d.name for d in m.distributions()} - {"setuptools"})`;
   expect(job.write({ "check.py": script }).run("python check.py")).toBe(`${outputs["python-path"]} True True\npip`);
   expect(job.run("command -v pip")).toContain(job.env.pythonLocation);
+  expect(job.run(`"$pythonLocation/python" -c 'import sys; print(sys.prefix)'`)).toBe(job.env.pythonLocation);
 });
 
 const setupUv = "astral-sh/setup-uv@v6";
