@@ -36,7 +36,7 @@ def handle(): open("items.py.called", "w").close(); os.set_blocking(1, False); r
   const indexes = Array.from({ length: 20 }, (_, index) => index);
   await writeFile(`${cwd}/${file}`, source);
   await writeFile(`${cwd}/list.items`, indexes.map((index) => `${index} 0\n`).join(""));
-  const child = spawn(command, [`${cwd}/${program}`, "#", "list", "300000", ...args, cwd], { cwd });
+  const child = spawn(command, [`${cwd}/${program}`, "#", "list", "", "300000", ...args, cwd], { cwd });
   onTestFinished(() => void child.kill());
   await expect.poll(() => existsSync(`${cwd}/${program}.called`)).toBe(true);
   const printed = (await text(child.stdout)).replace(/x+/g, (all) => String(all.length));
