@@ -84,7 +84,7 @@ describe.runIf(ownCluster)("an isolated job", () => {
   });
 
   test("of a GitHub workflow runs in its container, and reaches its services by name and by mapped port", async () => {
-    const { namespace, run, krt } = await setUp({}, image("kruntimes-bash"));
+    const { namespace, run, krt } = await setUp({ warm: 1 }, image("kruntimes-bash"));
     const service = { image: jobImage, env: { PASSWORD: "${{ secrets.DB }}" } };
     const ping = (address: string) => `test "$(redis-cli ${address} ping)" = PONG`;
     const job = {
@@ -118,7 +118,7 @@ describe.runIf(ownCluster)("an isolated job", () => {
       { name: "PASSWORD", valueFrom: { secretKeyRef: expect.objectContaining({ key: "DB" }) } },
     ]);
     await untilGone(adminClient(), pods, pod.metadata);
-    // The first step printed nothing.
+    // The warm Pod reads the stored logs, including that of the first step, which printed nothing.
     const logs = await krt.run(["logs", "-n", namespace, `workflowrun/${step?.metadata.labels?.[labels.workflowRun]}`]);
     expect(logs, logs.stderr).toMatchObject({ code: 0, stdout: expect.stringContaining("user 65532") });
     expect((await adminClient().of(persistentWorkspaces).list({ namespace })).items).toEqual([]);
