@@ -59,3 +59,18 @@ test("secrets and values from outside reach a health check as variables, and a c
   expect(container).toMatchObject({ env: [{ secretKeyRef }, { value: "a;id" }], healthDelaySeconds: 5 });
   expect(container?.healthCommand).toMatch(/^check [^;\0]+$/);
 });
+
+test.each<[string, Record<string, string>, string, string | undefined]>([
+  ["postgres", {}, "pg_isready", "--auth-host=scram-sha-256"],
+  ["postgres:9.6-alpine", {}, "pg_isready", "--auth-host=md5"],
+  ["pgvector/pgvector:pg13", {}, "pg_isready", "--auth-host=md5"],
+  ["postgres:17", { POSTGRES_HOST_AUTH_METHOD: "md5", POSTGRES_INITDB_ARGS: "-k" }, "pg_isready", "-k --auth-host=md5"],
+  ["postgres:17", { POSTGRES_INITDB_ARGS: "--auth=trust" }, "pg_isready", "--auth=trust"],
+  ["postgres:17", { POSTGRES_HOST_AUTH_METHOD: "trust" }, "pg_isready", undefined],
+  ["postgres:17", { POSTGRES_PASSWORD: "" }, "pg_isready", undefined],
+  ["postgres:17", {}, "psql -h localhost -l", undefined],
+])("%s with %j and the health check %s gets the arguments %s for initdb", (image, variables, check, expected) => {
+  const env = { POSTGRES_PASSWORD: "${{ secrets.DB }}", ...variables };
+  const container = convert({ db: { image, env, options: `--health-cmd '${check}'` } })[0]?.container;
+  expect(container?.env?.find(({ name }) => name === "POSTGRES_INITDB_ARGS")?.value).toBe(expected);
+});

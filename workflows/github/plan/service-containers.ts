@@ -16,6 +16,20 @@ const mark = "\0";
 const portlessDelaySeconds = 5;
 
 /**
+ * PostgreSQL's images trust connections from localhost. On GitHub a step connects from outside the container, but in a Pod it does
+ * not, so a job with a wrong password would pass. Returns the variable that makes the server check the password.
+ */
+function postgresPasswordCheck({ image, env }: Service, healthCommand = ""): Record<string, string> {
+  const { POSTGRES_PASSWORD, POSTGRES_HOST_AUTH_METHOD, POSTGRES_INITDB_ARGS: args = "" } = env;
+  const method = POSTGRES_HOST_AUTH_METHOD || (/:(.*pg)?(9|1[0-3])\b/.test(image) ? "md5" : "scram-sha-256");
+  const hasOwnSettings = /--auth|(^|\s)-A/.test(args) || args.includes(mark);
+  // A health check runs in the container on GitHub too, so it may rely on that trust.
+  const needsTrust = /\bpsql\b/.test(healthCommand);
+  if (!POSTGRES_PASSWORD || !/^(md5|scram-sha-256|password)$/.test(method) || hasOwnSettings || needsTrust) return {};
+  return { POSTGRES_INITDB_ARGS: `${args} --auth-host=${method}`.trim() };
+}
+
+/**
  * @param env the variables of the Run that would start the services
  * @throws Error if a service is invalid
  */
@@ -30,8 +44,10 @@ export function serviceContainers(request: StepRequest, env: readonly EnvVar[]) 
     runner: { os: "Linux" },
     hashFiles: () => "",
   });
-  const convert = ({ id, image, env: variables, ports, health }: Service): PodService => {
+  const convert = (service: Service): PodService => {
+    const { id, image, ports, health } = service;
     const check = health && scriptOf(health, "sh");
+    const variables = { ...service.env, ...postgresPasswordCheck(service, check?.source), ...check?.variables };
     const checked = (field: string, text: string) => {
       // toJSON() escapes the mark.
       if (!text.includes(mark) && !env.some(({ name }) => text.includes(`\\u0000${name}\\`))) return text;
@@ -42,7 +58,7 @@ export function serviceContainers(request: StepRequest, env: readonly EnvVar[]) 
     return {
       name: hostNameOf(id),
       image: checked("image", image.replace(/^docker:\/\//, "")),
-      env: Object.entries({ ...variables, ...check?.variables }).map(([name, value]) => {
+      env: Object.entries(variables).map(([name, value]) => {
         const secretKeyRef = references.get(value);
         return secretKeyRef ? { name, secretKeyRef } : { name, value: checked(`env.${name}`, value) };
       }),
