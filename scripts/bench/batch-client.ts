@@ -4,6 +4,7 @@
  * Usage: node batch-client.ts REQUEST, where REQUEST is a {@link ClientRequest} as JSON. It prints a {@link ClientReport}.
  */
 import { type BatchWork, connect } from "#sdk/index.ts";
+import { ownPeakMB } from "./cpu.ts";
 import { timed } from "./timing.ts";
 
 export interface ClientRequest {
@@ -26,4 +27,4 @@ const ms = await timed(async () => {
   }
 });
 if (next !== count) throw new Error(`only ${next} of ${count} results arrived`);
-console.log(JSON.stringify({ ms, peakMB: (process.resourceUsage().maxRSS * 1024) / 1e6 } satisfies ClientReport));
+console.log(JSON.stringify({ ms, peakMB: ownPeakMB() } satisfies ClientReport));

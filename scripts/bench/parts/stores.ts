@@ -13,6 +13,7 @@ import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import { createS3Store } from "#stores/s3/store.ts";
 import { bucket, keys, secretOf, startVersitygw } from "#test/support/s3/versitygw.ts";
+import { ownPeakMB } from "../cpu.ts";
 import { tempDirectory } from "../setup.ts";
 import type { Table } from "../table.ts";
 import { timed } from "../timing.ts";
@@ -81,7 +82,7 @@ if (import.meta.main) {
   console.log(
     JSON.stringify({
       rate: (1000 * Number(size)) / ms,
-      moreMB: (process.resourceUsage().maxRSS * 1024 - before) / 1e6,
+      moreMB: ownPeakMB() - before / 1e6,
     }),
   );
 }
