@@ -84,7 +84,9 @@ function provideHeaders(context: BuiltInContext, { path, version }: Installation
   if (!isFile(join(headers, "node/node.h")) || [chosen, current].some((one) => one && one !== cache)) return;
   context.exportVariable(nodeGypCache, cache);
   // Older versions of node-gyp read only this variable. The npm of Node.js 24 warns about it, and brings a node-gyp that does not need it.
-  const hasOtherManager = ["yarn.lock", "pnpm-lock.yaml"].some((name) => isFile(join(context.directories.workspace, name)));
+  const hasOtherManager = ["yarn.lock", "pnpm-lock.yaml"].some((name) =>
+    isFile(join(context.directories.workspace, name)),
+  );
   if (hasOtherManager || Number.parseInt(version, 10) < 24) context.exportVariable("npm_config_devdir", cache);
   const entry = join(cache, version);
   if (existsSync(entry)) return;
