@@ -34,6 +34,7 @@ import { isOrphanOf, observeOrphans } from "./orphans.ts";
 import { type PoolSettings, podTemplate } from "./pod-template.ts";
 import { type Problem, problemRetryMs } from "./problem.ts";
 import { observeReader, readerHash, readerTemplate } from "./reader.ts";
+import { delayRefill } from "./refill.ts";
 import { minAvailableOf } from "./rollout-status.ts";
 import { observeStartup } from "./startup.ts";
 import { statusOf } from "./status.ts";
@@ -72,6 +73,7 @@ export function createRuntimePool(
   const runtimeClient = client.of(runtimes);
   const usage = poolUsage(informers);
   const countWritten = new Map<string, number>();
+  const refills = new Map<string, number | undefined>();
   /** The idle times of each Runtime's Pods, for autoscaling and for eviction. */
   const unneededSince = new Map<string, Map<string, number>>();
   const worklessSince = new Map<string, Map<string, number>>();
@@ -147,7 +149,7 @@ export function createRuntimePool(
     if (informers.runtimes.get(key)?.spec.confinement !== undefined) await reports.whenSynced(signal);
     const runtime = informers.runtimes.get(key);
     if (runtime === undefined || runtime.metadata.deletionTimestamp !== undefined) {
-      for (const memory of [countWritten, unneededSince, worklessSince]) memory.delete(key);
+      for (const memory of [countWritten, refills, unneededSince, worklessSince]) memory.delete(key);
       // Kubernetes garbage-collects ReplicaSets and Pods. Orphaned Pods keep running and still need their identity.
       const isInUse = [informers.pods, informers.replicaSets].some((kind) => kind.byIndex("runtime", key).length > 0);
       if (!isInUse) await identities?.release(key, signal);
@@ -165,7 +167,7 @@ export function createRuntimePool(
     const isolatedHash = options.length > 0 ? hash8([hash, ...options]) : hash;
     const claims = claimsOf(informers, runtime, settings.cluster !== undefined);
     const allIsolated = gatherIsolated(runtime, isolatedHash);
-    const apart = observeIsolated({ ...allIsolated, claims }, clock.now());
+    const apart = planIsolated(key, { ...allIsolated, claims });
     const podOf = (workspace: string | undefined) => claims.find(({ uid }) => uid === workspace)?.pod;
     // A Pod with the containers of a workspace says nothing about the Runtime's health. The workspace reports its problems.
     const isolated = {
@@ -300,6 +302,14 @@ export function createRuntimePool(
     const plan = autoscale({ ...seen, rolloutReplicas, policy, capacity, waiting, podsForWorkspaces, idleSince }, now);
     unneededSince.set(key, new Map(plan.idleSince));
     return { replicas: plan.replicas, plans: [plan, observeOld({ ...seen, replicas: plan.replicas }, now)] };
+  }
+
+  function planIsolated(key: string, seen: SeenIsolated): Plan {
+    const plan = observeIsolated(seen, clock.now());
+    if (informers.runs.byIndex("awaitsPod", key).length > 0) return plan;
+    const delayed = delayRefill(plan, refills.get(key), clock.now());
+    refills.set(key, delayed.refillAt);
+    return delayed;
   }
 
   function planEviction(runtime: Runtime): Plan {

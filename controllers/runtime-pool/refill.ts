@@ -1,0 +1,24 @@
+/** Delays the replacement of a warm Pod that a job has just taken, because starting a Pod would slow down the start of that job. */
+import type { Plan } from "./observe.ts";
+
+export const refillDelayMs = 250;
+
+/**
+ * Later jobs do not extend the delay, so that a stream of jobs cannot empty the pool.
+ *
+ * @param pending the `refillAt` that the previous pass returned
+ */
+export function delayRefill(
+  plan: Plan,
+  pending: number | undefined,
+  now: number,
+): Plan & { readonly refillAt?: number } {
+  const isTaken = plan.changes.some((change) => change.kind === "reserve" && change.workspace !== undefined);
+  const refillAt = pending ?? (isTaken ? now + refillDelayMs : now);
+  if (now >= refillAt) return plan;
+  return {
+    changes: plan.changes.filter((change) => change.kind !== "create" || change.reservedFor !== undefined),
+    nextDeadlineMs: Math.min(refillAt - now, plan.nextDeadlineMs ?? Number.POSITIVE_INFINITY),
+    refillAt,
+  };
+}
