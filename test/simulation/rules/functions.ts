@@ -76,7 +76,9 @@ function problemsOf(world: World, owner: FunctionResource): string[] {
   const deployed = status.revisions?.find(({ number }) => number === status.deployedRevision);
   const isStopped = spec.replicas === 0 && spec.autoscaling === undefined;
   const isBroken = !spec.template.spec.source?.inline?.includes("sim serves");
-  const wanted = isBroken && deployed === undefined ? 0 : spec.replicas;
+  // Without a deployed revision, nothing replaces a lost replica, but the loaded replicas of an interrupted rollout keep serving.
+  const outdated = ready.filter((run) => hashOf(run) !== status.revisions?.at(-1)?.hash).length;
+  const wanted = isBroken && deployed === undefined ? Math.min(outdated, spec.replicas ?? 0) : spec.replicas;
   const isOnDrainingPod = (run: Run) =>
     world.object(pods, run.status?.assignedPod ?? "")?.metadata.annotations?.[annotations.draining] !== undefined;
   const claims = {
