@@ -112,7 +112,7 @@ test("a failed batch job shows its items' errors, and its Batch links to the job
   const runPage = await open("workflowruns/scan");
   await button(runPage, "Retry failed items").waitFor();
   const action = { workflowRef: { name: "scan" }, action: "Retry" } as const;
-  await world.cluster.create(workflowActions, { metadata: { name: "all-items" }, spec: action });
+  await world.cluster.create(workflowActions, { metadata: { name: "all-items", namespace: "default" }, spec: action });
   await failed(3);
   await page.goto(new URL(`/ns/default/batches/${batchName}`, page.url()).href);
   await page.getByText("A later attempt of the job has replaced this Batch.").waitFor();

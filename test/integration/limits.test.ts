@@ -168,7 +168,7 @@ test.concurrent("an item does not fail because of the files of earlier items", a
   expect(await mapScripts(["true", write, write])).toMatchObject(Array(3).fill({ exitCode: 0 }));
 });
 
-test.concurrent("--limit applies to sessions, Batches and Functions", async () => {
+test("--limit applies to sessions, Batches and Functions", async () => {
   const limit = ["--limit", "processes=77", "--name", "flags"];
   const limited = { resources: { limits: { processes: "77" } } };
   const folder = await folderOf({ "main.sh": "handle() { true; }" });
