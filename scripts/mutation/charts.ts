@@ -16,7 +16,10 @@ export async function huntCharts(only?: string): Promise<boolean> {
   const charts = modelled.filter(({ name }) => only === undefined || name === only);
   const begun = performance.now();
   const tallies: Tally[] = [];
-  for (const of of charts) tallies.push(await huntAll(of));
+  for (const of of charts) {
+    console.error(`Testing the mutants of ${of.name}`);
+    tallies.push(await huntAll(of));
+  }
 
   const finders: readonly Finder[] = ["pure", "status", "components"];
   const rows = tallies.map(({ chart, faults, by, survivors }) => {

@@ -61,9 +61,12 @@ function listen({ actionExecutor }: Scope, effects: string[]): Scope["actionExec
 export function substitute(machine: AnyStateMachine, by: AnyStateMachine): () => void {
   // `nextEvent` sends only the events that the statechart accepts, so it must ask the substitute too.
   const select = machine.getTransitionData;
+  let rejections = 0;
   machine.getTransitionData = (snapshot, event) => {
     const selected = by.getTransitionData(by.resolveState({ value: snapshot.value, context: snapshot.context }), event);
     const original = select.call(machine, snapshot, event);
+    // If the substitute rejects an expired deadline, the controller repeats its pass forever, and no event is recorded.
+    if (selected.length < original.length && ++rejections > maxRecords) throw new Error("the components do not settle");
     return selected.length > 0 && original.length > 0 ? original : selected;
   };
   const undo = replaceTransition(machine, () => (snapshot, event, scope) => {
