@@ -360,8 +360,9 @@ export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>
     ),
     nested({ phase: "Pending" }, parentStopped),
     ...[running, suspended].flatMap((status) => [
+      // The first scene is the one that mutants get. With an active job, a stop and a termination take equivalent transitions.
+      nested(status("Waiting"), parentStopped, parentTerminated),
       nested(status("Running"), parentStopped, parentTerminated, superseded),
-      nested(status("Waiting"), parentTerminated),
     ]),
     nested({ ...running("Running"), phase: "Stopping", shutdown: "Stop", reason: "Stopped" }, parentTerminated),
   ],
