@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
-import { batches, workflowActions, workflowRuns } from "#api/resources.ts";
+import { batches, workflowRuns } from "#api/resources.ts";
 import { intentHeader } from "#console/protocol.ts";
 import { type Cluster, connect } from "#sdk/index.ts";
 import { workflowRun } from "#test/integration/support/cluster.ts";
@@ -111,8 +111,7 @@ test("a failed batch job shows its items' errors, and its Batch links to the job
 
   const runPage = await open("workflowruns/scan");
   await button(runPage, "Retry failed items").waitFor();
-  const action = { workflowRef: { name: "scan" }, action: "Retry" } as const;
-  await world.cluster.create(workflowActions, { metadata: { name: "all-items", namespace: "default" }, spec: action });
+  await confirm(runPage, "Retry", "A batch job runs all of its items again");
   await failed(3);
   await page.goto(new URL(`/ns/default/batches/${batchName}`, page.url()).href);
   await page.getByText("A later attempt of the job has replaced this Batch.").waitFor();

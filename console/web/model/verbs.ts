@@ -40,6 +40,10 @@ const retry: Verb = {
   action: "Retry",
   meaning: "Jobs that failed, were cancelled or never ran get another attempt, as do the jobs that depend on them.",
 };
+const retryAllItems: Verb = {
+  ...retry,
+  meaning: `${retry.meaning} A batch job runs all of its items again. To keep the items that succeeded, use "Retry failed items".`,
+};
 const rerunAll: Verb = {
   label: "Re-run all jobs",
   action: "Retry",
@@ -59,8 +63,10 @@ const canRetry = (run: WorkflowRun) =>
 export function verbsFor(run: WorkflowRun): readonly Verb[] {
   const { phase = "Pending", suspended = false } = run.status ?? {};
   const hasFailedItems = Object.values(run.status?.jobs ?? {}).some((job) => job.batchName && job.phase === "Failed");
-  const items = hasFailedItems ? [{ ...onlyFailedItems(retry), label: "Retry failed items" }] : [];
-  if (canRetry(run)) return phase === "Failed" ? [retry, ...items, rerunAll] : [rerunAll];
+  const retries = hasFailedItems
+    ? [retryAllItems, { ...onlyFailedItems(retry), label: "Retry failed items" }]
+    : [retry];
+  if (canRetry(run)) return phase === "Failed" ? [...retries, rerunAll] : [rerunAll];
   if (hasEnded(phase)) return [];
   if (phase === "Stopping") return [terminate];
   // A run that only waits at a gate is resumed with the gate's form.
