@@ -91,8 +91,10 @@ export async function localPathHint({ command, path, stderr }: Failure, deps: De
   const problem = `${file} is on this machine, but the command runs in a Pod, which does not have your files.`;
   const copy = (session: string) => `\`${deps.invokedAs} session cp ${shellWord(file)} ${session}:\``;
   if (path === "session exec") return `${problem} Copy it first with ${copy(command.args[0] ?? "")}.`;
-  const line = commandFor(file, deps, path);
-  if (line !== undefined) return `${problem} To run the file, use \`${line}\`.`;
+  // A YAML file that is an argument of another program is data.
+  const line = isManifest(file) && file !== command.args[0] ? undefined : commandFor(file, deps, path);
+  if (line !== undefined)
+    return `${problem} To run the file, use \`${line}\`${path === "map" ? " with your other flags" : ""}.`;
   if (command.options.some(({ long }) => long === "--input-files"))
     return `${problem} To upload files as the items, use --input-files.`;
   return `${problem} To work with it, open a session and copy it with ${copy("NAME")}.`;

@@ -60,6 +60,7 @@ test.each<[string[], string, string]>([
   [["run", "./a.sh"], "StartFailed: ./a.sh was not found", "`krt run -r bash --file ./a.sh`"],
   [["run", "ci.yaml"], "StartFailed: ci.yaml was not found", "`krt workflow run -f ci.yaml`"],
   [["run", "cat", "my data.csv"], "cat: 'my data.csv': No such file", "`krt session cp 'my data.csv' NAME:`"],
+  [["run", "cat", "ci.yaml"], "cat: ci.yaml: No such file", "`krt session cp ci.yaml NAME:`"],
   [["run", "ls", "docker"], "ls: cannot access 'docker': No such file", "`krt session cp docker NAME:`"],
   [["map", "wc"], "wc: data.csv: No such file or directory", "data.csv is on this machine"],
   [["session", "exec", "lab", "node a.py"], "Cannot find module '/w/a.py'", "`krt session cp a.py lab:`"],

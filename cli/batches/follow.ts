@@ -28,6 +28,8 @@ interface PrintedPage {
   readonly isDamaged: boolean;
   /** The number of files that the results list. */
   readonly files: number;
+  /** Whether any item has printed to standard output or returned a value. */
+  readonly hasOutput: boolean;
 }
 
 /** Prints one page in few writes, and keeps the output of each item together. */
@@ -41,12 +43,13 @@ export function printPage(page: Iterable<string>, { json }: PrintOptions, { out,
     target = output;
   }
   const failures: ItemResult[] = [];
-  let [isDamaged, files] = [false, 0];
+  let [isDamaged, files, hasOutput] = [false, 0, false];
   for (const line of page) {
     const result = JSON.parse(line) as ItemResult;
     const { index, stdout = "", stderr = "", value } = result;
     if (result.error !== undefined) failures.push(result);
     files += result.files?.length ?? 0;
+    hasOutput ||= stdout !== "" || (value ?? null) !== null;
     if (json) {
       print(out, `${line}\n`);
       continue;
@@ -61,7 +64,7 @@ export function printPage(page: Iterable<string>, { json }: PrintOptions, { out,
     print(out, `${typeof value === "string" ? value : valueIn(line, result)}\n`);
   }
   if (text !== "") target.write(Buffer.from(text));
-  return { failures, isDamaged, files };
+  return { failures, isDamaged, files, hasOutput };
 }
 
 function damageOf(result: ItemResult): string | undefined {
@@ -95,7 +98,7 @@ export async function followBatch(
   const leaving = new AbortController();
   const { signal } = leaving;
   const errors = new ErrorGrouper();
-  let [latest, isDamaged, files] = [created, false, 0];
+  let [latest, isDamaged, files, hasOutput] = [created, false, 0, false];
   const onChange = (batch: Batch) => {
     latest = batch;
     progress.update(batchInfoOf(batch));
@@ -112,6 +115,7 @@ export async function followBatch(
       for (const result of printed.failures) errors.add(result);
       isDamaged ||= printed.isDamaged;
       files += printed.files;
+      hasOutput ||= printed.hasOutput;
       progress.show();
     }
   } catch (error) {
@@ -130,6 +134,9 @@ export async function followBatch(
   if (!folder && files > 0) env.err.write(`The items wrote ${fileCount(files)}. To fetch them, run ${fetch}.\n`);
   if (!batch.done) env.err.write(`To follow Batch ${name}, run \`${env.invokedAs} batch results ${name} --follow\`.\n`);
   else if (batch.phase !== "Succeeded" || env.err.isTerminal) env.err.write(summary(batch, errors, options, env));
+  // Users of xargs expect to find such files in their current directory.
+  if (env.err.isTerminal && batch.phase === "Succeeded" && options.hasResults && !hasOutput && !created.spec.keepFiles)
+    env.err.write("The items had no output. If they write files, add --output-dir to keep these files.\n");
   if (folder && batch.done && batch.phase !== "Succeeded") env.err.write(`Then fetch their files with ${fetch}.\n`);
   if (batch.phase === "Succeeded") return isDamaged ? exitCodes.failed : exitCodes.succeeded;
   const wasInterrupted = !batch.done || wasAbortedBy(env.interrupted, "SIGINT", "SIGTERM", "SIGHUP");

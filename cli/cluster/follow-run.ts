@@ -4,6 +4,7 @@ import { DeletedError } from "#kube/watch-object.ts";
 import { fromStart } from "#sdk/logs/logs.ts";
 import { cancelRun, waitForRun } from "#sdk/runs/runs.ts";
 import { printable } from "#sdk/text.ts";
+import { adviceFor } from "../advice/reason-advice.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import type { ClusterContext } from "./context.ts";
@@ -11,7 +12,7 @@ import { clusterError } from "./errors.ts";
 import { printError } from "./for-each-name.ts";
 import { onInterrupt } from "./interrupt.ts";
 import { ItemWriter } from "./item-writer.ts";
-import { adviceFor, endOf, exitCodeOf } from "./run-end.ts";
+import { endOf, exitCodeOf } from "./run-end.ts";
 import { isMissing, readLog } from "./run-logs.ts";
 import { shellAdvice } from "./shell-advice.ts";
 

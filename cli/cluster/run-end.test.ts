@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { RunStatus } from "#api/kinds/run.ts";
 import { aRun } from "../testing/objects.ts";
-import { adviceFor, endOf, exitCodeOf } from "./run-end.ts";
+import { endOf, exitCodeOf } from "./run-end.ts";
 
 const cases: Record<string, [status: RunStatus, code: number, end: string]> = {
   "a success": [{ phase: "Succeeded", exitCode: 0, message: "x" }, 0, "ended as Succeeded"],
@@ -23,10 +23,4 @@ const cases: Record<string, [status: RunStatus, code: number, end: string]> = {
 test.each(Object.entries(cases))("%s", (_, [status, code, end]) => {
   expect(exitCodeOf(aRun("x", status))).toBe(code);
   expect(endOf(aRun("x", status))).toBe(end);
-});
-
-test("only known reasons have advice", () => {
-  expect(adviceFor("NoReadyPods")).toMatch(/^Check the Runtime's Pods/);
-  expect(adviceFor("toString")).toBeUndefined();
-  expect(adviceFor(undefined)).toBeUndefined();
 });

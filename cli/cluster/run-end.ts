@@ -1,5 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
-import { type Reason, reasons } from "#api/reasons.ts";
+import type { Reason } from "#api/reasons.ts";
 import { hasEnded } from "#sdk/runs/runs.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import type { Explained } from "../explain/state.ts";
@@ -40,11 +40,4 @@ export function whyNotStarted(run: Run): string | undefined {
   if (startTime !== undefined || attempt > 1) return undefined;
   if (hasEnded(run)) return `never ran: it ${endOf(run)}`;
   return `has not started: ${[reason ?? phase, message?.split("\n")[0]].filter(Boolean).join(": ")}`;
-}
-
-/** Returns the advice for a reason, or undefined for an unknown reason. */
-export function adviceFor(reason: string | undefined): string | undefined {
-  return reason !== undefined && Object.hasOwn(reasons, reason)
-    ? reasons[reason as keyof typeof reasons].advice
-    : undefined;
 }

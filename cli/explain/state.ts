@@ -4,11 +4,11 @@ import { rollbackTarget } from "#api/functions.ts";
 import { timelineOf } from "#api/history/timeline.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Condition, KubeObject } from "#api/meta.ts";
-import { type Reason, reasons } from "#api/reasons.ts";
 import { parseTime } from "#api/time.ts";
 import { lifecycles } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { nextMoves } from "#machines/lib/reach.ts";
+import { adviceFor } from "../advice/reason-advice.ts";
 import { historyLines, pathLine } from "./history.ts";
 
 /** The status fields that the kruntimes kinds have in common. */
@@ -29,8 +29,10 @@ const abnormalWhenTrue = /^(Degraded|Progressing|Suspended|Failed)$/;
 /** Conditions that never indicate a problem, or that only repeat one. */
 const neutral = /^(InUse|Finished|Completed?|Succeeded|Reconciling|Stalled)$/;
 
-const adviceOn = (reason: string | undefined) =>
-  reason !== undefined && Object.hasOwn(reasons, reason) ? [`  What to do: ${reasons[reason as Reason].advice}`] : [];
+function adviceOn(reason: string | undefined, object: KubeObject): string[] {
+  const advice = adviceFor(reason, object);
+  return advice === undefined ? [] : [`  What to do: ${advice}`];
+}
 
 /** The routine changes of a pool, by the reason of its Progressing condition. */
 const poolChanges = new Map([
@@ -128,7 +130,7 @@ export function statusLines(kind: string, object: Explained, now: number, krt = 
     status.phase ??
     (kind === "Runtime" ? runtimeState(conditions, abnormalConditions) : phaselessState(kind, conditions));
   const since = conditions.find((one) => one.reason === reason)?.lastTransitionTime;
-  const advice = (kind === "WorkflowRun" ? commandFor(object, krt) : rollout?.advice) ?? adviceOn(reason);
+  const advice = (kind === "WorkflowRun" ? commandFor(object, krt) : rollout?.advice) ?? adviceOn(reason, object);
   return [
     `${kind} ${metadata.name} is ${state} (${times.flatMap(([what, time]) => (time ? [`${what} ${ago(time)}`] : [])).join(", ")})`,
     ...(reason === undefined
@@ -136,7 +138,7 @@ export function statusLines(kind: string, object: Explained, now: number, krt = 
       : [`  ${reason}${since ? `, first seen ${ago(since)}` : ""}: ${indented(message)}`, ...advice]),
     ...abnormalConditions.flatMap((one) => [
       `  ${one.reason}, first seen ${ago(one.lastTransitionTime)}: ${indented(one.message)}`,
-      ...adviceOn(one.reason),
+      ...adviceOn(one.reason, object),
     ]),
     ...(metadata.deletionTimestamp && metadata.finalizers
       ? [`  Deletion is waiting for these finalizers: ${metadata.finalizers.join(", ")}`]

@@ -114,7 +114,8 @@ async function deploy(from: string, flags: Flags, cluster: ClusterContext): Prom
       `Warning: deployed a single Run, because ${deployed.singleRunBecause}. The Run is not replaced if its Pod is lost.\n`,
     );
   }
-  env.out.write(`Function ${name} is ready. To call it, run \`${env.invokedAs} function call ${name}\`.\n`);
+  const call = `\`${env.invokedAs} function call ${name}\``;
+  env.out.write(`Function ${name} is ready. To call it, run ${call}. For a web application, add --path.\n`);
 }
 
 async function specOf(from: string, flags: Flags, cluster: ClusterContext): Promise<RunSpec> {

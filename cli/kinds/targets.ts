@@ -61,6 +61,8 @@ export async function splitKind(
  */
 export function parseTargets({ kind: stated, names }: Names, bare = runOrFunction): Target[] {
   const targets = names.map((text): Target => {
+    if (text.includes(",") && text.split(",").every((word) => findKind(word)))
+      throw new CliError(`"${text}" lists several kinds`, { advice: "Run the command once for each kind." });
     if (!text.includes("/")) return { kind: stated ?? bare, name: text };
     const [word = "", name = "", ...more] = text.split("/");
     if (name === "" || more.length > 0)

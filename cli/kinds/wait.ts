@@ -6,8 +6,9 @@ import { withArchive } from "#kube/archive-client.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import { waitUntil } from "#sdk/cluster/watch.ts";
+import { adviceFor } from "../advice/reason-advice.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
-import { adviceFor, endOf } from "../cluster/run-end.ts";
+import { endOf } from "../cluster/run-end.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Explained } from "../explain/state.ts";
@@ -68,7 +69,7 @@ function report({ kind, name }: Target, object: Explained, { env }: ClusterConte
   const { reason, message } =
     (finishes ? undefined : findCondition(object.status?.conditions, "Stalled")) ?? object.status ?? {};
   const cause = [reason, message?.split("\n")[0]].filter(Boolean).join(": ");
-  const advice = adviceFor(reason)?.replace(/(?<=krt [a-z ]+)NAME/, name);
+  const advice = adviceFor(reason, object);
   throw new CliError(`${subject} ${finishes ? endOf(object) : `is not ready: ${cause}`}`, {
     exitCode: exitCodes.failed,
     ...(advice === undefined ? {} : { advice }),

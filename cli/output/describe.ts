@@ -4,7 +4,7 @@ import type { KubeObject } from "#api/meta.ts";
 import type { Event } from "#kube/builtin.ts";
 import { age } from "#kube/human-duration.ts";
 import { printable } from "#sdk/text.ts";
-import { adviceFor } from "../cluster/run-end.ts";
+import { adviceFor } from "../advice/reason-advice.ts";
 import type { Explained } from "../explain/state.ts";
 import { labelPairs, readerOf } from "./format.ts";
 import { tableLines } from "./table.ts";
@@ -40,11 +40,11 @@ export function identityFields(object: KubeObject, now: number): Field[] {
   ];
 }
 
-export const statusFields = ({ status }: Explained): Field[] => [
+export const statusFields = ({ status, ...object }: Explained): Field[] => [
   ["Phase", status?.phase],
   ["Reason", status?.reason],
   ["Message", status?.message?.split("\n").map(printable).join("\n")],
-  ["Advice", status?.phase === "Succeeded" ? undefined : adviceFor(status?.reason)],
+  ["Advice", status?.phase === "Succeeded" ? undefined : adviceFor(status?.reason, object)],
 ];
 
 export const firstLine = (text = ""): string => printable(text.split("\n")[0] ?? "");

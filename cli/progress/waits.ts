@@ -1,10 +1,10 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { type Reason, reasons } from "#api/reasons.ts";
 import { conditionOf } from "#kube/builtin.ts";
 import { lackOf } from "#sdk/workflows/tree-model.ts";
 import type { UsedRuns } from "#sdk/workflows/used-runs.ts";
+import { adviceFor } from "../advice/reason-advice.ts";
 import { labelOf } from "./label.ts";
 import type { Wait } from "./view.ts";
 
@@ -34,10 +34,6 @@ const keyOf = ({ metadata }: Run | Runtime, name: string) => `${metadata.namespa
 function problemOf(runtime: Runtime | undefined): string | undefined {
   const degraded = conditionOf(runtime?.status?.conditions, "Degraded");
   return degraded?.status === "True" && degraded.reason !== "DisruptionBudgetRejected" ? degraded.message : undefined;
-}
-
-function adviceFor(reason: string): string | undefined {
-  return Object.hasOwn(reasons, reason) ? reasons[reason as Reason].advice : undefined;
 }
 
 /** Tracks how long each Run has been waiting, so that only long waits are shown. */

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { inputPieceBytes } from "#api/batch-limits.ts";
 import { kindRecords } from "#api/kind-records.ts";
 import { batches, runtimes } from "#api/resources.ts";
+import { fakeEnvironment } from "#cli/testing/fake-environment.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { findFiles } from "#sdk/batches/input-files.ts";
 import { type BatchWork, type Cluster, connect } from "#sdk/index.ts";
@@ -178,6 +179,16 @@ test("the files of a detached Batch can be fetched later, and the sweep keeps it
     code: 1,
     err: expect.stringContaining("does not keep the files"),
   });
+});
+
+test.each([
+  [["touch", "a"], true],
+  [["echo"], false],
+  [["--keep-files", "true"], false],
+])("in a terminal, krt map %j suggests --output-dir: %s", async (args, isSuggested) => {
+  const err = Object.assign(fakeEnvironment().err, { isTerminal: true });
+  expect((await krtHere(cluster.cluster.kubeconfig, ["map", "--count", "1", ...args], { err })).code).toBe(0);
+  expect(err.text.includes("add --output-dir")).toBe(isSuggested);
 });
 
 test("patterns select files, and invalid inputs are rejected before anything runs", async () => {
