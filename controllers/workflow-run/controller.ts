@@ -27,7 +27,7 @@ import { createEffects, effectsAtOnce } from "./effects.ts";
 import { familyOf, ownerOf, waitsForResume } from "./family.ts";
 import { isUnasked, lacksTtl } from "./follow-ups.ts";
 import { gatheringMs, isRoutine, isWide } from "./pace.ts";
-import { createRightOfWay } from "./right-of-way.ts";
+import { createRightOfWay, type Yielding } from "./right-of-way.ts";
 import type { Found, Seen, Source } from "./seen.ts";
 import { createSources } from "./source.ts";
 import { deprecatedUse } from "./spec-fields.ts";
@@ -47,8 +47,8 @@ interface Memory {
   sightings: Map<string, number>;
   /** The children that the API server rejected, by name. */
   readonly refused: Map<string, string>;
-  /** The number of running jobs after the last pass. */
-  activeJobs: number;
+  /** When the run became wide, by the monotonic clock. Undefined if it was not wide after the last pass. */
+  wideSince?: number | undefined;
 }
 
 /** Creates the controller that advances every WorkflowRun through its graph. It is the only writer of WorkflowRun status. */
@@ -107,15 +107,22 @@ export function createWorkflowRunController(
   function wakeOwner(child: KubeObject | undefined, canWait = false): void {
     const owner = ownerOf(child);
     if (owner === undefined) return;
-    const wide = isWideRun(owner.uid);
+    const wide = memories.get(owner.uid)?.wideSince !== undefined;
     // A step of a small run is about to start.
     if (canWait && !wide) rightOfWay.claim();
     const gathers = canWait || wide;
     controller.enqueue(`${child?.metadata.namespace}/${owner.name}`, { afterMs: gathers ? gatheringMs : 0 });
   }
 
-  function isWideRun(uid: string): boolean {
-    return isWide(memories.get(uid)?.activeJobs ?? 0);
+  /** Records whether the run is wide and, if it is, returns the function that makes its requests. */
+  function pace(run: WorkflowRun, { jobs = {} }: WorkflowRunStatus, signal: AbortSignal): Yielding | undefined {
+    const memory = memoryOf(run.metadata.uid);
+    memory.wideSince = isWide(Object.values(jobs).filter(isActive).length)
+      ? (memory.wideSince ?? clock.monotonic())
+      : undefined;
+    if (memory.wideSince === undefined) return undefined;
+    const isAwaited = () => actionInbox.waiting(run).length > 0;
+    return rightOfWay.yielding({ wideSince: memory.wideSince, signal, isAwaited });
   }
 
   function forget(uid: string): void {
@@ -127,22 +134,22 @@ export function createWorkflowRunController(
   function memoryOf(uid: string): Memory {
     let memory = memories.get(uid);
     if (memory === undefined) {
-      memory = { sightings: new Map(), refused: new Map(), activeJobs: 0 };
+      memory = { sightings: new Map(), refused: new Map() };
       memories.set(uid, memory);
     }
     return memory;
   }
 
   function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
-    const yielding = rightOfWay.yielding(signal);
+    let yielding: Yielding | undefined;
     return drive<Seen, WorkflowRunStatus, Effect | FollowUp | AnswerActions>(
       {
         gather: () => gather(key),
         step: async (seen, now) => {
           const pass = await inSlices(advancing(seen, now), clock);
           const { status, changed, effects: due, answers, applied } = pass;
-          memoryOf(seen.run.metadata.uid).activeJobs = Object.values(status.jobs ?? {}).filter(isActive).length;
-          if (due.length > 0 && !isWideRun(seen.run.metadata.uid)) rightOfWay.claim();
+          yielding = pace(seen.run, status, signal);
+          if (due.length > 0 && yielding === undefined) rightOfWay.claim();
           // Actions that changed nothing are not recorded, but still get a result.
           const answer: AnswerActions = {
             type: "answer",
@@ -182,7 +189,8 @@ export function createWorkflowRunController(
             return actionInbox.reportResults(effects.stored(seen), effect.answers, seen.inbox);
           }
           const perform = () => effects.perform(effect, seen);
-          return effect.type === "createRun" && isWideRun(seen.run.metadata.uid) ? yielding(perform) : perform();
+          const startsStep = effect.type === "createRun" || effect.type === "createWorkspace";
+          return startsStep && yielding ? yielding(perform) : perform();
         },
         lanes: {
           laneOf: (effect) =>

@@ -1,55 +1,104 @@
 import { expect, test } from "vitest";
 import { sleep } from "#kube/ports.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
-import { createRightOfWay, quietMs, requestsToWait } from "./right-of-way.ts";
+import { createRightOfWay, expectingMs, maxPauseMs, maxYieldingMs, quietMs, type WidePass } from "./right-of-way.ts";
 
-/** Returns a new pass over a wide run whose earlier requests each took `requestMs`. */
-async function passAfter(requestMs: number) {
+/** Returns a wide run whose first request took 10 ms, and whose later requests each took `requestMs`. */
+async function wideRun(requestMs: number) {
   const [clock, stop] = [new VirtualClock(), new AbortController()];
   const rightOfWay = createRightOfWay(clock);
-  const earlier = rightOfWay.yielding(stop.signal);
-  for (let n = 0; n < 100; n++) await Promise.all([earlier(() => sleep(clock, requestMs)), clock.elapse(requestMs)]);
-  const yielding = rightOfWay.yielding(stop.signal);
-  const created: string[] = [];
-  const create = (name: string) => yielding(async () => void created.push(name));
-  return { clock, stop, rightOfWay, created, create };
+  const pass = (change?: Partial<WidePass>) =>
+    rightOfWay.yielding({ wideSince: 0, signal: stop.signal, isAwaited: () => false, ...change });
+  async function measure(ms: number, count: number): Promise<void> {
+    for (let n = 0; n < count; n++) await Promise.all([pass()(() => sleep(clock, ms)), clock.elapse(ms)]);
+  }
+  await measure(10, 1);
+  await measure(requestMs, 50);
+  /** Starts a pass with three requests. Returns the requests that have been sent, which the test completes. */
+  function start(change?: Partial<WidePass>): PromiseWithResolvers<void>[] {
+    const [yielding, sent] = [pass(change), [] as PromiseWithResolvers<void>[]];
+    for (let n = 0; n < 3; n++) {
+      const request = Promise.withResolvers<void>();
+      yielding(() => {
+        sent.push(request);
+        return request.promise;
+      }).catch(() => {});
+    }
+    return sent;
+  }
+  return { clock, stop, claim: rightOfWay.claim, measure, start };
 }
 
-test("a wide run does not wait if no small run is making progress", async () => {
-  const { created, create } = await passAfter(100);
-  await create("a");
-  expect(created).toEqual(["a"]);
+test("a wide run does not yield if it is alone", async () => {
+  expect((await wideRun(100)).start()).toHaveLength(3);
 });
 
-test("a wide run waits until a small run has stopped making progress", async () => {
-  const { clock, rightOfWay, created, create } = await passAfter(100);
-  rightOfWay.claim();
-  void create("a");
+test("a wide run does not yield if its requests do not queue", async () => {
+  const { claim, start } = await wideRun(12);
+  claim();
+  expect(start()).toHaveLength(3);
+});
+
+test("a wide run pauses while a small run makes progress, and then sends one request at a time", async () => {
+  const { clock, claim, start } = await wideRun(100);
+  claim();
+  const sent = start();
   await clock.elapse(quietMs - 1);
-  rightOfWay.claim();
+  claim();
   await clock.elapse(quietMs - 1);
-  expect(created).toEqual([]);
+  expect(sent).toHaveLength(0);
   await clock.elapse(1);
-  expect(created).toEqual(["a"]);
+  expect(sent).toHaveLength(1);
+  sent[0]?.reject(new Error("rejected"));
+  await clock.settle();
+  expect(sent).toHaveLength(2);
+  sent[1]?.resolve();
+  await clock.settle();
+  expect(sent).toHaveLength(3);
 });
 
-test.each([5, 100])("small runs delay a pass only once, in proportion to requests of %i ms", async (requestMs) => {
-  const { clock, rightOfWay, created, create } = await passAfter(requestMs);
-  rightOfWay.claim();
-  void create("a").then(() => create("b"));
-  for (let n = 0; n < requestsToWait; n++) {
-    expect(created).toEqual([]);
-    rightOfWay.claim();
-    await clock.elapse(requestMs);
+test("a stream of small runs does not starve a wide run", async () => {
+  const { clock, claim, start } = await wideRun(100);
+  claim();
+  const sent = start();
+  for (let ms = 0; ms < maxPauseMs; ms += 100) {
+    claim();
+    await clock.elapse(100);
   }
-  expect(created).toEqual(["a", "b"]);
+  expect(sent).toHaveLength(1);
 });
 
-test("a pass that is aborted while it waits creates nothing", async () => {
-  const { stop, rightOfWay, created, create } = await passAfter(100);
-  rightOfWay.claim();
-  const waiting = create("a");
+test("a wide run sends requests concurrently again when they no longer queue", async () => {
+  const { clock, claim, measure, start } = await wideRun(100);
+  claim();
+  await clock.elapse(quietMs);
+  await measure(12, 30);
+  expect(start()).toHaveLength(3);
+});
+
+test("a small run counts only if it was recent, and made progress beside the wide run", async () => {
+  const { clock, claim, start } = await wideRun(100);
+  claim();
+  await clock.elapse(1);
+  expect(start({ wideSince: clock.monotonic() })).toHaveLength(3);
+  await clock.elapse(expectingMs);
+  expect(start()).toHaveLength(3);
+});
+
+test("a pass stops yielding if a WorkflowAction is waiting, or a request hangs", async () => {
+  const { clock, claim, start } = await wideRun(100);
+  claim();
+  expect(start({ isAwaited: () => true })).toHaveLength(3);
+  const sent = start();
+  await clock.elapse(maxYieldingMs);
+  expect(sent).toHaveLength(3);
+});
+
+test("a pass that is aborted while it waits sends nothing", async () => {
+  const { clock, stop, claim, start } = await wideRun(100);
+  claim();
+  const sent = start();
   stop.abort();
-  await waiting;
-  expect(created).toEqual([]);
+  await clock.elapse(maxYieldingMs);
+  expect(sent).toHaveLength(0);
 });
